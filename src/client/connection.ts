@@ -46,7 +46,7 @@ export interface ServingNode {
 }
 
 /** How long a node without a leader may take to find one before another node is tried, in milliseconds. */
-const patienceMs = 1_000;
+const leaderWaitMs = 1_000;
 
 const dialTimeoutMs = 2_000;
 
@@ -74,7 +74,7 @@ export class Connection {
   readonly #clusters = new WeakMap<Link, string>();
   /** Links that have been dialled and do not serve yet. */
   readonly #candidates = new Set<Link>();
-  readonly #patience = new Map<Link, Timer>();
+  readonly #leaderTimers = new Map<Link, Timer>();
   /** Runs until the next attempt to connect. */
   #pause: Timer | undefined;
   #headStart: Timer | undefined;
@@ -105,7 +105,7 @@ export class Connection {
     this.#pause?.cancel();
     this.#pause = undefined;
     for (const candidate of [...this.#candidates]) {
-      if (!this.#endpoints.includes(candidate.endpoint)) this.#dismiss(candidate);
+      if (!this.#endpoints.includes(candidate.endpoint)) this.#closeCandidate(candidate);
     }
     if (!this.#isServed) this.#search();
   }
@@ -148,7 +148,7 @@ export class Connection {
 
   close(): void {
     this.#isClosed = true;
-    for (const timer of this.#patience.values()) timer.cancel();
+    for (const timer of this.#leaderTimers.values()) timer.cancel();
     this.#pause?.cancel();
     this.#headStart?.cancel();
     for (const candidate of this.#candidates) candidate.close();
@@ -165,7 +165,7 @@ export class Connection {
       if (!this.#endpoints.failures.has(endpoint)) tried.push(`${endpoint}: no answer yet`);
     }
     const text = `no node that serves could be reached (${tried.join('; ')})`;
-    return { code: codeOf(failures.map(([, trouble]) => trouble)), text };
+    return { code: codeOf(failures.map(([, failure]) => failure)), text };
   }
 
   /**
@@ -214,11 +214,11 @@ export class Connection {
         received: (link, message) => {
           if (link === this.#link) this.#events.received(message);
         },
-        closed: (link, trouble) => this.#closed(link, trouble),
+        closed: (link, failure) => this.#closed(link, failure),
       },
     );
     this.#candidates.add(candidate);
-    this.#expect(candidate, dialTimeoutMs + patienceMs);
+    this.#expect(candidate, dialTimeoutMs + leaderWaitMs);
   }
 
   /**
@@ -227,7 +227,7 @@ export class Connection {
    */
   #later(): void {
     if (this.#candidates.size > 0) return;
-    this.#pause = this.#options.clock.after(patienceMs, () => {
+    this.#pause = this.#options.clock.after(leaderWaitMs, () => {
       this.#pause = undefined;
       if (!this.#isServed) this.#search();
     });
@@ -237,11 +237,11 @@ export class Connection {
     if (this.#isClosed) return;
     this.#endpoints.learn(view);
     if (this.#candidates.has(link)) {
-      if (this.#suits(view)) return this.#adopt(link, view);
-      this.#expect(link, patienceMs);
+      if (this.#canServe(view)) return this.#adopt(link, view);
+      this.#expect(link, leaderWaitMs);
     } else if (link === this.#link) {
-      if (this.#suits(view)) this.#settle(view);
-      else if (!this.#patience.has(link)) this.#expect(link, patienceMs);
+      if (this.#canServe(view)) this.#settle(view);
+      else if (!this.#leaderTimers.has(link)) this.#expect(link, leaderWaitMs);
     }
   }
 
@@ -250,12 +250,12 @@ export class Connection {
     return !hasBeenServed && this.#endpoints.allRefuse('UNAUTHENTICATED');
   }
 
-  #suits(view: ClusterView | undefined): boolean {
+  #canServe(view: ClusterView | undefined): boolean {
     return view !== undefined && (view.isReady || !this.#options.requireLeader);
   }
 
   get #isServed(): boolean {
-    return this.#link !== undefined && this.#link !== this.#outdated && this.#suits(this.#link.view);
+    return this.#link !== undefined && this.#link !== this.#outdated && this.#canServe(this.#link.view);
   }
 
   #adopt(link: Link, view: ClusterView): void {
@@ -291,11 +291,11 @@ export class Connection {
     if (this.#link !== undefined) this.#stopExpecting(this.#link);
     if (!this.#isServed) return;
     const leader = this.#options.requireLeader ? this.#endpoints.leaderOf(view) : undefined;
-    for (const candidate of [...this.#candidates]) if (candidate.endpoint !== leader) this.#dismiss(candidate);
+    for (const candidate of [...this.#candidates]) if (candidate.endpoint !== leader) this.#closeCandidate(candidate);
     if (leader !== undefined && this.#candidates.size === 0 && leader !== this.#link?.endpoint) this.#dial(leader);
   }
 
-  #dismiss(candidate: Link): void {
+  #closeCandidate(candidate: Link): void {
     this.#stopExpecting(candidate);
     this.#candidates.delete(candidate);
     candidate.close();
@@ -308,30 +308,30 @@ export class Connection {
   #expect(link: Link, ms: number): void {
     this.#stopExpecting(link);
     const timer = this.#options.clock.after(ms, () => {
-      this.#patience.delete(link);
-      if (this.#isClosed || this.#suits(link.view)) return;
+      this.#leaderTimers.delete(link);
+      if (this.#isClosed || this.#canServe(link.view)) return;
       if (this.#candidates.has(link)) {
         const text = link.view === undefined ? 'it says nothing' : 'it knows no leader';
         this.#closed(link, { text, code: 'NOT_READY' });
         link.close();
       } else if (link === this.#link) {
         this.#search();
-        this.#expect(link, patienceMs);
+        this.#expect(link, leaderWaitMs);
       }
     });
-    this.#patience.set(link, timer);
+    this.#leaderTimers.set(link, timer);
   }
 
   #stopExpecting(link: Link): void {
-    this.#patience.get(link)?.cancel();
-    this.#patience.delete(link);
+    this.#leaderTimers.get(link)?.cancel();
+    this.#leaderTimers.delete(link);
   }
 
-  #closed(link: Link, trouble: LinkFailure): void {
+  #closed(link: Link, failure: LinkFailure): void {
     this.#stopExpecting(link);
     if (this.#isClosed || (!this.#candidates.has(link) && link !== this.#link)) return;
-    this.#endpoints.failed(link.endpoint, trouble);
-    this.#options.logger.debug({ endpoint: link.endpoint, text: trouble.text }, 'a link to a node ended');
+    this.#endpoints.failed(link.endpoint, failure);
+    this.#options.logger.debug({ endpoint: link.endpoint, text: failure.text }, 'a link to a node ended');
     if (this.#isDenied) this.#options.denied?.();
     if (!this.#candidates.delete(link)) {
       this.#link = undefined;
@@ -342,7 +342,7 @@ export class Connection {
 }
 
 const codeOf = (failures: readonly LinkFailure[]): Failure['code'] => {
-  const codes = failures.map((trouble) => trouble.code);
+  const codes = failures.map((failure) => failure.code);
   if (codes.includes('NOT_READY')) return 'NOT_READY';
   if (codes.includes('WRONG_CLUSTER')) return 'WRONG_CLUSTER';
   if (codes.includes('QUARANTINED')) return 'QUARANTINED';

@@ -65,7 +65,7 @@ export class Link {
   readonly #pulseMs: number;
   readonly #events: LinkEvents;
   readonly #channel: ClientChannel;
-  readonly #outlet: FrameBatcher;
+  readonly #batcher: FrameBatcher;
   /** Requests that wait until the node has read earlier ones. Limited by the number of open requests of a client. */
   readonly #waiting: ClientMessage[] = [];
   #view: ClusterView | undefined;
@@ -91,7 +91,7 @@ export class Link {
       dialTimeout: options.dialTimeoutMs,
       opened: ({ clusterId, levels }) => {
         this.#levels = levels;
-        this.#pulse();
+        this.#schedulePing();
         this.#events.accepted(this, clusterId);
       },
       handlers: {
@@ -100,7 +100,7 @@ export class Link {
         closed: ({ text, refused }) => this.#closed({ text, code: refused?.code }),
       },
     });
-    this.#outlet = new FrameBatcher(this.#channel, options.clock);
+    this.#batcher = new FrameBatcher(this.#channel, options.clock);
   }
 
   /** The latest status of the cluster that the node has reported; undefined before the first. */
@@ -116,29 +116,29 @@ export class Link {
   send(message: ClientMessage): void {
     if (this.#isClosed) return;
     // Only requests wait here. Heartbeats and other messages are sent before them.
-    if (this.#outlet.isSlow && message.kind === 'submit') this.#waiting.push(message);
-    else this.#outlet.send(clientTuple(message));
+    if (this.#batcher.isSlow && message.kind === 'submit') this.#waiting.push(message);
+    else this.#batcher.send(clientTuple(message));
   }
 
   close(): void {
-    this.#outlet.flush();
+    this.#batcher.flush();
     this.#channel.close();
   }
 
   #receive(frame: Value): void {
     this.#misses = 0;
     const bodies = messagesOf(frame);
-    if (bodies === undefined) return this.#distrust('a frame is a list of messages');
+    if (bodies === undefined) return this.#closeMalformed('a frame is a list of messages');
     for (const body of bodies) {
       if (this.#isClosed) return;
       const message = parseServerMessage(body);
-      if (message.kind === 'bad') this.#distrust(message.bad);
+      if (message.kind === 'bad') this.#closeMalformed(message.bad);
       else this.#take(message);
     }
   }
 
   /** Closes the link after a malformed message: the other side is an incompatible version, or not a node at all. */
-  #distrust(bad: string): void {
+  #closeMalformed(bad: string): void {
     this.#closed({ text: `${this.endpoint}: ${bad}`, code: 'PROTOCOL' });
     this.#channel.close();
   }
@@ -151,8 +151,8 @@ export class Link {
   }
 
   #drained(): void {
-    this.#outlet.drained();
-    while (!this.#outlet.isSlow) {
+    this.#batcher.drained();
+    while (!this.#batcher.isSlow) {
       const next = this.#waiting.shift();
       if (next === undefined) return;
       this.send(next);
@@ -160,7 +160,7 @@ export class Link {
   }
 
   /** Counts pings without an answer. A pause of this process counts as one, however long it was. */
-  #pulse(): void {
+  #schedulePing(): void {
     this.#timer = this.#clock.after(this.#pulseMs, () => {
       this.#misses += 1;
       if (this.#misses > missesMax) {
@@ -169,7 +169,7 @@ export class Link {
       }
       this.#pings += 1;
       this.send({ kind: 'ping', id: this.#pings });
-      this.#pulse();
+      this.#schedulePing();
     });
   }
 

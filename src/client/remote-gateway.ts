@@ -31,7 +31,7 @@ interface Opening {
   readonly done: (outcome: OpenOutcome) => void;
 }
 
-interface PendingReplace {
+interface PendingAdminRequest {
   readonly done: (outcome: AdminOutcome) => void;
   readonly timer: Timer;
 }
@@ -39,8 +39,8 @@ interface PendingReplace {
 /** In milliseconds. A replaced node has to fetch the whole table. */
 const replaceTimeoutMs = 600_000;
 
-/** The most replacements that are under way. A node accepts one at a time from each client. */
-const ordersMax = 64;
+/** The most open requests of administrators. A node accepts one at a time from each client. */
+const adminRequestsMax = 64;
 
 /**
  * How long to wait before a request is repeated that a node had no room for, in milliseconds: a random time from half
@@ -68,10 +68,10 @@ export class RemoteGateway implements Gateway {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #connection: Connection;
-  readonly #questions: RemoteQueries;
+  readonly #queries: RemoteQueries;
   readonly #sessions = new Map<SessionId, RemoteSession>();
   readonly #openings = new Map<number, Opening>();
-  readonly #orders = new Map<number, PendingReplace>();
+  readonly #adminRequests = new Map<number, PendingAdminRequest>();
   readonly #delayed = new Set<Timer>();
   #ids = 0;
   #isClosed = false;
@@ -94,7 +94,7 @@ export class RemoteGateway implements Gateway {
       },
     );
     const takeId = (): number => this.#nextId();
-    this.#questions = new RemoteQueries({ clock: options.clock, connection: this.#connection, takeId });
+    this.#queries = new RemoteQueries({ clock: options.clock, connection: this.#connection, takeId });
   }
 
   /** Starts to look for a node. `done` is called when one serves this client. */
@@ -155,13 +155,13 @@ export class RemoteGateway implements Gateway {
     for (const timer of this.#delayed) timer.cancel();
     const outcome = { ok: false, failure: shuttingDown } as const;
     for (const { done } of [...this.#openings.values()]) this.#clock.soon(() => done(outcome));
-    for (const { done, timer } of [...this.#orders.values()]) {
+    for (const { done, timer } of [...this.#adminRequests.values()]) {
       timer.cancel();
       this.#clock.soon(() => done(outcome));
     }
-    this.#questions.close(shuttingDown);
+    this.#queries.close(shuttingDown);
     this.#openings.clear();
-    this.#orders.clear();
+    this.#adminRequests.clear();
     this.#sessions.clear();
   }
 
@@ -215,12 +215,12 @@ export class RemoteGateway implements Gateway {
   }
 
   query(query: Query, done: (outcome: QueryOutcome) => void): void {
-    this.#questions.ask(query, done);
+    this.#queries.ask(query, done);
   }
 
   /** The request is not repeated. If the connection to the node is lost, the outcome is unknown. */
   replace(nodeId: string, done: (outcome: AdminOutcome) => void): void {
-    this.#order(done, (id) => ({ kind: 'replace', id, nodeId }));
+    this.#sendAdmin(done, (id) => ({ kind: 'replace', id, nodeId }));
   }
 
   /** As `replace`. Refused at once if the node would end the connection, because it does not know such requests. */
@@ -228,14 +228,14 @@ export class RemoteGateway implements Gateway {
     const { isConnected, levels, view } = this.#connection;
     const level = levelOfMessage('adminRequests', request.kind);
     if (!isConnected || (levels?.max ?? firstLevel) >= level) {
-      return this.#order(done, (id) => ({ kind: 'admin', id, request }));
+      return this.#sendAdmin(done, (id) => ({ kind: 'admin', id, request }));
     }
     const node = `node ${view?.nodeId ?? ''}, which serves this client, runs an earlier version of holdfast`;
     const text = `this needs feature level ${level}, but ${node}: upgrade and start all nodes, then try again`;
     this.#clock.soon(() => done({ ok: false, failure: { code: 'UPGRADE_PENDING', text } }));
   }
 
-  #order(done: (outcome: AdminOutcome) => void, messageOf: (id: number) => ClientMessage): void {
+  #sendAdmin(done: (outcome: AdminOutcome) => void, messageOf: (id: number) => ClientMessage): void {
     const refusal = this.#refusal();
     if (refusal !== undefined) return this.#clock.soon(() => done({ ok: false, failure: refusal }));
     const id = this.#nextId();
@@ -243,13 +243,14 @@ export class RemoteGateway implements Gateway {
       const { failure } = this;
       return this.#clock.soon(() => done({ ok: false, failure }));
     }
-    const timer = this.#clock.after(replaceTimeoutMs, () => this.#failOrder(id, 'it takes too long; see its status'));
-    this.#orders.set(id, { done, timer });
+    const timer = this.#clock.after(replaceTimeoutMs, () => this.#failAdmin(id, 'it takes too long; see its status'));
+    this.#adminRequests.set(id, { done, timer });
   }
 
   /** Another node serves this client, and has received nothing yet. */
   #connected(isOtherCluster: boolean): void {
-    for (const id of [...this.#orders.keys()]) this.#failOrder(id, 'the node that was asked is gone; see its status');
+    for (const id of [...this.#adminRequests.keys()])
+      this.#failAdmin(id, 'the node that was asked is gone; see its status');
     const ended = isOtherCluster ? [...this.#sessions.values()] : [];
     for (const { id } of ended) this.#sessions.delete(id);
     // Attach existing sessions before new ones are opened: the node closes the connection if it has no room to attach
@@ -259,7 +260,7 @@ export class RemoteGateway implements Gateway {
       this.#connection.send({ kind: 'attach', session: session.id, nonce: session.nonce });
     }
     for (const [id, { request }] of this.#openings) this.#sendOpening(id, request);
-    this.#questions.connected(isOtherCluster);
+    this.#queries.connected(isOtherCluster);
     // At the end, because a listener may open a new session at once.
     for (const { listener } of ended) listener.ended('unknown');
     const whenConnected = this.#whenConnected;
@@ -294,10 +295,10 @@ export class RemoteGateway implements Gateway {
       case 'failed':
         return this.#failed(message.id, message.failure);
       case 'result':
-        return this.#questions.answered(message);
+        return this.#queries.answered(message);
       case 'replaced': {
-        const order = this.#takeOrder(message.id);
-        return order?.done({ ok: true });
+        const pending = this.#takeAdmin(message.id);
+        return pending?.done({ ok: true });
       }
       case 'pong':
       case 'cluster':
@@ -346,11 +347,11 @@ export class RemoteGateway implements Gateway {
 
   #failed(id: number, failure: Failure): void {
     // This node cannot serve. The request is sent again to the next node that can.
-    if (this.#isAskedElsewhere(failure) && !this.#orders.has(id)) return;
+    if (this.#isAskedElsewhere(failure) && !this.#adminRequests.has(id)) return;
     const opening = this.#openings.get(id);
     this.#openings.delete(id);
     if (opening !== undefined) return opening.done({ ok: false, failure });
-    if (!this.#questions.failed(id, failure)) this.#takeOrder(id)?.done({ ok: false, failure });
+    if (!this.#queries.failed(id, failure)) this.#takeAdmin(id)?.done({ ok: false, failure });
   }
 
   /** A client that accepts any node also stays with one that has failed. It only leaves a node that shuts down. */
@@ -358,15 +359,15 @@ export class RemoteGateway implements Gateway {
     return ofOneNode.has(code) && (this.#connection.requiresLeader || code === 'SHUTTING_DOWN');
   }
 
-  #failOrder(id: number, text: string): void {
-    this.#takeOrder(id)?.done({ ok: false, failure: { code: 'CONNECTION', text } });
+  #failAdmin(id: number, text: string): void {
+    this.#takeAdmin(id)?.done({ ok: false, failure: { code: 'CONNECTION', text } });
   }
 
-  #takeOrder(id: number): PendingReplace | undefined {
-    const order = this.#orders.get(id);
-    this.#orders.delete(id);
-    order?.timer.cancel();
-    return order;
+  #takeAdmin(id: number): PendingAdminRequest | undefined {
+    const pending = this.#adminRequests.get(id);
+    this.#adminRequests.delete(id);
+    pending?.timer.cancel();
+    return pending;
   }
 
   #sendOpening(id: number, { nonce, ttlMs, label }: OpenRequest): void {
@@ -375,8 +376,8 @@ export class RemoteGateway implements Gateway {
 
   #refusal(): Failure | undefined {
     if (this.#isClosed) return shuttingDown;
-    if (this.#orders.size < ordersMax) return undefined;
-    return { code: 'OVERLOADED', text: `${ordersMax} orders to the cluster are under way` };
+    if (this.#adminRequests.size < adminRequestsMax) return undefined;
+    return { code: 'OVERLOADED', text: `${adminRequestsMax} orders to the cluster are under way` };
   }
 
   #nextId(): number {

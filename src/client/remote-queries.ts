@@ -4,12 +4,12 @@ import type { Clock, Timer } from '../platform/index.ts';
 import type { ServerMessage } from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
 import { listAllPages, pageRowsMax } from './list-paging.ts';
+import { ReaderPositions } from './reader-positions.ts';
 import { SendWindow } from './send-window.ts';
-import { ToldPositions } from './told-positions.ts';
 
 type Done = (outcome: QueryOutcome) => void;
 
-interface Asked {
+interface PendingQuery {
   readonly query: Query;
   readonly done: Done;
   /** Fails the query when its time limit has passed. Queries for events have none. */
@@ -41,13 +41,13 @@ const underWayMax = { short: 32, long: 1, events: 24 };
  */
 export class RemoteQueries {
   readonly #deps: RemoteQueriesDeps;
-  readonly #open = new Map<number, Asked>();
-  readonly #lanes = {
+  readonly #open = new Map<number, PendingQuery>();
+  readonly #windows = {
     short: new SendWindow<Query>(underWayMax.short),
     long: new SendWindow<Query>(underWayMax.long),
     events: new SendWindow<Query>(underWayMax.events),
   };
-  readonly #positions = new ToldPositions();
+  readonly #positions = new ReaderPositions();
   #refusal: Failure | undefined;
 
   constructor(deps: RemoteQueriesDeps) {
@@ -62,15 +62,15 @@ export class RemoteQueries {
   /** Another node serves this client, and has received nothing yet. */
   connected(isOtherCluster = false): void {
     if (isOtherCluster) this.#loseEvents();
-    for (const lane of Object.values(this.#lanes)) {
-      lane.restart();
-      this.#sendFrom(lane);
+    for (const window of Object.values(this.#windows)) {
+      window.restart();
+      this.#sendFrom(window);
     }
   }
 
   answered({ id, json, appliedIndex }: ServerMessage & { readonly kind: 'result' }): void {
     const outcome = outcomeOf(json, appliedIndex);
-    if (this.#open.get(id)?.query.kind === 'events') this.#positions.told(outcome);
+    if (this.#open.get(id)?.query.kind === 'events') this.#positions.record(outcome);
     this.#take(id)?.(outcome);
   }
 
@@ -102,8 +102,8 @@ export class RemoteQueries {
     // stops by itself.
     const timer = query.kind === 'events' ? undefined : clock.after(queryTimeoutMs, giveUp);
     this.#open.set(id, { query, done, timer });
-    this.#laneOf(query).add(id, query);
-    this.#sendFrom(this.#laneOf(query));
+    this.#windowOf(query).add(id, query);
+    this.#sendFrom(this.#windowOf(query));
   }
 
   /** The log of the other cluster has other events at the positions of these readers. */
@@ -111,21 +111,21 @@ export class RemoteQueries {
     this.#positions.clusterChanged();
     for (const [id, { query }] of [...this.#open]) {
       if (query.kind !== 'events' || query.after === undefined) continue;
-      const asked = this.#remove(id);
-      this.#deps.clock.soon(() => asked?.done(eventsLost));
+      const pending = this.#remove(id);
+      this.#deps.clock.soon(() => pending?.done(eventsLost));
     }
   }
 
-  #laneOf(query: Query): SendWindow<Query> {
+  #windowOf(query: Query): SendWindow<Query> {
     const { kind } = query;
-    if (kind === 'events') return this.#lanes.events;
-    if (kind === 'list' && query.limit === 0) return this.#lanes.short;
-    return kind === 'list' || kind === 'sessions' || kind === 'backup' ? this.#lanes.long : this.#lanes.short;
+    if (kind === 'events') return this.#windows.events;
+    if (kind === 'list' && query.limit === 0) return this.#windows.short;
+    return kind === 'list' || kind === 'sessions' || kind === 'backup' ? this.#windows.long : this.#windows.short;
   }
 
   /** Without a connection the messages are dropped, but count as sent. `connected` sends them again. */
-  #sendFrom(lane: SendWindow<Query>): void {
-    for (let next = lane.next(); next !== undefined; next = lane.next()) {
+  #sendFrom(window: SendWindow<Query>): void {
+    for (let next = window.next(); next !== undefined; next = window.next()) {
       const { id, thing: query } = next;
       const refusal = this.#refusalOf(query);
       if (refusal === undefined) this.#deps.connection.send({ kind: 'query', id, query });
@@ -143,18 +143,18 @@ export class RemoteQueries {
   }
 
   #take(id: number): Done | undefined {
-    const asked = this.#remove(id);
-    if (asked !== undefined && this.#refusal === undefined) this.#sendFrom(this.#laneOf(asked.query));
-    return asked?.done;
+    const pending = this.#remove(id);
+    if (pending !== undefined && this.#refusal === undefined) this.#sendFrom(this.#windowOf(pending.query));
+    return pending?.done;
   }
 
-  #remove(id: number): Asked | undefined {
-    const asked = this.#open.get(id);
-    if (asked === undefined) return undefined;
+  #remove(id: number): PendingQuery | undefined {
+    const pending = this.#open.get(id);
+    if (pending === undefined) return undefined;
     this.#open.delete(id);
-    asked.timer?.cancel();
-    this.#laneOf(asked.query).delete(id);
-    return asked;
+    pending.timer?.cancel();
+    this.#windowOf(pending.query).delete(id);
+    return pending;
   }
 }
 

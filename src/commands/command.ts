@@ -260,7 +260,7 @@ export interface Guarded extends SessionCommand {
 export type SessionRequest = PlainRequest | Guarded;
 
 /**
- * Raises the feature level of the cluster. Void if the cluster is at this level or above. Release 0.1.0 does not know
+ * Raises the feature level of the cluster. Ignored if the cluster is at this level or above. Release 0.1.0 does not know
  * this command, so it is only proposed when every member has announced the level.
  */
 export interface RaiseLevel {
@@ -269,7 +269,7 @@ export interface RaiseLevel {
 }
 
 /**
- * Raises the counter of fencing tokens, so that all later tokens are higher than `above`. Void if the counter is there
+ * Raises the counter of fencing tokens, so that all later tokens are higher than `above`. Ignored if the counter is there
  * already. Needs level 2.
  */
 export interface RaiseTokens {

@@ -22,7 +22,7 @@ export interface RecordedFounders extends Founders {
   readonly above: number;
 }
 
-/** Records the founders. Void if the cluster has recorded some already. Needs level 3. */
+/** Records the founders. Ignored if the cluster has recorded some already. Needs level 3. */
 export interface RecordFounders extends RecordedFounders {
   readonly kind: 'founders';
 }
@@ -36,7 +36,7 @@ export const fleetTtlMsMax = 10_000;
 /** The most nodes that can found a cluster. */
 export const foundersMax = 9;
 
-/** The founders, as they stand in a command and in a row. */
+/** The founders, encoded for a command or a row. */
 export const foundersCells = ({ above, nodeIds, ttlMax }: RecordedFounders): readonly (string | number)[] => [
   above,
   ttlMax,

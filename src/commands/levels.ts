@@ -8,7 +8,7 @@ export interface LevelRange {
   readonly max: number;
 }
 
-/** What each level brought: all formats of the log, of stored rows and of messages. */
+/** What each level introduced: all formats of the log, of stored rows and of messages. */
 interface Formats {
   /** The first numbers of command tuples, also of those behind a guard. */
   readonly commands: readonly number[];
@@ -27,7 +27,7 @@ interface Formats {
 }
 
 /**
- * Every format, at the level that brought it. A new format belongs to a new level, unless that level was never released.
+ * Every format, at the level that introduced it. A new format belongs to a new level, unless that level was never released.
  * The same is true if an existing command gets another effect: old nodes would compute another table.
  */
 export const formatsByLevel: Readonly<Record<number, Formats>> = {

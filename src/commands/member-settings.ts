@@ -29,7 +29,7 @@ export const automaticMemberSettings: MemberSettings = {
   observers: [],
 };
 
-/** The settings for members, as they stand in a command and in a row. */
+/** The settings for members, encoded for a command or a row. */
 export const memberSettingsField: field.Field<MemberSettings> = (value, what) => {
   if (!Array.isArray(value) || value.length < 3) throw new field.FieldError(`${what} has no settings for members`);
   const [hasAutoVoters, replacesDead, deadAfterMs, ...observers]: readonly unknown[] = value;

@@ -4,23 +4,23 @@ import { FieldError } from './fields.ts';
 
 /**
  * Seals a cluster that has never had a session: no session opens until `Unseal`. Both the counter of tokens and that of
- * versions are raised above `above`. Void for any other cluster. Needs level 2.
+ * versions are raised above `above`. Ignored for any other cluster. Needs level 2.
  */
 export interface Seal {
   readonly kind: 'seal';
   readonly above: number;
 }
 
-/** Opens a sealed cluster for good. Void while a restore is incomplete. Needs level 2. */
+/** Opens a sealed cluster for good. Ignored while a restore is incomplete. Needs level 2. */
 export interface Unseal {
   readonly kind: 'unseal';
-  /** The restore that has ended with this. Void if another one has begun since. */
+  /** The restore that has ended with this. Ignored if another one has begun since. */
   readonly restore?: string | undefined;
 }
 
 /**
  * One part of a restore into a sealed cluster. The first part begins the restore and removes what an earlier one has
- * left. A repeated part is void, and so is one that does not come next. Needs level 2.
+ * left. A repeated part is ignored, and so is one that does not come next. Needs level 2.
  */
 export interface RestorePart {
   readonly kind: 'restore';
@@ -30,7 +30,7 @@ export interface RestorePart {
   readonly part: number;
   /** The number of all parts. */
   readonly parts: number;
-  /** The first fact of the first part are the counters. */
+  /** The first fact of the first part has the counters. */
   readonly facts: readonly Fact[];
 }
 

@@ -72,7 +72,7 @@ export interface ContendedLock {
 
 export interface Contention {
   readonly locks: readonly ContendedLock[];
-  /** The begin of the period that was counted. */
+  /** The start of the period that was counted. */
   readonly since: number;
   /** Whether some requests are not included, because events are missing or too many locks were contended. */
   readonly isPartial: boolean;

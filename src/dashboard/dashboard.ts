@@ -24,7 +24,7 @@ const eventsMax = 50;
 
 const local = { consistency: 'local' } as const;
 
-/** Answers the questions of the page. */
+/** Answers the queries of the page. */
 export class Dashboard {
   readonly #provider: WatchedProvider;
   readonly #clock: Clock;

@@ -35,7 +35,7 @@ export interface EventSink {
 
 /**
  * Reads the events of the cluster while somebody looks at the page. It begins with the oldest event that the nodes still
- * store, and continues where it ended, so that it needs not run while nobody looks.
+ * store, and continues where it ended, so that it need not run while nobody looks.
  */
 export class EventFeed {
   readonly #provider: WatchedProvider;

@@ -60,7 +60,7 @@ export class CampaignLoop {
   /**
    * The session pool has closed or failed, so every request is refused. Waiting before the next campaign is pointless.
    */
-  #isHopeless = false;
+  #isPoolStopped = false;
   #forget: (() => void) | undefined;
   /** Consecutive failures. */
   #failures = 0;
@@ -77,7 +77,7 @@ export class CampaignLoop {
 
   /** Must be called once. */
   begin(): void {
-    const forget = [this.#pool.whenStopped(() => this.#despair()), this.#pool.whenRetiring(() => this.stop())];
+    const forget = [this.#pool.whenStopped(() => this.#poolStopped()), this.#pool.whenRetiring(() => this.stop())];
     this.#forget = () => forget.forEach((each) => void each());
     this.#ask();
   }
@@ -108,8 +108,8 @@ export class CampaignLoop {
    * The session pool has stopped. A loop that is waiting campaigns at once: the request is refused, and the loop ends
    * with that error.
    */
-  #despair(): void {
-    this.#isHopeless = true;
+  #poolStopped(): void {
+    this.#isPoolStopped = true;
     if (this.#state !== 'resting') return;
     this.#rest?.cancel();
     this.#ask();
@@ -159,7 +159,7 @@ export class CampaignLoop {
    */
   #goOn(): void {
     if (this.#isStopped) return this.#end();
-    if (this.#isHopeless) return this.#ask();
+    if (this.#isPoolStopped) return this.#ask();
     this.#state = 'resting';
     const restMs = this.#failures > 0 ? this.#delayMs : this.#electedAt + this.#delayMs - this.#clock.now();
     this.#rest = this.#clock.after(Math.max(0, restMs), () => this.#ask());

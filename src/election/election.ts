@@ -122,7 +122,7 @@ export class Election {
     };
     return new Promise<void>((resolve, reject) => {
       let term: LeaderTerm | undefined;
-      const candidacy = new CampaignLoop({ request, again, retryDelayMs }, this.#context, {
+      const loop = new CampaignLoop({ request, again, retryDelayMs }, this.#context, {
         leads: (hold, ended) => {
           term = new LeaderTerm(new Leadership(hold, this.#handles, value), lead);
           term.run(ended);
@@ -142,8 +142,8 @@ export class Election {
           else reject(failure.error);
         },
       });
-      const forget = signal && whenAborted(signal, () => candidacy.stop());
-      candidacy.begin();
+      const forget = signal && whenAborted(signal, () => loop.stop());
+      loop.begin();
     }).catch(rethrow);
   }
 

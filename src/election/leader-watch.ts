@@ -44,7 +44,7 @@ interface Answered {
 export type QueryResult = Answered | { readonly ok: false; readonly error: unknown };
 
 /** Sends a query to the cluster. Calls `done` once, always asynchronously. */
-export type QueryCluster = (query: Query, done: (told: QueryResult) => void) => void;
+export type QueryCluster = (query: Query, done: (reply: QueryResult) => void) => void;
 
 /** The result of one step of a `LeaderWatch`. */
 export type WatchResult =
@@ -67,9 +67,9 @@ export class LeaderWatch {
   readonly #clock: Clock;
   #seen: ElectionView | undefined;
   #after: EventPosition = { index: 0, place: wholeEntry };
-  #tell: ((result: WatchResult) => void) | undefined;
+  #done: ((result: WatchResult) => void) | undefined;
   #timer: Timer | undefined;
-  #isPatient = true;
+  #shouldRetry = true;
 
   constructor(name: string, ask: QueryCluster, clock: Clock) {
     this.#name = name;
@@ -78,34 +78,34 @@ export class LeaderWatch {
   }
 
   /** Reports the current state. Does not retry if no node can answer. */
-  once(tell: (result: WatchResult) => void): void {
-    this.#isPatient = false;
-    this.next(tell);
+  once(done: (result: WatchResult) => void): void {
+    this.#shouldRetry = false;
+    this.next(done);
   }
 
   /**
-   * Reports the first state, or the next one that differs from the last. Only one call can be pending. `tell` is called
+   * Reports the first state, or the next one that differs from the last. Only one call can be pending. `done` is called
    * once, or never if the watch is closed first.
    */
-  next(tell: (result: WatchResult) => void): void {
-    this.#tell = tell;
-    if (this.#seen === undefined) this.#look();
+  next(done: (result: WatchResult) => void): void {
+    this.#done = done;
+    if (this.#seen === undefined) this.#readState();
     else this.#listen();
   }
 
   close(): void {
-    this.#tell = undefined;
+    this.#done = undefined;
     this.#timer?.cancel();
   }
 
-  #look(): void {
+  #readState(): void {
     const query = { kind: 'inspect', name: this.#name, consistency: 'linearizable' } as const;
     const read = ({ value, appliedIndex }: Answered): ElectionView =>
       viewOf(this.#name, decodeLock(value), appliedIndex);
-    this.#question(query, read, (view) => {
+    this.#sendQuery(query, read, (view) => {
       const before = this.#seen;
       // Ignore an answer that is older than the state reported before.
-      if (before !== undefined && view.index < before.index) return this.#later(() => this.#look());
+      if (before !== undefined && view.index < before.index) return this.#later(() => this.#readState());
       this.#after = { index: view.index, place: wholeEntry };
       this.#seen = view;
       if (before !== undefined && isSame(before, view)) return this.#listen();
@@ -117,8 +117,8 @@ export class LeaderWatch {
   #listen(): void {
     const query = { kind: 'events', prefix: this.#name, after: this.#after } as const;
     const read = ({ value }: Answered): EventsAnswer => decodeEvents(value);
-    this.#question(query, read, (answer) => {
-      if ('firstIndex' in answer || answer.events.some((event) => this.#concerns(event))) return this.#look();
+    this.#sendQuery(query, read, (answer) => {
+      if ('firstIndex' in answer || answer.events.some((event) => this.#concerns(event))) return this.#readState();
       this.#after = answer.next;
       this.#listen();
     });
@@ -129,23 +129,23 @@ export class LeaderWatch {
     return 'token' in event && event.name === this.#name;
   }
 
-  #question<T>(query: Query, read: (answered: Answered) => T, heard: (answer: T) => void): void {
-    if (this.#tell === undefined) return;
-    this.#ask(query, (told) => {
-      if (this.#tell === undefined) return;
-      if (!told.ok) return this.#failed(told.error, () => this.#question(query, read, heard));
+  #sendQuery<T>(query: Query, read: (answered: Answered) => T, onAnswer: (answer: T) => void): void {
+    if (this.#done === undefined) return;
+    this.#ask(query, (reply) => {
+      if (this.#done === undefined) return;
+      if (!reply.ok) return this.#failed(reply.error, () => this.#sendQuery(query, read, onAnswer));
       let answer: T;
       try {
-        answer = read(told);
+        answer = read(reply);
       } catch (error) {
         return this.#settle({ ok: false, error });
       }
-      heard(answer);
+      onAnswer(answer);
     });
   }
 
   #failed(error: unknown, again: () => void): void {
-    if (this.#isPatient && error instanceof LockError && error.retryable) this.#later(again);
+    if (this.#shouldRetry && error instanceof LockError && error.retryable) this.#later(again);
     else this.#settle({ ok: false, error });
   }
 
@@ -154,9 +154,9 @@ export class LeaderWatch {
   }
 
   #settle(result: WatchResult): void {
-    const tell = this.#tell;
-    this.#tell = undefined;
-    tell?.(result);
+    const done = this.#done;
+    this.#done = undefined;
+    done?.(result);
   }
 }
 

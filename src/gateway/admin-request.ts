@@ -26,7 +26,7 @@ export type SealRequest =
   /** One part of a restore. Seals the cluster first, if it has never had a session. */
   | RestorePart;
 
-/** Raises something that never falls. */
+/** Raises the feature level or the counter of fencing tokens. */
 export type RaiseRequest =
   /** The feature level, to the highest one that the leader knows. */
   | { readonly kind: 'level' }

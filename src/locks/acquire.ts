@@ -32,7 +32,7 @@ export interface LockContext {
 }
 
 /** For each outcome of a request that was given up, a text that explains it. */
-type Ends = Readonly<Record<LockOutcome, string>>;
+type OutcomeTexts = Readonly<Record<LockOutcome, string>>;
 
 /** What `awaitGrant` needs to know of a request. */
 export interface AwaitContext {
@@ -43,7 +43,7 @@ export interface AwaitContext {
   /** Knows why the cluster did not answer in time. */
   readonly pool: OutageSource;
   /** Explains the outcome of a request that was given up. Default: the texts for an acquire. */
-  readonly ends?: Ends | undefined;
+  readonly ends?: OutcomeTexts | undefined;
 }
 
 /** The locks to acquire, and how to make their handle. */
@@ -249,14 +249,14 @@ export async function runWhileHeld<H extends Releasable, T>(handle: H, fn: Scope
 }
 
 function givenUpError(
-  { shown, pool, ends }: Required<Pick<AwaitContext, 'shown' | 'pool'>> & { readonly ends: Ends },
-  { why, outcome, wait, isUnasked = false, isUngranted = false }: Extract<NotGranted, { readonly kind: 'given-up' }>,
+  { shown, pool, ends }: Required<Pick<AwaitContext, 'shown' | 'pool'>> & { readonly ends: OutcomeTexts },
+  { why, outcome, wait, isUnsent = false, isUngranted = false }: Extract<NotGranted, { readonly kind: 'given-up' }>,
   waitedMs: number,
 ): TimeoutError | CancelledError | ShuttingDownError {
   if (why.kind === 'closing') return new ShuttingDownError('this node or client is closing', { outcome });
-  const waited = `after ${Math.round(waitedMs)} ms (${isUnasked ? unasked : ends[outcome]})`;
+  const waited = `after ${Math.round(waitedMs)} ms (${isUnsent ? unsentText : ends[outcome]})`;
   // If the cluster confirmed that the request has ended, it was reachable, and the lock was merely busy.
-  const outage = isUnasked || isUngranted || outcome === 'unknown' ? pool.outage : undefined;
+  const outage = isUnsent || isUngranted || outcome === 'unknown' ? pool.outage : undefined;
   if (why.kind === 'timeout') {
     const { text, ...account } = accountOf(outcome === 'applied' ? undefined : wait);
     return timeoutError(`${shown()} was not acquired in time, given up ${waited}${text}`, outcome, outage, account);
@@ -265,9 +265,9 @@ function givenUpError(
   return new CancelledError(text, { outcome, cause: why.reason });
 }
 
-const unasked = 'the cluster has not been asked yet';
+const unsentText = 'the cluster has not been asked yet';
 
-const outcomeText: Ends = {
+const outcomeText: OutcomeTexts = {
   'not-applied': 'the request is out of the queue',
   applied: 'it was granted at the same moment and is given back',
   unknown: 'the cluster has not confirmed it yet; it is withdrawn in the background',

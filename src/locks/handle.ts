@@ -101,7 +101,7 @@ class HandleEmitter implements HoldListener {
 export class LockHandle extends EventSource<HandleEvents> implements AsyncDisposable {
   readonly #hold: Hold;
   readonly #context: HandleContext;
-  #voice: HandleEmitter | undefined;
+  #emitter: HandleEmitter | undefined;
   #release: Promise<void> | undefined;
 
   /** Use `acquire` or `tryAcquire` to get a handle. */
@@ -139,7 +139,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   /**
-   * The how-manyth holder under this fencing token: 1, and more only if the lock was handed on within this process with
+   * The number of this holder under its fencing token: 1, and more only if the lock was handed on within this process with
    * `localHandOff`. Of two handles with the same token, the one with the higher turn is the later one.
    */
   get turn(): number {
@@ -172,7 +172,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    * listeners are uncaught exceptions, as for every `AbortSignal`.
    */
   get signal(): AbortSignal {
-    return this.#speak().signal;
+    return this.#ensureEmitter().signal;
   }
 
   /**
@@ -251,7 +251,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
 
   /** @internal */
   protected override get listenerList(): ListenerList {
-    return this.#speak().listeners;
+    return this.#ensureEmitter().listeners;
   }
 
   /**
@@ -275,9 +275,9 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
     return isHeld ? 'held' : 'in doubt';
   }
 
-  #speak(): HandleEmitter {
-    this.#voice ??= new HandleEmitter(this.#hold, this.#context.logger);
-    return this.#voice;
+  #ensureEmitter(): HandleEmitter {
+    this.#emitter ??= new HandleEmitter(this.#hold, this.#context.logger);
+    return this.#emitter;
   }
 
   #report(outcome: ReleaseOutcome): void {

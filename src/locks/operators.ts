@@ -81,14 +81,14 @@ export interface LockOperations {
 
 /** See `LockOperations.forceRelease`. */
 export async function forceRelease(pool: SessionPool, name: string, options: HoldersOptions): Promise<HoldersMeant> {
-  const order = { kind: 'force-release', name: checkName(name), ...checkHolders(options) } as const;
-  return holdersIn(await answerTo(pool, order), order);
+  const body = { kind: 'force-release', name: checkName(name), ...checkHolders(options) } as const;
+  return holdersIn(await answerTo(pool, body), body);
 }
 
 /** See `LockOperations.requestRevoke`. */
 export async function requestRevoke(pool: SessionPool, name: string, options: HoldersOptions): Promise<HoldersMeant> {
-  const order = { kind: 'request-revoke', name: checkName(name), ...checkHolders(options) } as const;
-  return holdersIn(await answerTo(pool, order), order);
+  const body = { kind: 'request-revoke', name: checkName(name), ...checkHolders(options) } as const;
+  return holdersIn(await answerTo(pool, body), body);
 }
 
 /** See `LockOperations.closeSession`. */
@@ -123,11 +123,11 @@ export const writeTarget =
 /** See `LockOperations.stealLock` and `LockOperations.stealWriteLock`. */
 export async function stealHold<H>(
   context: LockContext,
-  sought: (context: LockContext) => AcquireTarget<H>,
+  targetOf: (context: LockContext) => AcquireTarget<H>,
   options: OperatorOptions,
 ): Promise<H> {
   const { pool, now } = context;
-  const { name, parts, shown, handleOf } = sought(context);
+  const { name, parts, shown, handleOf } = targetOf(context);
   const mode = parts === undefined ? 'X' : 'W';
   const request = { kind: 'steal', name, mode, ...checkOperator(options, []) } as const;
   const params = { request, limitMs: pool.ttlMs };
@@ -140,8 +140,8 @@ export async function stealHold<H>(
   throw new BackendError(`${shown()}: a theft was answered busy`, { outcome: 'unknown' });
 }
 
-async function answerTo(pool: SessionPool, order: OperatorRequestBody): Promise<Answer> {
-  const outcome = await new Promise<ImmediateOutcome>((resolve) => pool.run(operatorRequestOf(order), resolve));
+async function answerTo(pool: SessionPool, body: OperatorRequestBody): Promise<Answer> {
+  const outcome = await new Promise<ImmediateOutcome>((resolve) => pool.run(operatorRequestOf(body), resolve));
   if (outcome.ok) return outcome.answer;
   throw withCallerStack(outcome.error);
 }

@@ -27,7 +27,7 @@ export function notifyWhenQueued(listener: QueueListener, name: string, logger: 
     if (isAsked) return;
     isAsked = true;
     const refresh = (): Promise<number | null> => queryPosition(ask).catch(rethrow);
-    const tell = (position: number | null): void => {
+    const notify = (position: number | null): void => {
       if (position === null) return;
       try {
         listener({ position, refresh });
@@ -35,7 +35,7 @@ export function notifyWhenQueued(listener: QueueListener, name: string, logger: 
         report(logger, { level: 'error', text: 'onQueued threw', err, about: { lock: name } });
       }
     };
-    refresh().then(tell, (err: unknown) => logger.warn({ err, lock: name }, 'a place in a queue was not told'));
+    refresh().then(notify, (err: unknown) => logger.warn({ err, lock: name }, 'a place in a queue was not told'));
   };
 }
 

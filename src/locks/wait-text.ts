@@ -36,7 +36,7 @@ function holdersText(holders: readonly LockHolder[]): string {
   return others === 0 ? named.join(' and ') : `${named.join(', ')} and ${others} more`;
 }
 
-/** The account is only a help, so an answer that cannot be read must not replace the error. */
+/** These details are optional, so an answer that cannot be read must not replace the error. */
 function decoded(locks: readonly unknown[]): ReturnType<typeof decodeLocks> {
   try {
     return decodeLocks(locks);

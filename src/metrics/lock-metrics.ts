@@ -72,7 +72,7 @@ export class LockMetrics {
     this.#contended += 1;
   }
 
-  endangered(): void {
+  countJeopardy(): void {
     this.#jeopardies += 1;
   }
 
@@ -93,11 +93,11 @@ export class LockMetrics {
   /** A lock was lost before its release was executed. Its duration has been recorded as that of a released hold. */
   lostInRelease(hold: MeasuredHold, error: LockLostError): void {
     this.#losses[error.reason] += 1;
-    this.tellLost(hold, error);
+    this.publishLoss(hold, error);
   }
 
   /** Publishes a loss. All holds that are lost together must have been marked before. */
-  tellLost({ name, token }: MeasuredHold, error: LockLostError): void {
+  publishLoss({ name, token }: MeasuredHold, error: LockLostError): void {
     if (!lostChannel.hasSubscribers) return;
     const message: LostMessage = { provider: this.provider, name, token, error };
     lostChannel.publish(message);

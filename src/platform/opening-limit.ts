@@ -2,7 +2,7 @@ import type { Clock, Timer } from './clock.ts';
 import { type Logger, report } from './logger.ts';
 
 /** After this time a silent call looks as if it hung. New clusters usually form in less. Milliseconds. */
-const patienceMs = 5_000;
+const warnAfterMs = 5_000;
 
 /** A call that opens a node or client, and waits for the cluster. */
 export interface Opening {
@@ -23,8 +23,8 @@ export function limitOpening(
   { clock, logger, readyTimeout, label, reason }: Opening,
   fail: (why: Error) => void,
 ): Timer {
-  const slow = clock.after(patienceMs, () => {
-    const text = `${reason(patienceMs).message}; still trying, for up to ${readyTimeout} ms`;
+  const slow = clock.after(warnAfterMs, () => {
+    const text = `${reason(warnAfterMs).message}; still trying, for up to ${readyTimeout} ms`;
     report(logger, { level: 'info', text, about: { label } });
   });
   const late = clock.after(readyTimeout, () => {

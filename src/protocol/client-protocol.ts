@@ -124,17 +124,17 @@ export const serverTuple = (message: ServerMessage): Value => {
       return [message.kind, message.session, message.counter];
     case 'taken': {
       const { name, token, by, isHandedOver } = message.taken;
-      const cells = [message.kind, message.session, name, token, ...interventionCells(by)];
+      const cells = [message.kind, message.session, name, token, ...operatorActionCells(by)];
       return isHandedOver === true ? [...cells, true] : cells;
     }
     case 'revoke': {
       const { name, token, by } = message.taken;
-      return [message.kind, message.session, name, token, ...interventionCells(by)];
+      return [message.kind, message.session, name, token, ...operatorActionCells(by)];
     }
     case 'contended':
       return [message.kind, message.session, message.hold.name, message.hold.token];
     case 'ended':
-      return [message.kind, message.session, message.end, ...(message.by ? interventionCells(message.by) : [])];
+      return [message.kind, message.session, message.end, ...(message.by ? operatorActionCells(message.by) : [])];
     case 'result':
       return [message.kind, message.id, message.json, message.appliedIndex];
     case 'replaced':
@@ -147,7 +147,7 @@ export const serverTuple = (message: ServerMessage): Value => {
   }
 };
 
-const interventionCells = ({ session, actor, reason }: OperatorAction): readonly Value[] => [session, actor, reason];
+const operatorActionCells = ({ session, actor, reason }: OperatorAction): readonly Value[] => [session, actor, reason];
 
 const queryTuple = (query: Query): readonly Value[] => {
   switch (query.kind) {

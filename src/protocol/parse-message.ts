@@ -258,7 +258,7 @@ const readServerBody = (kind: (typeof serverKinds)[number], fields: TupleReader)
       const session = fields.count();
       const name = fields.text(nameCharsMax);
       const token = fields.count();
-      const by = readIntervention(fields);
+      const by = readOperatorAction(fields);
       const isHandedOver = kind === 'taken' && fields.hasMore && fields.flag();
       return { kind, session, taken: isHandedOver ? { name, token, by, isHandedOver } : { name, token, by } };
     }
@@ -269,7 +269,7 @@ const readServerBody = (kind: (typeof serverKinds)[number], fields: TupleReader)
     case 'ended': {
       const session = fields.count();
       const end = fields.one(ends);
-      return fields.hasMore ? { kind, session, end, by: readIntervention(fields) } : { kind, session, end };
+      return fields.hasMore ? { kind, session, end, by: readOperatorAction(fields) } : { kind, session, end };
     }
     case 'result': {
       const id = fields.count();
@@ -291,7 +291,7 @@ const readHold = (fields: TupleReader): HoldName => {
   return { name, token: fields.count() };
 };
 
-const readIntervention = (fields: TupleReader): OperatorAction => {
+const readOperatorAction = (fields: TupleReader): OperatorAction => {
   const session = fields.count();
   const actor = fields.text(nameCharsMax);
   return { session, actor, reason: fields.text(nameCharsMax) };

@@ -165,7 +165,7 @@ export class Administration {
       try {
         return await this.#ask((done) => this.#gateway.administer(request, done));
       } catch (error) {
-        // A leader that worked on the request until it lost its office begins a new search.
+        // A leader that worked on the request until it stepped down begins a new search.
         if (this.#clock.now() - startedAt > leaderlessMsMax / 2) failingSince = this.#clock.now();
         if (!(error instanceof ConnectionError) || this.#clock.now() - failingSince >= leaderlessMsMax) throw error;
       }

@@ -64,7 +64,7 @@ export class Backups {
     if (typeof wait !== 'boolean') throw wrongType('restore({ wait }) must be true or false');
     if (typeof lines === 'string') throw wrongType('restore(lines): expected the lines one by one, not one string');
     const { readBackup, restoreParts } = await loadFormat();
-    const backup = await readBackup(this.#unhurried(lines));
+    const backup = await readBackup(this.#withPauses(lines));
     const until = this.#clock.now() + backup.head.sessionTtlMax;
     const moment = { restore: systemRandom.hex(16), nowMs: this.#clock.wall() };
     for (const part of restoreParts(backup, moment)) await this.#administration.restorePart(part);
@@ -90,7 +90,7 @@ export class Backups {
   }
 
   /** A node in this process must go on while a large backup is checked. */
-  async *#unhurried(lines: Iterable<string> | AsyncIterable<string>): AsyncGenerator<string, undefined> {
+  async *#withPauses(lines: Iterable<string> | AsyncIterable<string>): AsyncGenerator<string, undefined> {
     let count = 0;
     for await (const line of lines) {
       yield line;

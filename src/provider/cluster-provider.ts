@@ -53,7 +53,7 @@ const releaseTimeShare = 0.6;
  * Time limit for ending a session without holds. It is short because no other session waits for it: without a quorum,
  * the session expires after its TTL.
  */
-const idleGoodbyeMs = 250;
+const idleCloseMs = 250;
 
 /** The calls of a provider that concern the cluster itself, and the end of the provider. */
 export abstract class ClusterProvider extends EventSource<ProviderEvents> {
@@ -224,7 +224,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
     const refusal = this.#refusal;
     if (refusal !== undefined) return Promise.reject(refusal);
     const { gateway, pool } = this.#parts;
-    const end = pool.beginQuestion();
+    const end = pool.beginQuery();
     return new Promise<QueryOutcome>((resolve) => gateway.query(query, resolve)).then((outcome) => {
       end();
       if (outcome.ok) return { value: outcome.value, appliedIndex: outcome.appliedIndex };
@@ -267,9 +267,9 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
     const { pool, clock, closeTimeout, shutDown } = this.#parts;
     const until = clock.now() + closeTimeout;
     // The rest of `closeTimeout` is reserved for handing over leadership and for closing files.
-    const goodbyeMs = pool.isIdle ? Math.min(idleGoodbyeMs, closeTimeout) : closeTimeout * releaseTimeShare;
+    const sessionCloseMs = pool.isIdle ? Math.min(idleCloseMs, closeTimeout) : closeTimeout * releaseTimeShare;
     await new Promise<void>((resolve) => {
-      const timer = clock.after(goodbyeMs, resolve);
+      const timer = clock.after(sessionCloseMs, resolve);
       pool.close(() => {
         timer.cancel();
         resolve();

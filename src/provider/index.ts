@@ -1,4 +1,7 @@
-/** The API that all providers have in common, and those that need no node in this process. Commands that need no node load only this. */
+/**
+ * The API that nodes and clients have in common, and the providers that use a connection. It imports no node, so
+ * programs that only connect do not load one.
+ */
 
 export type { ServingNode } from '../client/index.ts';
 export {

@@ -4,11 +4,11 @@ import type { FrameBatcher, ServerMessage } from '../protocol/index.ts';
 
 export interface ClientQueriesDeps {
   readonly node: Pick<Gateway, 'query'>;
-  readonly outlet: Pick<FrameBatcher, 'isSlow'>;
+  readonly batcher: Pick<FrameBatcher, 'isSlow'>;
   readonly send: (message: ServerMessage) => void;
 }
 
-interface Question {
+interface PendingQuery {
   readonly id: number;
   readonly query: Query;
 }
@@ -28,17 +28,17 @@ export class ClientQueries {
   readonly #deps: ClientQueriesDeps;
   #open = 0;
   /** Queries with long answers that wait for their turn. */
-  readonly #waiting: Question[] = [];
+  readonly #waiting: PendingQuery[] = [];
   #isListing = false;
   #isClosed = false;
-  readonly #answers: { readonly question: Question; readonly outcome: QueryOutcome }[] = [];
+  readonly #answers: { readonly pending: PendingQuery; readonly outcome: QueryOutcome }[] = [];
 
   constructor(deps: ClientQueriesDeps) {
     this.#deps = deps;
   }
 
   ask(id: number, query: Query): void {
-    const bad = troubleWith(query);
+    const bad = whyInvalid(query);
     if (bad !== undefined) return this.#fail(id, { code: 'INVALID_ARGUMENT', text: bad });
     if (this.#open >= openMax) {
       return this.#fail(id, { code: 'OVERLOADED', text: 'this client asks faster than it reads' });
@@ -62,28 +62,28 @@ export class ClientQueries {
   }
 
   #listNext(): void {
-    if (this.#isListing || this.#deps.outlet.isSlow) return;
+    if (this.#isListing || this.#deps.batcher.isSlow) return;
     const next = this.#waiting.shift();
     if (next === undefined) return;
     this.#isListing = true;
     this.#lookUp(next);
   }
 
-  #lookUp(question: Question): void {
-    this.#deps.node.query(question.query, (outcome) => {
+  #lookUp(pending: PendingQuery): void {
+    this.#deps.node.query(pending.query, (outcome) => {
       if (this.#isClosed) return;
-      this.#answers.push({ question, outcome });
+      this.#answers.push({ pending, outcome });
       this.#answerOn();
     });
   }
 
   #answerOn(): void {
-    while (!this.#deps.outlet.isSlow) {
+    while (!this.#deps.batcher.isSlow) {
       const next = this.#answers.shift();
       if (next === undefined) break;
       this.#open -= 1;
-      if (isLong(next.question.query)) this.#isListing = false;
-      this.#answer(next.question.id, next.outcome);
+      if (isLong(next.pending.query)) this.#isListing = false;
+      this.#answer(next.pending.id, next.outcome);
     }
     this.#listNext();
   }
@@ -105,7 +105,7 @@ export class ClientQueries {
 const isLong = (query: Query): boolean =>
   query.kind === 'list' ? query.limit > 0 : query.kind === 'sessions' || query.kind === 'backup';
 
-const troubleWith = (query: Query): string | undefined => {
+const whyInvalid = (query: Query): string | undefined => {
   if (query.kind === 'inspect' || query.kind === 'verify' || query.kind === 'register') {
     const bad = validateName(query.name);
     return bad === undefined ? undefined : `the name is ${bad}`;

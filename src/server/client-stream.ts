@@ -43,7 +43,7 @@ export interface ClientStreamDeps {
   /** Whether the client knows the answers about permissions. Release 0.1.0 does not. */
   readonly knowsDenials: boolean;
   /** Closes the stream because of a protocol error, and logs why. */
-  readonly expel: (why: string) => void;
+  readonly disconnect: (why: string) => void;
 }
 
 /**
@@ -80,39 +80,39 @@ export class ClientStream {
   readonly #denied = new DeniedRequests();
   #replacements = 0;
   #requests = 0;
-  readonly #outlet: FrameBatcher;
-  readonly #questions: ClientQueries;
+  readonly #batcher: FrameBatcher;
+  readonly #queries: ClientQueries;
   #isClosed = false;
-  #isExpelled = false;
+  #isDisconnected = false;
 
   constructor(deps: ClientStreamDeps) {
     this.#deps = deps;
-    this.#outlet = new FrameBatcher(deps.channel, deps.clock);
+    this.#batcher = new FrameBatcher(deps.channel, deps.clock);
     const send = (message: ServerMessage): void => this.#send(message);
     const node = new VisibleQueries(deps.node, (name) => deps.permissions.maySee(name));
-    this.#questions = new ClientQueries({ node, outlet: this.#outlet, send });
+    this.#queries = new ClientQueries({ node, batcher: this.#batcher, send });
   }
 
   receive(frame: Value): void {
     const bodies = messagesOf(frame);
-    if (bodies === undefined) return this.#expel('a frame is a list of messages');
+    if (bodies === undefined) return this.#disconnect('a frame is a list of messages');
     for (const body of bodies) {
-      if (this.#isClosed || this.#isExpelled) return;
+      if (this.#isClosed || this.#isDisconnected) return;
       const message = parseClientMessage(body);
-      if (message.kind === 'bad') this.#expel(message.bad);
+      if (message.kind === 'bad') this.#disconnect(message.bad);
       else this.#carryOut(message);
     }
   }
 
   drained(): void {
-    this.#outlet.drained();
-    this.#questions.drained();
+    this.#batcher.drained();
+    this.#queries.drained();
   }
 
   closed(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#questions.close();
+    this.#queries.close();
     const { node } = this.#deps;
     for (const timer of this.#timers) timer.cancel();
     for (const { nonce, listener } of this.#openings.values()) node.forgetOpening(nonce, listener);
@@ -123,7 +123,7 @@ export class ClientStream {
     this.#sessions.clear();
   }
 
-  tell(view: ClusterView): void {
+  sendView(view: ClusterView): void {
     this.#send({ kind: 'cluster', view });
   }
 
@@ -146,7 +146,7 @@ export class ClientStream {
         if (this.#sessions.has(message.session)) node.end(message.session);
         return;
       case 'query':
-        return this.#questions.ask(message.id, message.query);
+        return this.#queries.ask(message.id, message.query);
       case 'replace':
         return this.#administer(message.id, (done) => node.replace(message.nodeId, done));
       case 'admin':
@@ -191,7 +191,7 @@ export class ClientStream {
   #open({ id, nonce, ttlMs, label }: ClientMessage & { readonly kind: 'open' }): void {
     const { node } = this.#deps;
     const command = parseCommand(commandTuple({ kind: 'open', nonce, ttlMs, home: undefined, label }));
-    if (command.kind === 'malformed') return this.#expel(command.reason);
+    if (command.kind === 'malformed') return this.#disconnect(command.reason);
     const known = this.#openings.size + this.#attaching.size + this.#sessions.size;
     if (this.#openings.size >= limits.openings || known >= limits.sessions) {
       const text = `this client has ${known} sessions, at most ${limits.sessions} are allowed, and ${limits.openings} being opened: one ends when nothing is held or awaited in it any more`;
@@ -212,7 +212,7 @@ export class ClientStream {
     if (this.#sessions.has(session)) return this.#send({ kind: 'attached', session });
     if (this.#attaching.has(session)) return;
     if (this.#attaching.size + this.#sessions.size >= limits.sessions) {
-      return this.#expel('it attaches to too many sessions');
+      return this.#disconnect('it attaches to too many sessions');
     }
     this.#attaching.add(session);
     this.#tryAttach(session, nonce, false);
@@ -351,7 +351,7 @@ export class ClientStream {
     // A node that stops reports its sessions as unknown, but they may exist in the cluster. The client then asks
     // another node.
     if (end === 'unknown') {
-      this.#outlet.flush();
+      this.#batcher.flush();
       return this.#deps.channel.close();
     }
     this.#sessions.delete(session);
@@ -370,12 +370,12 @@ export class ClientStream {
   }
 
   #send(message: ServerMessage): void {
-    if (!this.#isClosed) this.#outlet.send(serverTuple(message), message.kind === 'result');
+    if (!this.#isClosed) this.#batcher.send(serverTuple(message), message.kind === 'result');
   }
 
   /** Closes the stream. Messages after the malformed one are ignored. */
-  #expel(why: string): void {
-    this.#isExpelled = true;
-    this.#deps.expel(why);
+  #disconnect(why: string): void {
+    this.#isDisconnected = true;
+    this.#deps.disconnect(why);
   }
 }

@@ -25,7 +25,7 @@ export interface LockServiceOptions {
 }
 
 /** How often changes of the leader and the members are looked for, in milliseconds. */
-const lookMs = 100;
+const pollIntervalMs = 100;
 
 /** How often protocol errors are logged at most, in milliseconds. */
 const noticeMs = 60_000;
@@ -40,7 +40,7 @@ export class LockService implements ClientAcceptor {
   readonly #streams = new Map<ClientStream, ClientChannel>();
   /** Clients that connected before this node belonged to a cluster. They do not know the cluster id. */
   readonly #early = new Set<ClientChannel>();
-  #told = '';
+  #lastViewJson = '';
   #timer: Timer | undefined;
   /** When each kind of denial was logged last. */
   readonly #deniedAt = new Map<string, number>();
@@ -79,13 +79,13 @@ export class LockService implements ClientAcceptor {
   /** Tells all clients at once if the leader, the members or the readiness of the node have changed. */
   announce(): void {
     const node = this.#options.node();
-    if (!this.#isClosed && node !== undefined) this.#tellChange(node);
+    if (!this.#isClosed && node !== undefined) this.#broadcastView(node);
   }
 
   /** Closes all streams. Clients first receive the latest members, so that they can connect to another node. */
   close(): void {
     const node = this.#options.node();
-    if (!this.#isClosed && node !== undefined && this.#streams.size > 0) this.#tellChange(node);
+    if (!this.#isClosed && node !== undefined && this.#streams.size > 0) this.#broadcastView(node);
     this.#isClosed = true;
     this.#timer?.cancel();
     for (const channel of [...this.#streams.values()]) channel.close();
@@ -100,13 +100,13 @@ export class LockService implements ClientAcceptor {
       clock: this.#options.clock,
       permissions: new ClientPermissions({ access, credentials: proof ?? {}, denied }),
       knowsDenials: (levels?.max ?? firstLevel) > firstLevel,
-      expel: (why) => this.#expel(channel, why),
+      disconnect: (why) => this.#disconnect(channel, why),
     });
     this.#streams.set(stream, channel);
     this.#options.clock.soon(() => {
-      if (this.#streams.has(stream) && !this.#tellChange(node)) stream.tell(viewOf(node));
+      if (this.#streams.has(stream) && !this.#broadcastView(node)) stream.sendView(viewOf(node));
     });
-    this.#timer ??= this.#options.clock.after(lookMs, () => this.#look(node));
+    this.#timer ??= this.#options.clock.after(pollIntervalMs, () => this.#poll(node));
     return {
       receive: (body) => stream.receive(body),
       drained: () => stream.drained(),
@@ -119,12 +119,12 @@ export class LockService implements ClientAcceptor {
   }
 
   /** Tells all clients if the leader or the members have changed. */
-  #look(node: ServingNode): void {
+  #poll(node: ServingNode): void {
     this.#timer = undefined;
     if (this.#isClosed || this.#streams.size === 0) return;
     if (node.status().clusterId !== undefined) this.#endEarly();
-    this.#tellChange(node);
-    this.#timer = this.#options.clock.after(lookMs, () => this.#look(node));
+    this.#broadcastView(node);
+    this.#timer = this.#options.clock.after(pollIntervalMs, () => this.#poll(node));
   }
 
   /**
@@ -136,12 +136,12 @@ export class LockService implements ClientAcceptor {
   }
 
   /** Sends the view to all clients if it has changed. Returns false if it has not. */
-  #tellChange(node: ServingNode): boolean {
+  #broadcastView(node: ServingNode): boolean {
     const view = viewOf(node);
-    const told = JSON.stringify(view);
-    if (told === this.#told) return false;
-    this.#told = told;
-    for (const stream of this.#streams.keys()) stream.tell(view);
+    const viewJson = JSON.stringify(view);
+    if (viewJson === this.#lastViewJson) return false;
+    this.#lastViewJson = viewJson;
+    for (const stream of this.#streams.keys()) stream.sendView(view);
     return true;
   }
 
@@ -153,7 +153,7 @@ export class LockService implements ClientAcceptor {
     this.#options.logger.warn({ reason: text }, 'a client was denied permission');
   }
 
-  #expel(channel: ClientChannel, why: string): void {
+  #disconnect(channel: ClientChannel, why: string): void {
     const now = this.#options.clock.now();
     if (now - this.#noticedAt >= noticeMs) {
       this.#noticedAt = now;

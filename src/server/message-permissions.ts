@@ -12,7 +12,7 @@ export interface Need {
 const free: readonly Need[] = [];
 
 /**
- * The permissions that a client needs for a message. Whatever gives something up is free: rights that are taken away must
+ * The permissions that a client needs for a message. Releases and cancels need none: rights that are taken away must
  * never keep a lock from being released.
  */
 export function needsOf(message: ClientMessage): readonly Need[] {

@@ -106,7 +106,7 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     switch (this.#state) {
       case 'asleep':
         this.#deps.left(this);
-        return this.#settle({ kind: 'given-up', why: this.#why, outcome: 'not-applied', isUnasked: true });
+        return this.#settle({ kind: 'given-up', why: this.#why, outcome: 'not-applied', isUnsent: true });
       case 'parked':
         session?.unpark(this);
         this.#putBack();
@@ -117,7 +117,7 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
         if (session?.isOpen !== true) return this.#settle(this.#givenUp('unknown'));
         this.#state = 'cancelling';
         this.#timer?.cancel();
-        if (why.kind === 'timeout') this.#survey = this.#look(session);
+        if (why.kind === 'timeout') this.#survey = this.#startSurvey(session);
         new Cancellation(session, this.#sequence, this);
         return;
       case 'cancelling':
@@ -252,7 +252,7 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     return { kind: 'given-up', why: this.#why, outcome, wait: this.#survey };
   }
 
-  #look(session: AcquiringSession): WaitSurvey {
+  #startSurvey(session: AcquiringSession): WaitSurvey {
     const { request } = this.#params;
     const parts = partsOf(request);
     const names = parts.length === 0 ? [nameOf(request)] : parts.map(({ name }) => name);

@@ -4,7 +4,7 @@ import type { Gateway } from '../gateway/index.ts';
 /** A hold whose handle listens for `contended`, or that callers of this process share. */
 export interface WatchedHold extends HoldName {
   /** A request waits for the lock. */
-  tellContended(): void;
+  emitContended(): void;
 }
 
 /** The holds of one session that are told when a request waits for them. */
@@ -32,8 +32,8 @@ export class ContentionSubscriptions {
     this.#gateway.unwatchHold(session, nameOf(hold));
   }
 
-  tell({ token }: HoldName): void {
-    for (const hold of this.#at(token)) hold.tellContended();
+  emit({ token }: HoldName): void {
+    for (const hold of this.#at(token)) hold.emitContended();
   }
 
   #at(token: number): readonly WatchedHold[] {

@@ -77,7 +77,7 @@ export class Hold {
   readonly permits: number;
   readonly owner: string | undefined;
   readonly options: HoldOptions | undefined;
-  /** The how-manyth holder under this token: 1, or more if callers of this process share the hold. */
+  /** The number of this holder under its token: 1, or more if callers of this process share the hold. */
   readonly turn: number;
   /** When this process learned of the grant, on the monotonic clock. */
   readonly since: number;
@@ -276,7 +276,7 @@ export class Hold {
     const conversion = this.#conversion;
     conversion?.giveUp({ kind: 'abort', reason: this.#loss });
     this.#session.giveBack(this, conversion);
-    this.tell('lost');
+    this.emit('lost');
   }
 
   /**
@@ -299,26 +299,26 @@ export class Hold {
   }
 
   /** Called by the session only. */
-  tell(event: 'jeopardy' | 'recovered' | 'lost'): void {
+  emit(event: 'jeopardy' | 'recovered' | 'lost'): void {
     const loss = this.#loss;
     if (event !== 'lost') {
       if (this.#state === 'held') this.#listener?.[event](this.#session.remainingMs);
     } else if (loss !== undefined) {
       this.#listener?.lost(loss);
-      this.#session.metrics.tellLost(this, loss);
+      this.#session.metrics.publishLoss(this, loss);
       this.#sharing?.ended();
     }
   }
 
   /** Called by the session only. */
-  tellRevoke(by: ForcedBy): void {
+  emitRevoke(by: ForcedBy): void {
     if (this.#state !== 'held') return;
     this.#sharing?.revokeRequested();
     this.#listener?.revokeRequested?.(by);
   }
 
   /** Called by the session, and by a shared hold if callers of this process wait. */
-  tellContended(): void {
+  emitContended(): void {
     if (this.#state === 'held') this.#listener?.contended?.();
   }
 

@@ -18,9 +18,9 @@ export type OperatorRequestBody = Extract<RequestBody, { readonly kind: Operator
  * Parameters for the request of an administrator. It cannot be cancelled: after an unknown outcome, check before
  * repeating.
  */
-export const operatorRequestOf = (order: OperatorRequestBody): ImmediateRequestParams => ({
-  asks: order,
-  undone: `the ${order.kind} was not confirmed`,
+export const operatorRequestOf = (body: OperatorRequestBody): ImmediateRequestParams => ({
+  asks: body,
+  undone: `the ${body.kind} was not confirmed`,
 });
 
 /** The answer of the cluster, or why there is none. */

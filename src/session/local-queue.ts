@@ -19,7 +19,7 @@ interface ClusterRequest {
   /** Asks for its position in the cluster's queue. Set once the cluster has said that it waits. */
   askPosition?: AskPosition;
   /** The last caller has given up, and the request with it. The caller gets its outcome. */
-  leaver?: LocalWaiter;
+  lastWaiter?: LocalWaiter;
 }
 
 /**
@@ -48,7 +48,7 @@ export class LocalQueue implements TurnQueue {
     const isFirst = this.#waiters.size === 1;
     if (this.#shared === undefined && this.#asked === undefined) return this.#ask();
     // Until the cluster has answered, nobody knows whether the others wait for long.
-    if (this.#shared !== undefined || this.#asked?.askPosition !== undefined) this.#tellQueued([waiter]);
+    if (this.#shared !== undefined || this.#asked?.askPosition !== undefined) this.#notifyQueued([waiter]);
     if (isFirst) this.#shared?.joined();
   }
 
@@ -61,9 +61,9 @@ export class LocalQueue implements TurnQueue {
       return;
     }
     this.#asked = undefined;
-    asked.leaver = waiter;
+    asked.lastWaiter = waiter;
     asked.acquisition?.giveUp(why);
-    this.#tidy();
+    this.#closeIfIdle();
   }
 
   /**
@@ -77,7 +77,7 @@ export class LocalQueue implements TurnQueue {
   ended(): void {
     this.#shared = undefined;
     if (this.isWaitedFor) this.#ask();
-    this.#tidy();
+    this.#closeIfIdle();
   }
 
   #ask(): void {
@@ -85,14 +85,14 @@ export class LocalQueue implements TurnQueue {
     this.#asked = asked;
     const onQueued = (askPosition: AskPosition): void => {
       asked.askPosition = askPosition;
-      this.#tellQueued(this.#waiters);
+      this.#notifyQueued(this.#waiters);
     };
     const params = { request: this.#request, onQueued, limitMs: undefined };
     asked.acquisition = this.#deps.acquire(params, (outcome) => this.#answered(asked, outcome));
   }
 
   #answered(asked: ClusterRequest, outcome: AcquireOutcome): void {
-    if (asked.leaver !== undefined) return asked.leaver.settle(outcome);
+    if (asked.lastWaiter !== undefined) return asked.lastWaiter.settle(outcome);
     this.#asked = undefined;
     if (outcome.kind === 'granted') {
       const { hold } = outcome;
@@ -101,11 +101,11 @@ export class LocalQueue implements TurnQueue {
       const wasQueued = asked.askPosition !== undefined;
       this.#shared = new SharedHold(hold, { queue: this, clock: this.#deps.clock, wasQueued });
       this.#grant(hold);
-      return this.#tellQueued(this.#waiters);
+      return this.#notifyQueued(this.#waiters);
     }
     const refused = [...this.#waiters];
     this.#waiters.clear();
-    this.#tidy();
+    this.#closeIfIdle();
     for (const waiter of refused) waiter.settle(outcome);
   }
 
@@ -117,21 +117,21 @@ export class LocalQueue implements TurnQueue {
     next.settle({ kind: 'granted', hold, others: [] });
   }
 
-  #tellQueued(waiters: Iterable<LocalWaiter>): void {
+  #notifyQueued(waiters: Iterable<LocalWaiter>): void {
     for (const waiter of waiters) waiter.queued((done) => this.#askPosition(waiter, done));
   }
 
   /** Callers that are ahead in this process count, and requests that are ahead in the cluster. */
   #askPosition(waiter: LocalWaiter, done: Parameters<AskPosition>[0]): void {
     const ahead = [...this.#waiters].indexOf(waiter);
-    const tell = (position: number | null): void => done({ ok: true, value: position, appliedIndex: 0 });
-    if (ahead < 0) return tell(null);
+    const answer = (position: number | null): void => done({ ok: true, value: position, appliedIndex: 0 });
+    if (ahead < 0) return answer(null);
     const ask = this.#asked?.askPosition;
-    if (ask === undefined) return tell(ahead + 1);
-    ask((outcome) => (outcome.ok ? tell(ahead + Number(outcome.value ?? 1)) : done(outcome)));
+    if (ask === undefined) return answer(ahead + 1);
+    ask((outcome) => (outcome.ok ? answer(ahead + Number(outcome.value ?? 1)) : done(outcome)));
   }
 
-  #tidy(): void {
+  #closeIfIdle(): void {
     if (this.#shared === undefined && this.#asked === undefined) this.#deps.empty();
   }
 }

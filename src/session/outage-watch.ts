@@ -2,7 +2,7 @@ import type { Failure, Gateway } from '../gateway/index.ts';
 import { type Clock, type Logger, report, type Timer } from '../platform/index.ts';
 
 /** How long the cluster must be unreachable before that is logged, in milliseconds. Longer than an election. */
-const patienceMs = 5_000;
+const warnAfterMs = 5_000;
 
 export interface OutageWatchDeps {
   readonly clock: Clock;
@@ -31,7 +31,7 @@ interface Delay {
 export class OutageWatch {
   readonly #deps: OutageWatchDeps;
   #timer: Timer | undefined;
-  #questions = 0;
+  #openQueries = 0;
   /** Whether there was a delay at the last check. */
   #wasOut = false;
   #reported: Delay | undefined;
@@ -43,15 +43,15 @@ export class OutageWatch {
 
   /** A request starts to wait. */
   begin(): void {
-    if (!this.#isClosed) this.#timer ??= this.#deps.clock.after(patienceMs, () => this.#look());
+    if (!this.#isClosed) this.#timer ??= this.#deps.clock.after(warnAfterMs, () => this.#check());
   }
 
   /** A query, which needs no session, starts to wait. Call the returned function when it is answered. */
-  beginQuestion(): () => void {
-    this.#questions += 1;
+  beginQuery(): () => void {
+    this.#openQueries += 1;
     this.begin();
     return () => {
-      this.#questions -= 1;
+      this.#openQueries -= 1;
     };
   }
 
@@ -60,23 +60,26 @@ export class OutageWatch {
     this.#timer?.cancel();
   }
 
-  #look(): void {
+  #check(): void {
     this.#timer = undefined;
     const { outage, isOpening, gateway } = this.#deps;
     const found = outage();
     if (found !== undefined) {
-      this.#judge({ text: `a cluster that cannot be reached: ${found.text}`, end: 'the cluster can be reached again' });
+      this.#logChange({
+        text: `a cluster that cannot be reached: ${found.text}`,
+        end: 'the cluster can be reached again',
+      });
     } else if (isOpening()) {
       gateway.query({ kind: 'status' }, (answer) =>
-        this.#judge(answer.ok && isSealed(answer.value) ? seal : undefined),
+        this.#logChange(answer.ok && isSealed(answer.value) ? seal : undefined),
       );
-    } else this.#judge(undefined);
+    } else this.#logChange(undefined);
   }
 
-  #judge(found: Delay | undefined): void {
+  #logChange(found: Delay | undefined): void {
     if (this.#isClosed) return;
     const { isWaiting, logger, label } = this.#deps;
-    const waits = this.#questions > 0 || isWaiting();
+    const waits = this.#openQueries > 0 || isWaiting();
     if (found === undefined && this.#reported !== undefined) {
       logger.info({ label }, this.#reported.end);
       this.#reported = undefined;

@@ -17,16 +17,16 @@ interface ReleasingHold {
 /** The unconfirmed releases of a session. All have the same time limit, so one timer serves all. */
 export class PendingReleases {
   readonly #clock: Clock;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   readonly #metrics: LockMetrics;
   /** In the order of the calls, which is also the order of their time limits. */
   readonly #open = new Set<PendingRelease>();
   #isArmed = false;
 
-  /** After `patienceMs` a release is reported as `unknown`. Its request continues after that. */
-  constructor(clock: Clock, patienceMs: number, metrics: LockMetrics) {
+  /** After `timeoutMs` a release is reported as `unknown`. Its request continues after that. */
+  constructor(clock: Clock, timeoutMs: number, metrics: LockMetrics) {
     this.#clock = clock;
-    this.#patienceMs = patienceMs;
+    this.#timeoutMs = timeoutMs;
     this.#metrics = metrics;
   }
 
@@ -34,13 +34,13 @@ export class PendingReleases {
   expect(hold: ReleasingHold, done: (outcome: ReleaseOutcome) => void): PendingRelease {
     const now = this.#clock.now();
     this.#metrics.released(hold.mode, now - hold.since);
-    const release = new PendingRelease(hold, now + this.#patienceMs, (outcome) => {
+    const release = new PendingRelease(hold, now + this.#timeoutMs, (outcome) => {
       if (!this.#open.delete(release)) return;
       if (outcome.kind === 'lost') this.#metrics.lostInRelease(hold, outcome.error);
       done(outcome);
     });
     this.#open.add(release);
-    if (!this.#isArmed) this.#arm(this.#patienceMs);
+    if (!this.#isArmed) this.#arm(this.#timeoutMs);
     return release;
   }
 
@@ -62,10 +62,10 @@ export class PendingReleases {
 
   #arm(ms: number): void {
     this.#isArmed = true;
-    this.#clock.after(ms, () => this.#look());
+    this.#clock.after(ms, () => this.#sweep());
   }
 
-  #look(): void {
+  #sweep(): void {
     this.#isArmed = false;
     const now = this.#clock.now();
     for (const release of this.#open) {

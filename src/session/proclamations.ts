@@ -20,9 +20,9 @@ interface ProclaimBatch {
 }
 
 interface Caller {
-  readonly tell: ProclaimCallback;
+  readonly settle: ProclaimCallback;
   /** The request was sent, so its outcome is unknown until it is answered. */
-  isAsked: boolean;
+  isSent: boolean;
 }
 
 /**
@@ -46,16 +46,16 @@ export class Proclamations implements ReplyHandler {
     const { value, limitMs } = params;
     const timer = this.#session.after(limitMs, () => {
       const text = `the value of ${this.#shown} was not confirmed within ${limitMs} ms`;
-      caller.tell(new TimeoutError(text, { outcome: caller.isAsked ? 'unknown' : 'not-applied' }));
+      caller.settle(new TimeoutError(text, { outcome: caller.isSent ? 'unknown' : 'not-applied' }));
     });
     let isDone = false;
-    const tell: ProclaimCallback = (error) => {
+    const settle: ProclaimCallback = (error) => {
       timer.cancel();
       if (isDone) return;
       isDone = true;
       done(error);
     };
-    const caller: Caller = { tell, isAsked: false };
+    const caller: Caller = { settle, isSent: false };
     this.#next ??= { value, callers: [] };
     this.#next.value = value;
     this.#next.callers.push(caller);
@@ -73,7 +73,7 @@ export class Proclamations implements ReplyHandler {
     this.#settle(errorOf('unknown'));
     const next = this.#next;
     this.#next = undefined;
-    for (const { tell } of next?.callers ?? []) tell(errorOf('not-applied'));
+    for (const { settle } of next?.callers ?? []) settle(errorOf('not-applied'));
   }
 
   #begin(): void {
@@ -84,14 +84,14 @@ export class Proclamations implements ReplyHandler {
     const { name, token, isGone } = this.#hold;
     // The hold has ended since the call, so there is nothing to update.
     if (isGone || !this.#session.isOpen) return this.#settle(this.#gone);
-    for (const caller of round.callers) caller.isAsked = true;
+    for (const caller of round.callers) caller.isSent = true;
     this.#session.ask({ kind: 'proclaim', name, token, metadata: round.value }, this);
   }
 
   #settle(error: LockError | RangeError | undefined): void {
     const round = this.#underWay;
     this.#underWay = undefined;
-    for (const { tell } of round?.callers ?? []) tell(error);
+    for (const { settle } of round?.callers ?? []) settle(error);
   }
 
   #errorOf(answer: Answer): LockError | RangeError {

@@ -53,7 +53,7 @@ export type NotGranted =
       readonly outcome: LockOutcome;
       readonly wait?: WaitReport | undefined;
       /** The request was never sent, because there was no session yet. */
-      readonly isUnasked?: boolean;
+      readonly isUnsent?: boolean;
       /** The caller was to share a hold, and the cluster has not granted it yet. */
       readonly isUngranted?: boolean;
     }

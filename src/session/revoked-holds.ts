@@ -24,7 +24,7 @@ export class RevokedHolds {
   }
 
   /** Handles a revocation. `isQuiet`: no request is open, so no grant can still arrive. */
-  hear(revoked: RevokedHold, isQuiet: boolean): void {
+  receive(revoked: RevokedHold, isQuiet: boolean): void {
     const holds = [...this.#holds].filter(({ token }) => token === revoked.token);
     if (holds.length > 0) this.#lose(holds, revoked);
     else if (this.#releases.lose(revoked.token, revocationCause(revoked))) return;
@@ -51,6 +51,6 @@ export class RevokedHolds {
       hold.markLost(revocationCause(revoked));
     }
     this.#acknowledge(revoked);
-    for (const hold of holds) hold.tell('lost');
+    for (const hold of holds) hold.emit('lost');
   }
 }

@@ -79,7 +79,7 @@ export class SessionPool implements OutageSource {
 
   constructor(options: SessionPoolOptions) {
     this.#options = options;
-    const { clock, gateway, label, logger, outage: trouble } = options;
+    const { clock, gateway, label, logger, outage } = options;
     this.metrics = new LockMetrics(clock);
     // Each caller is measured, so the requests that stand for them are not.
     const unread = new LockMetrics(clock);
@@ -88,9 +88,9 @@ export class SessionPool implements OutageSource {
       acquire: (params, done) =>
         this.#start(params, { clock, gateway, metrics: unread, startedAt: clock.now(), done, left: this.#left }),
     });
-    if (logger === undefined || trouble === undefined) return;
+    if (logger === undefined || outage === undefined) return;
     this.#outage = new OutageWatch({
-      ...{ clock, label, logger, gateway, outage: trouble },
+      ...{ clock, label, logger, gateway, outage },
       isWaiting: () => this.openRequests > 0,
       isOpening: () => this.#waiting.size > 0,
     });
@@ -101,8 +101,8 @@ export class SessionPool implements OutageSource {
   }
 
   /** A query, which needs no session, starts to wait. Call the returned function when it is answered. */
-  beginQuestion(): () => void {
-    return this.#outage?.beginQuestion() ?? (() => undefined);
+  beginQuery(): () => void {
+    return this.#outage?.beginQuery() ?? (() => undefined);
   }
 
   get ttlMs(): number {
@@ -185,16 +185,16 @@ export class SessionPool implements OutageSource {
     return surveyHolders(this.#options.gateway, this.#options.clock, names);
   }
 
-  /** Calls `tell` when the pool is closed or has failed. The returned function removes the callback. */
-  whenStopped(tell: () => void): () => void {
-    this.#onStop.add(tell);
-    return () => this.#onStop.delete(tell);
+  /** Calls `listener` when the pool is closed or has failed. The returned function removes the callback. */
+  whenStopped(listener: () => void): () => void {
+    this.#onStop.add(listener);
+    return () => this.#onStop.delete(listener);
   }
 
-  /** Calls `tell` when no more locks will be granted. The returned function removes the callback. */
-  whenRetiring(tell: () => void): () => void {
-    this.#onRetire.add(tell);
-    return () => this.#onRetire.delete(tell);
+  /** Calls `listener` when no more locks will be granted. The returned function removes the callback. */
+  whenRetiring(listener: () => void): () => void {
+    this.#onRetire.add(listener);
+    return () => this.#onRetire.delete(listener);
   }
 
   /**
@@ -204,10 +204,10 @@ export class SessionPool implements OutageSource {
   retire(done: () => void): void {
     this.#isRetiring = true;
     this.#whenIdle = done;
-    for (const tell of [...this.#onRetire]) tell();
+    for (const listener of [...this.#onRetire]) listener();
     for (const each of this.#takeAsleep()) each.refuse(new ShuttingDownError(retiring));
     for (const session of [...this.#known]) session.retire(true);
-    this.#tellWhenIdle();
+    this.#notifyIfIdle();
   }
 
   /** A reentrant acquire must use the session that has the owner's hold, even if new requests use another one. */
@@ -218,17 +218,17 @@ export class SessionPool implements OutageSource {
     return [...this.#known].find((session) => session.isOpen && session.holdsFor(owner, name));
   }
 
-  #admit(applicant: SessionWaiter, entered?: Session | undefined): void {
+  #admit(waiter: SessionWaiter, entered?: Session | undefined): void {
     this.#outage?.begin();
     const session = entered ?? this.#usable();
     const refusal = this.#options.gateway.refusal();
-    if (this.#refusal !== undefined) applicant.refuse(this.#refusal('not-applied'));
-    else if (refusal !== undefined) applicant.refuse(errorFor(refusal, { outcome: 'not-applied' }));
+    if (this.#refusal !== undefined) waiter.refuse(this.#refusal('not-applied'));
+    else if (refusal !== undefined) waiter.refuse(errorFor(refusal, { outcome: 'not-applied' }));
     else if (this.openRequests >= openRequestsMax) {
-      applicant.refuse(new OverloadedError(`more than ${openRequestsMax} requests of this process are open`));
-    } else if (session?.isOpen === true) applicant.begin(session);
+      waiter.refuse(new OverloadedError(`more than ${openRequestsMax} requests of this process are open`));
+    } else if (session?.isOpen === true) waiter.begin(session);
     else {
-      this.#waiting.add(applicant);
+      this.#waiting.add(waiter);
       if (session === undefined) this.#open();
     }
   }
@@ -242,7 +242,7 @@ export class SessionPool implements OutageSource {
       new ShuttingDownError('this node or client is closed', { outcome });
     this.#stop('closed', 'this node or client was closed', refuse);
     this.#whenGone = done;
-    this.#tellWhenGone();
+    this.#notifyIfGone();
   }
 
   /** The node has stopped. Ends all holds and waits synchronously, and refuses all later requests. */
@@ -250,7 +250,7 @@ export class SessionPool implements OutageSource {
     const refuse = (outcome: LockOutcome): LockError | RangeError => errorFor(failure, { outcome });
     this.#stop('failed', failure.text, refuse);
     this.#known.clear();
-    this.#tellWhenGone();
+    this.#notifyIfGone();
   }
 
   #stop(reason: 'closed' | 'failed', text: string, refuse: (outcome: LockOutcome) => LockError | RangeError): void {
@@ -258,7 +258,7 @@ export class SessionPool implements OutageSource {
     this.#outage?.close();
     for (const session of [...this.#known]) if (session.isOpen) session.finish(reason, text, refuse);
     for (const each of this.#takeAsleep()) each.refuse(refuse('not-applied'));
-    for (const tell of [...this.#onStop]) tell();
+    for (const listener of [...this.#onStop]) listener();
   }
 
   /**
@@ -290,18 +290,18 @@ export class SessionPool implements OutageSource {
   }
 
   #open(): void {
-    const { gateway, clock, random, ttlMs, label, isHome, stoppedBy, outage: trouble } = this.#options;
+    const { gateway, clock, random, ttlMs, label, isHome, stoppedBy, outage } = this.#options;
     const { metrics } = this;
     const session = new Session(
-      { gateway, clock, ttlMs, metrics, stoppedBy, outage: trouble },
+      { gateway, clock, ttlMs, metrics, stoppedBy, outage },
       {
         over: (over) => {
           if (this.#current === over) this.#current = undefined;
-          this.#tellWhenIdle();
+          this.#notifyIfIdle();
         },
         gone: (gone) => {
           this.#known.delete(gone);
-          this.#tellWhenGone();
+          this.#notifyIfGone();
         },
       },
     );
@@ -328,7 +328,7 @@ export class SessionPool implements OutageSource {
     this.#current = undefined;
     this.#known.delete(session);
     for (const each of this.#takeAsleep()) each.refuse(errorFor(failure));
-    this.#tellWhenGone();
+    this.#notifyIfGone();
   }
 
   #takeAsleep(): readonly SessionWaiter[] {
@@ -337,14 +337,14 @@ export class SessionPool implements OutageSource {
     return waiting;
   }
 
-  #tellWhenIdle(): void {
+  #notifyIfIdle(): void {
     if (!this.isIdle) return;
     const done = this.#whenIdle;
     this.#whenIdle = undefined;
     done?.();
   }
 
-  #tellWhenGone(): void {
+  #notifyIfGone(): void {
     if (this.#known.size > 0) return;
     const done = this.#whenGone;
     this.#whenGone = undefined;

@@ -48,7 +48,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
   /** Used by holds only. */
   readonly watched: ContentionSubscriptions;
   readonly metrics: LockMetrics;
-  readonly contended = (hold: HoldName): void => this.watched.tell(hold);
+  readonly contended = (hold: HoldName): void => this.watched.emit(hold);
   readonly #deps: SessionDeps;
   readonly #owner: SessionLifecycleListener;
   readonly #liveness: SessionLease;
@@ -263,20 +263,20 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
   }
 
   answered(sequence: Sequence, answer: Answer): void {
-    const asker = this.#handlers.get(sequence);
-    if (asker === undefined) return;
+    const handler = this.#handlers.get(sequence);
+    if (handler === undefined) return;
     if (answer.kind !== 'queued') {
       this.#handlers.delete(sequence);
       this.#sequences.settle(sequence);
     }
-    asker.answered(answer);
+    handler.answered(answer);
     // No grant can arrive any more, so revocations without a known hold are settled.
     if (this.#revokedHolds.areEarly && this.#isQuiet) this.#revokedHolds.forgetEarly();
     this.#leave();
   }
 
   holdRevoked(taken: RevokedHold): void {
-    if (this.isOpen) this.#revokedHolds.hear(taken, this.#isQuiet);
+    if (this.isOpen) this.#revokedHolds.receive(taken, this.#isQuiet);
   }
 
   beatAcknowledged(counter: number): void {
@@ -288,7 +288,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     if (!this.#liveness.isSure) return;
     if (this.#inJeopardy) {
       this.#inJeopardy = false;
-      for (const hold of [...this.#holds]) hold.tell('recovered');
+      for (const hold of [...this.#holds]) hold.emit('recovered');
     }
     const parked = [...this.#parked];
     this.#parked.clear();
@@ -296,7 +296,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
   }
 
   revokeRequested({ token, by: { actor, reason } }: RevokedHold): void {
-    for (const hold of [...this.#holds]) if (hold.token === token) hold.tellRevoke({ actor, reason });
+    for (const hold of [...this.#holds]) if (hold.token === token) hold.emitRevoke({ actor, reason });
   }
 
   ended(end: SessionEnd, by?: OperatorAction): void {
@@ -323,7 +323,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     for (const hold of holds) hold.markLost(ending, true);
     // The owner must forget this session before listeners run: one of them may acquire again.
     this.#owner.over(this);
-    for (const hold of holds) hold.tell('lost');
+    for (const hold of holds) hold.emit('lost');
     const waiting = [...this.#handlers.values(), ...this.#parked];
     this.#handlers.clear();
     this.#parked.clear();
@@ -356,8 +356,8 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
   #raiseJeopardy(): void {
     if (this.#inJeopardy) return;
     this.#inJeopardy = true;
-    this.metrics.endangered();
-    for (const hold of [...this.#holds]) hold.tell('jeopardy');
+    this.metrics.countJeopardy();
+    for (const hold of [...this.#holds]) hold.emit('jeopardy');
   }
 
   /** One timer for all deadlines: when it fires, it checks the current deadline and starts again if that is later. */

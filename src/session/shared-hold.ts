@@ -73,17 +73,17 @@ export class SharedHold implements HoldSharing, WatchedHold {
 
   listened(hold: Hold): void {
     this.#clock.soon(() => {
-      if (this.#queue.isWaitedFor) hold.tellContended();
+      if (this.#queue.isWaitedFor) hold.emitContended();
     });
   }
 
   /** A caller of this process has come to wait, and was the first. */
   joined(): void {
-    this.#current.tellContended();
+    this.#current.emitContended();
   }
 
   /** A request of another session waits. The handle hears of it by a subscription of its own. */
-  tellContended(): void {
+  emitContended(): void {
     this.#isContended = true;
   }
 

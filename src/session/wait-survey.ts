@@ -8,7 +8,7 @@ const locksMax = 8;
 /** How long a refused call waits to learn who holds the lock, in milliseconds. */
 const answerMs = 10;
 
-/** The most questions of a process that are under way. Without an answer from the cluster they would pile up. */
+/** The most open queries of a process. Without an answer from the cluster they would pile up. */
 const openMax = 64;
 
 const openOf = new WeakMap<Gateway, number>();

@@ -319,7 +319,7 @@ describe('the protocol of clients', () => {
       channel: { send: (frame) => sent.push(...(messagesOf(frame) ?? [])) > 0, close: () => undefined },
       permissions: freely,
       knowsDenials: true,
-      expel: () => undefined,
+      disconnect: () => undefined,
     });
 
     for (let id = 1; id <= 70; id += 1) {

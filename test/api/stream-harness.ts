@@ -67,7 +67,7 @@ export class StreamHarness {
     },
     permissions: freely,
     knowsDenials: true,
-    expel: (why) => {
+    disconnect: (why) => {
       throw new Error(`expelled: ${why}`);
     },
   });

@@ -154,7 +154,7 @@ export const eventMutants: readonly Mutant[] = [
     id: 'event-client-lane',
     guard: 'readers leave room for the other questions of a client',
     in: 'RemoteQueries',
-    find: "if (kind === 'events') return this.#lanes.events;",
+    find: "if (kind === 'events') return this.#windows.events;",
     plant: '',
     killer: { tests: ['test/api/client-questions.test.ts'] },
   },

@@ -74,8 +74,8 @@ export const handOffMutants: readonly Mutant[] = [
     id: 'hand-off-forgets-those-who-wait',
     guard: 'callers queue again after a loss',
     in: 'src/session/hold.ts',
-    find: '      this.#session.metrics.tellLost(this, loss);\n      this.#sharing?.ended();\n',
-    plant: '      this.#session.metrics.tellLost(this, loss);\n',
+    find: '      this.#session.metrics.publishLoss(this, loss);\n      this.#sharing?.ended();\n',
+    plant: '      this.#session.metrics.publishLoss(this, loss);\n',
     killer: queues,
   },
   {

@@ -213,7 +213,7 @@ export const nodeMutants: readonly Mutant[] = [
     guard: 'all holds of a session are lost before the first listener hears of it',
     in: 'src/session/session.ts',
     find: '    for (const hold of holds) hold.markLost(ending, true);\n',
-    plant: "    for (const hold of holds) {\n      hold.markLost(ending, true);\n      hold.tell('lost');\n    }\n",
+    plant: "    for (const hold of holds) {\n      hold.markLost(ending, true);\n      hold.emit('lost');\n    }\n",
     killer: sessions,
   },
   {

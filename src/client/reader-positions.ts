@@ -7,13 +7,13 @@ const positionsMax = 10_000;
  * The positions from which readers of events will continue. When another cluster takes the place of theirs, these
  * positions name other events there, so a reader must be told that its events are lost.
  */
-export class ToldPositions {
+export class ReaderPositions {
   /** How many readers have each position. */
   #current = new Map<string, number>();
   #former = new Map<string, number>();
 
   /** A reader was answered, and will continue from the position in the answer. */
-  told(outcome: QueryOutcome): void {
+  record(outcome: QueryOutcome): void {
     const next = outcome.ok ? nextIn(outcome.value) : undefined;
     if (next === undefined) return;
     add(this.#current, keyOf(next), 1);
