@@ -21,10 +21,10 @@ describe('the catalogue of mutants', () => {
     expect(catalogue.length).toBeGreaterThanOrEqual(25);
   });
 
-  it('refuses a place that is not there, or there twice', () => {
+  it('refuses a text that is missing or occurs twice', () => {
     const mutant = { id: 'x', guard: '', in: 'f', find: 'a', plant: 'b', killer: { tests: [] } };
 
-    expect(() => planted(mutant, 'xyz')).toThrow('stands 0 times');
-    expect(() => planted(mutant, 'aa')).toThrow('stands 2 times');
+    expect(() => planted(mutant, 'xyz')).toThrow('occurs 0 times');
+    expect(() => planted(mutant, 'aa')).toThrow('occurs 2 times');
   });
 });

@@ -3,7 +3,7 @@ import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { Place } from './mutant.ts';
+import type { Mutation } from './mutant.ts';
 import { mutantFiles, planted } from './plant.ts';
 
 /** What tests need: `dist` and `examples` for those that start processes, `bench` for its slow link. */
@@ -30,14 +30,14 @@ export class Copy implements AsyncDisposable {
   }
 
   /** Runs `work` on a copy that has this one bug. */
-  async with<T>(mutant: Place, work: () => Promise<T>): Promise<T> {
+  async with<T>(mutant: Mutation, work: () => Promise<T>): Promise<T> {
     const file = this.#fileOf(mutant);
-    const sound = await readFile(file, 'utf8');
-    await writeFile(file, planted(mutant, sound));
+    const original = await readFile(file, 'utf8');
+    await writeFile(file, planted(mutant, original));
     try {
       return await work();
     } finally {
-      await writeFile(file, sound);
+      await writeFile(file, original);
     }
   }
 

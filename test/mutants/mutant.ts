@@ -1,10 +1,10 @@
-/** A bug to plant: one place in one source file, and who must notice. */
+/** A bug to plant: one change in one source file, and the tests that must detect it. */
 export interface Mutant {
   /** Short, for tables and the command line. */
   readonly id: string;
-  /** The guard that it takes away, as a sentence. */
+  /** The safety check that it removes, as a sentence. */
   readonly guard: string;
-  /** The class, function or constant with the place, or the path of a file if several have that name. */
+  /** The class, function or constant to change, or the path of a file if several have that name. */
   readonly in: string;
   /** Occurs exactly once in that file; `plant` replaces it. */
   readonly find: string;
@@ -12,13 +12,13 @@ export interface Mutant {
   readonly killer: Killer;
 }
 
-/** What is needed to plant it. */
-export type Place = Pick<Mutant, 'id' | 'in' | 'find' | 'plant'>;
+/** The change that a mutant makes. */
+export type Mutation = Pick<Mutant, 'id' | 'in' | 'find' | 'plant'>;
 
-/** Who must notice. */
+/** The tests that must detect a mutant. */
 export interface Killer {
   /** Tests, by file or folder, one of which must fail. */
   readonly tests: readonly string[];
-  /** Whole nodes under random faults must find it, too, within so many seeds. */
+  /** The node simulator must also find it within this many seeds. */
   readonly seeds?: number;
 }

@@ -1,18 +1,18 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Place } from './mutant.ts';
+import type { Mutation } from './mutant.ts';
 
-/** The source with the bug in it. Throws unless the place is there exactly once: otherwise the mutant proves nothing. */
-export function planted({ id, in: where, find, plant }: Place, source: string): string {
-  const places = source.split(find).length - 1;
-  if (places !== 1) throw new Error(`mutant ${id}: its place stands ${places} times in ${where}, expected once`);
+/** The source with the bug in it. Throws unless the text occurs exactly once: otherwise the mutant proves nothing. */
+export function planted({ id, in: where, find, plant }: Mutation, source: string): string {
+  const count = source.split(find).length - 1;
+  if (count !== 1) throw new Error(`mutant ${id}: its text occurs ${count} times in ${where}, expected once`);
   return source.split(find).join(plant);
 }
 
 const declaration = /^(?:export )?(?:abstract )?(?:async )?(?:class|function\*?|const) (\w+)/gm;
 
 /** Finds the files of mutants below `root`. */
-export function mutantFiles(root: string): (mutant: Pick<Place, 'id' | 'in'>) => string {
+export function mutantFiles(root: string): (mutant: Pick<Mutation, 'id' | 'in'>) => string {
   const files = new Map<string, string[]>();
   for (const folder of ['raft', 'storage', 'src']) {
     for (const entry of readdirSync(join(root, folder), { withFileTypes: true, recursive: true })) {

@@ -19,7 +19,7 @@ export function unknownNames(root: string, mutants: readonly Mutant[]): readonly
   let version = 0;
   const service = ts.createLanguageService({
     getScriptFileNames: () => [...new Set(mutants.map(fileOf))],
-    getScriptVersion: (file) => (changed.has(file) ? `changed ${version}` : 'sound'),
+    getScriptVersion: (file) => (changed.has(file) ? `changed ${version}` : 'original'),
     getScriptSnapshot: (file) => {
       const text = changed.get(file) ?? ts.sys.readFile(file);
       return text === undefined ? undefined : ts.ScriptSnapshot.fromString(text);

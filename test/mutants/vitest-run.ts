@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** What a run of tests said. */
+/** The result of a test run. */
 export interface TestRun {
   readonly passed: number;
-  /** Full names of the tests that failed, their files, and what they said first. */
-  readonly failed: readonly { readonly name: string; readonly path: string; readonly said: string }[];
-  /** It was killed after `limitMs`: it ran in circles, or the machine is too busy to say. */
-  readonly isLate: boolean;
-  /** Files that could not even be loaded: no test had its say. */
+  /** Full names of the tests that failed, their files, and the first lines of their errors. */
+  readonly failed: readonly { readonly name: string; readonly path: string; readonly message: string }[];
+  /** It was killed after `limitMs`: it hung, or the machine is too busy. */
+  readonly isTimedOut: boolean;
+  /** Files that could not be loaded, so that none of their tests ran. */
   readonly broken: readonly string[];
 }
 
@@ -35,12 +35,12 @@ export interface Selection {
   readonly only?: string;
   /** Stops at the first test that fails. */
   readonly bail?: boolean;
-  /** What takes longer is killed. Default: 5 minutes. */
+  /** A run that takes longer is killed. Default: 5 minutes. */
   readonly limitMs?: number;
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Runs the tests of `paths` in `root`. What takes longer than `limitMs` is killed, and says so. */
+/** Runs the tests of `paths` in `root`. A run that exceeds `limitMs` is killed and has `isTimedOut`. */
 export async function runTests(root: string, paths: readonly string[], selection: Selection = {}): Promise<TestRun> {
   const output = join(root, 'report.json');
   await rm(output, { force: true });
@@ -57,9 +57,9 @@ export async function runTests(root: string, paths: readonly string[], selection
   if (signal !== null)
     return {
       passed: 0,
-      failed: [{ name: `no end within ${limitMs / 1_000} s`, path: '', said: '' }],
+      failed: [{ name: `no end within ${limitMs / 1_000} s`, path: '', message: '' }],
       broken: [],
-      isLate: true,
+      isTimedOut: true,
     };
   const report: Report = JSON.parse(await readFile(output, 'utf8'));
   const tests = report.testResults.flatMap(({ name: path, assertionResults }) =>
@@ -67,7 +67,7 @@ export async function runTests(root: string, paths: readonly string[], selection
   );
   return {
     passed: report.numPassedTests,
-    isLate: false,
+    isTimedOut: false,
     failed: tests.filter(({ status }) => status === 'failed').map(failureOf),
     broken: report.testResults.filter(({ assertionResults }) => assertionResults.length === 0).map(({ name }) => name),
   };
@@ -80,5 +80,5 @@ const failureOf = ({
 }: Assertion & { readonly path: string }): TestRun['failed'][number] => ({
   name: fullName,
   path,
-  said: message.split('\n')[0]?.slice(0, 160) ?? '',
+  message: message.split('\n')[0]?.slice(0, 160) ?? '',
 });
