@@ -23,7 +23,7 @@ const sessionOf = ({ table }: LocalCluster, name: string): number | undefined =>
   table.views.inspect(name)?.holders[0]?.session;
 
 describe('a hold that is taken over', () => {
-  it('is lost to whoever had it, who says so, and his session goes on', () => {
+  it('is reported as lost to the former holder, whose session continues', () => {
     const { clock, process, holders } = simulatedProcesses();
     const [a, b] = [process(), process()];
     const [had, kept] = [acquireWith(a, 'x', { secret }), a.acquire('y')];
@@ -40,7 +40,7 @@ describe('a hold that is taken over', () => {
     expect(taken.hold.options).toEqual({ secret });
   });
 
-  it('makes a release that is on its way a loss', () => {
+  it('turns a pending release into a loss', () => {
     const { clock, process } = simulatedProcesses();
     const [a, b] = [process(), process()];
     const had = acquireWith(a, 'x', { secret });
@@ -141,7 +141,7 @@ describe('a hold that is taken over', () => {
     expect(had.hold.isHeld).toBe(true);
   });
 
-  it('is bounded anew by the clock of whoever has it now', () => {
+  it('starts its maximum hold time again at the new holder', () => {
     const { clock, process } = simulatedProcesses();
     const [a, b] = [process(), process()];
     const had = acquireWith(a, 'x', { secret, holdMsMax: 4_000 });
@@ -157,7 +157,7 @@ describe('a hold that is taken over', () => {
 });
 
 describe('a sticky hold', () => {
-  it('is lost like any other when nothing is heard, says that it stands, and does', () => {
+  it('is lost without heartbeats, and stays held in the cluster as its error says', () => {
     const { clock, process, holders } = simulatedProcesses();
     const [a, b] = [process(), process()];
     const had = acquireWith(a, 'x', { secret, sticky: true });
@@ -174,7 +174,7 @@ describe('a sticky hold', () => {
     expect(taken.hold.isHeld).toBe(true);
   });
 
-  it('says that it may stand when its release does not get through', () => {
+  it('says that it may still be held if its release is not confirmed', () => {
     const { clock, process, holders } = simulatedProcesses();
     const a = process();
     const had = acquireWith(a, 'x', { secret, sticky: true });
@@ -190,7 +190,7 @@ describe('a sticky hold', () => {
     expect(holders('x')).toHaveLength(1);
   });
 
-  it('that was granted to nobody who heard of it is there for whoever chose its secret', () => {
+  it('whose grant was never received can be attached with the chosen secret', () => {
     const { clock, process, holders } = simulatedProcesses();
     const [a, b] = [process(), process()];
     const first = a.acquire('x');

@@ -50,7 +50,7 @@ const furnished = (again = true) => {
 };
 
 describe('a candidate', () => {
-  it('leads until it says that its term has ended, and rests before it campaigns again', () => {
+  it('leads until it ends its term, and waits before it campaigns again', () => {
     const { clock, other, leader, holders } = furnished();
     const next = other.acquire('x');
     clock.pass(10);
@@ -69,7 +69,7 @@ describe('a candidate', () => {
     expect(holders('x')).toEqual([leader.hold?.token]);
   });
 
-  it('needs no rest after a long term', () => {
+  it('does not wait after a long term', () => {
     const { clock, leader } = furnished();
     clock.pass(retryDelayMs);
 
@@ -79,7 +79,7 @@ describe('a candidate', () => {
     expect(leader.lived).toEqual(['leads', 'leads']);
   });
 
-  it('rests for longer with each failure in a row, and no longer than half a minute', () => {
+  it('waits longer with each consecutive failure, up to half a minute', () => {
     const { clock, leader } = furnished();
     const rests: number[] = [];
     for (let failures = 1; failures <= 8; failures += 1) {
@@ -141,7 +141,7 @@ describe('a candidate', () => {
     expect(other.events).toEqual([]);
   });
 
-  it('needs not wait out its rest when it is stopped', () => {
+  it('ends its delay when it is stopped', () => {
     const { clock, leader } = furnished();
     leader.end();
     clock.pass(10);
@@ -235,7 +235,7 @@ describe('a candidate', () => {
     expect(leading.leader.lived).toEqual(['leads', 'over: SHUTTING_DOWN']);
   });
 
-  it('hears the end of a term once', () => {
+  it('handles the end of a term once', () => {
     const { clock, leader } = furnished();
     const { end } = leader;
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { simulatedProcesses } from './process.ts';
 
-it('a grant that only the answer to its cancel tells of goes to the next', () => {
+it('a grant that is reported only by the answer to its cancel passes to the next waiter', () => {
   const { clock, process } = simulatedProcesses();
   const [holder, waiter, next] = [process(), process(), process()];
   const held = holder.acquire('x');

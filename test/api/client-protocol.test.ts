@@ -137,7 +137,7 @@ const acquire = (session: number, sequence: number, name: string): ClientMessage
 });
 
 describe('a client that takes any node', () => {
-  it('hears from one that has failed what has happened to it', async () => {
+  it('gets the reason from a node that has failed', async () => {
     const [port = 0] = await freePorts(1);
     const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
     const clock = new VirtualClock();
@@ -310,7 +310,7 @@ describe('the protocol of clients', () => {
     client.close();
   });
 
-  it('refuses more questions than one client may have open, while none is answered', () => {
+  it('refuses queries beyond the limit of open queries for one client', () => {
     const sent: Value[] = [];
     const clock = new VirtualClock();
     const stream = new ClientStream({

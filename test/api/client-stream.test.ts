@@ -22,7 +22,7 @@ const acquire = (sequence: number, name: string): ClientMessage => ({
 
 const answered = { ok: true, value: [], appliedIndex: 1 } as const;
 
-describe('the questions of one client', () => {
+describe('the queries of one client', () => {
   it('about many locks are looked up one at a time, each once the one before has been read', () => {
     const harness = new StreamHarness();
     const asked: number[] = [];

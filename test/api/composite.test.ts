@@ -55,7 +55,7 @@ it('a composite that is granted when it is given up is put back whole', () => {
   expect([holders('a'), holders('b')]).toEqual([[], []]);
 });
 
-it('a composite whose session ends is lost once, at its first part, and its release says so after all are let go', async () => {
+it('a composite whose session ends is lost once, at its first part, and its release rejects after all parts have ended', async () => {
   const { clock, process } = simulatedProcesses();
   const one = process();
   const { handle } = acquireBoth(one);

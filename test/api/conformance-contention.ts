@@ -20,7 +20,7 @@ const listenTo = (handle: Pick<LockHandle, 'on' | 'off'>) => {
 
 /** Notifications of waiters. */
 export const contending = (pair: () => Pair): void => {
-  it('is told to the holder when somebody comes to wait, and again only after nobody did', async () => {
+  it('is reported when a request begins to wait, and again only after the queue was empty', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await subject.acquireLock(name);
@@ -43,7 +43,7 @@ export const contending = (pair: () => Pair): void => {
     await (await waiting).release();
   });
 
-  it('is told at once, but not inside the call, to who begins to listen while somebody waits', async () => {
+  it('is reported asynchronously to a listener that is added while a request waits', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await subject.acquireLock(name);
@@ -59,7 +59,7 @@ export const contending = (pair: () => Pair): void => {
     await (await waiting).release();
   });
 
-  it('is told to who waits no longer than the next one: a lock that is let go when asked goes round', async () => {
+  it('lets holders that release on request take turns', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const turns: string[] = [];
@@ -80,7 +80,7 @@ export const contending = (pair: () => Pair): void => {
     expect(turns).toHaveLength(6);
   });
 
-  it('is not told to who does not listen any more', async () => {
+  it('is not reported to a removed listener', async () => {
     const { subject, other } = pair();
     const [name, last] = [freshName(), freshName()];
     const [quiet, loud] = [await subject.acquireLock(name), await subject.acquireLock(last)];
@@ -99,7 +99,7 @@ export const contending = (pair: () => Pair): void => {
     await Promise.all([first, second].map(async (waiting) => (await waiting).release()));
   });
 
-  it('is told to readers of a writer, to holders of permits, and to the parts of several locks', async () => {
+  it('is reported to readers, to holders of permits, and to the parts of several locks', async () => {
     const { subject, other } = pair();
     const [read, counted, part] = [freshName(), freshName(), freshName()];
     const handles = [
@@ -117,7 +117,7 @@ export const contending = (pair: () => Pair): void => {
     for (const each of waiting) await (await each).release();
   });
 
-  it('is told of an upgrade to the other readers, and not to the one that upgrades', async () => {
+  it('by an upgrade is reported to the other readers, and not to the one that upgrades', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const upgrading = await subject.acquireUpgradeableReadLock(name);

@@ -168,7 +168,7 @@ export const observing = (pair: () => Pair): void => {
     expect(await leaders.next()).toEqual({ done: true, value: undefined });
   });
 
-  it('is told as an event, too', async () => {
+  it('is also reported as an event', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const events = subject.events({ prefix: name });

@@ -41,7 +41,7 @@ export const watching = (pair: () => Pair): void => {
     await second.release();
   });
 
-  it('tells the same at the same positions, whoever is asked', async () => {
+  it('has the same events at the same positions for every provider', async () => {
     const { subject, other } = pair();
     const prefix = `${freshName()}/`;
     const { appliedIndex } = await other.list();
@@ -101,7 +101,7 @@ export const watching = (pair: () => Pair): void => {
     expect(kinds).toContain('session-opened');
   });
 
-  it('waits for what is to come, and ends for whoever leaves', async () => {
+  it('waits for later events, and ends when the reader leaves', async () => {
     const { subject } = pair();
     const events = subject.events({ prefix: freshName() });
     const step = events.next();

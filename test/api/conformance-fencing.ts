@@ -3,7 +3,7 @@ import { freshName, outcomeOf, type Pair } from './pair.ts';
 
 /** The verification of holds. */
 export const verifying = (pair: () => Pair): void => {
-  it('says of a hold whether it stands, whoever has it and whoever asks', async () => {
+  it('says whether a hold is current, for any holder and any caller', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const mine = await subject.acquireLock(name);

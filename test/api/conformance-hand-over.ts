@@ -142,7 +142,7 @@ export const handingOn = (pair: () => Pair): void => {
     await taken.release();
   });
 
-  it('stands in the events as a loss and a grant, one right after the other', async () => {
+  it('appears in the events as a loss, directly followed by a grant', async () => {
     const { subject, other } = pair();
     const held = await other.acquireLock(freshName(), { transferable: true });
     await using events = subject.events({ prefix: held.name });

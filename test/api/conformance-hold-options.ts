@@ -4,7 +4,7 @@ import { freshName, outcomeOf, type Pair } from './pair.ts';
 
 /** The metadata of holds. */
 export const describing = (pair: () => Pair): void => {
-  it('shows the metadata of whoever holds and of whoever waits, and the handle has it', async () => {
+  it('shows the metadata of holders and waiters, and the handle has it', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const handle = await subject.acquireLock(name, { metadata: 'job 7\n"\u{1F512}"' });
@@ -174,7 +174,7 @@ export const bounding = (pair: () => Pair): void => {
     await granted.release();
   });
 
-  it('bounds several at once, a reader and a permit alike, and leaves who is quicker alone', async ({ expect }) => {
+  it('limits composites, readers and permits alike, and does not affect holds that end in time', async ({ expect }) => {
     const { subject } = pair();
     const [shared, counted] = [freshName(), freshName()];
     const semaphore = subject.createSemaphore(counted, 2);

@@ -5,9 +5,7 @@ const by = { actor: 'ann@desk', reason: 'it hangs' };
 
 /** Lock delays. These tests run at the same time, so each has its own `expect`. */
 export const delaying = (pair: () => Pair): void => {
-  it('keeps a name unavailable after a hold was released by force, and grants it to who waits after that', async ({
-    expect,
-  }) => {
+  it('keeps a lock unavailable after a forced release, and then grants it to a waiter', async ({ expect }) => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await subject.acquireLock(name, { lockDelay: 1_000 });
@@ -26,7 +24,7 @@ export const delaying = (pair: () => Pair): void => {
     await next.release();
   });
 
-  it('leaves none behind a release, nor a theft', async ({ expect }) => {
+  it('does not follow a release or a steal', async ({ expect }) => {
     const { subject, other } = pair();
     const name = freshName();
     await (await subject.acquireLock(name, { lockDelay: 600_000 })).release();
@@ -56,9 +54,7 @@ export const delaying = (pair: () => Pair): void => {
     await (await together).release();
   });
 
-  it('lets those who hold it beside go on, and counts for the whole semaphore and for an upgrade', async ({
-    expect,
-  }) => {
+  it('does not affect other holders, and applies to the whole semaphore and to an upgrade', async ({ expect }) => {
     const { subject, other } = pair();
     const [counted, shared] = [freshName(), freshName()];
     const semaphore = subject.createSemaphore(counted, 3);

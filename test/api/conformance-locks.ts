@@ -214,7 +214,7 @@ export const releasing = (pair: () => Pair): void => {
     await successor.release();
   });
 
-  it('may be asked for again without effect on whoever holds the lock by then', async () => {
+  it('can be repeated without effect on a later holder', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const handle = await subject.acquireLock(name);

@@ -94,7 +94,7 @@ export const operating = (pair: () => Pair): void => {
     await held.release();
   });
 
-  it('stands in the events, with who did it and why', async () => {
+  it('appears in the events, with actor and reason', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await other.acquireLock(name);
@@ -112,7 +112,7 @@ export const operating = (pair: () => Pair): void => {
     await lossOf(held);
   });
 
-  it('asks a holder to let go, and forces nothing', async () => {
+  it('asks a holder to release, and forces nothing', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await other.acquireLock(name);

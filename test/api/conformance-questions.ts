@@ -28,7 +28,7 @@ export const querying = (pair: () => Pair): void => {
     expect(view).toMatchObject({ kind: null, limit: null, holders: [], queue: [], waiting: 0 });
   });
 
-  it('answers 200 questions that are asked at once', async () => {
+  it('answers 200 concurrent queries', async () => {
     const { subject } = pair();
     const names = Array.from({ length: 200 }, freshName);
 
@@ -151,7 +151,7 @@ export const refusing = (subject: () => LockProvider): void => {
     }
   });
 
-  it('rejects questions that make no sense', async () => {
+  it('rejects invalid queries', async () => {
     const provider = subject();
     const list: (options: never) => Promise<unknown> = (options) => provider.list(options);
 

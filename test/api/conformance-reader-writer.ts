@@ -209,7 +209,7 @@ export const converting = (pair: () => Pair): void => {
     expect(released).toMatchObject({ code: 'LOCK_LOST' });
   });
 
-  it('go down step by step under the same token, and let in who fits', async () => {
+  it('downgrade step by step under the same token, and admit compatible waiters', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const handle = await subject.acquireWriteLock(name);

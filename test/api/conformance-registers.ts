@@ -6,7 +6,7 @@ const wrong = expect.objectContaining({ code: 'INVALID_ARGUMENT' });
 
 /** Calls that need a current hold. */
 export const guarding = (pair: () => Pair): void => {
-  it('grant what is asked for under a hold that stands, whoever has it', async () => {
+  it('grant a request that is guarded by a current hold of any process', async () => {
     const { subject, other } = pair();
     const guard = await other.acquireLock(freshName());
     const told = { name: guard.name, token: guard.fencingToken };
@@ -117,7 +117,7 @@ export const registering = (pair: () => Pair): void => {
     await guard.release();
   });
 
-  it('refuse a former holder, and outlive him', async () => {
+  it('refuse a former holder, and outlive it', async () => {
     const { subject, other } = pair();
     const register = subject.createRegister(freshName());
     const former = await subject.acquireLock(freshName());
@@ -143,7 +143,7 @@ export const registering = (pair: () => Pair): void => {
     await next.release();
   });
 
-  it('refuse a hold that stands when a higher token has written', async () => {
+  it('refuse a current hold after a write with a higher token', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const register = subject.createRegister(freshName());

@@ -27,7 +27,7 @@ export const counting = (pair: () => Pair): void => {
     await Promise.all([one.release(), three?.release()]);
   });
 
-  it('never have more out than there are, whoever contends', async () => {
+  it('never grant more permits than the limit under contention', async () => {
     const { subject, other } = pair();
     const name = freshName();
     let out = 0;
@@ -74,7 +74,7 @@ export const counting = (pair: () => Pair): void => {
     expect(order).toEqual([3, 1]);
   });
 
-  it('let in who waits behind a request that gives up', async () => {
+  it('admit the waiters behind a request that gives up', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await subject.acquireSemaphore(name, 2);

@@ -23,7 +23,7 @@ describe('a client stream', () => {
     harness.clock.pass(10);
   };
 
-  it('says that somebody waits to who asked for it, until that is over', () => {
+  it('reports contention to a client that watches the hold, until the watch ends', () => {
     const harness = withHolder();
     harness.say({ kind: 'watch-hold', session: 1, hold });
     waits(harness, 2);
@@ -37,7 +37,7 @@ describe('a client stream', () => {
     expect(harness.of('contended')).toEqual(told);
   });
 
-  it('says nothing of the kind to who did not ask, so that older clients never meet it', () => {
+  it('reports no contention without a watch, so that older clients never get the message', () => {
     const harness = withHolder();
 
     waits(harness, 2);
@@ -45,7 +45,7 @@ describe('a client stream', () => {
     expect(harness.of('contended')).toEqual([]);
   });
 
-  it('takes no orders for a session that is not its own', () => {
+  it('accepts no watches for a session that is not its own', () => {
     const harness = withHolder();
     harness.node.watches.add(2, { name: 'y', token: 2 });
 
@@ -57,7 +57,7 @@ describe('a client stream', () => {
   });
 });
 
-it('what is said about contention is read back', () => {
+it('messages about contention survive encoding and decoding', () => {
   const asked = [
     { kind: 'watch-hold', session: 3, hold: { name: 'x', token: 2 ** 40 } },
     { kind: 'unwatch-hold', session: 3, hold },

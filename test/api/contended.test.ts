@@ -27,7 +27,7 @@ const scene = () => {
 };
 
 describe('a handle', () => {
-  it('has nobody told to it until somebody listens, and no longer than that', () => {
+  it('watches for contention only while it has a listener', () => {
     const { clock, a, b, hold, told, tell, waitsOn } = scene();
     const handle = handleOf(hold);
     const [one, two] = [tell('one'), tell('two')];
@@ -60,7 +60,7 @@ describe('a handle', () => {
     expect(told).toEqual(['one']);
   });
 
-  it('is told anew to who begins to listen after nobody did', () => {
+  it('reports contention again to a new first listener', () => {
     const { clock, b, hold, told, tell, waitsOn } = scene();
     const handle = handleOf(hold);
     const one = tell('one');
@@ -72,7 +72,7 @@ describe('a handle', () => {
     expect(told).toEqual(['one', 'one']);
   });
 
-  it('hears nothing any more once it lets go, though word is on its way', () => {
+  it('ignores a notification that arrives after its release', () => {
     const { clock, a, b, hold, told, tell, waitsOn } = scene();
     const handle = handleOf(hold);
     handle.on('contended', tell('one'));
@@ -91,7 +91,7 @@ describe('a handle', () => {
     expect(a.gateway.watches.areSome).toBe(false);
   });
 
-  it('may let go inside its listener, and the next one has the lock', () => {
+  it('can be released inside its listener, and the next waiter gets the lock', () => {
     const { clock, cluster, b, hold, waitsOn } = scene();
     handleOf(hold).on('contended', () => hold.release(() => {}));
 
@@ -131,7 +131,7 @@ describe('a handle', () => {
     expect(told).toEqual(['0']);
   });
 
-  it('hears under the token of its upgrade as it did under that before', () => {
+  it('still reports contention under the new token after an upgrade', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const [a, b] = [process(), process()];
     const holds: Hold[] = [];

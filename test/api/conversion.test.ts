@@ -145,7 +145,7 @@ describe('a downgrade', () => {
     ]);
   });
 
-  it('is felt at the call, before the cluster has heard of it', () => {
+  it('takes effect at the call, before it reaches the cluster', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const writer = acquire(process(), 'W');
     clock.pass(10);

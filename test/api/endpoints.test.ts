@@ -32,7 +32,7 @@ it('an endpoint that failed a moment ago comes after all others', () => {
   expect(new Set(later.map((tried) => tried.at(-1))).size).toBeGreaterThan(1);
 });
 
-it('what a cluster said of itself earlier stays, behind what it said last', () => {
+it('addresses that a cluster reported earlier are kept behind the latest ones', () => {
   const { endpoints, round } = scene('a:1', 'b:1');
   endpoints.learn(viewOf('a:0', 'b:1'));
   endpoints.learn(viewOf('a:2', 'b:1'));

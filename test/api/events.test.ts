@@ -26,7 +26,7 @@ const asked = () => {
 /** Runs all pending callbacks. */
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-it('asks where things stand before it is read, and from there on', async () => {
+it('asks for the current position before the first step, and reads from there', async () => {
   const { questions, ask } = asked();
   const events = new EventReader(ask, {});
 

@@ -105,7 +105,7 @@ it('what it is answered is read back', () => {
   expect(messages.map((message) => parseServerMessage(serverTuple(message)))).toEqual(messages);
 });
 
-it('a question for a place in a queue is read back', () => {
+it('a query for a queue position survives encoding and decoding', () => {
   const query = { kind: 'position', session: 3, sequence: 4, consistency: 'local' } as const;
   const message = { kind: 'query', id: 2, query } as const;
 

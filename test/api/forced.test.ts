@@ -46,7 +46,7 @@ describe('a hold that is ended by force', () => {
     expect(holders('y')).toHaveLength(1);
   });
 
-  it('is told its release as a loss, and asks the cluster nothing', () => {
+  it('reports its release as a loss, and sends nothing to the cluster', () => {
     const { clock, process } = simulatedProcesses();
     const asked = process().acquire('x');
     clock.pass(10);
@@ -56,7 +56,7 @@ describe('a hold that is ended by force', () => {
     expect(lossOf(releasedBy(asked.hold))).toMatchObject({ reason: 'forced', by });
   });
 
-  it('makes a release that is on its way a loss, with who did it', () => {
+  it('turns a pending release into a loss, with the actor', () => {
     const { clock, process } = simulatedProcesses();
     const [a, b] = [process(), process()];
     const asked = a.acquire('x');
@@ -91,7 +91,7 @@ describe('a hold that is ended by force', () => {
     expect(a.pool.isIdle).toBe(true);
   });
 
-  it('is lost from the first moment when word of it comes before the grant', () => {
+  it('is lost from the start if the revocation arrives before the grant', () => {
     const { clock, cluster, process, holders } = simulatedProcesses();
     const a = process();
     a.acquire('warm');

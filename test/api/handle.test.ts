@@ -34,7 +34,7 @@ const scene = () => {
 };
 
 describe('a handle', () => {
-  it('refuses listeners for what it never tells, and listeners that are none', async () => {
+  it('refuses unknown events, and listeners that are not functions', async () => {
     const { acquired } = scene();
     const handle = await acquired();
     const on = (...args: readonly unknown[]): unknown => Reflect.apply(handle.on, handle, args);
@@ -116,7 +116,7 @@ describe('a handle whose lock is lost', () => {
     expect(logged).toEqual(['a lock was not released in an orderly way']);
   });
 
-  it('tells listeners that were taken off nothing', async () => {
+  it('does not call removed listeners', async () => {
     const { acquired, clock, process } = scene();
     const handle = await acquired();
     const heard: string[] = [];

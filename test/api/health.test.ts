@@ -70,7 +70,7 @@ describe('health', () => {
     await opening;
   });
 
-  it('is alive but not ready with too little disk, and new locks are refused through every door', async () => {
+  it('is alive but not ready with too little disk, and refuses new locks from every provider', async () => {
     const [port = 0] = await freePorts(1);
     const directory = await temporaryDirectory();
     closing.push(async () => directory[Symbol.asyncDispose]());

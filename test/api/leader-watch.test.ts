@@ -82,7 +82,7 @@ it('does not look for events of longer names, or of those who wait', () => {
   expect(questions.at(-1)?.query).toMatchObject({ after: { index: 9, place: 0 } });
 });
 
-it('is not told what it knows', () => {
+it('does not report the same state twice', () => {
   const { questions, told, next, answer } = asked();
   next();
   answer(led(7, 3));
@@ -118,7 +118,7 @@ it('does not believe a node that is behind what it saw', () => {
   expect(tokensOf(told)).toEqual([3, 4]);
 });
 
-it('goes on after errors that pass, with the same question', () => {
+it('repeats the query after retryable errors', () => {
   const { clock, questions, told, next, answer } = asked();
   next();
   answer(failed(new ConnectionError('nobody there')));

@@ -75,7 +75,7 @@ const scene = async (): Promise<{ node: HoldfastNode; client: HoldfastClient; pr
 };
 
 describe('a client whose link', () => {
-  it('is reset goes on with its lock, its place in a queue and its questions', async () => {
+  it('is reset keeps its lock, its queue position and its queries', async () => {
     const { node, client, proxy } = await scene();
     const held = await client.acquireLock('kept');
     const taken = await node.acquireLock('taken');
@@ -104,7 +104,7 @@ describe('a client whose link', () => {
     expect(held.isHeld).toBe(true);
   });
 
-  it('is reset in the middle of a release lets go exactly once (S116)', async () => {
+  it('is reset in the middle of a release releases exactly once (S116)', async () => {
     const { node, client, proxy } = await scene();
     const held = await client.acquireLock('x');
 

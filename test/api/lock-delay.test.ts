@@ -30,7 +30,7 @@ const scene = () => {
 };
 
 describe('a hold with a lock-delay that its process has lost', () => {
-  it('for want of heartbeats is not let go of: its session expires, and leaves the delay', async () => {
+  it('without heartbeats is not released: its session expires, and starts the delay', async () => {
     const { clock, gateway, acquired, seen } = scene();
     const handle = await acquired({ lockDelay });
     gateway.losesBeats = true;
@@ -60,7 +60,7 @@ describe('a hold with a lock-delay that its process has lost', () => {
 });
 
 describe('a hold without a lock-delay', () => {
-  it('is let go of when it is lost, as before, also if it says that the delay is 0', async () => {
+  it('is released when it is lost, also with a delay of 0', async () => {
     const { clock, gateway, acquired, seen } = scene();
     await acquired({ lockDelay: 0 });
     gateway.losesBeats = true;

@@ -16,7 +16,7 @@ const furnished = () => {
   return { clock, cluster, one, hold, told, proclaim, shown };
 };
 
-it('a value is told to whoever looks once it is confirmed', () => {
+it('a value is visible to queries once it is confirmed', () => {
   const { clock, told, proclaim, shown } = furnished();
 
   proclaim('a');
@@ -62,7 +62,7 @@ it('a value that nobody confirms is unknown, and one behind it was never sent', 
   expect(told).toMatchObject([{ outcome: 'unknown' }, { outcome: 'not-applied' }]);
 });
 
-it('what was let go has no value any more', () => {
+it('a released hold has no value', () => {
   const { clock, hold, told, proclaim } = furnished();
   hold.release(() => undefined);
   proclaim('a');
@@ -71,7 +71,7 @@ it('what was let go has no value any more', () => {
   expect(told).toEqual([expect.any(NotHeldError)]);
 });
 
-it('a value on its way when the hold is let go comes first, or is refused', () => {
+it('a value that is in flight at the release is applied first, or refused', () => {
   const { clock, hold, told, proclaim } = furnished();
   proclaim('a');
   proclaim('b');

@@ -95,7 +95,7 @@ it('a client that is told of members at no address dials none of them, and goes 
   expect(new Set(endpoints())).toEqual(new Set(['a:1', 'b:1', 'c:1']));
 });
 
-it('a client says on each stream anew which holds it wants to hear of, once its session is attached', () => {
+it('a client registers its watches on each new stream, once its session is attached', () => {
   const { gateway, said, hear, accept, lose } = scene();
   const told: string[] = [];
   const ear: SessionListener = { ...listener, contended: ({ name, token }) => told.push(`${name}:${token}`) };

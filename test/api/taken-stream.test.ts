@@ -16,7 +16,7 @@ function withHolder(): StreamHarness {
 
 const force = { kind: 'force-release', session: 2, sequence: 1, mark: 0, name: 'x', token: 1, ...by } as const;
 
-it('a client that attaches to its session is told what was taken from it meanwhile, behind the word that it is', () => {
+it('a client that attaches its session gets the confirmation, and then the holds that were revoked meanwhile', () => {
   const harness = withHolder();
   harness.cluster.apply(force);
 
@@ -27,7 +27,7 @@ it('a client that attaches to its session is told what was taken from it meanwhi
   expect(kinds.indexOf('taken')).toBeGreaterThan(kinds.indexOf('attached'));
 });
 
-it('but not what it has let go of since', () => {
+it('a revoked hold is not reported after the client has released it', () => {
   const harness = withHolder();
   harness.cluster.apply(force);
   harness.cluster.apply({ kind: 'release', session: 1, sequence: 2, mark: 0, name: 'x', token: 1 });

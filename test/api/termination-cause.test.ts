@@ -144,7 +144,7 @@ describe('giving up', () => {
     expect(holders('warm')).toHaveLength(1);
   });
 
-  it('by the caller keeps his reason', () => {
+  it('by the caller keeps the given reason', () => {
     const { clock, process } = simulatedProcesses();
     process().acquire('x');
     const a = process();

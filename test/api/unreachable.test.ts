@@ -99,7 +99,7 @@ it('the error for a busy lock names no cause', async () => {
   expect(error).toMatchObject({ message: expect.stringMatching(/\(the request is out of the queue\); held by "a" /) });
 });
 
-describe('who waits without a timeout', () => {
+describe('a request without a timeout', () => {
   const warned = (): { readonly logger: Logger; readonly warnings: string[] } => {
     const warnings: string[] = [];
     const quiet = (): void => undefined;

@@ -53,7 +53,7 @@ describe('a mutex', () => {
     expect(await here.isLocked()).toBe(true);
   });
 
-  it('lets go by itself of what was acquired last', async () => {
+  it('releases its latest hold without a releaser', async () => {
     const [here, there] = pair();
     await here.acquire();
 
@@ -131,7 +131,7 @@ describe('a mutex', () => {
     expect(await cluster.settle(errorOf(waiting))).toBeInstanceOf(TimeoutError);
   });
 
-  it('cancels all who wait by way of it, nobody else, and not its holder', async () => {
+  it('cancels its own waiters, but no others and not its holder', async () => {
     const [here, there] = pair();
     const release = await here.acquire();
     const cancelled = [

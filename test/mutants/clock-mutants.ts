@@ -33,7 +33,7 @@ export const clockMutants: readonly Mutant[] = [
   },
   {
     id: 'event-of-a-time-to-come',
-    guard: 'no event is told as of a time to come',
+    guard: 'no event has a time in the future',
     in: 'notLaterThan',
     find: 'answer.events.every(({ time }) => time <= present)',
     plant: 'answer.events.every(({ time }) => time <= present * 2)',

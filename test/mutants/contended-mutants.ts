@@ -5,11 +5,11 @@ const nodes = { tests: ['test/node/contended.test.ts'] };
 const handles = { tests: ['test/api/contended.test.ts'] };
 const clients = { tests: ['test/api/remote-gateway.test.ts'] };
 
-/** Bugs of how a holder hears that somebody waits. */
+/** Bugs of the event `contended`. */
 export const contendedMutants: readonly Mutant[] = [
   {
     id: 'contended-is-told-each-time',
-    guard: 'a holder is told once until nobody waits',
+    guard: 'a holder is notified only once until the queue is empty',
     in: 'ContentionWatches',
     find: 'const isNew = contention.first > watch.seen;',
     plant: 'const isNew = contention.last > watch.seen;',
@@ -49,7 +49,7 @@ export const contendedMutants: readonly Mutant[] = [
   },
   {
     id: 'contended-grant-is-not-looked-at',
-    guard: 'a node that lags tells once it has caught up with the grant',
+    guard: 'a lagging node reports contention once it has applied the grant',
     in: 'ContentionWatches',
     find: "      case 'granted':\n        return this.#lookSoonAt(event.name);\n",
     plant: "      case 'granted':\n        return;\n",
@@ -73,7 +73,7 @@ export const contendedMutants: readonly Mutant[] = [
   },
   {
     id: 'contended-snapshot-is-not-looked-at',
-    guard: 'who came to wait while a snapshot was on its way is told of',
+    guard: 'a waiter that arrives inside a snapshot is reported',
     in: 'Replica',
     find: '    watches.lookAtAll();\n',
     plant: '',
@@ -81,7 +81,7 @@ export const contendedMutants: readonly Mutant[] = [
   },
   {
     id: 'contended-watch-outlives-its-stream',
-    guard: 'what one stream wanted is not told to the next one',
+    guard: 'a new stream does not inherit the watches of the former one',
     in: 'Runtime',
     find: '    this.#watches.dropAll(session);\n    this.#pendingRequests.attach(',
     plant: '    this.#pendingRequests.attach(',
@@ -89,7 +89,7 @@ export const contendedMutants: readonly Mutant[] = [
   },
   {
     id: 'contended-late-end-takes-the-watches-along',
-    guard: 'a stream that ends late leaves its successor what that wanted',
+    guard: 'a stream that ends late does not remove the watches of its successor',
     in: 'Runtime',
     find: 'if (this.#pendingRequests.listenerOf(session) === listener) this.#watches',
     plant: 'this.#watches',
@@ -97,7 +97,7 @@ export const contendedMutants: readonly Mutant[] = [
   },
   {
     id: 'contended-watch-is-not-renewed',
-    guard: 'a client that changes nodes says there what it wants to hear of',
+    guard: 'a client registers its watches again at another node',
     in: 'RemoteGateway',
     find: "    for (const hold of session.watched.values()) this.#connection.send({ kind: 'watch-hold', session: id, hold });\n",
     plant: '',
@@ -105,7 +105,7 @@ export const contendedMutants: readonly Mutant[] = [
   },
   {
     id: 'contended-release-goes-on-watching',
-    guard: 'whoever lets go wants to hear no more',
+    guard: 'a release ends the watch',
     in: 'src/session/hold.ts',
     find: '    this.#bound?.remove(this);\n    this.unwatch();\n',
     plant: '    this.#bound?.remove(this);\n',
@@ -129,7 +129,7 @@ export const contendedMutants: readonly Mutant[] = [
   },
   {
     id: 'contended-any-listener-watches',
-    guard: 'a handle asks for it only while somebody listens for it',
+    guard: 'a handle watches for contention only while it has a listener',
     in: 'HandleEmitter',
     find: "        if (event !== 'contended') return;\n",
     plant: '',

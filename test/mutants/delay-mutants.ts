@@ -4,11 +4,11 @@ const ofTable = { tests: ['test/table/lock-delays.test.ts'] };
 const ofLeader = { tests: ['test/node/lock-delay-timers.test.ts'] };
 const ofHolder = { tests: ['test/api/lock-delay.test.ts'] };
 
-/** Bugs of what a lost hold leaves behind. */
+/** Bugs of lock delays. */
 export const delayMutants: readonly Mutant[] = [
   {
     id: 'delay-ignored',
-    guard: 'nobody is granted a name in delay',
+    guard: 'a lock is not granted during its lock delay',
     in: 'Lock',
     find: '    if (this.delay !== undefined) return false;\n',
     plant: '',
@@ -24,7 +24,7 @@ export const delayMutants: readonly Mutant[] = [
   },
   {
     id: 'delay-forgotten-when-idle',
-    guard: 'a name in delay stays, though nobody is at it',
+    guard: 'a lock with a delay is kept without holders and waiters',
     in: 'Lock',
     find: ' && !this.isKept && this.delay === undefined;',
     plant: ' && !this.isKept;',
@@ -32,7 +32,7 @@ export const delayMutants: readonly Mutant[] = [
   },
   {
     id: 'delay-makes-deadlocks',
-    guard: 'who waits for the end of a delay waits for no holder',
+    guard: 'a request that waits for the end of a delay waits for no holder',
     in: 'Search',
     find: "mode === 'S' && lock.hasPermits(entry.permits)",
     plant: "mode === 'S' && lock.admits(mode, entry.permits)",
@@ -40,7 +40,7 @@ export const delayMutants: readonly Mutant[] = [
   },
   {
     id: 'delay-after-goodbye',
-    guard: 'whoever closes its own session lets go',
+    guard: 'a client that closes its own session releases its holds without a delay',
     in: 'SessionTerminator',
     find: "        if (ending !== 'closed') delays.begin(hold, emit);\n",
     plant: '        delays.begin(hold, emit);\n',
@@ -64,7 +64,7 @@ export const delayMutants: readonly Mutant[] = [
   },
   {
     id: 'delay-ended-by-an-older-one',
-    guard: 'a delay that is over is named by its hold',
+    guard: 'the end of a delay identifies it by the token of its hold',
     in: 'SessionTerminator',
     find: '    if (lock?.delay?.token !== token) return;\n',
     plant: '    if (lock?.delay === undefined || token === 0) return;\n',
@@ -72,7 +72,7 @@ export const delayMutants: readonly Mutant[] = [
   },
   {
     id: 'delay-limit-not-written',
-    guard: 'the row of a delay says the limit of now',
+    guard: 'the row of a delay has the current limit of the semaphore',
     in: 'Locks',
     find: '    if (lock.delay !== undefined) this.#state.changes.delays.put(lock.delay);\n',
     plant: '',
@@ -120,7 +120,7 @@ export const delayMutants: readonly Mutant[] = [
   },
   {
     id: 'delay-proposed-in-vain',
-    guard: 'what somebody has ended meanwhile is not proposed',
+    guard: 'the end of a delay that has already ended is not proposed',
     in: 'LockDelayTimers',
     find: '      if (this.#table().views.delayAt(name) !== token) continue;\n',
     plant: '',
@@ -128,7 +128,7 @@ export const delayMutants: readonly Mutant[] = [
   },
   {
     id: 'delay-waived-by-the-dead',
-    guard: 'a session that was lost expires, or its holds would pass for let go of',
+    guard: 'a lost session expires, or its holds would count as released',
     in: 'src/session/session.ts',
     find: "    if (reason === 'deadline' && this.#leavesDelays) return;\n",
     plant: '',

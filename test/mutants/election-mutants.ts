@@ -2,7 +2,7 @@ import type { Mutant } from './mutant.ts';
 
 const table = { tests: ['test/table/proclaim.test.ts'] };
 
-/** Bugs of what a holder proclaims. */
+/** Bugs of proclaimed values. */
 const proclaiming: readonly Mutant[] = [
   {
     id: 'proclaim-elsewhere',
@@ -22,7 +22,7 @@ const proclaiming: readonly Mutant[] = [
   },
   {
     id: 'proclaim-for-all-parts',
-    guard: 'a value is that of one hold, also where several came of one request',
+    guard: 'a value belongs to one hold, even if its request was granted several',
     in: 'Locks',
     find: 'hold.terms.options = { ...hold.terms.options, metadata };',
     plant: 'hold.terms.options = Object.assign(hold.terms.options ?? {}, { metadata });',
@@ -54,7 +54,7 @@ const proclaiming: readonly Mutant[] = [
   },
   {
     id: 'proclaims-at-once',
-    guard: 'one value at a time is on its way, or a later one could come first',
+    guard: 'only one value is in flight, or a later one could be applied first',
     in: 'Proclamations',
     find: 'if (this.#underWay !== undefined || round === undefined) return;',
     plant: 'if (round === undefined) return;',
@@ -72,7 +72,7 @@ const proclaiming: readonly Mutant[] = [
 
 const candidacy = { tests: ['test/api/campaign-loop.test.ts'] };
 
-/** Bugs of those who stand for election. */
+/** Bugs of campaigns. */
 const standing: readonly Mutant[] = [
   {
     id: 'resigns-before-the-end',
@@ -84,7 +84,7 @@ const standing: readonly Mutant[] = [
   },
   {
     id: 'campaigns-without-rest',
-    guard: 'whoever comes and goes rests in between, and longer after failures',
+    guard: 'campaigns are separated by a delay, which grows after failures',
     in: 'CampaignLoop',
     find: 'const restMs = this.#failures > 0 ? this.#delayMs : this.#electedAt + this.#delayMs - this.#clock.now();',
     plant: 'const restMs = 1;',
@@ -92,7 +92,7 @@ const standing: readonly Mutant[] = [
   },
   {
     id: 'failures-remembered',
-    guard: 'a term that went well ends the row of failures',
+    guard: 'a successful term resets the count of failures',
     in: 'CampaignLoop',
     find: '      this.#failures = 0;\n',
     plant: '',
@@ -100,7 +100,7 @@ const standing: readonly Mutant[] = [
   },
   {
     id: 'stops-after-the-rest',
-    guard: 'who rests ends at once when it is stopped',
+    guard: 'a loop that waits for its next campaign ends at once when it is stopped',
     in: 'CampaignLoop',
     find: '      this.#rest?.cancel();\n      this.#end();\n',
     plant: '',
@@ -116,7 +116,7 @@ const standing: readonly Mutant[] = [
   },
   {
     id: 'rests-in-vain',
-    guard: 'nobody rests before a campaign that will be refused, because the provider is closed',
+    guard: 'a loop does not wait for its next campaign after the provider is closed',
     in: 'CampaignLoop',
     find: '    if (this.#isPoolStopped) return this.#ask();\n',
     plant: '',
@@ -124,7 +124,7 @@ const standing: readonly Mutant[] = [
   },
   {
     id: 'begins-what-is-lost',
-    guard: 'nobody begins to lead who has lost the leadership already',
+    guard: 'the work does not start if the leadership is already lost',
     in: 'LeaderTerm',
     find: 'this.#stop.signal.aborted ? undefined : this.#lead(this.#leadership, this.#stop.signal);',
     plant: 'this.#lead(this.#leadership, this.#stop.signal);',
@@ -132,7 +132,7 @@ const standing: readonly Mutant[] = [
   },
   {
     id: 'leads-on-when-lost',
-    guard: 'whoever leads is told to stop when the leadership is lost',
+    guard: 'the work is told to stop when the leadership is lost',
     in: 'LeaderTerm',
     find: "    else signal.addEventListener('abort', lost, { once: true });\n",
     plant: '',
@@ -142,7 +142,7 @@ const standing: readonly Mutant[] = [
 
 const watch = { tests: ['test/api/leader-watch.test.ts'] };
 
-/** Bugs of those who observe. */
+/** Bugs of observers. */
 const observing: readonly Mutant[] = [
   {
     id: 'observer-asks-anybody',
@@ -154,7 +154,7 @@ const observing: readonly Mutant[] = [
   },
   {
     id: 'observer-goes-back',
-    guard: 'an observer does not believe a node that is behind what he saw',
+    guard: 'an observer ignores an answer that is older than its last state',
     in: 'LeaderWatch',
     find: 'if (before !== undefined && view.index < before.index) return this.#later(() => this.#readState());',
     plant: '',
@@ -180,7 +180,7 @@ const observing: readonly Mutant[] = [
   },
   {
     id: 'observer-minds-longer-names',
-    guard: 'events of longer names are not looked into',
+    guard: 'events of longer names cause no query',
     in: 'LeaderWatch',
     find: "return 'token' in event && event.name === this.#name;",
     plant: "return 'token' in event;",
@@ -188,7 +188,7 @@ const observing: readonly Mutant[] = [
   },
   {
     id: 'observer-told-again',
-    guard: 'an observer is not told what he knows',
+    guard: 'an observer does not get the same state twice',
     in: 'LeaderWatch',
     find: '      if (before !== undefined && isSame(before, view)) return this.#listen();\n',
     plant: '',

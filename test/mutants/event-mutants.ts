@@ -4,11 +4,11 @@ const history = { tests: ['test/node/event-buffer.test.ts'] };
 const narrator = { tests: ['test/node/event-recorder.test.ts'] };
 const reading = { tests: ['test/node/events.test.ts', 'test/testing/events.test.ts', 'test/api/events.test.ts'] };
 
-/** Bugs in what is told of the log. */
+/** Bugs of cluster events. */
 export const eventMutants: readonly Mutant[] = [
   {
     id: 'event-gap',
-    guard: 'whoever asks for what is not kept any more is told so',
+    guard: 'a query for events that are no longer stored reports the gap',
     in: 'EventBuffer',
     find: 'if (isBefore(after, lostUpTo)) return',
     plant: 'if (isBefore(lostUpTo, lostUpTo)) return',
@@ -16,7 +16,7 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-snapshot-gap',
-    guard: 'a snapshot leaves a gap in what happened',
+    guard: 'a snapshot leaves a gap in the events',
     in: 'EventBuffer',
     find: '    this.#lostIndex = index;\n    this.#lostPlace = wholeEntry;\n    this.reached(index);\n',
     plant: '    this.reached(index);\n',
@@ -40,7 +40,7 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-ahead',
-    guard: 'a node that lags does not lead its reader back',
+    guard: 'a lagging node does not move the position of a reader back',
     in: 'EventBuffer',
     find: 'laterOf(after, this.head)',
     plant: 'this.head',
@@ -48,7 +48,7 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-half-entry',
-    guard: 'who reads while an entry is executed is told nothing twice',
+    guard: 'a query during the execution of an entry causes no duplicate events',
     in: 'EventBuffer',
     find: 'laterOf(whole, this.#positionOf(this.#next - 1))',
     plant: 'whole',
@@ -56,7 +56,7 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-prefix',
-    guard: 'sessions are nothing that a prefix of locks asks for',
+    guard: 'a prefix matches no events of sessions',
     in: 'EventColumns',
     find: 'nameIn(this.#subjects[at % this.count])?.startsWith(prefix) === true',
     plant: 'nameIn(this.#subjects[at % this.count])?.startsWith(prefix) !== false',
@@ -72,7 +72,7 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-queued-twice',
-    guard: 'a request that is carried in twice is told once',
+    guard: 'a repeated request causes one event',
     in: 'EventRecorder',
     find: 'command.waits && views.waitsAt(command.session, command.sequence).length > 0',
     plant: 'false',
@@ -80,7 +80,7 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-opened-twice',
-    guard: 'a session that is opened twice is told once',
+    guard: 'a session that is opened twice causes one event',
     in: 'EventRecorder',
     find: 'views.sessionOf(command.nonce) !== undefined',
     plant: 'false',
@@ -88,7 +88,7 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-nonce',
-    guard: 'nobody is told the secret of a session',
+    guard: 'no event contains the secret of a session',
     in: 'EventRecorder',
     find: 'label, node: home?.node ?? null, ttlMs });',
     plant: 'label: this.#command.nonce, node: home?.node ?? null, ttlMs });',
@@ -96,7 +96,7 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-session-waits',
-    guard: 'waits that end with their session are told',
+    guard: 'waits that end with their session cause events',
     in: 'EventRecorder',
     find: 'if (waits.length > 0) this.#waits.set(session, waits);',
     plant: '',
@@ -112,7 +112,7 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-cancelled-by-name',
-    guard: 'a cancel that ended no wait is told as nothing',
+    guard: 'a cancel that ended no wait causes no event',
     in: 'EventRecorder',
     find: 'if (wait.sequence === sequence) this.#cancelled(session, wait)',
     plant: 'if (wait.sequence > 0) this.#cancelled(session, wait)',
@@ -120,7 +120,7 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-patience',
-    guard: 'a question that nothing answers is answered with nothing after a while',
+    guard: 'a poll without events gets an empty answer after a time limit',
     in: 'src/node/event-polls.ts',
     find: 'const patienceMs = 2_000;',
     plant: 'const patienceMs = 2_000_000;',
@@ -152,15 +152,15 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-client-lane',
-    guard: 'readers leave room for the other questions of a client',
+    guard: 'polls for events do not block the other queries of a client',
     in: 'RemoteQueries',
     find: "if (kind === 'events') return this.#windows.events;",
     plant: '',
-    killer: { tests: ['test/api/client-questions.test.ts'] },
+    killer: { tests: ['test/api/client-queries.test.ts'] },
   },
   {
     id: 'event-steps',
-    guard: 'steps that are asked for at one time follow each other',
+    guard: 'concurrent steps of an iterator run in order',
     in: 'src/queries/reader.ts',
     find: 'this.#last.then(() => this.#step())',
     plant: 'this.#step()',
@@ -176,7 +176,7 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-eager',
-    guard: 'events begin where they are asked for, not where they are first read',
+    guard: 'events begin at the call, not at the first step of the iterator',
     in: 'EventReader',
     find: '    if (checked.after === undefined && checked.signal?.aborted !== true) pages.begin();\n',
     plant: '',

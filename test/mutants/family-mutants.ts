@@ -7,7 +7,7 @@ const everywhere = { ...table, seeds: 100 };
 const readerWriter: readonly Mutant[] = [
   {
     id: 'reader-past-writer',
-    guard: 'a reader waits behind a waiting writer, and nobody is overtaken by those who fit',
+    guard: 'a reader waits behind a waiting writer, even if it is compatible with the holders',
     in: 'Locks',
     find: 'return lock === undefined || (lock.queue.length === 0 && lock.admits(mode, permits));',
     plant: 'return lock === undefined || lock.admits(mode, permits);',
@@ -23,7 +23,7 @@ const readerWriter: readonly Mutant[] = [
   },
   {
     id: 'two-upgradeable',
-    guard: 'one alone may be upgraded later, or two would wait for each other',
+    guard: 'there is only one upgradeable reader, or two would wait for each other',
     in: 'Lock',
     find: 'return this.#writers === 0 && this.#upgradeables === 0;',
     plant: 'return this.#writers === 0;',
@@ -39,7 +39,7 @@ const readerWriter: readonly Mutant[] = [
   },
   {
     id: 'upgrade-at-the-end',
-    guard: 'an upgrade stands in front of all who wait, or it would wait for them for ever',
+    guard: 'an upgrade is ahead of all waiters, or it would wait for them forever',
     in: 'Lock',
     find: 'else this.#waiters.unshift(waiter);',
     plant: 'else this.#waiters.push(waiter);',
@@ -47,7 +47,7 @@ const readerWriter: readonly Mutant[] = [
   },
   {
     id: 'downgrade-keeps-all-waiting',
-    guard: 'a downgrade lets in who fits beside it',
+    guard: 'a downgrade grants the lock to compatible waiters',
     in: 'Requests',
     find: '    this.#grants.next([hold.lock], emit);\n    return answers.downgraded;',
     plant: '    return answers.downgraded;',
@@ -107,7 +107,7 @@ const semaphores: readonly Mutant[] = [
   },
   {
     id: 'limit-unchecked',
-    guard: 'a semaphore has one limit while anybody is at it',
+    guard: 'a semaphore has one limit while it has holders or waiters',
     in: 'Requests',
     find: 'else if (lock.limit !== part.limit) return answers.semaphoreLimit(part.name, lock.limit);',
     plant: '',
@@ -123,7 +123,7 @@ const semaphores: readonly Mutant[] = [
   },
   {
     id: 'hopeless-waiter-kept',
-    guard: 'whoever wants more than a lowered limit does not hold up all behind him',
+    guard: 'a waiter that needs more than a lowered limit does not block the queue',
     in: 'WaiterRemoval',
     find: '.filter(({ permits }) => permits > limit)',
     plant: '.filter(({ permits }) => permits < 0)',
@@ -159,7 +159,7 @@ const composites: readonly Mutant[] = [
   },
   {
     id: 'composite-stops-others',
-    guard: 'a grant of several locks lets in who stands behind it on each',
+    guard: 'a grant of several locks advances each of their queues',
     in: 'Grants',
     find: '      if (group !== undefined) others = [...others, ...this.#partAll(group, lock)];\n',
     plant: '      if (group !== undefined) this.#partAll(group, lock);\n',
@@ -183,7 +183,7 @@ const composites: readonly Mutant[] = [
   },
   {
     id: 'parts-kept',
-    guard: 'a composite that is granted too late is put back whole',
+    guard: 'a composite that is granted too late is released completely',
     in: 'Acquisition',
     find: "      if (at > 0) session.ask({ kind: 'release', name: part.name, token: token + at });\n",
     plant: '',
@@ -219,7 +219,7 @@ const owners: readonly Mutant[] = [
   },
   {
     id: 'deadlock-past-the-queue',
-    guard: 'whoever waits, waits for those ahead of him, too',
+    guard: 'a waiter also waits for the waiters ahead of it',
     in: 'Search',
     find: 'return entry.ahead === undefined ? holders : [...holders, entry.ahead];',
     plant: 'return holders;',

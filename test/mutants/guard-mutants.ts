@@ -4,7 +4,7 @@ const table = {
   tests: ['test/table/without-guard.test.ts', 'test/table/registers.test.ts', 'test/table/find-hold.test.ts'],
 };
 
-/** Bugs of what is done only while a hold is current. */
+/** Bugs of guarded requests and registers. */
 export const guardMutants: readonly Mutant[] = [
   {
     id: 'guard-not-judged',
@@ -40,7 +40,7 @@ export const guardMutants: readonly Mutant[] = [
   },
   {
     id: 'guard-nested',
-    guard: 'a guard stands before a request of a session, and not before another guard',
+    guard: 'a guard applies to a request of a session, not to another guard',
     in: 'parseGuardedBody',
     find: ': parsePlainBody(request),',
     plant: ': (parseBody(request) as PlainBody),',
@@ -48,7 +48,7 @@ export const guardMutants: readonly Mutant[] = [
   },
   {
     id: 'guard-hides-the-request',
-    guard: 'what comes of a guarded request is told as of any other',
+    guard: 'a guarded request causes the same events as any other',
     in: 'EventRecorder',
     find: 'const command = withoutGuard(whole);',
     plant: 'const command = whole;',
@@ -56,7 +56,7 @@ export const guardMutants: readonly Mutant[] = [
   },
   {
     id: 'guard-fills-the-disk',
-    guard: 'what makes the table grow stays outside the log of a full disk, with a guard and without',
+    guard: 'with a full disk, requests that grow the table stay out of the log, guarded or not',
     in: 'makesTableGrow',
     find: 'const asked = withoutGuard(command);',
     plant: 'const asked = command;',
@@ -64,7 +64,7 @@ export const guardMutants: readonly Mutant[] = [
   },
   {
     id: 'guard-hides-the-weight',
-    guard: 'what is large behind a guard travels in messages that a peer reads',
+    guard: 'large guarded requests stay within the message limit of peers',
     in: 'ownNames',
     find: 'return 1 + namesPerValue;',
     plant: 'return 1;',
@@ -72,7 +72,7 @@ export const guardMutants: readonly Mutant[] = [
   },
   {
     id: 'guard-past-a-full-node',
-    guard: 'a node without room puts off what would wait, with a guard and without',
+    guard: 'an overloaded node postpones requests that may wait, guarded or not',
     in: 'ClientStream',
     find: 'waiting.has(withoutGuard(request).kind)',
     plant: 'waiting.has(request.kind)',
@@ -104,7 +104,7 @@ export const guardMutants: readonly Mutant[] = [
   },
   {
     id: 'register-version-twice',
-    guard: 'a register that was deleted has no version again that it had',
+    guard: 'a deleted register never reuses a version',
     in: 'Registers',
     find: 'registers.floor.version = register.version;',
     plant: '',
@@ -112,7 +112,7 @@ export const guardMutants: readonly Mutant[] = [
   },
   {
     id: 'register-floor-forgotten',
-    guard: 'how high deleted versions were is written down',
+    guard: 'the highest deleted version is stored',
     in: 'Registers',
     find: 'changes.floors.put(registers.floor);',
     plant: '',

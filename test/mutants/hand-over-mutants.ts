@@ -17,7 +17,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'sticky-every-secret',
-    guard: 'what can be handed on still ends with its session',
+    guard: 'a transferable hold still ends with its session',
     in: 'LockEntry',
     find: 'return this.terms?.options?.sticky === true;',
     plant: 'return this.terms?.options?.secret !== undefined;',
@@ -25,7 +25,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'sticky-is-not-written',
-    guard: 'a checkpoint has what belongs to nobody',
+    guard: 'a checkpoint includes holds without a session',
     in: 'Locks',
     find: '    nobody.holds.set(hold.token, hold);\n    changes.holds.put(hold);\n',
     plant: '    nobody.holds.set(hold.token, hold);\n',
@@ -33,7 +33,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'sticky-is-forgotten-in-snapshots',
-    guard: 'a snapshot has what belongs to nobody',
+    guard: 'a snapshot includes holds without a session',
     in: 'canonicalRows',
     find: '[...sessions, state.nobody]',
     plant: '[...sessions]',
@@ -41,7 +41,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'sticky-without-limit',
-    guard: 'what no session bounds has a limit of its own',
+    guard: 'the number of sticky holds is limited',
     in: 'exceededLimit',
     find: 'if (params.isSticky && totals.sticky',
     plant: 'if (!params.isSticky && totals.sticky',
@@ -65,7 +65,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-over-any-secret',
-    guard: 'a hold is handed to whoever knows its secret, and to nobody else',
+    guard: 'a transfer requires the secret of the hold',
     in: 'HoldTransfers',
     find: 'if (hold.terms?.options?.secret !== secret) continue;',
     plant: 'if (hold.terms?.options?.secret === undefined) continue;',
@@ -89,7 +89,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-over-keeps-count',
-    guard: 'what its owner has entered more than once is one hold for the next holder',
+    guard: 'a transfer resets the reentrancy count',
     in: 'Locks',
     find: '    terms.entries = 1;\n',
     plant: '',
@@ -97,7 +97,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-over-keeps-bound',
-    guard: 'what the leader counted for the former holder is void',
+    guard: 'a transfer discards the deadline of the former holder',
     in: 'Locks',
     find: '    terms.hasBegun = false;\n',
     plant: '',
@@ -105,7 +105,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-over-is-not-told',
-    guard: 'whoever had the hold hears of it wherever he turns up',
+    guard: 'the former holder learns of the transfer at any node',
     in: 'HoldTransfers',
     find: '    sessions.rememberLoss(hold, by, true);\n',
     plant: '',
@@ -121,7 +121,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-over-keeps-queue-waiting',
-    guard: 'whoever waited behind an upgrade that ends so is let in',
+    guard: 'an upgrade that ends by a transfer unblocks the waiters behind it',
     in: 'HoldTransfers',
     find: '    this.#tools.grants.next([lock], emit);\n',
     plant: '',
@@ -185,7 +185,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-over-early-words-stay',
-    guard: 'the cluster forgets what was taken from a session that never knew that it had it',
+    guard: 'the cluster forgets a revoked hold whose grant the session never received',
     in: 'RevokedHolds',
     find: '    for (const revoked of this.#early.values()) this.#acknowledge(revoked);\n',
     plant: '',
@@ -193,7 +193,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-over-loses-terms',
-    guard: 'whoever takes a hold over knows what it is',
+    guard: 'the new holder learns the properties of the hold',
     in: 'Acquisition',
     find: '        this.#terms = answer.terms;\n',
     plant: '',

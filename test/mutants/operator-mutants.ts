@@ -8,7 +8,7 @@ const nodes = { tests: ['test/node/operators.test.ts', 'test/api/taken-stream.te
 export const operatorMutants: readonly Mutant[] = [
   {
     id: 'operator-force-keeps-queue-waiting',
-    guard: 'what is released by force passes to those who wait',
+    guard: 'a lock that is released by force is granted to its waiters',
     in: 'Operators',
     find: '    this.#tools.grants.next([lock], emit);\n',
     plant: '',
@@ -16,7 +16,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-force-leaves-upgrade',
-    guard: 'an upgrade ends with the hold that it is of',
+    guard: 'an upgrade ends with its hold',
     in: 'Operators',
     find: '    if (upgrade !== undefined) locks.endWait(upgrade);\n',
     plant: '',
@@ -24,7 +24,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-force-is-not-remembered',
-    guard: 'a loss is remembered until its holder has heard',
+    guard: 'a revocation is stored until the holder acknowledges it',
     in: 'Operators',
     find: '    sessions.rememberLoss(hold, by);\n',
     plant: '',
@@ -32,7 +32,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-loss-is-never-forgotten',
-    guard: 'a loss is forgotten once its holder has let go',
+    guard: 'a revocation is deleted when the holder releases the hold',
     in: 'Requests',
     find: '      this.#sessions.forgetLoss(session, token);\n',
     plant: '',
@@ -40,7 +40,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-losses-pile-up',
-    guard: 'a session that never lets go makes the table remember so many losses and no more',
+    guard: 'the number of stored revocations of a session is limited',
     in: 'Sessions',
     find: 'if (losses.size > lossesKeptMax)',
     plant: 'if (losses.size > lossesKeptMax * 2)',
@@ -64,7 +64,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-steal-waits-behind-holders',
-    guard: 'a theft ends all holds first',
+    guard: 'a steal ends all holds first',
     in: 'Operators',
     find: 'for (const hold of [...(lock?.holders ?? [])]) this.#end(',
     plant: 'for (const hold of [...(lock?.holders ?? [])].slice(1)) this.#end(',
@@ -72,7 +72,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-withdrawn-theft-happens',
-    guard: 'a theft that a cancel overtook never happens',
+    guard: 'a steal that a cancel overtook never happens',
     in: 'mayTake',
     find: " || kind === 'upgrade' || kind === 'steal' ||",
     plant: " || kind === 'upgrade' ||",
@@ -80,7 +80,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-session-closes-itself',
-    guard: 'whoever asks for the end of a session goes on',
+    guard: 'a request to end a session does not end the session that sent it',
     in: 'SessionTerminator',
     find: "    if (target === session) return answers.notClosed('own');\n",
     plant: '',
@@ -96,7 +96,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-early-word-is-dropped',
-    guard: 'word of a loss that comes before the grant is kept for it',
+    guard: 'a revocation that arrives before the grant is kept for it',
     in: 'RevokedHolds',
     find: '    else this.#early.set(revoked.token, revoked);\n',
     plant: '',
@@ -104,7 +104,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-loss-is-not-acknowledged',
-    guard: 'the cluster learns that a holder has heard, and forgets',
+    guard: 'the holder acknowledges a revocation, so that the cluster deletes it',
     in: 'RevokedHolds',
     find: '    this.#acknowledge(revoked);\n    for',
     plant: '    for',
@@ -112,7 +112,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-late-release-is-fine',
-    guard: 'a release that is on its way when its hold is taken is a loss, and says who took it',
+    guard: 'a pending release of a revoked hold reports the loss and its actor',
     in: 'PendingReleases',
     find: '    for (const release of late) release.lose(ending);\n',
     plant: '',
@@ -120,7 +120,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-attached-is-not-told',
-    guard: 'a client that changes nodes hears what was taken meanwhile',
+    guard: 'a client that changes nodes learns which holds were revoked meanwhile',
     in: 'ClientStream',
     find: '      for (const revoked of node.takenFrom(session)) member.listener.holdRevoked(revoked);\n',
     plant: '',
@@ -128,7 +128,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-snapshot-is-not-told',
-    guard: 'a node that was sent a snapshot tells its sessions what was taken meanwhile',
+    guard: 'a node that installs a snapshot tells its sessions which holds were revoked',
     in: 'PendingRequests',
     find: '      for (const revoked of table.views.takenFrom(session)) attachment.listener.holdRevoked(revoked);\n',
     plant: '',
@@ -136,7 +136,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-orders-weigh-nothing',
-    guard: 'orders with long reasons travel in messages that a peer reads',
+    guard: 'operator requests with long reasons stay within the message limit of peers',
     in: 'ownNames',
     find: 'return 1 + orderNames;',
     plant: 'return 1;',
@@ -144,7 +144,7 @@ export const operatorMutants: readonly Mutant[] = [
   },
   {
     id: 'operator-session-lives-on',
-    guard: 'whoever is told that a session is closed is told the truth',
+    guard: 'a session is reported as closed only if it was closed',
     in: 'Requests',
     find: 'return this.endings.endOther(command, emit);',
     plant: 'return answers.sessionClosed;',

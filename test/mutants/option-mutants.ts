@@ -4,7 +4,7 @@ const table = { tests: ['test/table'] };
 const everywhere = { ...table, seeds: 100 };
 const api = { tests: ['test/api/conformance.test.ts'] };
 
-/** Bugs of what a request says of its hold, and of how long a queue may be. */
+/** Bugs of hold options and queue limits. */
 const asked: readonly Mutant[] = [
   {
     id: 'options-not-compared',
@@ -16,7 +16,7 @@ const asked: readonly Mutant[] = [
   },
   {
     id: 'options-not-restored',
-    guard: 'a restored hold says what it said',
+    guard: 'a restored hold keeps its options',
     in: 'src/table/restore.ts',
     find: "options: options === undefined ? undefined : optionsField(options, 'its options'),",
     plant: 'options: undefined,',
@@ -40,7 +40,7 @@ const asked: readonly Mutant[] = [
   },
   {
     id: 'metadata-lost-by-upgrade',
-    guard: 'who waits for an upgrade says what he said of his hold',
+    guard: 'a waiting upgrade shows the metadata of its hold',
     in: 'Locks',
     find: 'const { owner, options } = hold.terms ?? plain;',
     plant: 'const { owner, options } = { ...(hold.terms ?? plain), options: undefined };',
@@ -48,7 +48,7 @@ const asked: readonly Mutant[] = [
   },
   {
     id: 'queue-one-too-long',
-    guard: 'behind so many waiters nobody goes who said so',
+    guard: 'a request is refused if the queue has reached its limit of waiters',
     in: 'Locks',
     find: 'queue.length ?? 0) >= max);',
     plant: 'queue.length ?? 0) > max);',
@@ -64,7 +64,7 @@ const asked: readonly Mutant[] = [
   },
   {
     id: 'queue-refuses-what-is-free',
-    guard: 'only who would have to wait is refused',
+    guard: 'only a request that would have to wait is refused',
     in: 'Requests',
     find: 'const full = isFree ? undefined : this.#locks.fullFor(command);',
     plant: 'const full = this.#locks.fullFor(command);',
@@ -72,7 +72,7 @@ const asked: readonly Mutant[] = [
   },
   {
     id: 'place-counted-from-zero',
-    guard: 'the next one has place 1',
+    guard: 'the first waiter has position 1',
     in: 'placeOf',
     find: '  let place = 1;\n',
     plant: '  let place = 0;\n',
@@ -80,7 +80,7 @@ const asked: readonly Mutant[] = [
   },
   {
     id: 'place-in-the-shortest-queue',
-    guard: 'several locks are as far away as the farthest',
+    guard: 'a request for several locks has the highest of its positions',
     in: 'TableReader',
     find: 'Math.max(...(entry.terms?.group ?? [entry]).map(placeOf))',
     plant: 'Math.min(...(entry.terms?.group ?? [entry]).map(placeOf))',
@@ -88,7 +88,7 @@ const asked: readonly Mutant[] = [
   },
   {
     id: 'place-told-though-granted',
-    guard: 'who waits no more has no place',
+    guard: 'a request that no longer waits has no position',
     in: 'TableReader',
     find: '    if (entry === undefined) return null;\n',
     plant: '    if (entry === undefined) return 1;\n',
@@ -108,7 +108,7 @@ const ofTable = { tests: ['test/table/hold-options.test.ts', 'test/table/rows.te
 const ofLeader = { tests: ['test/node/max-hold-timers.test.ts'] };
 const ofHolder = { tests: ['test/api/max-hold.test.ts'] };
 
-/** Bugs of bounds on one hold. */
+/** Bugs of the maximum hold time. */
 const bounded: readonly Mutant[] = [
   {
     id: 'bound-not-kept-back',
@@ -144,7 +144,7 @@ const bounded: readonly Mutant[] = [
   },
   {
     id: 'bound-told-one-by-one',
-    guard: 'whoever hears of the loss finds every handle of the hold lost',
+    guard: 'all handles of a hold are lost before the first listener runs',
     in: 'MaxHoldDeadline',
     find: "    for (const hold of holds) hold.markLost({ reason: 'overdue', text });\n    for (const hold of holds) hold.giveBack();\n",
     plant:
@@ -193,7 +193,7 @@ const bounded: readonly Mutant[] = [
   },
   {
     id: 'bound-begins-anew',
-    guard: 'what a holder says again does not make its time longer',
+    guard: 'a repeated start of a hold does not extend its time',
     in: 'MaxHoldTimers',
     find: 'if (!this.#leads || this.#bounds.has(token)) return;',
     plant: 'if (!this.#leads) return;',
@@ -241,7 +241,7 @@ const bounded: readonly Mutant[] = [
   },
   {
     id: 'bound-not-written-again',
-    guard: 'that a hold has begun is written, though its row was',
+    guard: 'the start of a hold is stored, even if its row was written before',
     in: 'Locks',
     find: '    this.#state.begun.add(hold);\n    this.#state.changes.holds.put(hold);\n',
     plant: '    this.#state.begun.add(hold);\n',

@@ -65,7 +65,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: 'deadline-without-timer',
-    guard: 'a holder is told at its deadline, not at the next heartbeat or question after it',
+    guard: 'a holder is told at its deadline, not at the next heartbeat or check',
     in: 'src/session/session.ts',
     find: '    this.#armDeadline();\n    return hold;\n',
     plant: '    return hold;\n',
@@ -81,7 +81,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: 'cancelled-grant-kept',
-    guard: 'a grant that the answer to a cancel tells of is released',
+    guard: 'a grant that is reported by the answer to a cancel is released',
     in: 'Acquisition',
     find: '    this.#token = token;\n    this.#putBack();\n',
     plant: '    this.#token = token;\n',

@@ -4,7 +4,7 @@ const fencing = { tests: ['test/fencing'] };
 const facades = { tests: ['test/facades'] };
 const testing = { tests: ['test/testing/faults.test.ts', 'test/testing/test-cluster.test.ts'] };
 
-/** Bugs behind the side doors of the package: fencing, the shapes of others, the cluster for unit tests. */
+/** Bugs of the other package entries: fencing, facades and test clusters. */
 export const sideMutants: readonly Mutant[] = [
   {
     id: 'side-fence-lower',
@@ -80,7 +80,7 @@ export const sideMutants: readonly Mutant[] = [
   },
   {
     id: 'side-time-breath',
-    guard: 'virtual time does not go on before the code that awaits has heard of the moment before',
+    guard: 'virtual time advances only after pending promise reactions have run',
     in: 'VirtualTimeControl',
     find: '      await yieldToEventLoop();\n',
     plant: '',
@@ -88,7 +88,7 @@ export const sideMutants: readonly Mutant[] = [
   },
   {
     id: 'side-kill-questions',
-    guard: 'what is asked of a node that is killed is answered',
+    guard: 'pending calls of a killed node are settled',
     in: 'TestHosts',
     find: '    host.runtime.stop({ deadlineMs: 0 }, () => undefined);\n',
     plant: '',

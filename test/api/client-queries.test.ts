@@ -78,7 +78,7 @@ describe('what a client asks', () => {
     expect(outcomes).toEqual([{ ok: true, value: rows(0, 2_500), appliedIndex: 7 }]);
   });
 
-  it('leaves room for other questions, however many events are waited for', () => {
+  it('is not blocked by any number of polls for events', () => {
     const { sent, questions } = scene();
     const events: Query = { kind: 'events', prefix: '', after: { index: 1, place: 0 } };
 
