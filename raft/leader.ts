@@ -98,7 +98,7 @@ export class Leader implements RoleState {
         return undefined;
       case 'heartbeat-reply':
         if (progress === undefined || message.round > this.#round) return undefined;
-        progress.heard(this.#server.now);
+        progress.heardBeat(this.#server.now, this.#server.options.electionTimeout);
         progress.answered(message.round);
         this.#confirm();
         return undefined;

@@ -36,6 +36,10 @@ export class Progress {
   /** No snapshot is sent before this time. */
   #snapshotFrom = Number.NEGATIVE_INFINITY;
   #contactAt: number;
+  /** Since when appends are unanswered; undefined if none is. */
+  #unansweredSince: number | undefined;
+  /** The same, if the connection broke meanwhile: then the peer may be unable to get any append. */
+  #stuckSince: number | undefined;
   #round = 0;
   #commitSent: LogIndex = 0;
   #reverted = false;
@@ -89,8 +93,20 @@ export class Progress {
     return this.#flightBytes;
   }
 
+  /** The peer answered an append or voted for this leader. */
   heard(now: number): void {
     this.#contactAt = now;
+    this.#unansweredSince = undefined;
+    this.#stuckSince = undefined;
+  }
+
+  /**
+   * The peer answered a heartbeat. That is no contact if, for `patience` ms, it has got no append over connections that
+   * broke. Otherwise a leader that can send only small messages would lead for ever.
+   */
+  heardBeat(now: number, patience: number): void {
+    if (this.#stuckSince === undefined || now - this.#stuckSince < patience) this.#contactAt = now;
+    else this.#contactAt = Math.min(this.#contactAt, this.#stuckSince);
   }
 
   answered(round: number): void {
@@ -116,6 +132,7 @@ export class Progress {
   /** An append with `entries` was sent from `next`. */
   sent(entries: readonly Entry[], now: number): void {
     this.#waitsSince ??= now;
+    this.#unansweredSince ??= now;
     if (this.#mode !== 'replicate' || entries.length === 0) return;
     const bytes = entries.reduce((sum, entry) => sum + entry.payload.length, 0);
     this.#next += entries.length;
@@ -166,7 +183,14 @@ export class Progress {
 
   /** The connection broke, so unacknowledged appends are probably lost. */
   broken(asOf: number): void {
+    this.#stuckSince ??= this.#unansweredSince;
     if (this.#mode !== 'snapshot') this.#probe(this.#match + 1, asOf);
+  }
+
+  /** The log does not have the next entry any more, so nothing can be appended. */
+  needsSnapshot(): void {
+    this.#unansweredSince = undefined;
+    this.#stuckSince = undefined;
   }
 
   /** Whether a snapshot may be requested: none is in progress, and the delay after a failed one has passed. */

@@ -116,6 +116,7 @@ export class Replication {
 
   #offerSnapshot(progress: Progress): void {
     const { log, now, options, outbox } = this.#server;
+    progress.needsSnapshot();
     // A snapshot for an unreachable peer would only occupy its single transfer.
     if (!progress.wantsSnapshot(now) || now - progress.contactAt >= options.electionTimeout) return;
     progress.snapshotAsked(log.base.index);

@@ -9,7 +9,8 @@ export interface PeerNetworkDeps {
   readonly processes: ReadonlyMap<string, SimulatedProcess>;
   /** The running process that listens on this address, if any. */
   processAt(address: string): SimulatedProcess | undefined;
-  isCut(from: string, to: string): boolean;
+  /** Whether messages from one host to another are lost: all, or those that `path` carries. */
+  isCut(from: string, to: string, path?: Path): boolean;
   /** Delays in ms until each copy of a packet arrives. An empty list loses the packet, two entries duplicate it. */
   arrivals(from: string, to: string, packet: Packet | undefined): readonly number[];
   /** Returns the packet as the receiver gets it. */
@@ -20,7 +21,16 @@ export interface PeerNetworkDeps {
   linked(one: Hello, other: Hello): void;
 }
 
+/**
+ * A node opens two connections to each peer. `bulk` carries log entries and snapshots, and `control` all other messages.
+ * `log` stands for log entries and snapshots on any connection, as if only small packets got through.
+ */
+export type Path = 'control' | 'bulk' | 'log';
+
 const redialMs = 50;
+
+/** After this time without answers, a node gives up a connection. */
+const keepaliveMs = 500;
 
 /** Links between simulated nodes. Each node dials its peers, and is notified when a link is established or broken. */
 export class PeerNetwork {
@@ -94,8 +104,8 @@ export class PeerNetwork {
   #dial(process: SimulatedProcess, nodeId: string, address: string): boolean {
     const peer = this.#deps.processAt(address);
     if (peer === undefined || process.handlers === undefined || peer.handlers === undefined) return false;
-    const isCut = this.#deps.isCut(process.nodeId, peer.nodeId) || this.#deps.isCut(peer.nodeId, process.nodeId);
-    if (isCut || peer.clock.isStopped || process.clock.isStopped) return false;
+    if (this.#isCutBetween(process, peer) || this.#isCutBetween(process, peer, 'control')) return false;
+    if (peer.clock.isStopped || process.clock.isStopped) return false;
     const ours = process.handlers.hello();
     const refusedThere = peer.handlers.judge(ours, false);
     if (refusedThere !== undefined) {
@@ -110,6 +120,8 @@ export class PeerNetwork {
     }
     process.links.set(nodeId, peer);
     process.redialled.delete(nodeId);
+    if (this.#isCutBetween(process, peer, 'bulk')) process.withoutBulk.add(nodeId);
+    else process.withoutBulk.delete(nodeId);
     process.member = memberId(process.nodeId, ours.incarnation);
     peer.member = memberId(nodeId, hello.incarnation);
     process.handlers.linkUp(peer.member, hello);
@@ -127,12 +139,41 @@ export class PeerNetwork {
       this.#deps.leaving(process.nodeId, nodeId, packet);
       for (const delay of this.#deps.arrivals(process.nodeId, nodeId, packet)) {
         this.#deps.time.at(delay, () => {
-          if (!peer.isAlive || this.#deps.isCut(process.nodeId, nodeId)) return;
+          if (!peer.isAlive || this.#deps.isCut(process.nodeId, nodeId) || this.#isLost(process, peer, packet)) return;
           peer.clock.deliver(() => peer.handlers?.receive(sender, this.#deps.travelled(packet)));
         });
       }
     }
   }
+
+  #isCutBetween(one: SimulatedProcess, other: SimulatedProcess, path?: Path): boolean {
+    return this.#deps.isCut(one.nodeId, other.nodeId, path) || this.#deps.isCut(other.nodeId, one.nodeId, path);
+  }
+
+  /** Whether the connection that carries `packet` is cut. The node that opened it notices that. */
+  #isLost(from: SimulatedProcess, to: SimulatedProcess, packet: Packet): boolean {
+    const { isReply, isLog } = natureOf(packet);
+    const [opener, other] = isReply ? [to, from] : [from, to];
+    const paths: readonly Path[] = !isLog
+      ? ['control']
+      : opener.withoutBulk.has(other.nodeId)
+        ? ['log']
+        : ['log', 'bulk'];
+    if (!paths.some((path) => this.#deps.isCut(from.nodeId, to.nodeId, path))) return false;
+    this.#deps.time.at(keepaliveMs, () => {
+      const isSame = opener.isAlive && opener.links.get(other.nodeId) === other;
+      if (isSame && paths.some((path) => this.#isCutBetween(opener, other, path))) {
+        this.breakLink(opener, other.nodeId, false);
+      }
+    });
+    return true;
+  }
+}
+
+function natureOf(packet: Packet): { readonly isReply: boolean; readonly isLog: boolean } {
+  if (packet.kind !== 'raft') return { isReply: packet.isReply, isLog: packet.kind === 'snapshot' };
+  const { kind } = packet.message;
+  return { isReply: kind.endsWith('-reply'), isLog: kind === 'append' || kind === 'append-reply' };
 }
 
 const addressIn = (peers: readonly PeerAddress[], nodeId: string): string | undefined =>

@@ -8,7 +8,7 @@ import { LockService } from '../server/index.ts';
 import type { Hello, Packet } from '../transport/index.ts';
 import { clientDial } from './client-network.ts';
 import { NodeClock } from './node-clock.ts';
-import { PeerNetwork } from './peer-network.ts';
+import { type Path, PeerNetwork } from './peer-network.ts';
 import { RandomStream } from './random-stream.ts';
 import { seededRandom } from './seeded-random.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
@@ -105,7 +105,7 @@ export class SimulatedCluster {
       time: this.time,
       processes: this.processes,
       processAt: (address) => this.#at(address),
-      isCut: (from, to) => this.isCut(from, to),
+      isCut: (from, to, path) => this.isCut(from, to, path),
       arrivals: (from, to, packet) => this.arrivals(from, to, packet),
       travelled: (packet) => this.travelled(packet),
       leaving: (from, to, packet) => this.leaving(from, to, packet),
@@ -155,7 +155,7 @@ export class SimulatedCluster {
     const service = new LockService({ clock, logger, node: () => runtime });
     const process: SimulatedProcess = {
       ...{ nodeId, address, runtime, clock, service, failures, handlers: undefined, member: undefined, isAlive: true },
-      ...{ links: new Map(), breaking: new Set(), redialled: new Set(), clients: new Set() },
+      ...{ links: new Map(), breaking: new Set(), redialled: new Set(), withoutBulk: new Set(), clients: new Set() },
     };
     this.processes.set(nodeId, process);
     runtime.start(() => {});
@@ -251,23 +251,24 @@ export class SimulatedCluster {
     this.#process(nodeId).clock.resume();
   }
 
-  /** Blocks all messages between two hosts. Neither is notified. */
-  cut(a: string, b: string): void {
-    this.cutOneWay(a, b);
-    this.cutOneWay(b, a);
+  /** Blocks messages between two hosts, without notifying them; see `cutOneWay`. */
+  cut(a: string, b: string, path?: Path): void {
+    this.cutOneWay(a, b, path);
+    this.cutOneWay(b, a, path);
   }
 
-  cutOneWay(from: string, to: string): void {
-    this.#cuts.add(`${from}>${to}`);
+  /** Blocks messages in one direction: all, or those of one connection between nodes, which then notice that. */
+  cutOneWay(from: string, to: string, path?: Path): void {
+    this.#cuts.add(cutName(from, to, path));
   }
 
   /** Unblocks messages in one direction. */
-  mend(from: string, to: string): void {
-    this.#cuts.delete(`${from}>${to}`);
+  mend(from: string, to: string, path?: Path): void {
+    this.#cuts.delete(cutName(from, to, path));
   }
 
-  isCut(from: string, to: string): boolean {
-    return this.#cuts.has(`${from}>${to}`);
+  isCut(from: string, to: string, path?: Path): boolean {
+    return this.#cuts.size > 0 && this.#cuts.has(cutName(from, to, path));
   }
 
   isolate(nodeId: string): void {
@@ -348,3 +349,5 @@ export class SimulatedCluster {
     return process;
   }
 }
+
+const cutName = (from: string, to: string, path: Path | undefined): string => `${from}>${to}${path ?? ''}`;

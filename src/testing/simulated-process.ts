@@ -27,6 +27,8 @@ export interface SimulatedProcess {
   readonly breaking: Set<string>;
   /** Nodes whose address has changed, and to which this process has not connected again. */
   readonly redialled: Set<string>;
+  /** Peers that this process could reach only without a bulk connection, so that gRPC carries the log entries. */
+  readonly withoutBulk: Set<string>;
   /**
    * One function for each client stream. Calling it breaks the stream; the argument says whether this process is alive
    * and must be notified.

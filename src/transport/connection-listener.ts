@@ -1,15 +1,26 @@
 import { createServer, type Server as Listener, type ListenOptions, type Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import { Server } from '@grpc/grpc-js';
 import type { Clock, Timer } from '../platform/index.ts';
 import { type Address, formatAddress } from './address.ts';
+import { bulkByte } from './bulk/frames.ts';
+import { bulkProtocol } from './bulk/protocol.ts';
 import { TransportError } from './errors.ts';
-import { type IncomingCall, serverOptions } from './grpc.ts';
+import { peekByte } from './first-byte.ts';
+import { serverOptions } from './grpc.ts';
 import type { TransportLimits, TransportTiming } from './limits.ts';
 import type { RateLimitedLog } from './rate-limited-log.ts';
 import type { ReceiveWindows } from './receive-windows.ts';
 import { type Security, serverCredentials } from './security.ts';
 import { Strangers } from './strangers.ts';
-import { type ConnectionProof, probeProtocol, proofOf, TlsAcceptor, unencrypted } from './tls/acceptor.ts';
+import {
+  type ConnectionProof,
+  handshakeByte,
+  probeProtocol,
+  proofOf,
+  TlsAcceptor,
+  unencrypted,
+} from './tls/acceptor.ts';
 import type { Certificates } from './tls/certificates.ts';
 
 /** An accepted connection. `streams` is the number of open streams with a completed handshake. */
@@ -20,6 +31,16 @@ interface InboundConnection {
   hasGreeted: boolean;
   timer: Timer | undefined;
 }
+
+/** The other side of a connection, as gRPC names it. */
+export interface Caller {
+  getPeer(): string;
+}
+
+export const callerOn = (socket: Socket): Caller => {
+  const name = nameOf(socket);
+  return { getPeer: () => name };
+};
 
 /** The pause between two connections that are closed after a change of the trusted authorities, in milliseconds. */
 const distrustedPauseMs = 200;
@@ -43,6 +64,8 @@ export class ConnectionListener {
   readonly #connectionsMax: number;
   #isLocal = false;
   #accepted = 0;
+  readonly #injector: ReturnType<Server['createConnectionInjector']>;
+  #serveBulk: ((socket: Socket) => void) | undefined;
   #isClosed = false;
 
   constructor(options: {
@@ -65,31 +88,22 @@ export class ConnectionListener {
       closed: ({ remoteAddress }) =>
         this.#notices.warn('too-much', String(remoteAddress), `more than ${bytesMax} bytes without an introduction`),
     });
-    const injector = this.server.createConnectionInjector(serverCredentials());
+    this.#injector = this.server.createConnectionInjector(serverCredentials());
     options.windows.attach(this.server);
     const { tls } = options.security;
     if (tls !== undefined) {
       this.#tls = new TlsAcceptor(tls.certificates(), {
-        secured: (socket) => {
-          const guest = this.#connections.get(nameOf(socket));
-          if (guest === undefined) {
-            socket.destroy();
-            return;
-          }
-          guest.proof = proofOf(socket);
-          guest.hasGreeted = socket.alpnProtocol === probeProtocol;
-          socket.on('error', () => {});
-          injector.injectConnection(socket);
-        },
-        plain: (socket) => injector.injectConnection(socket),
+        secured: (socket) => this.#secured(socket),
         failed: (host, text) => this.#notices.warn('tls', host, `a TLS handshake failed: ${text}`),
       });
     }
     this.#listener = createServer({ noDelay: true, allowHalfOpen: false }, (socket) => {
       this.#admit(socket);
       if (socket.destroyed) return;
-      if (this.#tls === undefined) injector.injectConnection(socket);
-      else this.#tls.accept(socket);
+      peekByte(socket, (byte) => {
+        if (this.#tls !== undefined && byte === handshakeByte) this.#tls.accept(socket);
+        else this.#serve(socket, byte === bulkByte);
+      });
     });
   }
 
@@ -122,12 +136,17 @@ export class ConnectionListener {
     });
   }
 
+  /** Bulk connections are passed to `serve`. All others belong to the gRPC server. */
+  serveBulk(serve: (socket: Socket) => void): void {
+    this.#serveBulk = serve;
+  }
+
   /**
    * A stream has completed its handshake, so its connection stays open. Call the returned function when that stream has
    * ended.
    */
-  welcome(call: IncomingCall): () => void {
-    const guest = this.#connections.get(call.getPeer());
+  welcome(caller: Caller): () => void {
+    const guest = this.#connections.get(caller.getPeer());
     if (guest === undefined) return () => {};
     this.#strangers.delete(guest.socket);
     guest.hasGreeted = true;
@@ -140,14 +159,14 @@ export class ConnectionListener {
   }
 
   /** A stream has introduced itself and was refused. The end of its connection is then not logged. */
-  recognise(call: IncomingCall): void {
-    const guest = this.#connections.get(call.getPeer());
+  recognise(caller: Caller): void {
+    const guest = this.#connections.get(caller.getPeer());
     if (guest !== undefined) guest.hasGreeted = true;
   }
 
-  /** What the connection of `call` proves about the other side. */
-  proofOf(call: IncomingCall): ConnectionProof {
-    return this.#connections.get(call.getPeer())?.proof ?? unencrypted;
+  /** What the connection of `caller` proves about the other side. */
+  proofOf(caller: Caller): ConnectionProof {
+    return this.#connections.get(caller.getPeer())?.proof ?? unencrypted;
   }
 
   /**
@@ -159,9 +178,9 @@ export class ConnectionListener {
     this.#closeDistrusted(certificates, [...this.#connections.values()]);
   }
 
-  /** Closes the connection of `call`. Needed if the other side does not even read the end of the stream. */
-  expel(call: IncomingCall): void {
-    this.#connections.get(call.getPeer())?.socket.destroy();
+  /** Closes the connection of `caller`. Needed if the other side does not even read the end of the stream. */
+  expel(caller: Caller): void {
+    this.#connections.get(caller.getPeer())?.socket.destroy();
   }
 
   /** Stops listening at once. Connections that are still open after the grace period are closed. */
@@ -215,6 +234,24 @@ export class ConnectionListener {
     // Otherwise strangers could occupy all connections, and keep out the other nodes.
     this.#notices.warn('overloaded', 'all', 'too many connections: one was closed');
     this.#strangers.closeOldest();
+  }
+
+  #secured(socket: TLSSocket): void {
+    const guest = this.#connections.get(nameOf(socket));
+    if (guest === undefined) {
+      socket.destroy();
+      return;
+    }
+    guest.proof = proofOf(socket);
+    guest.hasGreeted = socket.alpnProtocol === probeProtocol;
+    socket.on('error', () => {});
+    this.#serve(socket, socket.alpnProtocol === bulkProtocol);
+  }
+
+  #serve(socket: Socket, isBulk: boolean): void {
+    if (!isBulk) this.#injector.injectConnection(socket);
+    else if (this.#serveBulk === undefined) socket.destroy();
+    else this.#serveBulk(socket);
   }
 
   /** A check takes a tenth of a millisecond, so other work has its turn after some of them. */

@@ -16,8 +16,10 @@ export type HandshakeMessage<T> =
   | { readonly kind: 'refused'; readonly refused: Refused; readonly byUs: boolean }
   | { readonly kind: 'bad'; readonly bad: string };
 
+export const greetingBytesMax: number = 64 * 1024;
+
 /** Introductions are small. Strict limits bound the work for senders that are not yet identified. */
-const bounds: CodecBounds = { messageBytesMax: 64 * 1024, elementsMax: 1_024, depthMax: 4 };
+const bounds: CodecBounds = { messageBytesMax: greetingBytesMax, elementsMax: 1_024, depthMax: 4 };
 const nameCharsMax = 255;
 const addressCharsMax = 300;
 const textCharsMax = 512;

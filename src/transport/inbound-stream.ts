@@ -1,44 +1,39 @@
 import { status } from '@grpc/grpc-js';
-import { type MemberId, memberId } from '../../raft/index.ts';
 import type { Timer } from '../platform/index.ts';
+import { announceBulk } from './bulk/protocol.ts';
 import { decodeFrame, type Route, type StreamClass } from './frame-codec.ts';
 import { hostOf, type IncomingCall } from './grpc.ts';
-import { decodePeerHello, encodePeerHello, encodeRefusal } from './handshake.ts';
+import { encodePeerHello, encodeRefusal } from './handshake.ts';
 import { headersWith, levelsIn } from './levels-header.ts';
 import { Outbox } from './outbox.ts';
-import { addressingError } from './sender-check.ts';
+import { greetPeer } from './peer-greeting.ts';
+import type { PeerStream, PeerStreamEvents } from './peer-stream.ts';
+import { addressingError, type Ends } from './sender-check.ts';
 import type { StreamContext } from './stream-context.ts';
 import type { Hello, Refused } from './transport.ts';
 
-export interface InboundEvents {
-  /** Why the connection does not prove that the other side is this node; undefined if it does. */
-  distrust(hello: Hello): Refused | undefined;
-  opened(stream: InboundStream, hello: Hello): void;
-  refused(hello: Hello, refused: Refused): void;
-  closed(stream: InboundStream): void;
-}
-
 /** A stream that a peer opened to this node. It receives requests and sends replies. */
-export class InboundStream {
-  readonly streamClass: StreamClass;
-  readonly outbox: Outbox;
+export class InboundStream implements PeerStream {
+  readonly classes: readonly [StreamClass];
+  readonly #outbox: Outbox;
   readonly #call: IncomingCall;
   readonly #context: StreamContext;
-  readonly #events: InboundEvents;
+  readonly #events: PeerStreamEvents;
   readonly #route: Route;
   readonly #limit: Timer;
-  /** The two members that the stream connects; undefined before the handshake. */
-  #ends: { readonly peer: MemberId; readonly self: MemberId } | undefined;
+  #hello: Hello | undefined;
+  /** Undefined before the handshake. */
+  #ends: Ends | undefined;
   #isClosed = false;
 
-  constructor(call: IncomingCall, streamClass: StreamClass, context: StreamContext, events: InboundEvents) {
+  constructor(call: IncomingCall, streamClass: StreamClass, context: StreamContext, events: PeerStreamEvents) {
     this.#call = call;
-    this.streamClass = streamClass;
+    this.classes = [streamClass];
     this.#context = context;
     this.#events = events;
     this.#route = { streamClass, isReply: false };
     const { limits, timing } = context;
-    this.outbox = new Outbox({ bytesMax: limits.queueBytesMax, messagesMax: limits.queueMessagesMax });
+    this.#outbox = new Outbox({ bytesMax: limits.queueBytesMax, messagesMax: limits.queueMessagesMax });
     this.#limit = context.clock.after(timing.hello, () => this.#fail(`no introduction within ${timing.hello} ms`));
     const peer = call.getPeer();
     call.on('data', (bytes: Buffer) => {
@@ -50,20 +45,21 @@ export class InboundStream {
     call.on('error', () => this.#lost());
   }
 
-  /** The peer of this stream; undefined before the handshake. */
-  get peer(): MemberId | undefined {
-    return this.#ends?.peer;
+  get hello(): Hello | undefined {
+    return this.#hello;
   }
 
-  /** Ends the stream after sending all accepted replies. */
+  outboxOf(): Outbox {
+    return this.#outbox;
+  }
+
   end(): void {
     if (this.#isClosed) return;
     if (this.#ends === undefined) this.#call.end();
-    else this.outbox.end();
+    else this.#outbox.end();
     this.#closed();
   }
 
-  /** Refuses the peer, regardless of its introduction. */
   refuse(refused: Refused): void {
     if (this.#isClosed) return;
     this.#call.write(encodeRefusal(refused));
@@ -78,31 +74,27 @@ export class InboundStream {
   }
 
   #greet(bytes: Buffer): void {
-    const greeting = decodePeerHello(bytes);
+    const greeting = greetPeer(bytes, levelsIn(this.#call.metadata), this.#context, this.#events);
     if (greeting.kind === 'bad') return this.#fail(greeting.bad);
     if (greeting.kind === 'refused') {
-      if (!greeting.byUs) return this.#fail('a refusal where an introduction was expected');
-      return this.#refuse(greeting.refused);
+      this.#context.notices.refused('refused', hostOf(this.#call), greeting.refused);
+      this.refuse(greeting.refused);
+      if (greeting.hello !== undefined) this.#events.refused(greeting.hello, greeting.refused);
+      return;
     }
-    const hello = { ...greeting.hello, levels: levelsIn(this.#call.metadata) };
-    const refused = this.#events.distrust(hello) ?? this.#context.handlers.judge(hello, false);
-    if (refused !== undefined) {
-      this.#refuse(refused);
-      return this.#events.refused(hello, refused);
-    }
-    const own = this.#context.handlers.hello();
+    const { hello, own, ends } = greeting;
     this.#limit.cancel();
-    this.#ends = {
-      peer: memberId(hello.nodeId, hello.incarnation),
-      self: memberId(own.nodeId, own.incarnation),
-    };
-    this.#call.sendMetadata(headersWith(own.levels));
+    this.#hello = hello;
+    this.#ends = ends;
+    const headers = headersWith(own.levels);
+    announceBulk(headers);
+    this.#call.sendMetadata(headers);
     this.#call.write(encodePeerHello(own));
-    this.outbox.open(this.#call);
+    this.#outbox.open(this.#call);
     this.#events.opened(this, hello);
   }
 
-  #receive(bytes: Buffer, ends: { readonly peer: MemberId; readonly self: MemberId }): void {
+  #receive(bytes: Buffer, ends: Ends): void {
     const decoded = decodeFrame(bytes, this.#route, this.#context.limits);
     if (!decoded.ok) return this.#fail(decoded.bad);
     for (const packet of decoded.value) {
@@ -112,23 +104,18 @@ export class InboundStream {
     }
   }
 
-  #refuse(refused: Refused): void {
-    this.#context.notices.refused('refused', hostOf(this.#call), refused);
-    this.refuse(refused);
-  }
-
   /** An invalid frame ends only its own stream. Other streams of the peer, and other peers, are not affected. */
   #fail(why: string): void {
     if (this.#isClosed) return;
     const subject = this.#ends?.peer ?? hostOf(this.#call);
-    this.#context.notices.warn('bad-input', subject, `${this.streamClass} stream closed: ${why}`);
-    this.outbox.close();
+    this.#context.notices.warn('bad-input', subject, `${this.classes[0]} stream closed: ${why}`);
+    this.#outbox.close();
     this.#closed();
     this.#call.emit('error', { code: status.INVALID_ARGUMENT, details: 'bad input' });
   }
 
   #lost(): void {
-    this.outbox.close();
+    this.#outbox.close();
     this.#closed();
   }
 

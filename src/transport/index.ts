@@ -1,5 +1,6 @@
 /**
- * Messages between processes over gRPC. Messages may be lost, but those of one stream are never changed or reordered.
+ * Messages between processes, over gRPC and bulk connections. Messages may be lost, but those of one stream are never
+ * changed or reordered.
  */
 
 export { type Address, formatAddress, isAddress, isLoopback, parseAddress } from './address.ts';

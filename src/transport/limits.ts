@@ -46,6 +46,12 @@ export interface TransportTiming {
   /** The delay between two connection attempts to a peer. It begins with `redialMin` and doubles up to `redialMax`. */
   readonly redialMin: number;
   readonly redialMax: number;
+  /**
+   * The delay until a bulk connection that has failed is opened again. Meanwhile gRPC carries the log entries. It begins
+   * with `bulkRetryMin` and doubles up to `bulkRetryMax`.
+   */
+  readonly bulkRetryMin: number;
+  readonly bulkRetryMax: number;
   /** Interval of pings on a link, and the maximum time for each reply. */
   readonly keepalive: number;
   /**
@@ -64,6 +70,8 @@ export const defaultTransportTiming: TransportTiming = {
   probe: 400,
   redialMin: 50,
   redialMax: 250,
+  bulkRetryMin: 1_000,
+  bulkRetryMax: 60_000,
   keepalive: 500,
   guestKeepalive: 10_000,
   idle: 10_000,

@@ -2,6 +2,7 @@ import type { Client, Metadata } from '@grpc/grpc-js';
 import { type MemberId, memberId } from '../../raft/index.ts';
 import type { LevelRange } from '../commands/index.ts';
 import type { Timer } from '../platform/index.ts';
+import { isBulkAnnounced } from './bulk/protocol.ts';
 import { decodeFrame, type Route, type StreamClass } from './frame-codec.ts';
 import { cancelSoon, type OutgoingCall, openPeerStream } from './grpc.ts';
 import { decodePeerHello, encodePeerHello } from './handshake.ts';
@@ -31,6 +32,7 @@ export class OutboundStream {
   #peer: MemberId | undefined;
   /** The levels of the peer. Its headers arrive before its introduction. */
   #levels: LevelRange | undefined;
+  #acceptsBulk = false;
   #isClosed = false;
 
   constructor(client: Client, streamClass: StreamClass, context: StreamContext, events: OutboundStreamEvents) {
@@ -44,6 +46,7 @@ export class OutboundStream {
     this.#limit = context.clock.after(timing.hello, () => this.cancel());
     this.#call.on('metadata', (headers: Metadata) => {
       this.#levels = levelsIn(headers);
+      this.#acceptsBulk = isBulkAnnounced(headers);
     });
     this.#call.on('data', (bytes: Buffer) => this.#read(bytes));
     this.#call.on('end', () => this.#closed(undefined));
@@ -55,6 +58,11 @@ export class OutboundStream {
   /** Whether packets can be sent. */
   get isOpen(): boolean {
     return this.#peer !== undefined && !this.#isClosed;
+  }
+
+  /** Whether the peer accepts a bulk connection. Known when the stream is open. */
+  get acceptsBulk(): boolean {
+    return this.#acceptsBulk;
   }
 
   /** Ends the stream after sending all accepted packets. `closed` is called when the peer has ended it too. */

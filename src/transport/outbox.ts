@@ -1,5 +1,11 @@
-import type { Writable } from 'node:stream';
 import type { Frame } from './frame-codec.ts';
+
+/** Where an outbox writes. A stream of Node.js is one. */
+export interface FrameSink {
+  readonly writableNeedDrain: boolean;
+  write(bytes: Buffer, done: (error?: Error | null) => void): unknown;
+  end(): unknown;
+}
 
 export interface OutboxLimits {
   readonly bytesMax: number;
@@ -7,7 +13,7 @@ export interface OutboxLimits {
 }
 
 /**
- * Maximum amount of data that gRPC has accepted and not yet written to the socket. Further frames wait in this queue,
+ * Maximum amount of data that the stream has accepted and not yet written to the socket. Further frames wait in this queue,
  * where obsolete heartbeats can be removed.
  */
 const underwayBytesMax = 1024 * 1024;
@@ -17,7 +23,7 @@ const underwayBytesMax = 1024 * 1024;
  * called when a slow reader has caught up: once after each time that `isClear` was false.
  */
 export class Outbox {
-  #stream: Writable | undefined;
+  #stream: FrameSink | undefined;
   readonly #limits: OutboxLimits;
   readonly #drained: (() => void) | undefined;
   #queue: Frame[] = [];
@@ -37,11 +43,11 @@ export class Outbox {
   }
 
   /** Starts to send frames to `stream`, beginning with those that were offered earlier. */
-  open(stream: Writable): void {
+  open(stream: FrameSink): void {
     if (this.#state !== 'held') return;
     this.#stream = stream;
     this.#state = 'open';
-    this.#flush();
+    this.flush();
   }
 
   /** Returns false if the frame was dropped because the queue is full or the stream is closed. */
@@ -63,12 +69,33 @@ export class Outbox {
     return true;
   }
 
+  /** Sends frames that wait, as far as the stream accepts them. Needed if another user of the stream has made room. */
+  flush(): void {
+    if (this.#state === 'held' || this.#state === 'closed') return;
+    let written = 0;
+    for (const frame of this.#queue) {
+      if (!this.#canWrite()) break;
+      written += 1;
+      this.#queuedBytes -= frame.bytes.length;
+      this.#write(frame);
+    }
+    if (written > 0) this.#queue = this.#queue.slice(written);
+    if (this.#queue.length > 0) return;
+    if (this.#state === 'ending') {
+      this.#state = 'closed';
+      this.#stream?.end();
+    } else if (this.#isBehind && this.#canWrite()) {
+      this.#isBehind = false;
+      this.#drained?.();
+    }
+  }
+
   /** Ends the stream after sending all accepted frames. If `open` was not called yet, they are discarded. */
   end(): void {
     if (this.#state === 'ending' || this.#state === 'closed') return;
     if (this.#state === 'held') return this.close();
     this.#state = 'ending';
-    this.#flush();
+    this.flush();
   }
 
   /** Discards all frames and stops writing. The owner must end the stream. */
@@ -88,28 +115,8 @@ export class Outbox {
     this.#underwayBytes += size;
     this.#stream?.write(frame.bytes, (error) => {
       this.#underwayBytes -= size;
-      if (error === undefined || error === null) this.#flush();
+      if (error === undefined || error === null) this.flush();
     });
-  }
-
-  #flush(): void {
-    if (this.#state === 'held' || this.#state === 'closed') return;
-    let written = 0;
-    for (const frame of this.#queue) {
-      if (!this.#canWrite()) break;
-      written += 1;
-      this.#queuedBytes -= frame.bytes.length;
-      this.#write(frame);
-    }
-    if (written > 0) this.#queue = this.#queue.slice(written);
-    if (this.#queue.length > 0) return;
-    if (this.#state === 'ending') {
-      this.#state = 'closed';
-      this.#stream?.end();
-    } else if (this.#isBehind && this.#canWrite()) {
-      this.#isBehind = false;
-      this.#drained?.();
-    }
   }
 
   #dropHeartbeats(): void {

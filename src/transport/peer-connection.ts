@@ -1,6 +1,9 @@
 import type { Client } from '@grpc/grpc-js';
 import { type MemberId, memberId } from '../../raft/index.ts';
 import type { Timer } from '../platform/index.ts';
+import { BulkRoute } from './bulk/bulk-route.ts';
+import { bulkClasses, isBulk } from './bulk/frames.ts';
+import type { BulkRetries } from './bulk/retries.ts';
 import { type StreamClass, streamClasses } from './frame-codec.ts';
 import { dial } from './grpc.ts';
 import { OutboundStream } from './outbound-stream.ts';
@@ -13,21 +16,28 @@ export interface ConnectionEvents {
   /** Messages and log entries can be sent. */
   up(member: MemberId, hello: Hello): void;
   /**
-   * The control stream ended or could not be opened. Called at most once, and not if this side closed the connection.
+   * The control stream ended or could not be opened, or log entries cannot be sent any more. Called at most once, and
+   * not if this side closed the connection.
    */
   down(rejection: Rejection | undefined): void;
 }
 
-/** This node's streams to a peer, on two TCP connections. All of them end with the control stream. */
+/**
+ * This node's streams to a peer. Log entries and snapshots have a TCP connection of their own, or heartbeats would wait
+ * behind them. It is a bulk connection if the peer accepts one; otherwise, and if that fails, it is a second gRPC
+ * connection.
+ */
 export class PeerConnection {
   readonly #nodeId: string;
+  readonly #target: ReachedAddress;
   readonly #client: Client;
-  /** Log entries and snapshots have a TCP connection of their own, or heartbeats would wait behind them. */
-  readonly #bulkClient: Client;
   readonly #context: StreamContext;
   readonly #events: ConnectionEvents;
   readonly #streams = new Map<StreamClass, OutboundStream>();
   readonly #reopenings = new Map<StreamClass, Timer>();
+  readonly #bulk: BulkRoute;
+  /** The gRPC connection for log entries and snapshots, if there has been no bulk connection. */
+  #bulkClient: Client | undefined;
   /** The member that answered; undefined before the first answer. */
   #member: MemberId | undefined;
   #hello: Hello | undefined;
@@ -35,13 +45,25 @@ export class PeerConnection {
   #state: 'open' | 'ending' | 'closed' = 'open';
   #isUp = false;
 
-  constructor(nodeId: string, address: ReachedAddress, context: StreamContext, events: ConnectionEvents) {
+  constructor(
+    nodeId: string,
+    target: ReachedAddress,
+    context: StreamContext,
+    retries: BulkRetries,
+    events: ConnectionEvents,
+  ) {
     this.#nodeId = nodeId;
+    this.#target = target;
     this.#context = context;
     this.#events = events;
-    this.#client = dial(address, context.limits, context.timing);
-    this.#bulkClient = dial(address, context.limits, context.timing);
-    for (const streamClass of streamClasses) if (!isBulk(streamClass)) this.#open(streamClass);
+    this.#client = dial(target, context.limits, context.timing);
+    this.#bulk = new BulkRoute(target, context, retries, {
+      judge: (hello) => this.#judge(hello),
+      opened: () => this.#moveToBulk(),
+      unavailable: () => this.#openBulkStreams(),
+      broken: () => this.#broken(undefined),
+    });
+    for (const streamClass of streamClasses) if (!isBulk(streamClass)) this.#open(streamClass, this.#client);
   }
 
   /**
@@ -49,9 +71,7 @@ export class PeerConnection {
    * answered.
    */
   outboxOf(member: MemberId, streamClass: StreamClass): Outbox | undefined {
-    if (member !== this.#member) return undefined;
-    const stream = this.#streams.get(streamClass);
-    return stream?.isOpen === true ? stream.outbox : undefined;
+    return member === this.#member ? this.#outboxOf(streamClass) : undefined;
   }
 
   /**
@@ -63,6 +83,7 @@ export class PeerConnection {
     this.#state = 'ending';
     this.#cancelReopenings();
     this.#grace = this.#context.clock.after(this.#context.timing.closeGrace, () => this.close());
+    this.#bulk.end();
     for (const stream of [...this.#streams.values()]) stream.end();
   }
 
@@ -72,22 +93,27 @@ export class PeerConnection {
     this.#state = 'closed';
     this.#cancelReopenings();
     this.#grace?.cancel();
+    this.#bulk.close();
     for (const stream of [...this.#streams.values()]) stream.cancel();
     this.#client.close();
-    this.#bulkClient.close();
+    this.#bulkClient?.close();
   }
 
-  #open(streamClass: StreamClass): void {
-    const stream = new OutboundStream(
-      isBulk(streamClass) ? this.#bulkClient : this.#client,
-      streamClass,
-      this.#context,
-      {
-        greeted: (hello) => this.#judge(hello),
-        opened: () => this.#opened(streamClass),
-        closed: (rejection) => this.#lost(streamClass, rejection),
+  #outboxOf(streamClass: StreamClass): Outbox | undefined {
+    const stream = this.#streams.get(streamClass);
+    if (stream?.isOpen === true) return stream.outbox;
+    return isBulk(streamClass) ? this.#bulk.outboxOf(streamClass) : undefined;
+  }
+
+  #open(streamClass: StreamClass, client: Client): void {
+    const stream = new OutboundStream(client, streamClass, this.#context, {
+      greeted: (hello) => this.#judge(hello),
+      opened: () => this.#opened(streamClass),
+      // A stream whose class has moved to the bulk connection may end.
+      closed: (rejection) => {
+        if (this.#streams.get(streamClass) === stream) this.#lost(streamClass, rejection);
       },
-    );
+    });
     this.#streams.set(streamClass, stream);
   }
 
@@ -111,14 +137,41 @@ export class PeerConnection {
    * without an introduction, which the peer reports as a stranger.
    */
   #opened(streamClass: StreamClass): void {
-    if (streamClass === 'control') for (const bulk of streamClasses.filter(isBulk)) this.#open(bulk);
+    if (streamClass === 'control' && this.#hello !== undefined) {
+      if (this.#streams.get(streamClass)?.acceptsBulk === true) this.#bulk.open(this.#hello);
+      else this.#openBulkStreams();
+    }
+    this.#reportUp();
+  }
+
+  #openBulkStreams(): void {
+    this.#bulkClient ??= dial(this.#target, this.#context.limits, this.#context.timing);
+    for (const bulkClass of bulkClasses) {
+      const isKept = this.#streams.has(bulkClass) || this.#reopenings.has(bulkClass);
+      if (!isKept) this.#open(bulkClass, this.#bulkClient);
+    }
+  }
+
+  /** Streams that were used instead of the bulk connection end after sending what they have accepted. */
+  #moveToBulk(): void {
+    for (const bulkClass of bulkClasses) {
+      this.#reopenings.get(bulkClass)?.cancel();
+      this.#reopenings.delete(bulkClass);
+      const stream = this.#streams.get(bulkClass);
+      this.#streams.delete(bulkClass);
+      stream?.end();
+      this.#context.clock.after(this.#context.timing.closeGrace, () => stream?.cancel());
+    }
+    // Calls continue until they have ended.
+    this.#bulkClient?.close();
+    this.#bulkClient = undefined;
     this.#reportUp();
   }
 
   /** A new leader sends log entries at once, so both connections must be ready. */
   #reportUp(): void {
     if (this.#isUp || this.#member === undefined || this.#hello === undefined) return;
-    if (!neededStreams.every((streamClass) => this.#streams.get(streamClass)?.isOpen === true)) return;
+    if (!neededStreams.every((streamClass) => this.#outboxOf(streamClass) !== undefined)) return;
     this.#isUp = true;
     this.#events.up(this.#member, this.#hello);
   }
@@ -126,21 +179,25 @@ export class PeerConnection {
   #lost(streamClass: StreamClass, rejection: Rejection | undefined): void {
     this.#streams.delete(streamClass);
     if (this.#state === 'closed') return;
-    if (this.#state === 'ending') {
-      if (this.#streams.size === 0) this.close();
-      return;
-    }
-    // Without log entries, heartbeats would only keep others from electing a leader that can replicate.
-    if (neededStreams.includes(streamClass)) {
-      this.close();
-      this.#events.down(rejection);
-      return;
-    }
+    if (this.#state === 'ending') return this.#closeIfEnded();
+    if (neededStreams.includes(streamClass)) return this.#broken(rejection);
+    const client = isBulk(streamClass) ? this.#bulkClient : this.#client;
     const reopen = (): void => {
       this.#reopenings.delete(streamClass);
-      this.#open(streamClass);
+      if (client !== undefined) this.#open(streamClass, client);
     };
     this.#reopenings.set(streamClass, this.#context.clock.after(this.#context.timing.redialMax, reopen));
+  }
+
+  /** Without log entries, heartbeats would only keep others from electing a leader that can replicate. */
+  #broken(rejection: Rejection | undefined): void {
+    if (this.#state === 'ending') return this.#closeIfEnded();
+    this.close();
+    this.#events.down(rejection);
+  }
+
+  #closeIfEnded(): void {
+    if (this.#streams.size === 0 && !this.#bulk.isActive) this.close();
   }
 
   #cancelReopenings(): void {
@@ -150,5 +207,3 @@ export class PeerConnection {
 }
 
 const neededStreams: readonly StreamClass[] = ['control', 'append'];
-
-const isBulk = (streamClass: StreamClass): boolean => streamClass === 'append' || streamClass === 'snapshot';

@@ -2,6 +2,7 @@ import type { X509Certificate } from 'node:crypto';
 import type { MemberId } from '../../raft/index.ts';
 import type { Timer } from '../platform/index.ts';
 import { type Address, parseAddress } from './address.ts';
+import { BulkRetries } from './bulk/retries.ts';
 import { TransportError } from './errors.ts';
 import type { StreamClass } from './frame-codec.ts';
 import type { Outbox } from './outbox.ts';
@@ -22,6 +23,7 @@ type Phase =
 export class PeerLink {
   readonly peer: PeerAddress;
   readonly #context: StreamContext;
+  readonly #bulkRetries: BulkRetries;
   #phase: Phase;
   /** The last member that introduced itself on this link. */
   #member: MemberId | undefined;
@@ -42,6 +44,7 @@ export class PeerLink {
   constructor(peer: PeerAddress, context: StreamContext) {
     this.peer = peer;
     this.#context = context;
+    this.#bulkRetries = new BulkRetries(context.timing);
     this.#home = peer.address;
     this.#dialled = peer.address;
     this.#waitMs = context.timing.redialMin;
@@ -169,7 +172,7 @@ export class PeerLink {
   }
 
   #connect(address: ReachedAddress): void {
-    const connection = new PeerConnection(this.peer.nodeId, address, this.#context, {
+    const connection = new PeerConnection(this.peer.nodeId, address, this.#context, this.#bulkRetries, {
       up: (member, hello) => this.#up(member, hello),
       down: (rejection) => this.#down(rejection),
     });

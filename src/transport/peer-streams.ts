@@ -1,15 +1,18 @@
+import type { Socket } from 'node:net';
 import type { Server } from '@grpc/grpc-js';
-import { type MemberId, nodeIdOf } from '../../raft/index.ts';
-import type { ConnectionListener } from './connection-listener.ts';
+import { type MemberId, memberId } from '../../raft/index.ts';
+import { InboundBulk } from './bulk/inbound-bulk.ts';
+import { type Caller, type ConnectionListener, callerOn } from './connection-listener.ts';
 import { type StreamClass, streamClasses } from './frame-codec.ts';
 import { type IncomingCall, peerService } from './grpc.ts';
-import { type InboundEvents, InboundStream } from './inbound-stream.ts';
+import { InboundStream } from './inbound-stream.ts';
 import type { Outbox } from './outbox.ts';
+import type { PeerStream, PeerStreamEvents } from './peer-stream.ts';
 import type { StreamContext } from './stream-context.ts';
 import { nodeRefusal } from './tls/node-identity.ts';
 import type { Hello, Refused } from './transport.ts';
 
-export interface PeerStreamEvents {
+export interface PeerArrivals {
   /** The hosts where the cluster knows this node. Empty if it is no member. */
   hostsOf(nodeId: string): readonly string[];
   /** The control stream of a peer was accepted. */
@@ -22,13 +25,13 @@ export interface PeerStreamEvents {
 export class PeerStreams {
   readonly #gate: ConnectionListener;
   readonly #context: StreamContext;
-  readonly #arrivals: PeerStreamEvents;
-  readonly #streams = new Set<InboundStream>();
-  readonly #current = new Map<MemberId, Map<StreamClass, InboundStream>>();
-  readonly #farewells = new Map<InboundStream, () => void>();
+  readonly #arrivals: PeerArrivals;
+  readonly #streams = new Set<PeerStream>();
+  readonly #current = new Map<MemberId, Map<StreamClass, PeerStream>>();
+  readonly #farewells = new Map<PeerStream, () => void>();
   #isClosed = false;
 
-  constructor(gate: ConnectionListener, context: StreamContext, arrivals: PeerStreamEvents) {
+  constructor(gate: ConnectionListener, context: StreamContext, arrivals: PeerArrivals) {
     this.#gate = gate;
     this.#context = context;
     this.#arrivals = arrivals;
@@ -41,17 +44,18 @@ export class PeerStreams {
         streamClasses.map((streamClass) => [streamClass, (call: IncomingCall) => this.#accept(call, streamClass)]),
       ),
     );
+    this.#gate.serveBulk((socket) => this.#acceptBulk(socket));
   }
 
   /** The queue for replies to `member`; undefined if it has no such stream. */
   outboxOf(member: MemberId, streamClass: StreamClass): Outbox | undefined {
-    return this.#current.get(member)?.get(streamClass)?.outbox;
+    return this.#current.get(member)?.get(streamClass)?.outboxOf(streamClass);
   }
 
   /** Ends all streams that this node has opened. */
   disconnect(nodeId: string): void {
     for (const stream of [...this.#streams]) {
-      if (stream.peer !== undefined && nodeIdOf(stream.peer) === nodeId) stream.end();
+      if (stream.hello?.nodeId === nodeId) stream.end();
     }
   }
 
@@ -62,23 +66,49 @@ export class PeerStreams {
   }
 
   #accept(call: IncomingCall, streamClass: StreamClass): void {
-    const events: InboundEvents = {
-      distrust: (hello) => this.#distrust(call, hello),
-      opened: (stream, hello) => this.#opened(stream, call, hello),
-      refused: (hello, refused) => {
-        this.#gate.recognise(call);
-        this.#arrivals.refused(hello, refused);
-      },
-      closed: (stream) => this.#closed(stream),
-    };
-    const stream = new InboundStream(call, streamClass, this.#context, events);
+    this.#add(
+      new InboundStream(
+        call,
+        streamClass,
+        this.#context,
+        this.#eventsOf(call, (hello) => this.#distrust(call, hello)),
+      ),
+    );
+  }
+
+  #acceptBulk(socket: Socket): void {
+    const caller = callerOn(socket);
+    const distrust = (hello: Hello): Refused | undefined => this.#distrust(caller, hello) ?? this.#refusalOfBulk(hello);
+    this.#add(new InboundBulk(socket, this.#context, this.#eventsOf(caller, distrust)));
+  }
+
+  #add(stream: PeerStream): void {
     this.#streams.add(stream);
     if (this.#isClosed) stream.refuse({ code: 'SHUTTING_DOWN', text: 'this node is shutting down' });
   }
 
-  #distrust(call: IncomingCall, { nodeId }: Hello): Refused | undefined {
+  #eventsOf(caller: Caller, distrust: PeerStreamEvents['distrust']): PeerStreamEvents {
+    return {
+      distrust,
+      opened: (stream, hello) => this.#opened(stream, caller, hello),
+      refused: (hello, refused) => {
+        this.#gate.recognise(caller);
+        this.#arrivals.refused(hello, refused);
+      },
+      closed: (stream) => this.#closed(stream),
+    };
+  }
+
+  /** Log entries must come from the process that sends the heartbeats. It has opened its control stream before. */
+  #refusalOfBulk({ nodeId, incarnation, run, boot }: Hello): Refused | undefined {
+    const control = this.#current.get(memberId(nodeId, incarnation))?.get('control')?.hello;
+    if (control?.run === run && control.boot === boot) return undefined;
+    return { code: 'NOT_READY', text: `this process of ${nodeId} has no control stream to this node` };
+  }
+
+  #distrust(caller: Caller, { nodeId }: Hello): Refused | undefined {
     const { tls, insecure } = this.#context.security;
-    const { isEncrypted, certificate, trouble } = this.#gate.proofOf(call);
+    const { isEncrypted, certificate, trouble } = this.#gate.proofOf(caller);
     if (tls === undefined || (!isEncrypted && insecure)) return undefined;
     const claim = { nodeId, hosts: this.#arrivals.hostsOf(nodeId) };
     const text = !isEncrypted
@@ -89,28 +119,26 @@ export class PeerStreams {
     return text === undefined ? undefined : { code: 'UNAUTHENTICATED', text };
   }
 
-  #opened(stream: InboundStream, call: IncomingCall, hello: Hello): void {
-    const { peer, streamClass } = stream;
-    if (peer === undefined) return;
-    this.#farewells.set(stream, this.#gate.welcome(call));
-    const streams = this.#current.get(peer) ?? new Map<StreamClass, InboundStream>();
+  #opened(stream: PeerStream, caller: Caller, hello: Hello): void {
+    this.#farewells.set(stream, this.#gate.welcome(caller));
+    const peer = memberId(hello.nodeId, hello.incarnation);
+    const streams = this.#current.get(peer) ?? new Map<StreamClass, PeerStream>();
     this.#current.set(peer, streams);
-    const former = streams.get(streamClass);
-    streams.set(streamClass, stream);
+    const former = new Set(stream.classes.map((streamClass) => streams.get(streamClass)));
+    for (const streamClass of stream.classes) streams.set(streamClass, stream);
     // A peer that opens a new stream has lost the old one, even if this node has not detected it yet.
-    former?.end();
-    if (streamClass === 'control') this.#arrivals.arrived(hello);
+    for (const each of former) each?.end();
+    if (stream.classes.includes('control')) this.#arrivals.arrived(hello);
   }
 
-  #closed(stream: InboundStream): void {
+  #closed(stream: PeerStream): void {
     this.#streams.delete(stream);
     this.#farewells.get(stream)?.();
     this.#farewells.delete(stream);
-    const { peer, streamClass } = stream;
-    if (peer === undefined) return;
+    if (stream.hello === undefined) return;
+    const peer = memberId(stream.hello.nodeId, stream.hello.incarnation);
     const streams = this.#current.get(peer);
-    if (streams?.get(streamClass) !== stream) return;
-    streams.delete(streamClass);
-    if (streams.size === 0) this.#current.delete(peer);
+    for (const streamClass of stream.classes) if (streams?.get(streamClass) === stream) streams.delete(streamClass);
+    if (streams?.size === 0) this.#current.delete(peer);
   }
 }

@@ -2,27 +2,13 @@ import type { Http2Server, ServerHttp2Session } from 'node:http2';
 import { types } from 'node:util';
 import type { Server } from '@grpc/grpc-js';
 import type { Clock } from '../platform/index.ts';
+import { FlowWindow, windowBytesMax } from './flow-window.ts';
 
-const kibibyte = 1024;
-
-/** The default of HTTP/2, which every connection may send in any case. */
-const bytesMin = 64 * kibibyte;
-/** The initial window. It is a quarter of a second at 10 Mbit/s. */
-const bytesFirst = 256 * kibibyte;
-/** The amount of data that a leader sends before it is acknowledged. */
-const bytesMax = 4 * 1024 * kibibyte;
-
-/** The intended queueing delay in milliseconds, besides the round trip time. Heartbeats have to wait for that long. */
-const queueMs = 50;
-
-/**
- * The window shrinks when the queueing delay exceeds this. Peers give up a connection without a ping reply after half a
- * second.
- */
-const queueMsMax = 100;
+/** HTTP/2 extends the sender's window only when half of it is used. */
+const lateness = 2;
 
 /** Smaller messages provide no useful measurement and need no larger window. */
-const bulkBytes = 16 * kibibyte;
+const bulkBytes = 16 * 1024;
 
 /**
  * The receive window of one connection. It is large enough for the throughput of the link, but small enough that
@@ -31,14 +17,13 @@ const bulkBytes = 16 * kibibyte;
 class ReceiveWindow {
   readonly #session: ServerHttp2Session;
   readonly #clock: Clock;
-  #bytes = bytesFirst;
-  #roundTripMinMs = Number.POSITIVE_INFINITY;
+  readonly #window = new FlowWindow(lateness);
   #isMeasuring = false;
 
   constructor(session: ServerHttp2Session, clock: Clock) {
     this.#session = session;
     this.#clock = clock;
-    session.setLocalWindowSize(this.#bytes);
+    session.setLocalWindowSize(this.#window.bytes);
     // Measured before there is any data, because later pings may always have to wait behind some.
     this.measure();
   }
@@ -54,20 +39,9 @@ class ReceiveWindow {
     this.#isMeasuring = this.#session.ping((error) => {
       this.#isMeasuring = false;
       if (error !== null || this.#session.destroyed) return;
-      this.#adapt(Math.max(1, this.#clock.now() - startedAt), socket.bytesRead - bytesBefore);
+      const hasChanged = this.#window.measured(this.#clock.now() - startedAt, socket.bytesRead - bytesBefore);
+      if (hasChanged) this.#session.setLocalWindowSize(this.#window.bytes);
     });
-  }
-
-  #adapt(roundTripMs: number, bytes: number): void {
-    this.#roundTripMinMs = Math.min(this.#roundTripMinMs, roundTripMs);
-    // Doubled, because HTTP/2 extends the sender's window only when half of it is used.
-    const fitting = 2 * (bytes / roundTripMs) * (this.#roundTripMinMs + queueMs);
-    const isQueueLong = roundTripMs > this.#roundTripMinMs + queueMsMax;
-    // The window shrinks only because of a long queue, not because the sender has little data.
-    const next = Math.round(Math.min(Math.max(fitting, bytesMin), bytesMax));
-    if (next <= this.#bytes && !isQueueLong) return;
-    this.#bytes = isQueueLong ? Math.min(next, this.#bytes) : next;
-    this.#session.setLocalWindowSize(this.#bytes);
   }
 }
 
@@ -86,7 +60,7 @@ export class ReceiveWindows {
   /** Manages the receive windows of all connections of `server`. */
   attach(server: Server): void {
     for (const http2Server of http2ServersOf(server)) {
-      http2Server.updateSettings({ initialWindowSize: bytesMax });
+      http2Server.updateSettings({ initialWindowSize: windowBytesMax });
       http2Server.on('session', (session) => this.#opened(session));
     }
   }

@@ -3,6 +3,7 @@ import type { Mutant } from './mutant.ts';
 const names = { in: 'src/transport/names.ts', killer: { tests: ['test/transport/names.test.ts'] } };
 const workers = { tests: ['test/e2e/cluster-workers.test.ts'] };
 const hung = { tests: ['test/node/hung-node.test.ts', 'test/api/remote-gateway.test.ts'] };
+const bulk = { tests: ['test/transport/bulk.test.ts'] };
 const windows = { tests: ['test/transport/receive-windows.test.ts'] };
 
 /** Bugs on the way between nodes, and from clients to nodes. */
@@ -121,8 +122,64 @@ export const networkMutants: readonly Mutant[] = [
     id: 'network-heartbeats-alone',
     guard: 'a leader that can send no log entries is given up by its followers',
     in: 'PeerConnection',
-    find: 'if (neededStreams.includes(streamClass)) {',
-    plant: "if (streamClass === 'control') {",
+    find: '      broken: () => this.#broken(undefined),\n',
+    plant: '      broken: () => {},\n',
     killer: { tests: ['test/transport/reconnect.test.ts'] },
+  },
+  {
+    id: 'bulk-other-process',
+    guard: 'log entries come from the process that sends the heartbeats',
+    in: 'PeerStreams',
+    find: ' ?? this.#refusalOfBulk(hello)',
+    plant: '',
+    killer: bulk,
+  },
+  {
+    id: 'bulk-foreign-name',
+    guard: 'a member cannot append in the name of another',
+    in: 'BulkChannel',
+    find: 'if (stranger !== undefined) notices',
+    plant: "if (stranger === '') notices",
+    killer: bulk,
+  },
+  {
+    id: 'bulk-frame-length',
+    guard: 'a frame has a maximum length',
+    in: 'FrameReader',
+    find: 'if (length > this.bytesMax) return',
+    plant: 'if (length < 0) return',
+    killer: bulk,
+  },
+  {
+    id: 'bulk-without-introduction',
+    guard: 'no message is read before the introduction',
+    in: 'BulkChannel',
+    find: "return this.#fail('a message before the introduction');",
+    plant: 'return;',
+    killer: bulk,
+  },
+  {
+    id: 'bulk-silence',
+    guard: 'a bulk connection that nobody answers is given up',
+    in: 'Liveness',
+    find: '      this.#events.lost();\n',
+    plant: '',
+    killer: bulk,
+  },
+  {
+    id: 'bulk-no-fallback',
+    guard: 'gRPC carries log entries while there is no bulk connection',
+    in: 'BulkRoute',
+    find: '    this.#events.unavailable();\n',
+    plant: '',
+    killer: bulk,
+  },
+  {
+    id: 'bulk-flood',
+    guard: 'log entries do not fill the buffers of a slow link',
+    in: 'BulkChannel',
+    find: 'options.isOpener ? new FlowWindow(lateness) : undefined',
+    plant: 'undefined',
+    killer: windows,
   },
 ];

@@ -205,4 +205,12 @@ export const raftMutants: readonly Mutant[] = [
     plant: 'for (const pending of this.#pending) pending.upTo = Math.max(pending.upTo, 0 * index);',
     killer: raft,
   },
+  {
+    id: 'heartbeats-are-enough',
+    guard: 'a leader that gets no append through gives way, although its heartbeats are answered',
+    in: 'Progress',
+    find: 'if (this.#stuckSince === undefined || now',
+    plant: 'if (this.#stuckSince !== 0 || now',
+    killer: { tests: ['test/raft/contact.test.ts', 'test/node/blocked-connections.test.ts'] },
+  },
 ];

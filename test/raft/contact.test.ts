@@ -177,6 +177,32 @@ describe('the quorum check', () => {
     expect(cluster.leaders()).toHaveLength(1);
   });
 
+  test('a leader whose connections break before any append arrives gives way, though its heartbeats are answered', () => {
+    const cluster = CoreCluster.of(['a', 'b', 'c']);
+    const leader = cluster.elect('a');
+    cluster.loses = ({ kind, from }) => kind === 'append' && from === 'a';
+    leader.propose('x', 1);
+
+    for (let ms = 0; ms < 2 * electionTimeout; ms += 250) {
+      cluster.wait(250);
+      for (const peer of ['b', 'c']) leader.step({ kind: 'unreachable', peer, refused: false });
+    }
+
+    expect(leader.status.role).not.toBe('leader');
+  });
+
+  test('a leader stays while followers with slow disks answer heartbeats alone', () => {
+    const cluster = CoreCluster.of(['a', 'b', 'c']);
+    const leader = cluster.elect('a');
+    cluster.settle();
+    cluster.loses = ({ kind }) => kind === 'append-reply';
+    leader.propose('x', 1);
+
+    cluster.wait(3 * electionTimeout);
+
+    expect(leader.status.role).toBe('leader');
+  });
+
   test('a voter of a higher term is freed by one election (S10)', () => {
     const entries = logOf([1]);
     const cluster = new CoreCluster([

@@ -50,6 +50,7 @@ export type CountedEvent =
   | 'damaged disks'
   | 'undetected copies'
   | 'broken links'
+  | 'blocked connections'
   | 'moves'
   | 'moves of clients'
   | 'raised levels'

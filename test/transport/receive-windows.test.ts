@@ -3,6 +3,7 @@ import { type ClientHttp2Session, connect, createServer, type ServerHttp2Session
 import { afterEach, expect, it } from 'vitest';
 import { Link } from '../../bench/link/link.ts';
 import { append, TestNode } from './node.ts';
+import { TcpProxy } from './proxy.ts';
 
 const closing: (() => unknown)[] = [];
 afterEach(async () => {
@@ -54,11 +55,16 @@ it('a node lets whom it dials send more ahead than the 64 KiB of HTTP/2', async 
   expect(opened()[0]?.remoteSettings.initialWindowSize).toBeGreaterThanOrEqual(1_000 * kibibyte);
 });
 
-it('log entries over a link with latency travel a megabyte and more ahead of their answers', async () => {
+it.each([
+  ['over a bulk connection', () => true],
+  ['over gRPC', (data: Buffer) => data.toString('latin1').startsWith('PRI')],
+])('log entries %s travel half a megabyte and more ahead of their answers', async (_, isAllowed) => {
   const [a, b] = [await start('a'), await start('b')];
   const link = new Link(b.port, { delayMs: 50, bytesPerSecond: 125_000_000, bufferBytes: 16_384 * kibibyte });
   closing.push(() => link.close());
-  a.transport.setPeers([{ nodeId: 'b', address: `127.0.0.1:${await link.listen()}` }]);
+  const proxy = new TcpProxy(await link.listen(), isAllowed);
+  closing.push(() => proxy.close());
+  a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
   await a.until(() => a.ups.length > 0);
 
   // As many at once as a queue takes, and more as they arrive.
@@ -68,5 +74,18 @@ it('log entries over a link with latency travel a megabyte and more ahead of the
   }
   await b.until(() => b.messages('append').length >= 72);
 
-  expect(link.underwayBytesMax).toBeGreaterThan(1_024 * kibibyte);
+  expect(link.underwayBytesMax).toBeGreaterThan(512 * kibibyte);
+});
+
+it('log entries on a slow link leave its buffers to others', async () => {
+  const [a, b] = [await start('a'), await start('b')];
+  const link = new Link(b.port, { delayMs: 2, bytesPerSecond: 5_000_000, bufferBytes: 16_384 * kibibyte });
+  closing.push(() => link.close());
+  a.transport.setPeers([{ nodeId: 'b', address: `127.0.0.1:${await link.listen()}` }]);
+  await a.until(() => a.ups.length > 0);
+
+  for (let sent = 0; sent < 16; sent += 1) a.transport.send(b.member, [append(a, b, sent, 256 * kibibyte)]);
+  await b.until(() => b.messages('append').length === 16);
+
+  expect(link.underwayBytesMax).toBeLessThan(1_536 * kibibyte);
 });

@@ -1,6 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
+import { bulkProtocol } from '../bulk/protocol.ts';
 import type { Certificates } from './certificates.ts';
 
 /** What an accepted connection proves about the other side. */
@@ -18,12 +19,10 @@ export const unencrypted: ConnectionProof = { isEncrypted: false, certificate: u
 export const probeProtocol = 'holdfast-probe';
 
 /** The first byte of a TLS handshake. HTTP/2 without TLS begins with a letter. */
-const handshakeByte = 0x16;
+export const handshakeByte: number = 0x16;
 
 export interface TlsAcceptorEvents {
   secured(socket: TLSSocket): void;
-  /** Such a connection can only be refused, or be used in a cluster that is changing to TLS. */
-  plain(socket: Socket): void;
   failed(host: string, text: string): void;
 }
 
@@ -33,15 +32,13 @@ export interface TlsAcceptorEvents {
  */
 export class TlsAcceptor {
   readonly #server: Server;
-  readonly #events: TlsAcceptorEvents;
 
   constructor(certificates: Certificates, events: TlsAcceptorEvents) {
-    this.#events = events;
     this.#server = createServer({
       ...certificates.options,
       requestCert: true,
       rejectUnauthorized: false,
-      ALPNProtocols: ['h2', probeProtocol],
+      ALPNProtocols: ['h2', bulkProtocol, probeProtocol],
     });
     this.#server.on('secureConnection', (socket) => events.secured(socket));
     this.#server.on('tlsClientError', (error, socket) =>
@@ -54,19 +51,9 @@ export class TlsAcceptor {
     this.#server.setSecureContext(certificates.options);
   }
 
-  /** Finds out by the first byte whether the other side speaks TLS. */
+  /** Makes the handshake with a connection on which one begins. */
   accept(socket: Socket): void {
-    const read = (): void => {
-      const bytes: Buffer | null = socket.read();
-      if (bytes === null) {
-        if (!socket.readableEnded && !socket.destroyed) socket.once('readable', read);
-        return;
-      }
-      socket.unshift(bytes);
-      if (bytes[0] === handshakeByte) this.#server.emit('connection', socket);
-      else this.#events.plain(socket);
-    };
-    socket.once('readable', read);
+    this.#server.emit('connection', socket);
   }
 }
 

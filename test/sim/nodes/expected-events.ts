@@ -22,6 +22,7 @@ export const expectedEvents: readonly CountedEvent[] = [
     'clock steps',
     'partitions',
     'broken links',
+    'blocked connections',
   ] as const),
   ...(['stalls', 'disk errors', 'damaged disks', 'replacements', 'moves', 'raised levels', 'removed members'] as const),
   ...(['moves of clients', 'disasters', 'restores'] as const),

@@ -3,6 +3,7 @@ import type { AdminOutcome } from '../../../src/gateway/index.ts';
 import { type NodeClock, RandomStream } from '../../../src/testing/index.ts';
 import type { MemoryImage } from '../../../storage/index.ts';
 import { moveClients } from './client-moves.ts';
+import { cutConnections } from './connections.ts';
 import { freezeMachines } from './frozen-machine.ts';
 import type { Recurring } from './node-conditions.ts';
 import { injected, type NodeSimulation } from './node-simulation.ts';
@@ -72,6 +73,7 @@ export class NodeNemesis {
     this.#recur('repair', () => this.#repairOne());
     this.#recur('stop', () => this.#stop());
     this.#removeMembers();
+    cutConnections(this.#simulation, () => this.#isOver);
     freezeMachines(this.#simulation, () => this.#isOver);
     this.#endMoves = moveClients(this.#simulation);
   }

@@ -10,7 +10,7 @@ import { RandomStream } from '../../../src/testing/index.ts';
 export const nodeFaults = [
   ...['loss', 'duplicates', 'reordering', 'partitions', 'resets', 'crashes', 'crash-points', 'pauses', 'suspends'],
   ...['clocks', 'wall-clock', 'slow-disk', 'stalls', 'disk-errors', 'damage', 'compaction', 'stops', 'bursts'],
-  ...['moves', 'versions', 'members', 'disasters'],
+  ...['moves', 'versions', 'members', 'disasters', 'connections'],
 ] as const;
 
 export type NodeFault = (typeof nodeFaults)[number];
@@ -105,7 +105,7 @@ export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}):
   const stream = new RandomStream(seed, 'conditions');
   const faults = nodeFaults.filter((fault) => {
     // A separate random stream does not change the other values of a seed. This applies to all streams below, too.
-    const drawn = ['moves', 'versions', 'members', 'disasters'].includes(fault)
+    const drawn = ['moves', 'versions', 'members', 'disasters', 'connections'].includes(fault)
       ? new RandomStream(seed, fault)
       : stream;
     const isOn = drawn.chance(fault === 'compaction' ? 0.6 : 0.4);

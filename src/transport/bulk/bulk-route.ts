@@ -1,0 +1,94 @@
+import type { Timer } from '../../platform/index.ts';
+import type { Outbox } from '../outbox.ts';
+import type { ReachedAddress } from '../reach.ts';
+import type { StreamContext } from '../stream-context.ts';
+import type { Hello, Refused } from '../transport.ts';
+import type { BulkClass } from './frames.ts';
+import { OutboundBulk } from './outbound-bulk.ts';
+import type { BulkRetries } from './retries.ts';
+
+export interface BulkRouteEvents {
+  judge(hello: Hello): Refused | undefined;
+  /** The bulk connection can be used. */
+  opened(): void;
+  /** There is no bulk connection for now, so gRPC must carry its messages. May be called repeatedly. */
+  unavailable(): void;
+  /** The bulk connection broke after it was used, so messages may be lost. */
+  broken(): void;
+}
+
+/** Opens the bulk connection to a process of a peer, and tries again later if that fails. */
+export class BulkRoute {
+  readonly #target: ReachedAddress;
+  readonly #context: StreamContext;
+  readonly #retries: BulkRetries;
+  readonly #events: BulkRouteEvents;
+  #connection: OutboundBulk | undefined;
+  #retry: Timer | undefined;
+
+  constructor(target: ReachedAddress, context: StreamContext, retries: BulkRetries, events: BulkRouteEvents) {
+    this.#target = target;
+    this.#context = context;
+    this.#retries = retries;
+    this.#events = events;
+  }
+
+  /** Whether a connection is open, or is being opened or ended. */
+  get isActive(): boolean {
+    return this.#connection !== undefined;
+  }
+
+  /** The queue for requests; undefined if gRPC must carry them. */
+  outboxOf(bulkClass: BulkClass): Outbox | undefined {
+    return this.#connection?.outboxOf(bulkClass);
+  }
+
+  /** Connects to the process that has introduced itself with `control` on the control stream. */
+  open(control: Hello): void {
+    const wait = this.#retries.waitFor(control.boot, this.#context.clock.now());
+    if (wait === 0) return this.#dial(control);
+    this.#events.unavailable();
+    this.#retry = this.#context.clock.after(wait, () => this.#dial(control));
+  }
+
+  /** Ends the connection after sending all accepted packets. */
+  end(): void {
+    if (this.#connection?.isOpen !== true) return this.close();
+    this.#connection.end();
+  }
+
+  /** Ends the connection at once. No events are reported from here on. */
+  close(): void {
+    this.#retry?.cancel();
+    this.#connection?.close();
+    this.#connection = undefined;
+  }
+
+  #dial(control: Hello): void {
+    let wasOpen = false;
+    this.#connection = new OutboundBulk(this.#target, this.#context, {
+      greeted: (hello) => otherProcess(hello, control) ?? this.#events.judge(hello),
+      opened: () => {
+        wasOpen = true;
+        this.#events.opened();
+      },
+      closed: (why) => {
+        this.#connection = undefined;
+        this.#retries.failed(control.boot, this.#context.clock.now());
+        if (wasOpen) return this.#events.broken();
+        this.#context.notices.warn(
+          'bulk',
+          control.nodeId,
+          `gRPC carries log entries, because a connection failed: ${why}`,
+        );
+        this.open(control);
+      },
+    });
+  }
+}
+
+/** Log entries must go to the process that gets the heartbeats. */
+function otherProcess(hello: Hello, control: Hello): Refused | undefined {
+  if (hello.nodeId === control.nodeId && hello.run === control.run && hello.boot === control.boot) return undefined;
+  return { code: 'OTHER_INCARNATION', text: `another process than that of the control stream answered` };
+}

@@ -1,0 +1,80 @@
+import type { Socket } from 'node:net';
+import type { LevelRange } from '../../commands/index.ts';
+import { encodePeerHello, encodeRefusal } from '../handshake.ts';
+import type { Outbox } from '../outbox.ts';
+import { greetPeer } from '../peer-greeting.ts';
+import type { PeerStream, PeerStreamEvents } from '../peer-stream.ts';
+import type { StreamContext } from '../stream-context.ts';
+import type { Hello, Refused } from '../transport.ts';
+import { BulkChannel } from './bulk-channel.ts';
+import { type BulkClass, bulkClasses } from './frames.ts';
+
+/** The bulk connection that a peer opened to this node. It receives log entries and snapshots, and sends the replies. */
+export class InboundBulk implements PeerStream {
+  readonly classes: readonly BulkClass[] = bulkClasses;
+  readonly #context: StreamContext;
+  readonly #events: PeerStreamEvents;
+  readonly #host: string;
+  readonly #channel: BulkChannel;
+  #hello: Hello | undefined;
+  #isClosed = false;
+
+  constructor(socket: Socket, context: StreamContext, events: PeerStreamEvents) {
+    this.#context = context;
+    this.#events = events;
+    this.#host = String(socket.remoteAddress);
+    const { guestKeepalive } = context.timing;
+    this.#channel = new BulkChannel(socket, context, {
+      isOpener: false,
+      liveness: { busy: guestKeepalive, idle: guestKeepalive, reply: guestKeepalive },
+      greeted: (greeting, levels) => this.#greet(greeting, levels),
+      closed: () => this.#closed(),
+    });
+  }
+
+  get hello(): Hello | undefined {
+    return this.#hello;
+  }
+
+  outboxOf(bulkClass: BulkClass): Outbox {
+    return this.#channel.outboxOf(bulkClass);
+  }
+
+  end(): void {
+    if (this.#isClosed) return;
+    this.#channel.end();
+    this.#closed();
+  }
+
+  refuse(refused: Refused): void {
+    if (this.#isClosed) return;
+    this.#channel.introduce(encodeRefusal(refused), undefined);
+    this.end();
+  }
+
+  #greet(bytes: Buffer, levels: LevelRange | undefined): void {
+    const greeting = greetPeer(bytes, levels, this.#context, this.#events);
+    if (greeting.kind === 'bad') {
+      this.#context.notices.warn('bad-input', this.#host, `bulk connection closed: ${greeting.bad}`);
+      this.#channel.close();
+      return this.#closed();
+    }
+    if (greeting.kind === 'refused') {
+      this.#context.notices.refused('refused', this.#host, greeting.refused);
+      this.refuse(greeting.refused);
+      if (greeting.hello !== undefined) this.#events.refused(greeting.hello, greeting.refused);
+      return;
+    }
+    const { hello, own, ends } = greeting;
+    this.#hello = hello;
+    this.#channel.introduce(encodePeerHello(own), own.levels);
+    this.#channel.open(ends);
+    this.#events.opened(this, hello);
+  }
+
+  #closed(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#events.closed(this);
+  }
+}

@@ -1,0 +1,117 @@
+import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { type MemberId, memberId } from '../../../raft/index.ts';
+import type { LevelRange } from '../../commands/index.ts';
+import type { Timer } from '../../platform/index.ts';
+import { decodePeerHello, encodePeerHello } from '../handshake.ts';
+import type { Outbox } from '../outbox.ts';
+import type { ReachedAddress } from '../reach.ts';
+import type { StreamContext } from '../stream-context.ts';
+import type { Hello, Refused } from '../transport.ts';
+import { BulkChannel } from './bulk-channel.ts';
+import type { BulkClass } from './frames.ts';
+import { bulkProtocol } from './protocol.ts';
+
+export interface OutboundBulkEvents {
+  /** The peer has introduced itself. Returning a refusal ends the connection. */
+  greeted(hello: Hello): Refused | undefined;
+  opened(): void;
+  /** Called once, unless this side has closed the connection. */
+  closed(why: string): void;
+}
+
+/** The bulk connection that this node opens to a peer. It sends log entries and snapshots, and receives the replies. */
+export class OutboundBulk {
+  readonly #context: StreamContext;
+  readonly #events: OutboundBulkEvents;
+  readonly #socket: Socket;
+  readonly #limit: Timer;
+  #channel: BulkChannel | undefined;
+  #self: MemberId = '';
+  #isClosed = false;
+
+  constructor(target: ReachedAddress, context: StreamContext, events: OutboundBulkEvents) {
+    this.#context = context;
+    this.#events = events;
+    const { clock, timing } = context;
+    this.#limit = clock.after(timing.hello, () => this.#fail(`no introduction within ${timing.hello} ms`));
+    this.#socket = this.#dial(target);
+    this.#socket.on('error', (error) => this.#fail(error.message));
+    this.#socket.once('close', () => this.#fail('the connection ended'));
+  }
+
+  get isOpen(): boolean {
+    return this.#channel?.isOpen === true;
+  }
+
+  /** The queue for requests; undefined if they would be lost. */
+  outboxOf(bulkClass: BulkClass): Outbox | undefined {
+    return this.isOpen ? this.#channel?.outboxOf(bulkClass) : undefined;
+  }
+
+  /** Ends an open connection after sending all accepted packets. `closed` is called when it has ended. */
+  end(): void {
+    this.#channel?.end();
+  }
+
+  /** Ends the connection at once. */
+  close(): void {
+    this.#isClosed = true;
+    this.#limit.cancel();
+    this.#channel?.close();
+    this.#socket.destroy();
+  }
+
+  #dial({ address: { host, port }, tls }: ReachedAddress): Socket {
+    if (tls === undefined) {
+      const socket = connect({ host, port, noDelay: true });
+      return socket.once('connect', () => this.#introduce());
+    }
+    // The files may have been renewed since the peer was reached.
+    const { context } = this.#context.security.tls?.certificates() ?? tls.certificates;
+    const socket = connectTls({
+      ...{ host, port, secureContext: context, ALPNProtocols: [bulkProtocol] },
+      // The names are checked below, with rules that depend on who is expected there.
+      checkServerIdentity: () => undefined,
+    });
+    socket.setNoDelay(true);
+    return socket.once('secureConnect', () => {
+      const certificate = socket.getPeerX509Certificate();
+      const doubt = certificate === undefined ? 'it has no certificate' : tls.distrust(certificate);
+      if (doubt !== undefined) this.#fail(doubt);
+      else if (socket.alpnProtocol !== bulkProtocol) this.#fail('the peer does not accept the application protocol');
+      else this.#introduce();
+    });
+  }
+
+  #introduce(): void {
+    if (this.#isClosed) return;
+    const { handlers, timing } = this.#context;
+    const own = handlers.hello();
+    this.#self = memberId(own.nodeId, own.incarnation);
+    this.#channel = new BulkChannel(this.#socket, this.#context, {
+      isOpener: true,
+      liveness: { busy: timing.keepalive, idle: timing.guestKeepalive, reply: timing.keepalive },
+      greeted: (greeting, levels) => this.#greet(greeting, levels),
+      closed: (mistake) => this.#fail(mistake ?? 'the connection ended'),
+    });
+    this.#channel.introduce(encodePeerHello(own), own.levels);
+  }
+
+  #greet(bytes: Buffer, levels: LevelRange | undefined): void {
+    const greeting = decodePeerHello(bytes);
+    if (greeting.kind === 'bad') return this.#fail(greeting.bad);
+    if (greeting.kind === 'refused') return this.#fail(greeting.refused.text);
+    const refused = this.#events.greeted({ ...greeting.hello, levels });
+    if (refused !== undefined) return this.#fail(refused.text);
+    this.#limit.cancel();
+    this.#channel?.open({ peer: memberId(greeting.hello.nodeId, greeting.hello.incarnation), self: this.#self });
+    this.#events.opened();
+  }
+
+  #fail(why: string): void {
+    if (this.#isClosed) return;
+    this.close();
+    this.#events.closed(why);
+  }
+}

@@ -1,0 +1,25 @@
+import type { StreamClass } from './frame-codec.ts';
+import type { Outbox } from './outbox.ts';
+import type { Hello, Refused } from './transport.ts';
+
+/** A stream or a bulk connection that a peer opened to this node. */
+export interface PeerStream {
+  /** The classes of messages that it carries. */
+  readonly classes: readonly StreamClass[];
+  /** Undefined before the handshake. */
+  readonly hello: Hello | undefined;
+  /** The queue for replies. `streamClass` is one of `classes`. */
+  outboxOf(streamClass: StreamClass): Outbox;
+  /** Ends the stream after sending all accepted replies. */
+  end(): void;
+  /** Refuses the peer, regardless of its introduction. */
+  refuse(refused: Refused): void;
+}
+
+export interface PeerStreamEvents {
+  /** Why the connection does not prove that the other side is this process; undefined if it does. */
+  distrust(hello: Hello): Refused | undefined;
+  opened(stream: PeerStream, hello: Hello): void;
+  refused(hello: Hello, refused: Refused): void;
+  closed(stream: PeerStream): void;
+}

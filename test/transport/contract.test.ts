@@ -1,0 +1,144 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import { memberId } from '../../raft/index.ts';
+import type { Packet, PeerTransport } from '../../src/transport/index.ts';
+import { append, heartbeat, heartbeatReply, TestNode } from './node.ts';
+import { TcpProxy } from './proxy.ts';
+import { SimulatedPair } from './simulated-pair.ts';
+
+// What src/node relies on, whichever connection carries a message, and in the simulator.
+
+/** One of two nodes. `peer` is how it reaches the other. */
+interface Side {
+  readonly node: TestNode;
+  readonly transport: PeerTransport;
+  readonly peer: string;
+}
+
+interface Pair {
+  readonly a: Side;
+  readonly b: Side;
+  until(condition: () => boolean): Promise<void>;
+  /** Waits until snapshots can be sent. They may be lost for a moment after a link is up. */
+  untilOpen(): Promise<void>;
+  close(): Promise<void>;
+}
+
+const knock: Packet = { kind: 'snapshot', isReply: false, body: 'is anybody there?' };
+
+/** Two nodes on loopback, behind proxies that let all connections through, or only HTTP/2. */
+async function pairOnLoopback(isAllowed: (data: Buffer) => boolean): Promise<Pair> {
+  const nodes = [await new TestNode('a').start(), await new TestNode('b').start()] as const;
+  const proxies = nodes.map(({ port }) => new TcpProxy(port, isAllowed));
+  const [toA = '', toB = ''] = await Promise.all(proxies.map((proxy) => proxy.listen()));
+  const [a, b] = nodes;
+  return {
+    a: { node: a, transport: a.transport, peer: toB },
+    b: { node: b, transport: b.transport, peer: toA },
+    until: async (condition) => {
+      await Promise.race([a.until(condition), b.until(condition)]);
+    },
+    untilOpen: async () => {
+      for (const [from, to] of [
+        [a, b],
+        [b, a],
+      ] as const) {
+        const hasArrived = (): boolean => {
+          from.transport.send(to.member, [knock]);
+          return to.received.length > 0;
+        };
+        await expect.poll(hasArrived, { timeout: 10_000 }).toBe(true);
+      }
+    },
+    close: async () => {
+      await Promise.all([a.transport.close(), b.transport.close()]);
+      for (const proxy of proxies) proxy.close();
+    },
+  };
+}
+
+const networks: readonly (readonly [string, () => Promise<Pair>])[] = [
+  ['a bulk connection beside gRPC', () => pairOnLoopback(() => true)],
+  ['gRPC alone', () => pairOnLoopback((data) => data.toString('latin1').startsWith('PRI * HTTP/2.0'))],
+  ['the simulated network', async () => new SimulatedPair()],
+];
+
+const isKnock = (packet: Packet): boolean => packet.kind === 'snapshot' && packet.body === knock.body;
+
+describe.each(networks)('%s', (_, open) => {
+  let pair: Pair | undefined;
+  afterEach(() => pair?.close());
+
+  const linked = async (): Promise<Pair> => {
+    const made = await open();
+    pair = made;
+    const { a, b } = made;
+    a.transport.setPeers([{ nodeId: 'b', address: a.peer }]);
+    b.transport.setPeers([{ nodeId: 'a', address: b.peer }]);
+    await made.until(() => a.node.ups.length > 0 && b.node.ups.length > 0);
+    await made.untilOpen();
+    return made;
+  };
+  const packetsOf = ({ node }: Side): readonly Packet[] =>
+    node.received.map(({ packet }) => packet).filter((packet) => !isKnock(packet));
+
+  it('carries requests and replies of all classes, unchanged and with their sender', async () => {
+    const { a, b, until } = await linked();
+    const [from, to] = [a.node, b.node];
+    const requests: readonly Packet[] = [
+      append(from, to, 1, 50_000),
+      heartbeat(from, to, 2),
+      { kind: 'snapshot', isReply: false, body: ['chunk', 1, new Uint8Array(9_000).fill(7)] },
+      { kind: 'forward', isReply: false, body: [null, 'text', -1.5] },
+    ];
+    const reply = { from: to.member, to: from.member, term: 3, accepted: true, request: 1, match: 9 } as const;
+    const replies: readonly Packet[] = [
+      { kind: 'raft', message: { kind: 'append-reply', ...reply } },
+      heartbeatReply(to, from, 2),
+      { kind: 'snapshot', isReply: true, body: ['got', 1, 1] },
+      { kind: 'forward', isReply: true, body: true },
+    ];
+
+    a.transport.send(to.member, requests);
+    await until(() => packetsOf(b).length === requests.length);
+    b.transport.send(from.member, replies);
+    await until(() => packetsOf(a).length === replies.length);
+
+    expect(packetsOf(b)).toEqual(expect.arrayContaining([...requests]));
+    expect(packetsOf(a)).toEqual(expect.arrayContaining([...replies]));
+    expect(new Set(to.received.map((each) => each.from))).toEqual(new Set([from.member]));
+  });
+
+  it('keeps the order of log entries', async () => {
+    const { a, b, until } = await linked();
+    const sent = Array.from({ length: 100 }, (_, at) => append(a.node, b.node, at, at % 10 === 0 ? 100_000 : 10));
+
+    for (const packet of sent) a.transport.send(b.node.member, [packet]);
+    await until(() => packetsOf(b).length === sent.length);
+
+    const numbers = packetsOf(b).map(
+      (packet) => packet.kind === 'raft' && 'request' in packet.message && packet.message.request,
+    );
+    expect(numbers).toEqual([...sent.keys()]);
+  });
+
+  it('delivers nothing to another incarnation', async () => {
+    const { a, b, until } = await linked();
+
+    a.transport.send(memberId('b', 'ffff'), [append(a.node, b.node, 1, 10)]);
+    a.transport.send(b.node.member, [append(a.node, b.node, 2, 10)]);
+    await until(() => packetsOf(b).length > 0);
+
+    expect(packetsOf(b)).toEqual([append(a.node, b.node, 2, 10)]);
+  });
+
+  it('reports a link that was broken, and restores it', async () => {
+    const { a, b, until } = await linked();
+
+    b.transport.disconnect('a');
+    await until(() => a.node.downs.length > 0 && a.node.ups.length > 1);
+    a.transport.send(b.node.member, [append(a.node, b.node, 1, 10), heartbeat(a.node, b.node, 1)]);
+    await until(() => packetsOf(b).length === 2);
+
+    expect(a.node.downs[0]).toMatchObject({ nodeId: 'b', wasRefused: false });
+  });
+});

@@ -1,0 +1,50 @@
+import { memberId } from '../../raft/index.ts';
+import { NodeClock, VirtualTime } from '../../src/testing/index.ts';
+import { PeerNetwork } from '../../src/testing/peer-network.ts';
+import type { SimulatedProcess } from '../../src/testing/simulated-process.ts';
+import type { PeerTransport } from '../../src/transport/index.ts';
+import { TestNode } from './node.ts';
+
+/** One of two simulated processes. Its node is never started, and only writes down what it is told. */
+interface SimulatedSide {
+  readonly node: TestNode;
+  readonly transport: PeerTransport;
+  readonly peer: string;
+}
+
+/** Two nodes on the network of the simulator. */
+export class SimulatedPair {
+  readonly #time = new VirtualTime();
+  readonly #processes = new Map<string, SimulatedProcess>();
+  readonly #network = new PeerNetwork({
+    time: this.#time,
+    processes: this.#processes,
+    processAt: (address) => [...this.#processes.values()].find((process) => process.address === address),
+    isCut: () => false,
+    arrivals: () => [1],
+    travelled: (packet) => packet,
+    leaving: () => {},
+    linked: () => {},
+  });
+  readonly a: SimulatedSide = this.#start('a', 'b');
+  readonly b: SimulatedSide = this.#start('b', 'a');
+
+  readonly until = async (condition: () => boolean): Promise<void> => {
+    this.#time.until(condition, 10_000, 'the condition holds');
+  };
+
+  async untilOpen(): Promise<void> {}
+
+  async close(): Promise<void> {}
+
+  #start(nodeId: string, peer: string): SimulatedSide {
+    const node = new TestNode(nodeId);
+    const process = {
+      ...{ nodeId, address: `${nodeId}:1`, clock: new NodeClock(this.#time), isAlive: true, failures: [] },
+      ...{ handlers: undefined, member: memberId(nodeId, node.hello().incarnation) },
+      ...{ links: new Map(), breaking: new Set(), withoutBulk: new Set(), clients: new Set() },
+    } as unknown as SimulatedProcess;
+    this.#processes.set(nodeId, process);
+    return { node, transport: this.#network.transportOf(process, node), peer: `${peer}:1` };
+  }
+}
