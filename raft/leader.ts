@@ -98,8 +98,7 @@ export class Leader implements RoleState {
         return undefined;
       case 'heartbeat-reply':
         if (progress === undefined || message.round > this.#round) return undefined;
-        progress.heardBeat(this.#server.now, this.#server.options.electionTimeout);
-        progress.answered(message.round);
+        progress.answered(message.round, this.#server.now);
         this.#confirm();
         return undefined;
       case 'read-request':

@@ -2,6 +2,7 @@ import { invariant } from './invariant.ts';
 import type { Log } from './log.ts';
 import type { AppendAccepted, AppendRejected } from './message.ts';
 import type { CoreLimits } from './options.ts';
+import { PeerContact } from './peer-contact.ts';
 import type { PeerProgress } from './status.ts';
 import type { Entry, LogIndex, MemberId } from './types.ts';
 
@@ -35,11 +36,7 @@ export class Progress {
   #waitsSince: number | undefined;
   /** No snapshot is sent before this time. */
   #snapshotFrom = Number.NEGATIVE_INFINITY;
-  #contactAt: number;
-  /** Since when appends are unanswered; undefined if none is. */
-  #unansweredSince: number | undefined;
-  /** The same, if the connection broke meanwhile: then the peer may be unable to get any append. */
-  #stuckSince: number | undefined;
+  readonly #contact: PeerContact;
   #round = 0;
   #commitSent: LogIndex = 0;
   #reverted = false;
@@ -50,7 +47,7 @@ export class Progress {
     this.#since = start.since;
     this.#first = start.since;
     this.#matchAsOf = start.since;
-    this.#contactAt = start.contactAt;
+    this.#contact = new PeerContact(start.contactAt);
   }
 
   get match(): LogIndex {
@@ -76,7 +73,12 @@ export class Progress {
 
   /** Time of the last contact. A peer that lost its log counts as silent. */
   get contactAt(): number {
-    return this.#reverted ? Number.NEGATIVE_INFINITY : this.#contactAt;
+    return this.#reverted ? Number.NEGATIVE_INFINITY : this.#contact.at;
+  }
+
+  /** Time of the last answer, also if only heartbeats reach the peer. */
+  get heardAt(): number {
+    return this.#contact.heardAt;
   }
 
   /** The newest heartbeat round that the peer answered. */
@@ -95,21 +97,12 @@ export class Progress {
 
   /** The peer answered an append or voted for this leader. */
   heard(now: number): void {
-    this.#contactAt = now;
-    this.#unansweredSince = undefined;
-    this.#stuckSince = undefined;
+    this.#contact.heard(now);
   }
 
-  /**
-   * The peer answered a heartbeat. That is no contact if, for `patience` ms, it has got no append over connections that
-   * broke. Otherwise a leader that can send only small messages would lead for ever.
-   */
-  heardBeat(now: number, patience: number): void {
-    if (this.#stuckSince === undefined || now - this.#stuckSince < patience) this.#contactAt = now;
-    else this.#contactAt = Math.min(this.#contactAt, this.#stuckSince);
-  }
-
-  answered(round: number): void {
+  /** The peer answered the heartbeat of this round. */
+  answered(round: number, now: number): void {
+    this.#contact.heardBeat(now);
     this.#round = Math.max(this.#round, round);
   }
 
@@ -132,7 +125,7 @@ export class Progress {
   /** An append with `entries` was sent from `next`. */
   sent(entries: readonly Entry[], now: number): void {
     this.#waitsSince ??= now;
-    this.#unansweredSince ??= now;
+    this.#contact.appended();
     if (this.#mode !== 'replicate' || entries.length === 0) return;
     const bytes = entries.reduce((sum, entry) => sum + entry.payload.length, 0);
     this.#next += entries.length;
@@ -181,16 +174,14 @@ export class Progress {
     this.#probe(Math.max(this.#match, agreed) + 1, asOf);
   }
 
-  /** The connection broke, so unacknowledged appends are probably lost. */
-  broken(asOf: number): void {
-    this.#stuckSince ??= this.#unansweredSince;
-    if (this.#mode !== 'snapshot') this.#probe(this.#match + 1, asOf);
+  /** A connection to the peer broke. `patience`: see `PeerContact`. */
+  disconnected(now: number, patience: number): void {
+    this.#contact.broke(now, patience);
   }
 
-  /** The log does not have the next entry any more, so nothing can be appended. */
-  needsSnapshot(): void {
-    this.#unansweredSince = undefined;
-    this.#stuckSince = undefined;
+  /** Unacknowledged appends are probably lost. */
+  broken(asOf: number): void {
+    if (this.#mode !== 'snapshot') this.#probe(this.#match + 1, asOf);
   }
 
   /** Whether a snapshot may be requested: none is in progress, and the delay after a failed one has passed. */
@@ -210,6 +201,7 @@ export class Progress {
 
   /** The peer has the whole snapshot. Its acknowledgement is due and may get lost. */
   snapshotDelivered(now: number): void {
+    this.#contact.heard(now);
     if (this.#mode === 'snapshot') this.#waitsSince = now;
   }
 

@@ -44,8 +44,10 @@ export class Replication {
     return progress.accepted(reply, this.#request, now);
   }
 
-  /** The connection to the peer broke, or the log was compacted past the pending request. */
+  /** A connection to the peer broke, so unacknowledged appends are probably lost. */
   broken(progress: Progress): void {
+    const { now, options } = this.#server;
+    progress.disconnected(now, options.electionTimeout);
     progress.broken(this.#request);
   }
 
@@ -83,7 +85,7 @@ export class Replication {
         }
       } else if (progress.isOverdue(now, options.heartbeatInterval)) {
         // The log was compacted past the pending request, so the peer needs a snapshot.
-        if (progress.next <= log.base.index) this.broken(progress);
+        if (progress.next <= log.base.index) progress.broken(this.#request);
         else this.#ask(progress);
       }
     }
@@ -116,9 +118,8 @@ export class Replication {
 
   #offerSnapshot(progress: Progress): void {
     const { log, now, options, outbox } = this.#server;
-    progress.needsSnapshot();
     // A snapshot for an unreachable peer would only occupy its single transfer.
-    if (!progress.wantsSnapshot(now) || now - progress.contactAt >= options.electionTimeout) return;
+    if (!progress.wantsSnapshot(now) || now - progress.heardAt >= options.electionTimeout) return;
     progress.snapshotAsked(log.base.index);
     outbox.wantSnapshot(progress.id);
   }

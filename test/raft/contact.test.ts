@@ -191,6 +191,54 @@ describe('the quorum check', () => {
     expect(leader.status.role).not.toBe('leader');
   });
 
+  test('a busy leader stays when connections break after a long wait for answers', () => {
+    const cluster = CoreCluster.of(['a', 'b', 'c']);
+    const leader = cluster.elect('a');
+    cluster.settle();
+    cluster.loses = ({ kind }) => kind === 'append-reply';
+    leader.propose('x', 1);
+
+    cluster.wait(electionTimeout * 0.9);
+    for (const peer of ['b', 'c']) leader.step({ kind: 'unreachable', peer, refused: false });
+    cluster.wait(electionTimeout * 0.9);
+    cluster.loses = () => false;
+    cluster.wait(electionTimeout);
+    leader.propose('y', 2);
+    cluster.settle();
+
+    expect(leader.status).toMatchObject({ role: 'leader', term: 1 });
+    expect(leader.proposals).toMatchObject([{ kind: 'accepted' }, { kind: 'accepted' }]);
+  });
+
+  test('a leader stays if a follower is gone before the other, restarted one has answered an append', () => {
+    const cluster = CoreCluster.of(['a', 'b', 'c']);
+    const leader = cluster.elect('a');
+    cluster.settle();
+
+    for (const [peer, other] of [
+      ['b', 'c'],
+      ['c', 'b'],
+    ] as const) {
+      // The append is on its way when the process ends.
+      cluster.loses = ({ kind, from }) => kind === 'append-reply' && from === peer;
+      leader.propose('x', 1);
+      cluster.wait(heartbeatInterval);
+      leader.step({ kind: 'unreachable', peer, refused: true });
+      cluster.loses = ({ from, to }) => from === peer || to === peer;
+      for (let tries = 0; tries < 10; tries += 1) {
+        cluster.wait(electionTimeout / 5);
+        leader.step({ kind: 'unreachable', peer, refused: true });
+      }
+      cluster.loses = ({ kind, from, to }) =>
+        (kind === 'append-reply' && from === peer) || from === other || to === other;
+      cluster.wait(electionTimeout * 1.2);
+      cluster.loses = () => false;
+      cluster.wait(heartbeatInterval);
+    }
+
+    expect(leader.status).toMatchObject({ role: 'leader', term: 1 });
+  });
+
   test('a leader stays while followers with slow disks answer heartbeats alone', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
