@@ -14,6 +14,7 @@ import type { Hello, Refused } from './transport.ts';
 
 /** A stream that a peer opened to this node. It receives requests and sends replies. */
 export class InboundStream implements PeerStream {
+  readonly carrier = 'gRPC';
   readonly classes: readonly [StreamClass];
   readonly #outbox: Outbox;
   readonly #call: IncomingCall;
@@ -91,6 +92,7 @@ export class InboundStream implements PeerStream {
     this.#call.sendMetadata(headers);
     this.#call.write(encodePeerHello(own));
     this.#outbox.open(this.#call);
+    this.#events.accepted(this);
     this.#events.opened(this, hello);
   }
 

@@ -46,6 +46,8 @@ export interface TransportTiming {
   /** The delay between two connection attempts to a peer. It begins with `redialMin` and doubles up to `redialMax`. */
   readonly redialMin: number;
   readonly redialMax: number;
+  /** If a bulk connection is not open after this time, gRPC carries the log entries until it is. */
+  readonly bulkPatience: number;
   /**
    * The delay until a bulk connection that has failed is opened again. Meanwhile gRPC carries the log entries. It begins
    * with `bulkRetryMin` and doubles up to `bulkRetryMax`.
@@ -70,6 +72,7 @@ export const defaultTransportTiming: TransportTiming = {
   probe: 400,
   redialMin: 50,
   redialMax: 250,
+  bulkPatience: 200,
   bulkRetryMin: 1_000,
   bulkRetryMax: 60_000,
   keepalive: 500,

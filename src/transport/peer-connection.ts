@@ -35,6 +35,8 @@ export class PeerConnection {
   readonly #events: ConnectionEvents;
   readonly #streams = new Map<StreamClass, OutboundStream>();
   readonly #reopenings = new Map<StreamClass, Timer>();
+  /** Streams that were used instead of the bulk connection and are ending, with the timers that cancel them. */
+  readonly #leaving = new Map<OutboundStream, Timer>();
   readonly #bulk: BulkRoute;
   /** The gRPC connection for log entries and snapshots, if there has been no bulk connection. */
   #bulkClient: Client | undefined;
@@ -95,6 +97,10 @@ export class PeerConnection {
     this.#grace?.cancel();
     this.#bulk.close();
     for (const stream of [...this.#streams.values()]) stream.cancel();
+    for (const [stream, timer] of this.#leaving) {
+      timer.cancel();
+      stream.cancel();
+    }
     this.#client.close();
     this.#bulkClient?.close();
   }
@@ -109,9 +115,12 @@ export class PeerConnection {
     const stream = new OutboundStream(client, streamClass, this.#context, {
       greeted: (hello) => this.#judge(hello),
       opened: () => this.#opened(streamClass),
-      // A stream whose class has moved to the bulk connection may end.
       closed: (rejection) => {
-        if (this.#streams.get(streamClass) === stream) this.#lost(streamClass, rejection);
+        const leaving = this.#leaving.get(stream);
+        if (leaving === undefined) return this.#lost(streamClass, rejection);
+        leaving.cancel();
+        this.#leaving.delete(stream);
+        if (this.#state === 'ending') this.#closeIfEnded();
       },
     });
     this.#streams.set(streamClass, stream);
@@ -152,15 +161,19 @@ export class PeerConnection {
     }
   }
 
-  /** Streams that were used instead of the bulk connection end after sending what they have accepted. */
+  /** The streams that were used meanwhile end after sending what they have accepted. */
   #moveToBulk(): void {
     for (const bulkClass of bulkClasses) {
       this.#reopenings.get(bulkClass)?.cancel();
       this.#reopenings.delete(bulkClass);
       const stream = this.#streams.get(bulkClass);
+      if (stream === undefined) continue;
       this.#streams.delete(bulkClass);
-      stream?.end();
-      this.#context.clock.after(this.#context.timing.closeGrace, () => stream?.cancel());
+      this.#leaving.set(
+        stream,
+        this.#context.clock.after(this.#context.timing.closeGrace, () => stream.cancel()),
+      );
+      stream.end();
     }
     // Calls continue until they have ended.
     this.#bulkClient?.close();
@@ -197,7 +210,7 @@ export class PeerConnection {
   }
 
   #closeIfEnded(): void {
-    if (this.#streams.size === 0 && !this.#bulk.isActive) this.close();
+    if (this.#streams.size === 0 && this.#leaving.size === 0 && !this.#bulk.isActive) this.close();
   }
 
   #cancelReopenings(): void {

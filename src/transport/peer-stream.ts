@@ -4,6 +4,7 @@ import type { Hello, Refused } from './transport.ts';
 
 /** A stream or a bulk connection that a peer opened to this node. */
 export interface PeerStream {
+  readonly carrier: 'gRPC' | 'bulk';
   /** The classes of messages that it carries. */
   readonly classes: readonly StreamClass[];
   /** Undefined before the handshake. */
@@ -19,6 +20,9 @@ export interface PeerStream {
 export interface PeerStreamEvents {
   /** Why the connection does not prove that the other side is this process; undefined if it does. */
   distrust(hello: Hello): Refused | undefined;
+  /** The peer has introduced itself and was accepted. */
+  accepted(stream: PeerStream): void;
+  /** The peer has accepted this node, too, and uses the stream. Replies can be sent. */
   opened(stream: PeerStream, hello: Hello): void;
   refused(hello: Hello, refused: Refused): void;
   closed(stream: PeerStream): void;

@@ -90,7 +90,8 @@ export class PeerStreams {
   #eventsOf(caller: Caller, distrust: PeerStreamEvents['distrust']): PeerStreamEvents {
     return {
       distrust,
-      opened: (stream, hello) => this.#opened(stream, caller, hello),
+      accepted: (stream) => this.#farewells.set(stream, this.#gate.welcome(caller)),
+      opened: (stream, hello) => this.#opened(stream, hello),
       refused: (hello, refused) => {
         this.#gate.recognise(caller);
         this.#arrivals.refused(hello, refused);
@@ -119,15 +120,13 @@ export class PeerStreams {
     return text === undefined ? undefined : { code: 'UNAUTHENTICATED', text };
   }
 
-  #opened(stream: PeerStream, caller: Caller, hello: Hello): void {
-    this.#farewells.set(stream, this.#gate.welcome(caller));
+  #opened(stream: PeerStream, hello: Hello): void {
     const peer = memberId(hello.nodeId, hello.incarnation);
     const streams = this.#current.get(peer) ?? new Map<StreamClass, PeerStream>();
     this.#current.set(peer, streams);
     const former = new Set(stream.classes.map((streamClass) => streams.get(streamClass)));
     for (const streamClass of stream.classes) streams.set(streamClass, stream);
-    // A peer that opens a new stream has lost the old one, even if this node has not detected it yet.
-    for (const each of former) each?.end();
+    for (const each of former) if (each !== undefined && !isStillUsed(each, stream)) each.end();
     if (stream.classes.includes('control')) this.#arrivals.arrived(hello);
   }
 
@@ -142,3 +141,10 @@ export class PeerStreams {
     if (streams?.size === 0) this.#current.delete(peer);
   }
 }
+
+/**
+ * A peer that opens a new stream has lost the old one, even if this node has not detected it yet. But when it moves from gRPC
+ * to a bulk connection, it ends the old stream itself, after what it has sent there.
+ */
+const isStillUsed = (former: PeerStream, next: PeerStream): boolean =>
+  former.carrier === 'gRPC' && next.carrier === 'bulk';

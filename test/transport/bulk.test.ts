@@ -1,9 +1,11 @@
+import { isDeepStrictEqual } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
 import { encodeValue } from '../../src/transport/codec.ts';
 import { encodeFrames } from '../../src/transport/frame-codec.ts';
+import type { Packet } from '../../src/transport/index.ts';
 import { BulkStranger } from './bulk-stranger.ts';
+import { ConnectionProxy, type ProxiedConnection } from './connection-proxy.ts';
 import { append, linked, TestNode, type TestNodeOptions } from './node.ts';
-import { TcpProxy } from './proxy.ts';
 import { helloTuple, peerPath, Stranger } from './stranger.ts';
 
 const open: { close(): unknown }[] = [];
@@ -44,6 +46,7 @@ describe('a bulk connection', () => {
     ['noise', Buffer.from([0, ...Buffer.from('noise')])],
     ['a claim of 16 MB', claimOf(16_000_000, 4)],
     ['a frame of an unknown kind', claimOf(0, 200)],
+    ['a ping', claimOf(0, 0)],
     ['a log entry', Buffer.concat([claimOf(1, 5), Buffer.from([0xc0])])],
   ])('that begins with %s is closed at once, with one log line', { timeout: 8_000 }, async (_, bytes) => {
     const [a, b] = [await start('a'), await start('b')];
@@ -126,7 +129,8 @@ describe('a bulk connection', () => {
     const a = await start('a');
     const c = new TestNode('c');
     const bulk = await accepted(a, c);
-    const bytes = Buffer.concat([claimOf(appendOf(c, a, 200_000).length, 5), appendOf(c, a, 200_000)]);
+    const body = appendOf(c, a, 200_000);
+    const bytes = Buffer.concat([claimOf(body.length, 5), body]);
 
     for (let at = 0; at < bytes.length; at += 997) {
       bulk.sayBytes(bytes.subarray(at, at + 997));
@@ -134,21 +138,93 @@ describe('a bulk connection', () => {
     }
     await a.until(() => a.received.length > 0);
 
-    expect(a.received).toMatchObject([{ packet: append(c, a, 1, 200_000) }]);
+    expect(isDeepStrictEqual(a.received[0]?.packet, append(c, a, 1, 200_000))).toBe(true);
+  });
+
+  it('answers a flood of pings with few answers, and still answers the next one', async () => {
+    const a = await start('a');
+    const bulk = await accepted(a, new TestNode('c'));
+    const answers = (): number => bulk.frames.filter(({ kind }) => kind === 'alive').length;
+
+    bulk.sayBytes(Buffer.alloc(5 * 100_000));
+    await bulk.until(() => answers() > 0);
+    bulk.say('append', appendOf(new TestNode('c'), a));
+    await a.until(() => a.received.length > 0);
+    const before = answers();
+    bulk.say('ping', new Uint8Array());
+    await bulk.until(() => answers() > before);
+
+    expect(before).toBeLessThan(1_000);
+  });
+
+  it('that a firewall swallows does not delay the start', async () => {
+    const [a, b] = [await start('a', { timing: { hello: 60_000 } }), await start('b')];
+    const swallows = (connection: ProxiedConnection): void => {
+      if (connection.kind === 'bulk') connection.hold('up', 'down');
+    };
+    const proxy = opened(new ConnectionProxy(b.port, swallows));
+    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+
+    await a.until(() => a.ups.length > 0);
+    a.transport.send(b.member, [append(a, b, 1, 10)]);
+    await b.until(() => b.received.length > 0);
+
+    expect(a.downs).toEqual([]);
+  });
+
+  it('takes over from gRPC without a break or a loss, also if it is faster', async () => {
+    const [a, b] = [await start('a', { timing: { bulkPatience: 0, closeGrace: 15_000 } }), await start('b')];
+    const late = (connection: ProxiedConnection): void => {
+      if (connection.kind === 'bulk') connection.hold('down');
+    };
+    const proxy = opened(new ConnectionProxy(b.port, late));
+    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    await a.until(() => a.ups.length > 0);
+    const bulk = proxy.connections.find(({ kind }) => kind === 'bulk');
+
+    // Replies need the stream that the peer opened, and it is gRPC until the bulk connection is in use.
+    const exchange = async (request: number): Promise<void> => {
+      a.transport.send(b.member, [append(a, b, request, 10)]);
+      await b.until(() => b.messages('append').length === request);
+      const reply = { from: b.member, to: a.member, term: 3, accepted: true, request, match: 9 } as const;
+      const answer: Packet = { kind: 'raft', message: { kind: 'append-reply', ...reply } };
+      b.transport.send(a.member, [answer]);
+      await a.until(() => a.messages('append-reply').some((reply) => isDeepStrictEqual(reply, answer)));
+    };
+    for (let request = 1; request <= 5; request += 1) await exchange(request);
+    const others = proxy.connections.filter((connection) => connection !== bulk);
+    for (const connection of others) connection.hold('up');
+    a.transport.send(b.member, [append(a, b, 6, 10)]);
+    bulk?.heal();
+    await expect
+      .poll(() => {
+        a.transport.send(b.member, [{ kind: 'snapshot', isReply: false, body: 'overtakes' }]);
+        return b.messages('snapshot').length;
+      })
+      .toBeGreaterThan(0);
+    for (const connection of others) connection.heal();
+    await b.until(() => b.messages('append').length === 6);
+    await expect.poll(() => proxy.connections.length, { timeout: 10_000 }).toBe(2);
+    for (let request = 7; request <= 10; request += 1) await exchange(request);
+
+    expect(bulk?.isOpen).toBe(true);
+    expect([a.downs, b.downs]).toEqual([[], []]);
   });
 
   it('that is blocked by a firewall is replaced by gRPC, and tried again later', async () => {
     const [a, b] = [await start('a', { timing: { bulkRetryMin: 100 } }), await start('b')];
     let refused = 0;
-    const isAllowed = (data: Buffer): boolean => data[0] !== 0 || ++refused > 3;
-    const proxy = opened(new TcpProxy(b.port, isAllowed));
+    const firewall = (connection: ProxiedConnection): void => {
+      if (connection.kind === 'bulk' && ++refused <= 3) connection.cut();
+    };
+    const proxy = opened(new ConnectionProxy(b.port, firewall));
     a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
     await a.until(() => a.ups.length > 0);
 
     a.transport.send(b.member, [append(a, b, 1, 10)]);
     await b.until(() => b.received.length > 0);
     const before = refused;
-    await expect.poll(() => refused > 3 && proxy.count, { timeout: 10_000 }).toBe(2);
+    await expect.poll(() => refused > 3 && proxy.connections.length, { timeout: 10_000 }).toBe(2);
     a.transport.send(b.member, [append(a, b, 2, 10)]);
     await b.until(() => b.received.length > 1);
 
@@ -159,11 +235,11 @@ describe('a bulk connection', () => {
 
   it('whose other side has vanished is given up, and the link with it', async () => {
     const [a, b] = [await start('a', { timing: { keepalive: 100 } }), await start('b')];
-    const proxy = opened(new TcpProxy(b.port));
+    const proxy = opened(new ConnectionProxy(b.port));
     a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
     await a.until(() => a.ups.length > 0);
 
-    proxy.freezeThose((data) => data[0] === 0);
+    for (const connection of proxy.connections) if (connection.kind === 'bulk') connection.hold('up', 'down');
     a.transport.send(b.member, [append(a, b, 1, 10)]);
     await a.until(() => a.downs.length > 0 && a.ups.length > 1);
 

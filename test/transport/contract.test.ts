@@ -1,8 +1,9 @@
+import { isDeepStrictEqual } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
 import { memberId } from '../../raft/index.ts';
 import type { Packet, PeerTransport } from '../../src/transport/index.ts';
+import { ConnectionProxy, onlyHttp2 } from './connection-proxy.ts';
 import { append, heartbeat, heartbeatReply, TestNode } from './node.ts';
-import { TcpProxy } from './proxy.ts';
 import { SimulatedPair } from './simulated-pair.ts';
 
 // What src/node relies on, whichever connection carries a message, and in the simulator.
@@ -20,15 +21,19 @@ interface Pair {
   until(condition: () => boolean): Promise<void>;
   /** Waits until snapshots can be sent. They may be lost for a moment after a link is up. */
   untilOpen(): Promise<void>;
+  /** From here on, nothing arrives. Nobody is told. */
+  silence(): void;
+  /** Ends the silence. What was sent meanwhile may arrive late or never. */
+  heal(): void;
   close(): Promise<void>;
 }
 
 const knock: Packet = { kind: 'snapshot', isReply: false, body: 'is anybody there?' };
 
 /** Two nodes on loopback, behind proxies that let all connections through, or only HTTP/2. */
-async function pairOnLoopback(isAllowed: (data: Buffer) => boolean): Promise<Pair> {
+async function pairOnLoopback(firewall?: typeof onlyHttp2): Promise<Pair> {
   const nodes = [await new TestNode('a').start(), await new TestNode('b').start()] as const;
-  const proxies = nodes.map(({ port }) => new TcpProxy(port, isAllowed));
+  const proxies = nodes.map(({ port }) => new ConnectionProxy(port, firewall));
   const [toA = '', toB = ''] = await Promise.all(proxies.map((proxy) => proxy.listen()));
   const [a, b] = nodes;
   return {
@@ -49,6 +54,12 @@ async function pairOnLoopback(isAllowed: (data: Buffer) => boolean): Promise<Pai
         await expect.poll(hasArrived, { timeout: 10_000 }).toBe(true);
       }
     },
+    silence: () => {
+      for (const { connections } of proxies) for (const connection of connections) connection.hold('up', 'down');
+    },
+    heal: () => {
+      for (const { connections } of proxies) for (const connection of connections) connection.heal();
+    },
     close: async () => {
       await Promise.all([a.transport.close(), b.transport.close()]);
       for (const proxy of proxies) proxy.close();
@@ -57,8 +68,8 @@ async function pairOnLoopback(isAllowed: (data: Buffer) => boolean): Promise<Pai
 }
 
 const networks: readonly (readonly [string, () => Promise<Pair>])[] = [
-  ['a bulk connection beside gRPC', () => pairOnLoopback(() => true)],
-  ['gRPC alone', () => pairOnLoopback((data) => data.toString('latin1').startsWith('PRI * HTTP/2.0'))],
+  ['a bulk connection beside gRPC', () => pairOnLoopback()],
+  ['gRPC alone', () => pairOnLoopback(onlyHttp2)],
   ['the simulated network', async () => new SimulatedPair()],
 ];
 
@@ -129,6 +140,26 @@ describe.each(networks)('%s', (_, open) => {
     await until(() => packetsOf(b).length > 0);
 
     expect(packetsOf(b)).toEqual([append(a.node, b.node, 2, 10)]);
+  });
+
+  it('goes on after a silence in which more was sent than the network takes', async () => {
+    const { a, b, until, silence, heal } = await linked();
+
+    silence();
+    for (let at = 0; at < 40; at += 1) {
+      a.transport.send(b.node.member, [append(a.node, b.node, at, 500_000), heartbeat(a.node, b.node, at)]);
+      b.transport.send(a.node.member, [{ kind: 'snapshot', isReply: true, body: new Uint8Array(100_000) }]);
+    }
+    heal();
+
+    // The queue may be full for a while.
+    const last = append(a.node, b.node, 99, 10);
+    const hasArrived = (): boolean => {
+      a.transport.send(b.node.member, [last]);
+      return packetsOf(b).some((packet) => isDeepStrictEqual(packet, last));
+    };
+    await until(hasArrived);
+    expect(a.node.downs).toEqual([]);
   });
 
   it('reports a link that was broken, and restores it', async () => {

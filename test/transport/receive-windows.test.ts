@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { type ClientHttp2Session, connect, createServer, type ServerHttp2Session } from 'node:http2';
 import { afterEach, expect, it } from 'vitest';
 import { Link } from '../../bench/link/link.ts';
+import { ConnectionProxy, onlyHttp2 } from './connection-proxy.ts';
 import { append, TestNode } from './node.ts';
-import { TcpProxy } from './proxy.ts';
 
 const closing: (() => unknown)[] = [];
 afterEach(async () => {
@@ -56,36 +56,39 @@ it('a node lets whom it dials send more ahead than the 64 KiB of HTTP/2', async 
 });
 
 it.each([
-  ['over a bulk connection', () => true],
-  ['over gRPC', (data: Buffer) => data.toString('latin1').startsWith('PRI')],
-])('log entries %s travel half a megabyte and more ahead of their answers', async (_, isAllowed) => {
+  ['over a bulk connection', undefined, 256],
+  ['in small messages over a bulk connection', undefined, 16],
+  ['over gRPC', onlyHttp2, 256],
+])('log entries %s travel half a megabyte and more ahead of their answers', async (_, firewall, kibibytes) => {
   const [a, b] = [await start('a'), await start('b')];
   const link = new Link(b.port, { delayMs: 50, bytesPerSecond: 125_000_000, bufferBytes: 16_384 * kibibyte });
   closing.push(() => link.close());
-  const proxy = new TcpProxy(await link.listen(), isAllowed);
+  const proxy = new ConnectionProxy(await link.listen(), firewall);
   closing.push(() => proxy.close());
   a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
   await a.until(() => a.ups.length > 0);
 
   // As many at once as a queue takes, and more as they arrive.
-  for (let sent = 0; sent < 96; sent += 1) {
-    await b.until(() => b.messages('append').length >= sent - 24);
-    a.transport.send(b.member, [append(a, b, sent, 256 * kibibyte)]);
+  const [count, ahead] = [8_192 / kibibytes, 2_048 / kibibytes];
+  for (let sent = 0; sent < count; sent += 1) {
+    await b.until(() => b.messages('append').length >= sent - ahead);
+    a.transport.send(b.member, [append(a, b, sent, kibibytes * kibibyte)]);
   }
-  await b.until(() => b.messages('append').length >= 72);
+  await b.until(() => b.messages('append').length >= count - ahead);
 
   expect(link.underwayBytesMax).toBeGreaterThan(512 * kibibyte);
 });
 
-it('log entries on a slow link leave its buffers to others', async () => {
+it.each([256, 16])('log entries of %d KiB on a slow link leave its buffers to others', async (kibibytes) => {
   const [a, b] = [await start('a'), await start('b')];
   const link = new Link(b.port, { delayMs: 2, bytesPerSecond: 5_000_000, bufferBytes: 16_384 * kibibyte });
   closing.push(() => link.close());
   a.transport.setPeers([{ nodeId: 'b', address: `127.0.0.1:${await link.listen()}` }]);
   await a.until(() => a.ups.length > 0);
 
-  for (let sent = 0; sent < 16; sent += 1) a.transport.send(b.member, [append(a, b, sent, 256 * kibibyte)]);
-  await b.until(() => b.messages('append').length === 16);
+  const count = 4_096 / kibibytes;
+  for (let sent = 0; sent < count; sent += 1) a.transport.send(b.member, [append(a, b, sent, kibibytes * kibibyte)]);
+  await b.until(() => b.messages('append').length === count);
 
   expect(link.underwayBytesMax).toBeLessThan(1_536 * kibibyte);
 });

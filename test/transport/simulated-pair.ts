@@ -16,12 +16,13 @@ interface SimulatedSide {
 export class SimulatedPair {
   readonly #time = new VirtualTime();
   readonly #processes = new Map<string, SimulatedProcess>();
+  #isSilent = false;
   readonly #network = new PeerNetwork({
     time: this.#time,
     processes: this.#processes,
     processAt: (address) => [...this.#processes.values()].find((process) => process.address === address),
     isCut: () => false,
-    arrivals: () => [1],
+    arrivals: () => (this.#isSilent ? [] : [1]),
     travelled: (packet) => packet,
     leaving: () => {},
     linked: () => {},
@@ -35,6 +36,14 @@ export class SimulatedPair {
 
   async untilOpen(): Promise<void> {}
 
+  readonly silence = (): void => {
+    this.#isSilent = true;
+  };
+
+  readonly heal = (): void => {
+    this.#isSilent = false;
+  };
+
   async close(): Promise<void> {}
 
   #start(nodeId: string, peer: string): SimulatedSide {
@@ -42,7 +51,7 @@ export class SimulatedPair {
     const process = {
       ...{ nodeId, address: `${nodeId}:1`, clock: new NodeClock(this.#time), isAlive: true, failures: [] },
       ...{ handlers: undefined, member: memberId(nodeId, node.hello().incarnation) },
-      ...{ links: new Map(), breaking: new Set(), withoutBulk: new Set(), clients: new Set() },
+      ...{ links: new Map(), breaking: new Set(), redialled: new Set(), withoutBulk: new Set(), clients: new Set() },
     } as unknown as SimulatedProcess;
     this.#processes.set(nodeId, process);
     return { node, transport: this.#network.transportOf(process, node), peer: `${peer}:1` };

@@ -8,7 +8,7 @@ import { levelsOfText, textOfLevels } from '../levels-header.ts';
 import { type FrameSink, Outbox } from '../outbox.ts';
 import { addressingError } from '../sender-check.ts';
 import type { StreamContext } from '../stream-context.ts';
-import { type BulkClass, bulkClasses, type FrameKind, FrameReader, frameOf, headerOf } from './frames.ts';
+import { type BulkClass, type FrameKind, FrameReader, frameOf, headerOf } from './frames.ts';
 import { Liveness, type LivenessTiming } from './liveness.ts';
 import { confirmedBytes, PacedWriter } from './paced-writer.ts';
 
@@ -18,6 +18,8 @@ export interface BulkChannelOptions {
   readonly liveness: LivenessTiming;
   /** The other side has introduced itself or refused. Call `open`, `refuse` or `close`. */
   greeted(greeting: Buffer, levels: LevelRange | undefined): void;
+  /** The first message after the introductions has arrived, so the other side uses the connection. Called once. */
+  used(): void;
   /** The connection has ended. Called once, unless this side has closed it. `mistake`: what the other side did wrong. */
   closed(mistake: string | undefined): void;
 }
@@ -29,6 +31,9 @@ interface Ends {
 
 /** Up to this size, header and body are copied into one buffer, which is cheaper than two. */
 const copiedBytesMax = 16 * 1024;
+
+/** A confirmation has four bytes. */
+const confirmedAtOnceMax = 0xffff_ffff;
 
 /** The receiver confirms data early, so the window is hardly larger than what fits the link. */
 const lateness = 1.3;
@@ -50,6 +55,9 @@ export class BulkChannel {
   /** Data that have arrived and were not confirmed yet. */
   #unconfirmedBytes = 0;
   #introducedAt = 0;
+  /** Answers that the socket has not taken yet: at most one of each kind, because the other side may not read them. */
+  readonly #unwritten = new Set<'alive' | 'arrived'>();
+  #isUsed = false;
   #isEnding = false;
   #isClosed = false;
 
@@ -61,7 +69,8 @@ export class BulkChannel {
     const queue = { bytesMax: limits.queueBytesMax, messagesMax: limits.queueMessagesMax };
     this.#outboxes = { append: new Outbox(queue), snapshot: new Outbox(queue) };
     // Replies are small. If they had to wait for confirmations too, both sides could wait for each other.
-    this.#writer = new PacedWriter(socket, clock, options.isOpener ? new FlowWindow(lateness) : undefined);
+    const window = options.isOpener ? new FlowWindow(lateness) : undefined;
+    this.#writer = new PacedWriter(socket, clock, window, () => this.#flush());
     this.#liveness = new Liveness(clock, options.liveness, {
       ping: () => this.#write('ping'),
       lost: () => this.#closed(undefined),
@@ -86,10 +95,12 @@ export class BulkChannel {
     this.#writer.write(Buffer.concat([...announced, frameOf('greeting', greeting)]));
   }
 
-  /** Both sides have introduced themselves and accepted each other. */
+  /** The other side has introduced itself, and this side accepts it. */
   open(ends: Ends): void {
     this.#ends = ends;
     this.#reader.bytesMax = this.#context.limits.messageBytesMax;
+    // The other side sends its replies here only when it knows that this side accepts it, too.
+    if (this.#options.isOpener) this.#write('ping');
     for (const bulkClass of this.#unended) this.#outboxes[bulkClass].open(this.#sinkOf(bulkClass));
   }
 
@@ -114,17 +125,17 @@ export class BulkChannel {
       get writableNeedDrain() {
         return writer.isBlocked;
       },
-      write: (bytes, done) => {
-        this.#write(bulkClass, bytes, (error) => {
-          done(error);
-          for (const other of bulkClasses) if (other !== bulkClass) this.#outboxes[other].flush();
-        });
-      },
+      write: (bytes, done) => this.#write(bulkClass, bytes, done),
       end: () => {
         this.#unended.delete(bulkClass);
         if (this.#unended.size === 0) writer.end();
       },
     };
+  }
+
+  /** Sends what had to wait for the connection. The writer calls this whenever that can go on, whoever had blocked it. */
+  #flush(): void {
+    for (const outbox of Object.values(this.#outboxes)) outbox.flush();
   }
 
   #write(kind: FrameKind, body?: Buffer, done?: (error?: Error | null) => void): void {
@@ -139,42 +150,64 @@ export class BulkChannel {
   #read(data: Buffer): void {
     if (this.#isClosed) return;
     this.#liveness.heard();
-    if (!this.#options.isOpener) this.#confirm(data.length);
+    this.#unconfirmedBytes += data.length;
     const mistake = this.#reader.read(data, (kind, body) => {
       if (!this.#isClosed) this.#take(kind, body);
     });
-    if (mistake !== undefined) this.#fail(mistake);
+    if (mistake !== undefined) return this.#fail(mistake);
+    this.#confirm();
   }
 
-  #confirm(bytes: number): void {
-    this.#unconfirmedBytes += bytes;
-    if (this.#unconfirmedBytes < confirmedBytes || this.#ends === undefined) return;
+  #confirm(): void {
+    if (this.#options.isOpener || this.#ends === undefined || this.#unconfirmedBytes < confirmedBytes) return;
+    if (this.#unwritten.has('arrived')) return;
+    const bytes = Math.min(this.#unconfirmedBytes, confirmedAtOnceMax);
     const body = Buffer.allocUnsafe(4);
-    body.writeUInt32BE(this.#unconfirmedBytes);
-    this.#unconfirmedBytes = 0;
-    this.#write('arrived', body);
+    body.writeUInt32BE(bytes);
+    this.#unconfirmedBytes -= bytes;
+    this.#answer('arrived', body, () => this.#confirm());
+  }
+
+  #answer(kind: 'alive' | 'arrived', body?: Buffer, written?: () => void): void {
+    if (this.#unwritten.has(kind)) return;
+    this.#unwritten.add(kind);
+    this.#write(kind, body, () => {
+      this.#unwritten.delete(kind);
+      if (!this.#isClosed) written?.();
+    });
   }
 
   #take(kind: FrameKind, body: Buffer): void {
+    if (kind === 'levels') {
+      this.#levels = levelsOfText(body.toString('latin1'));
+    } else if (kind === 'greeting') {
+      if (this.#ends !== undefined) return this.#fail('a second introduction');
+      if (this.#introducedAt > 0) this.#writer.measured(this.#context.clock.now() - this.#introducedAt);
+      this.#options.greeted(body, this.#levels);
+    } else if (this.#ends === undefined) {
+      this.#fail('a message before the introduction');
+    } else {
+      if (!this.#isUsed) {
+        this.#isUsed = true;
+        this.#options.used();
+      }
+      this.#takeOpen(kind, body, this.#ends);
+    }
+  }
+
+  #takeOpen(kind: Exclude<FrameKind, 'levels' | 'greeting'>, body: Buffer, ends: Ends): void {
     switch (kind) {
       case 'ping':
-        return this.#write('alive');
+        return this.#answer('alive');
       case 'alive':
         return;
       case 'arrived':
         if (body.length !== 4) return this.#fail('a malformed confirmation');
-        return this.#writer.arrived(body.readUInt32BE());
-      case 'levels':
-        this.#levels = levelsOfText(body.toString('latin1'));
+        if (!this.#writer.arrived(body.readUInt32BE())) this.#fail('a confirmation of data that were not sent');
         return;
-      case 'greeting':
-        if (this.#ends !== undefined) return this.#fail('a second introduction');
-        if (this.#introducedAt > 0) this.#writer.measured(this.#context.clock.now() - this.#introducedAt);
-        return this.#options.greeted(body, this.#levels);
       case 'append':
       case 'snapshot':
-        if (this.#ends === undefined) return this.#fail('a message before the introduction');
-        return this.#receive(kind, body, this.#ends);
+        return this.#receive(kind, body, ends);
       default:
         return kind satisfies never;
     }

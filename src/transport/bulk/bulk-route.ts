@@ -25,6 +25,7 @@ export class BulkRoute {
   readonly #events: BulkRouteEvents;
   #connection: OutboundBulk | undefined;
   #retry: Timer | undefined;
+  #patience: Timer | undefined;
 
   constructor(target: ReachedAddress, context: StreamContext, retries: BulkRetries, events: BulkRouteEvents) {
     this.#target = target;
@@ -60,20 +61,24 @@ export class BulkRoute {
   /** Ends the connection at once. No events are reported from here on. */
   close(): void {
     this.#retry?.cancel();
+    this.#patience?.cancel();
     this.#connection?.close();
     this.#connection = undefined;
   }
 
   #dial(control: Hello): void {
     let wasOpen = false;
+    this.#patience = this.#context.clock.after(this.#context.timing.bulkPatience, () => this.#events.unavailable());
     this.#connection = new OutboundBulk(this.#target, this.#context, {
       greeted: (hello) => otherProcess(hello, control) ?? this.#events.judge(hello),
       opened: () => {
         wasOpen = true;
+        this.#patience?.cancel();
         this.#events.opened();
       },
       closed: (why) => {
         this.#connection = undefined;
+        this.#patience?.cancel();
         this.#retries.failed(control.boot, this.#context.clock.now());
         if (wasOpen) return this.#events.broken();
         this.#context.notices.warn(

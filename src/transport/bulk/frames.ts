@@ -32,8 +32,11 @@ const kinds: readonly FrameKind[] = ['ping', 'alive', 'arrived', 'levels', 'gree
 /** The length of the body in 4 bytes, and the kind in one. */
 const headerBytes = 5;
 
-/** A frame that arrives in parts gets this much memory at first. It grows with the data, not with the announced length. */
-const partBytesMin = 64 * 1024;
+/**
+ * A frame that arrives in parts gets at least this much memory, and at most twice what has arrived. The announced length
+ * does not count, because strangers can announce anything.
+ */
+const partBytesMin = 1_024;
 
 const nothing: Buffer = Buffer.alloc(0);
 
@@ -107,7 +110,7 @@ export class FrameReader {
       return;
     }
     if (wasPart && from === 0) return;
-    const part = Buffer.allocUnsafeSlow(Math.max(this.#partBytes, partBytesMin));
+    const part = Buffer.allocUnsafeSlow(Math.max(2 * this.#partBytes, partBytesMin));
     bytes.copy(part, 0, from);
     this.#part = part;
   }

@@ -11,6 +11,7 @@ import { type BulkClass, bulkClasses } from './frames.ts';
 
 /** The bulk connection that a peer opened to this node. It receives log entries and snapshots, and sends the replies. */
 export class InboundBulk implements PeerStream {
+  readonly carrier = 'bulk';
   readonly classes: readonly BulkClass[] = bulkClasses;
   readonly #context: StreamContext;
   readonly #events: PeerStreamEvents;
@@ -28,6 +29,9 @@ export class InboundBulk implements PeerStream {
       isOpener: false,
       liveness: { busy: guestKeepalive, idle: guestKeepalive, reply: guestKeepalive },
       greeted: (greeting, levels) => this.#greet(greeting, levels),
+      used: () => {
+        if (!this.#isClosed && this.#hello !== undefined) this.#events.opened(this, this.#hello);
+      },
       closed: () => this.#closed(),
     });
   }
@@ -69,7 +73,7 @@ export class InboundBulk implements PeerStream {
     this.#hello = hello;
     this.#channel.introduce(encodePeerHello(own), own.levels);
     this.#channel.open(ends);
-    this.#events.opened(this, hello);
+    this.#events.accepted(this);
   }
 
   #closed(): void {

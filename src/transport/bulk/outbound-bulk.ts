@@ -37,6 +37,8 @@ export class OutboundBulk {
     this.#limit = clock.after(timing.hello, () => this.#fail(`no introduction within ${timing.hello} ms`));
     this.#socket = this.#dial(target);
     this.#socket.on('error', (error) => this.#fail(error.message));
+    // Without replies the connection is of no use, even if the other side still reads.
+    this.#socket.once('end', () => this.#fail('the connection ended'));
     this.#socket.once('close', () => this.#fail('the connection ended'));
   }
 
@@ -93,6 +95,7 @@ export class OutboundBulk {
       isOpener: true,
       liveness: { busy: timing.keepalive, idle: timing.guestKeepalive, reply: timing.keepalive },
       greeted: (greeting, levels) => this.#greet(greeting, levels),
+      used: () => {},
       closed: (mistake) => this.#fail(mistake ?? 'the connection ended'),
     });
     this.#channel.introduce(encodePeerHello(own), own.levels);

@@ -9,12 +9,12 @@ interface Waiting {
   readonly done: Written | undefined;
 }
 
-/** The receiver confirms data at the latest when it has this much. It is less than the smallest window. */
+/** The receiver confirms data as soon as it has this much. It is less than the smallest window. */
 export const confirmedBytes: number = 32 * 1024;
 
-/** A point in the data whose arrival is being measured. */
-interface Mark {
-  readonly position: number;
+/** Data that were written within a millisecond and are not confirmed yet. Positions count from the first byte. */
+interface Batch {
+  end: number;
   readonly sentAt: number;
   readonly arrivedBefore: number;
 }
@@ -27,18 +27,26 @@ export class PacedWriter {
   readonly #socket: Socket;
   readonly #clock: Clock;
   readonly #window: FlowWindow | undefined;
+  readonly #unblocked: () => void;
   #queue: Waiting[] = [];
   /** Total bytes that were written, and that the receiver has confirmed. */
   #written = 0;
   #arrived = 0;
-  #mark: Mark | undefined;
+  #batches: Batch[] = [];
+  #measuredAt = Number.NEGATIVE_INFINITY;
   #isEnding = false;
 
-  /** Without a window, everything is written at once. */
-  constructor(socket: Socket, clock: Clock, window: FlowWindow | undefined) {
-    this.#window = window;
+  /**
+   * Without a window, everything is written at once. `unblocked` is called after each time that `isBlocked` was true, and
+   * never within `write`.
+   */
+  constructor(socket: Socket, clock: Clock, window: FlowWindow | undefined, unblocked: () => void) {
     this.#socket = socket;
     this.#clock = clock;
+    this.#window = window;
+    this.#unblocked = unblocked;
+    // This event covers all writers of the socket. The callback of a write does not: others may have written after it.
+    socket.on('drain', () => this.#report());
   }
 
   /** Whether data wait, so that the caller should hold back more. */
@@ -51,8 +59,9 @@ export class PacedWriter {
     this.#window?.measured(roundTripMs, 0);
   }
 
-  /** `done` is called when the operating system has taken the data. */
+  /** `done` is called when the operating system has taken the data. After the end, data are dropped. */
   write(bytes: Buffer, done?: Written): void {
+    if (this.#socket.writableEnded) return;
     if (this.#queue.length === 0 && bytes.length <= this.#room) return this.#send(bytes, done);
     this.#queue.push({ bytes, done });
     this.#sendWaiting();
@@ -64,21 +73,25 @@ export class PacedWriter {
     if (this.#queue.length === 0) this.#socket.end();
   }
 
-  /** The receiver has got `bytes` more. */
-  arrived(bytes: number): void {
+  /** The receiver has got `bytes` more. Returns false if that is more than was sent. */
+  arrived(bytes: number): boolean {
+    if (this.#arrived + bytes > this.#written) return false;
     this.#arrived += bytes;
-    const mark = this.#mark;
-    if (mark !== undefined && this.#arrived >= mark.position) {
-      this.#mark = undefined;
-      this.#window?.measured(this.#clock.now() - mark.sentAt, this.#arrived - mark.arrivedBefore);
-    }
+    this.#measure();
     this.#sendWaiting();
+    this.#report();
+    return true;
   }
 
   get #room(): number {
     return this.#window === undefined ? Number.POSITIVE_INFINITY : this.#window.bytes - (this.#written - this.#arrived);
   }
 
+  #report(): void {
+    if (!this.isBlocked) this.#unblocked();
+  }
+
+  /** If data wait, more than `confirmedBytes` are unconfirmed, so a confirmation follows and calls this again. */
   #sendWaiting(): void {
     for (let next = this.#queue[0]; next !== undefined && this.#room >= confirmedBytes; next = this.#queue[0]) {
       const { bytes, done } = next;
@@ -95,11 +108,28 @@ export class PacedWriter {
   }
 
   #send(bytes: Buffer, done: Written | undefined): void {
-    const arrivedBefore = this.#arrived;
     this.#written += bytes.length;
-    // The receiver confirms this position soon, because enough data follow.
-    const position = this.#written - confirmedBytes;
-    if (bytes.length >= 2 * confirmedBytes) this.#mark ??= { position, sentAt: this.#clock.now(), arrivedBefore };
+    if (this.#window !== undefined) this.#note(this.#clock.now());
     this.#socket.write(bytes, done);
+  }
+
+  #note(now: number): void {
+    const last = this.#batches.at(-1);
+    if (last !== undefined && now - last.sentAt < 1) last.end = this.#written;
+    else this.#batches.push({ end: this.#written, sentAt: now, arrivedBefore: this.#arrived });
+  }
+
+  /** The receiver confirms at once when enough data have arrived. So the last confirmed byte has just arrived. */
+  #measure(): void {
+    const at = this.#batches.findIndex(({ end }) => end >= this.#arrived);
+    const batch = this.#batches[at];
+    if (batch === undefined) return;
+    this.#batches.splice(0, at);
+    // Measurements that overlap would count the same data twice.
+    if (batch.sentAt < this.#measuredAt) return;
+    this.#measuredAt = this.#clock.now();
+    // When the batch was sent, almost `confirmedBytes` may have arrived that were not confirmed.
+    const bytes = Math.max(0, this.#arrived - batch.arrivedBefore - confirmedBytes);
+    this.#window?.measured(this.#measuredAt - batch.sentAt, bytes);
   }
 }

@@ -1,0 +1,100 @@
+import type { Socket } from 'node:net';
+import { duplexPair } from 'node:stream';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { systemClock } from '../../src/platform/index.ts';
+import { BulkChannel } from '../../src/transport/bulk/bulk-channel.ts';
+import { type BulkClass, bulkClasses } from '../../src/transport/bulk/frames.ts';
+import { encodeFrames } from '../../src/transport/frame-codec.ts';
+import type { Packet } from '../../src/transport/index.ts';
+import { defaultTransportLimits, defaultTransportTiming } from '../../src/transport/limits.ts';
+import { RateLimitedLog, silentLogger } from '../../src/transport/rate-limited-log.ts';
+import { ReceiveWindows } from '../../src/transport/receive-windows.ts';
+import { append, Happenings, TestNode } from './node.ts';
+
+/** Pings are frequent, so that many of them meet a blocked socket. No stall ends the connection. */
+const liveness = { busy: 2, idle: 2, reply: 60_000 };
+
+const [a, b] = [new TestNode('a'), new TestNode('b')];
+
+/** One end of a bulk connection after its handshake. */
+class End extends Happenings {
+  received = 0;
+  accepted = 0;
+  readonly socket: Socket;
+  readonly #channel: BulkChannel;
+  readonly #isOpener: boolean;
+
+  constructor(socket: Socket, isOpener: boolean) {
+    super();
+    this.socket = socket;
+    this.#isOpener = isOpener;
+    const handlers = new TestNode('x');
+    handlers.receive = () => {
+      this.received += 1;
+      this.happened();
+    };
+    const context = {
+      ...{ clock: systemClock, handlers, limits: defaultTransportLimits, timing: defaultTransportTiming },
+      notices: new RateLimitedLog(silentLogger, systemClock),
+      windows: new ReceiveWindows(systemClock),
+      security: { insecure: false, tls: undefined },
+    };
+    const events = { greeted: () => {}, used: () => {}, closed: () => {} };
+    this.#channel = new BulkChannel(socket, context, { isOpener, liveness, ...events });
+    this.#channel.open(isOpener ? { peer: b.member, self: a.member } : { peer: a.member, self: b.member });
+  }
+
+  send(bulkClass: BulkClass, bytes: number): void {
+    const body: Packet = { kind: 'snapshot', isReply: !this.#isOpener, body: new Uint8Array(bytes) };
+    const reply = { from: b.member, to: a.member, term: 3, accepted: true, request: 1, match: 9 } as const;
+    const log: Packet = this.#isOpener
+      ? append(a, b, 1, bytes)
+      : { kind: 'raft', message: { kind: 'append-reply', ...reply } };
+    for (const frame of encodeFrames([bulkClass === 'append' ? log : body], 10_000_000).frames) {
+      if (this.#channel.outboxOf(bulkClass).offer(frame)) this.accepted += 1;
+    }
+  }
+
+  close(): void {
+    this.#channel.close();
+  }
+}
+
+/** A connection without buffers in between, so that a side that does not read blocks the other at once. */
+function connected(): readonly [End, End] {
+  const [near, far] = duplexPair({ highWaterMark: 16_384 }) as unknown as [Socket, Socket];
+  return [new End(near, true), new End(far, false)];
+}
+
+const side = fc.constantFrom(0, 1);
+const bytes = fc.oneof(fc.nat(2_000), fc.nat(600_000));
+const happening = fc.oneof(
+  { weight: 6, arbitrary: fc.record({ side, send: fc.constantFrom(...bulkClasses), bytes }) },
+  { weight: 2, arbitrary: fc.record({ side, reads: fc.boolean() }) },
+  { weight: 2, arbitrary: fc.record({ passes: fc.integer({ min: 0, max: 6 }) }) },
+);
+
+it('everything that a bulk connection has accepted arrives, whoever had stopped reading, and what was written then', async () => {
+  const schedules = fc.array(happening, { minLength: 4, maxLength: 40 });
+  const run = async (schedule: readonly (typeof happening extends fc.Arbitrary<infer T> ? T : never)[]) => {
+    const ends = connected();
+    try {
+      for (const each of schedule) {
+        if ('passes' in each) await new Promise((resolve) => setTimeout(resolve, each.passes));
+        else if ('send' in each) ends[each.side]?.send(each.send, each.bytes);
+        else if (each.reads) ends[each.side]?.socket.resume();
+        else ends[each.side]?.socket.pause();
+      }
+      for (const { socket } of ends) socket.resume();
+      const [one, other] = ends;
+      await expect
+        .poll(() => [one.received, other.received], { timeout: 3_000, interval: 2 })
+        .toEqual([other.accepted, one.accepted]);
+    } finally {
+      for (const end of ends) end.close();
+    }
+  };
+
+  await fc.assert(fc.asyncProperty(schedules, run), { numRuns: 60, endOnFailure: true });
+});
