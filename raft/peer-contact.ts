@@ -3,16 +3,13 @@
  * a leader that gets only small messages through would lead for ever and commit nothing.
  *
  * A missing answer to an append does not show that, because the peer may be busy or have a slow disk, and an election
- * would not make it faster. Nor does one broken connection. So it takes an election timeout in which connections break
- * before an append is answered, although heartbeats are.
+ * would not make it faster. Nor does one broken connection. So it takes an election timeout in which connections break and
+ * no append is answered, although heartbeats are.
  */
 export class PeerContact {
   #at: number;
   #heardAt: number;
-  #isAppendDue = false;
-  /** Whether a heartbeat was answered while an append was due, on the current connection. */
-  #isBeatAlone = false;
-  /** When a connection broke like that for the first time since the last answer to an append. */
+  /** When a connection broke for the first time since the last answer to an append. */
   #failingSince: number | undefined;
   #isStuck = false;
 
@@ -31,17 +28,10 @@ export class PeerContact {
     return this.#heardAt;
   }
 
-  /** An append was sent, which the peer must answer. */
-  appended(): void {
-    this.#isAppendDue = true;
-  }
-
   /** The peer voted for this leader, answered an append or received a snapshot. */
   heard(now: number): void {
     this.#at = now;
     this.#heardAt = now;
-    this.#isAppendDue = false;
-    this.#isBeatAlone = false;
     this.#failingSince = undefined;
     this.#isStuck = false;
   }
@@ -49,16 +39,13 @@ export class PeerContact {
   /** The peer answered a heartbeat. */
   heardBeat(now: number): void {
     this.#heardAt = now;
-    this.#isBeatAlone = this.#isAppendDue;
     if (!this.#isStuck) this.#at = now;
   }
 
   /** A connection to the peer broke. After `patience` ms of such failures, heartbeats do not count any more. */
   broke(now: number, patience: number): void {
     // If heartbeats are not answered either, the whole peer is out of reach. Its return is a new beginning.
-    if (now - this.#heardAt >= patience) this.#failingSince = undefined;
-    if (!this.#isBeatAlone) return;
-    this.#isBeatAlone = false;
+    if (now - this.#heardAt >= patience) this.#failingSince = now;
     this.#failingSince ??= now;
     if (now - this.#failingSince < patience) return;
     this.#isStuck = true;

@@ -125,7 +125,6 @@ export class Progress {
   /** An append with `entries` was sent from `next`. */
   sent(entries: readonly Entry[], now: number): void {
     this.#waitsSince ??= now;
-    this.#contact.appended();
     if (this.#mode !== 'replicate' || entries.length === 0) return;
     const bytes = entries.reduce((sum, entry) => sum + entry.payload.length, 0);
     this.#next += entries.length;

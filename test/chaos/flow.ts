@@ -5,6 +5,8 @@ export interface LinkConditions {
   isHeld: boolean;
   delayMs: number;
   jitterMs: number;
+  /** The capacity of a slow network; undefined if it is unlimited. */
+  bytesPerSecond?: number | undefined;
 }
 
 type Item = { readonly dueAt: number; readonly what: Buffer | 'end' | 'gone' };
@@ -61,8 +63,9 @@ export class Flow {
   }
 
   #take(what: Item['what']): void {
-    const { isHeld, delayMs, jitterMs } = this.#conditions;
+    const { isHeld, delayMs, jitterMs, bytesPerSecond } = this.#conditions;
     const delay = delayMs + (Math.random() * 2 - 1) * jitterMs;
+    if (bytesPerSecond !== undefined) this.#lastDueAt += (what.length / bytesPerSecond) * 1_000;
     this.#lastDueAt = Math.max(this.#lastDueAt, performance.now() + Math.max(0, delay));
     this.#queue.push({ dueAt: this.#lastDueAt, what });
     if (typeof what !== 'string') {

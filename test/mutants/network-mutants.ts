@@ -4,6 +4,7 @@ const names = { in: 'src/transport/names.ts', killer: { tests: ['test/transport/
 const workers = { tests: ['test/e2e/cluster-workers.test.ts'] };
 const hung = { tests: ['test/node/hung-node.test.ts', 'test/api/remote-gateway.test.ts'] };
 const bulk = { tests: ['test/transport/bulk.test.ts'] };
+const stalls = { tests: ['test/transport/bulk-stalls.test.ts'] };
 const windows = { tests: ['test/transport/receive-windows.test.ts'] };
 
 /** Bugs on the way between nodes, and from clients to nodes. */
@@ -154,8 +155,8 @@ export const networkMutants: readonly Mutant[] = [
     id: 'bulk-without-introduction',
     guard: 'no message is read before the introduction',
     in: 'BulkChannel',
-    find: "return this.#fail('a message before the introduction');",
-    plant: 'return;',
+    find: "this.#fail('a message before the introduction');",
+    plant: '',
     killer: bulk,
   },
   {
@@ -172,6 +173,54 @@ export const networkMutants: readonly Mutant[] = [
     in: 'BulkRoute',
     find: '    this.#events.unavailable();\n',
     plant: '',
+    killer: bulk,
+  },
+  {
+    id: 'bulk-slow-start',
+    guard: 'a firewall that swallows the bulk connection does not delay the start',
+    in: 'BulkRoute',
+    find: '() => this.#events.unavailable()',
+    plant: '() => {}',
+    killer: bulk,
+  },
+  {
+    id: 'bulk-blocked-by-socket',
+    guard: 'what waits for the socket goes on, whoever has written last',
+    in: 'PacedWriter',
+    find: "    socket.on('drain', () => this.#report());\n",
+    plant: '',
+    killer: stalls,
+  },
+  {
+    id: 'bulk-blocked-by-window',
+    guard: 'what waits for confirmations goes on, whoever has written last',
+    in: 'PacedWriter',
+    find: '    this.#report();\n    return true;',
+    plant: '    return true;',
+    killer: stalls,
+  },
+  {
+    id: 'bulk-answers',
+    guard: 'pings cannot pile up answers',
+    in: 'BulkChannel',
+    find: 'if (this.#unwritten.has(kind)) return;',
+    plant: '',
+    killer: bulk,
+  },
+  {
+    id: 'bulk-false-confirmation',
+    guard: 'a peer cannot confirm more than it was sent',
+    in: 'PacedWriter',
+    find: 'if (this.#arrived + bytes > this.#written) return false;',
+    plant: '',
+    killer: bulk,
+  },
+  {
+    id: 'bulk-early-end',
+    guard: 'messages that gRPC still carries when a bulk connection opens are not lost',
+    in: 'PeerStreams',
+    find: 'if (each !== undefined && !isStillUsed(each, stream)) each.end();',
+    plant: 'each?.end();',
     killer: bulk,
   },
   {

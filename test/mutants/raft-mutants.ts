@@ -208,9 +208,17 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'heartbeats-are-enough',
     guard: 'a leader that gets no append through gives way, although its heartbeats are answered',
-    in: 'Progress',
-    find: 'if (this.#stuckSince === undefined || now',
-    plant: 'if (this.#stuckSince !== 0 || now',
+    in: 'PeerContact',
+    find: '    this.#isStuck = true;\n',
+    plant: '',
     killer: { tests: ['test/raft/contact.test.ts', 'test/node/blocked-connections.test.ts'] },
+  },
+  {
+    id: 'restart-counts-as-failure',
+    guard: 'a restarted follower counts before it has answered an append',
+    in: 'PeerContact',
+    find: 'if (now - this.#heardAt >= patience) this.#failingSince = now;',
+    plant: '',
+    killer: { tests: ['test/raft/contact.test.ts'] },
   },
 ];

@@ -183,9 +183,11 @@ describe('the quorum check', () => {
     cluster.loses = ({ kind, from }) => kind === 'append' && from === 'a';
     leader.propose('x', 1);
 
-    for (let ms = 0; ms < 2 * electionTimeout; ms += 250) {
-      cluster.wait(250);
-      for (const peer of ['b', 'c']) leader.step({ kind: 'unreachable', peer, refused: false });
+    for (let ms = 0; ms < 2 * electionTimeout; ms += 300) {
+      for (const peer of ['b', 'c']) {
+        cluster.wait(150);
+        leader.step({ kind: 'unreachable', peer, refused: false });
+      }
     }
 
     expect(leader.status.role).not.toBe('leader');

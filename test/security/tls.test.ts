@@ -4,11 +4,13 @@ import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { type ConnectOptions, Holdfast, type HoldfastOptions } from '../../src/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
+import { bulkProtocol } from '../../src/transport/bulk/protocol.ts';
 import type { ClientAcceptor, TlsSecurity } from '../../src/transport/index.ts';
 import { CertificateStore, connectClient, sourcesIn } from '../../src/transport/index.ts';
 import { probeProtocol } from '../../src/transport/tls/acceptor.ts';
 import { RealCluster, temporaryDirectory } from '../api/real-cluster.ts';
-import { Happenings, TestNode } from '../transport/node.ts';
+import { ConnectionProxy } from '../transport/connection-proxy.ts';
+import { append, Happenings, TestNode } from '../transport/node.ts';
 import { Authority } from './authority.ts';
 
 const authority = new Authority();
@@ -143,18 +145,40 @@ describe('A certificate of the same authority', () => {
   });
 });
 
-/** Somebody between two machines, who passes on the connection that checks the certificate, and answers all others. */
-async function interceptor(port: number, impostor: number) {
+it('Log entries have an encrypted connection of their own', async () => {
+  const [a, b] = await Promise.all(
+    ['a', 'b'].map((id) => new TestNode(id, { tls: tlsOf({ directory: directoryOf(id) }) }).start()),
+  );
+  if (a === undefined || b === undefined) throw new Error('two nodes were started');
+  const proxy = new ConnectionProxy(b.port);
+  open.push(
+    () => a.transport.close(),
+    () => b.transport.close(),
+    async () => proxy.close(),
+  );
+  a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+  await a.until(() => a.ups.length > 0);
+
+  for (let request = 1; request <= 20; request += 1) a.transport.send(b.member, [append(a, b, request, 100_000)]);
+  await b.until(() => b.messages('append').length === 20);
+
+  expect(proxy.connections.map(({ kind }) => kind).toSorted()).toEqual(['bulk', 'tls']);
+  expect(a.warnings).toEqual([]);
+});
+
+const isCheck = (first: Buffer): boolean => first.includes(probeProtocol);
+
+/** Somebody between two machines, who passes on some connections, and answers all others. */
+async function interceptor(port: number, impostor: number, isPassedOn = isCheck) {
   const answered = new Happenings();
   let count = 0;
   const server = createServer((near) => {
     near.once('data', (first) => {
-      const isCheck = first.includes(probeProtocol);
-      const far = connect(isCheck ? port : impostor, '127.0.0.1');
+      const far = connect(isPassedOn(first) ? port : impostor, '127.0.0.1');
       for (const socket of [near, far]) socket.on('error', () => undefined);
       far.write(first);
       near.pipe(far).pipe(near);
-      if (isCheck) return;
+      if (isPassedOn(first)) return;
       count += 1;
       answered.happened();
     });
@@ -167,7 +191,7 @@ async function interceptor(port: number, impostor: number) {
 }
 
 describe('Somebody on the way with a server certificate of the same authority', () => {
-  const between = async (clients?: ClientAcceptor) => {
+  const between = async (clients?: ClientAcceptor, isPassedOn = isCheck) => {
     const a = await new TestNode('a', { tls: tlsOf({ directory: directoryOf('a') }) }).start();
     const other = tlsOf(authority.issue('other', { names: ['DNS:other.test'] }));
     const impostor = await new TestNode('a', { tls: other, ...(clients && { clients }) }).start();
@@ -175,7 +199,7 @@ describe('Somebody on the way with a server certificate of the same authority', 
       () => a.transport.close(),
       () => impostor.transport.close(),
     );
-    return interceptor(a.port, impostor.port);
+    return interceptor(a.port, impostor.port, isPassedOn);
   };
 
   it('cannot pose as a node for another node', async () => {
@@ -185,6 +209,15 @@ describe('Somebody on the way with a server certificate of the same authority', 
     b.transport.setPeers([{ nodeId: 'a', address }]);
     await Promise.race([hasAnswered(3), b.until(() => b.ups.length > 0)]);
     expect(b.ups).toEqual([]);
+  });
+
+  it('gets no log entries', async () => {
+    const { address } = await between(undefined, (first) => !first.includes(bulkProtocol));
+    const b = await new TestNode('b', { tls: tlsOf({ directory: directoryOf('b') }) }).start();
+    open.push(() => b.transport.close());
+    b.transport.setPeers([{ nodeId: 'a', address }]);
+    await b.until(() => b.ups.length > 0);
+    expect(b.warnings).toMatchObject([{ kind: 'bulk', text: expect.stringContaining('node:a') }]);
   });
 
   it('gets no token from a client', async () => {

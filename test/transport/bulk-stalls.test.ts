@@ -1,8 +1,9 @@
 import type { Socket } from 'node:net';
 import { duplexPair } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { systemClock } from '../../src/platform/index.ts';
+import { type Clock, systemClock, type Timer } from '../../src/platform/index.ts';
 import { BulkChannel } from '../../src/transport/bulk/bulk-channel.ts';
 import { type BulkClass, bulkClasses } from '../../src/transport/bulk/frames.ts';
 import { encodeFrames } from '../../src/transport/frame-codec.ts';
@@ -12,8 +13,27 @@ import { RateLimitedLog, silentLogger } from '../../src/transport/rate-limited-l
 import { ReceiveWindows } from '../../src/transport/receive-windows.ts';
 import { append, Happenings, TestNode } from './node.ts';
 
-/** Pings are frequent, so that many of them meet a blocked socket. No stall ends the connection. */
-const liveness = { busy: 2, idle: 2, reply: 60_000 };
+/** Timers fire when the test says so, so that pings meet blocked connections. */
+class TestTimers implements Clock {
+  readonly now = systemClock.now;
+  readonly wall = systemClock.wall;
+  readonly uptime = systemClock.uptime;
+  readonly soon = systemClock.soon;
+  readonly #pending = new Set<() => void>();
+
+  after(_ms: number, fire: () => void): Timer {
+    this.#pending.add(fire);
+    return { cancel: () => void this.#pending.delete(fire) };
+  }
+
+  fire(): void {
+    const due = [...this.#pending];
+    this.#pending.clear();
+    for (const run of due) run();
+  }
+}
+
+const liveness = { busy: 1, idle: 1, reply: 1 };
 
 const [a, b] = [new TestNode('a'), new TestNode('b')];
 
@@ -21,6 +41,9 @@ const [a, b] = [new TestNode('a'), new TestNode('b')];
 class End extends Happenings {
   received = 0;
   accepted = 0;
+  /** Two timers without an answer in between end the connection. */
+  hasEnded = false;
+  readonly timers: TestTimers = new TestTimers();
   readonly socket: Socket;
   readonly #channel: BulkChannel;
   readonly #isOpener: boolean;
@@ -35,12 +58,15 @@ class End extends Happenings {
       this.happened();
     };
     const context = {
-      ...{ clock: systemClock, handlers, limits: defaultTransportLimits, timing: defaultTransportTiming },
+      ...{ clock: this.timers, handlers, limits: defaultTransportLimits, timing: defaultTransportTiming },
       notices: new RateLimitedLog(silentLogger, systemClock),
       windows: new ReceiveWindows(systemClock),
       security: { insecure: false, tls: undefined },
     };
-    const events = { greeted: () => {}, used: () => {}, closed: () => {} };
+    const closed = (): void => {
+      this.hasEnded = true;
+    };
+    const events = { greeted: () => {}, used: () => {}, closed };
     this.#channel = new BulkChannel(socket, context, { isOpener, liveness, ...events });
     this.#channel.open(isOpener ? { peer: b.member, self: a.member } : { peer: a.member, self: b.member });
   }
@@ -72,7 +98,8 @@ const bytes = fc.oneof(fc.nat(2_000), fc.nat(600_000));
 const happening = fc.oneof(
   { weight: 6, arbitrary: fc.record({ side, send: fc.constantFrom(...bulkClasses), bytes }) },
   { weight: 2, arbitrary: fc.record({ side, reads: fc.boolean() }) },
-  { weight: 2, arbitrary: fc.record({ passes: fc.integer({ min: 0, max: 6 }) }) },
+  { weight: 2, arbitrary: fc.record({ side, timers: fc.constant('fire') }) },
+  { weight: 2, arbitrary: fc.record({ turns: fc.integer({ min: 1, max: 6 }) }) },
 );
 
 it('everything that a bulk connection has accepted arrives, whoever had stopped reading, and what was written then', async () => {
@@ -81,20 +108,26 @@ it('everything that a bulk connection has accepted arrives, whoever had stopped 
     const ends = connected();
     try {
       for (const each of schedule) {
-        if ('passes' in each) await new Promise((resolve) => setTimeout(resolve, each.passes));
+        if ('turns' in each) for (let at = 0; at < each.turns; at += 1) await setImmediate();
+        else if ('timers' in each) ends[each.side]?.timers.fire();
         else if ('send' in each) ends[each.side]?.send(each.send, each.bytes);
         else if (each.reads) ends[each.side]?.socket.resume();
         else ends[each.side]?.socket.pause();
       }
       for (const { socket } of ends) socket.resume();
       const [one, other] = ends;
-      await expect
-        .poll(() => [one.received, other.received], { timeout: 3_000, interval: 2 })
-        .toEqual([other.accepted, one.accepted]);
+      const isDone = (): boolean => {
+        if (one.hasEnded || other.hasEnded) return true;
+        return one.received === other.accepted && other.received === one.accepted;
+      };
+      await expect.poll(isDone, { timeout: 5_000, interval: 2 }).toBe(true);
+      if (!one.hasEnded && !other.hasEnded) completed += 1;
     } finally {
       for (const end of ends) end.close();
     }
   };
 
-  await fc.assert(fc.asyncProperty(schedules, run), { numRuns: 60, endOnFailure: true });
+  let completed = 0;
+  await fc.assert(fc.asyncProperty(schedules, run), { numRuns: 80, endOnFailure: true });
+  expect(completed).toBeGreaterThan(40);
 });

@@ -113,6 +113,7 @@ describe('a bulk connection', () => {
     ['a heartbeat', 'append', encodeValue([[6, 'c@c', 'a@a', 3, 7, 9]])],
     ['a second introduction', 'greeting', encodeValue(['hello'])],
     ['a malformed confirmation', 'arrived', new Uint8Array(3)],
+    ['a confirmation of data that it never got', 'arrived', Uint8Array.from([0, 1, 0, 0])],
   ] as const)('that carries %s is closed, and the control stream goes on', async (_, kind, body) => {
     const a = await start('a');
     const c = new TestNode('c');
@@ -155,6 +156,20 @@ describe('a bulk connection', () => {
     await bulk.until(() => answers() > before);
 
     expect(before).toBeLessThan(1_000);
+  });
+
+  it('sends all that was accepted when its node closes', async () => {
+    const timing = { closeGrace: 15_000 };
+    const [a, b] = [await start('a', { timing }), await start('b', { timing })];
+    a.transport.setPeers([{ nodeId: 'b', address: b.address }]);
+    await a.until(() => a.ups.length > 0);
+
+    // More than the connection takes at once.
+    for (let request = 1; request <= 20; request += 1) a.transport.send(b.member, [append(a, b, request, 200_000)]);
+    await a.transport.close();
+    await b.until(() => b.messages('append').length === 20);
+
+    expect(a.warnings).toEqual([]);
   });
 
   it('that a firewall swallows does not delay the start', async () => {

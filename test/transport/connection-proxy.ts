@@ -1,4 +1,5 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import { bulkProtocol } from '../../src/transport/bulk/protocol.ts';
 import { Flow, type LinkConditions } from '../chaos/flow.ts';
 
 export type Direction = 'up' | 'down';
@@ -7,7 +8,7 @@ const clear = (): LinkConditions => ({ isHeld: false, delayMs: 0, jitterMs: 0 })
 
 /** One connection through a proxy, with faults of its own. `up` leads from the caller to the target. */
 export class ProxiedConnection {
-  /** What the first byte of the caller shows; undefined while it has sent nothing. */
+  /** What the first bytes of the caller show; undefined while it has sent nothing. With TLS, only `bulk` is recognised. */
   kind: 'bulk' | 'http2' | 'tls' | undefined;
   readonly #sockets: Readonly<Record<Direction, Socket>>;
   readonly #conditions = { up: clear(), down: clear() };
@@ -15,7 +16,8 @@ export class ProxiedConnection {
 
   constructor(near: Socket, far: Socket, begun: (connection: ProxiedConnection) => void) {
     near.once('data', (data: Buffer) => {
-      this.kind = data[0] === 0 ? 'bulk' : data[0] === 0x16 ? 'tls' : 'http2';
+      const isBulk = data[0] === 0 || data.includes(bulkProtocol);
+      this.kind = isBulk ? 'bulk' : data[0] === 0x16 ? 'tls' : 'http2';
       begun(this);
     });
     this.#sockets = { up: far, down: near };
@@ -38,7 +40,11 @@ export class ProxiedConnection {
     for (const conditions of Object.values(this.#conditions)) conditions.delayMs = delayMs;
   }
 
-  /** Ends delays and delivers what was held back. */
+  limit(bytesPerSecond: number): void {
+    for (const conditions of Object.values(this.#conditions)) conditions.bytesPerSecond = bytesPerSecond;
+  }
+
+  /** Ends delays and delivers what was held back. A limit stays. */
   heal(): void {
     for (const conditions of Object.values(this.#conditions)) Object.assign(conditions, clear());
     for (const flow of this.#flows) flow.pump();

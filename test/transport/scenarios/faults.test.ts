@@ -1,0 +1,49 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { quick } from '../../api/real-cluster.ts';
+import { type Fault, nodeIds, ProxiedCluster } from '../proxied-cluster.ts';
+
+const runs = Number(process.env['HOLDFAST_TEST_FAULTS'] ?? 15);
+
+/** The cluster may have to elect a leader, and then works off what has waited. `usualMs`: without faults. */
+const limitOf = (usualMs: number): number => 10 * (quick.electionTimeout + usualMs);
+
+const fault: fc.Arbitrary<Fault> = fc.record({
+  how: fc.constantFrom('hold', 'hold requests', 'hold replies', 'delay', 'cut', 'end requests', 'end replies'),
+  kind: fc.constantFrom('bulk', 'bulk', 'http2', undefined),
+  to: fc.constantFrom(...nodeIds, undefined),
+  nth: fc.option(fc.nat(20), { nil: undefined }),
+  startsAfterMs: fc.nat(1_000),
+  // Connections are given up after about a second, so most faults end around that time.
+  lastsMs: fc.oneof(
+    { weight: 3, arbitrary: fc.integer({ min: 100, max: 1_500 }) },
+    fc.integer({ min: 100, max: 5_000 }),
+  ),
+});
+
+it('a cluster grants locks soon after any faults of single connections have ended', {
+  timeout: 30_000 + runs * 20_000,
+}, async () => {
+  const cluster = await ProxiedCluster.start();
+  let longestMs = 0;
+  const run = async (faults: readonly Fault[]): Promise<void> => {
+    const limitMs = limitOf(await cluster.grants('before the faults'));
+    await cluster.suffer(faults);
+    const took = await Promise.race([
+      cluster.grants('after the faults'),
+      new Promise<number>((resolve) => setTimeout(resolve, limitMs, Number.POSITIVE_INFINITY)),
+    ]);
+    longestMs = Math.max(longestMs, took);
+    expect(took).toBeLessThan(limitMs);
+  };
+  try {
+    // The cluster keeps what earlier faults did to it, so a failure cannot be reduced.
+    const faults = fc.array(fault, { minLength: 1, maxLength: 3 });
+    await fc.assert(fc.asyncProperty(faults, run), { numRuns: runs, endOnFailure: true });
+  } finally {
+    await cluster.close();
+  }
+  if (process.env['HOLDFAST_TEST_FAULTS'] !== undefined) {
+    console.log(`${runs} runs; the longest wait for a grant after them took ${Math.round(longestMs)} ms`);
+  }
+});
