@@ -32,7 +32,10 @@ export class Replication {
   /** Returns true if the peer's `match` rose. */
   replied(progress: Progress, reply: AppendReply): boolean {
     const { log, now } = this.#server;
-    progress.heard(now);
+    // An empty append passes where larger ones do not.
+    const isNews = !reply.accepted || reply.match > progress.match || reply.match >= log.last.index;
+    if (isNews) progress.heard(now);
+    else progress.answered(0, now);
     if (reply.request > this.#request) return false;
     if (!reply.accepted) {
       progress.rejected(reply, log, this.#request);

@@ -10,7 +10,7 @@ interface Waiting {
 }
 
 /** The receiver confirms data as soon as it has this much. It is less than the smallest window. */
-export const confirmedBytes: number = 32 * 1024;
+export const confirmedBytes: number = 8 * 1024;
 
 /** Data that were written within a millisecond and are not confirmed yet. Positions count from the first byte. */
 interface Batch {
