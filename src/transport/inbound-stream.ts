@@ -14,8 +14,7 @@ import type { Hello, Refused } from './transport.ts';
 
 /** A stream that a peer opened to this node. It receives requests and sends replies. */
 export class InboundStream implements PeerStream {
-  readonly carrier = 'gRPC';
-  readonly classes: readonly [StreamClass];
+  readonly kind: StreamClass;
   readonly #outbox: Outbox;
   readonly #call: IncomingCall;
   readonly #context: StreamContext;
@@ -29,7 +28,7 @@ export class InboundStream implements PeerStream {
 
   constructor(call: IncomingCall, streamClass: StreamClass, context: StreamContext, events: PeerStreamEvents) {
     this.#call = call;
-    this.classes = [streamClass];
+    this.kind = streamClass;
     this.#context = context;
     this.#events = events;
     this.#route = { streamClass, isReply: false };
@@ -110,7 +109,7 @@ export class InboundStream implements PeerStream {
   #fail(why: string): void {
     if (this.#isClosed) return;
     const subject = this.#ends?.peer ?? hostOf(this.#call);
-    this.#context.notices.warn('bad-input', subject, `${this.classes[0]} stream closed: ${why}`);
+    this.#context.notices.warn('bad-input', subject, `${this.kind} stream closed: ${why}`);
     this.#outbox.close();
     this.#closed();
     this.#call.emit('error', { code: status.INVALID_ARGUMENT, details: 'bad input' });

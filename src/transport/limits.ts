@@ -50,7 +50,7 @@ export interface TransportTiming {
   readonly bulkPatience: number;
   /**
    * The delay until a bulk connection that has failed is opened again. Meanwhile gRPC carries the log entries. It begins
-   * with `bulkRetryMin` and doubles up to `bulkRetryMax`.
+   * with `bulkRetryMin` and doubles up to `bulkRetryMax`. After a connection broke in use, it begins with `bulkRetryMax`.
    */
   readonly bulkRetryMin: number;
   readonly bulkRetryMax: number;

@@ -4,12 +4,11 @@ import type { Hello, Refused } from './transport.ts';
 
 /** A stream or a bulk connection that a peer opened to this node. */
 export interface PeerStream {
-  readonly carrier: 'gRPC' | 'bulk';
-  /** The classes of messages that it carries. */
-  readonly classes: readonly StreamClass[];
+  /** The class of a gRPC stream, or `bulk` for a connection that carries log entries and snapshots. */
+  readonly kind: StreamClass | 'bulk';
   /** Undefined before the handshake. */
   readonly hello: Hello | undefined;
-  /** The queue for replies. `streamClass` is one of `classes`. */
+  /** The queue for replies of a class that it carries. */
   outboxOf(streamClass: StreamClass): Outbox;
   /** Ends the stream after sending all accepted replies. */
   end(): void;

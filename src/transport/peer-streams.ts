@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Server } from '@grpc/grpc-js';
 import { type MemberId, memberId } from '../../raft/index.ts';
+import { isBulk } from './bulk/frames.ts';
 import { InboundBulk } from './bulk/inbound-bulk.ts';
 import { type Caller, type ConnectionListener, callerOn } from './connection-listener.ts';
 import { type StreamClass, streamClasses } from './frame-codec.ts';
@@ -28,6 +29,8 @@ export class PeerStreams {
   readonly #arrivals: PeerArrivals;
   readonly #streams = new Set<PeerStream>();
   readonly #current = new Map<MemberId, Map<StreamClass, PeerStream>>();
+  /** The bulk connections in use. They come before gRPC streams, which the peer ends itself when it has moved. */
+  readonly #bulk = new Map<MemberId, PeerStream>();
   readonly #farewells = new Map<PeerStream, () => void>();
   #isClosed = false;
 
@@ -49,7 +52,8 @@ export class PeerStreams {
 
   /** The queue for replies to `member`; undefined if it has no such stream. */
   outboxOf(member: MemberId, streamClass: StreamClass): Outbox | undefined {
-    return this.#current.get(member)?.get(streamClass)?.outboxOf(streamClass);
+    const bulk = isBulk(streamClass) ? this.#bulk.get(member) : undefined;
+    return (bulk ?? this.#current.get(member)?.get(streamClass))?.outboxOf(streamClass);
   }
 
   /** Ends all streams that this node has opened. */
@@ -121,13 +125,28 @@ export class PeerStreams {
   }
 
   #opened(stream: PeerStream, hello: Hello): void {
-    const peer = memberId(hello.nodeId, hello.incarnation);
+    const peer = memberOf(hello);
+    if (stream.kind === 'bulk') {
+      this.#bulk.get(peer)?.end();
+      this.#bulk.set(peer, stream);
+      return;
+    }
     const streams = this.#current.get(peer) ?? new Map<StreamClass, PeerStream>();
     this.#current.set(peer, streams);
-    const former = new Set(stream.classes.map((streamClass) => streams.get(streamClass)));
-    for (const streamClass of stream.classes) streams.set(streamClass, stream);
-    for (const each of former) if (each !== undefined && !isStillUsed(each, stream)) each.end();
-    if (stream.classes.includes('control')) this.#arrivals.arrived(hello);
+    const former = streams.get(stream.kind);
+    streams.set(stream.kind, stream);
+    // A peer that opens a new stream has lost the old one, even if this node has not detected it yet.
+    former?.end();
+    if (stream.kind !== 'control') return;
+    this.#endBulkOf(peer);
+    this.#arrivals.arrived(hello);
+  }
+
+  /** A bulk connection is opened after its control stream, so all that exist belong to a link that the peer has given up. */
+  #endBulkOf(peer: MemberId): void {
+    for (const stream of [...this.#streams]) {
+      if (stream.kind === 'bulk' && stream.hello !== undefined && memberOf(stream.hello) === peer) stream.end();
+    }
   }
 
   #closed(stream: PeerStream): void {
@@ -135,16 +154,12 @@ export class PeerStreams {
     this.#farewells.get(stream)?.();
     this.#farewells.delete(stream);
     if (stream.hello === undefined) return;
-    const peer = memberId(stream.hello.nodeId, stream.hello.incarnation);
+    const peer = memberOf(stream.hello);
+    if (this.#bulk.get(peer) === stream) this.#bulk.delete(peer);
     const streams = this.#current.get(peer);
-    for (const streamClass of stream.classes) if (streams?.get(streamClass) === stream) streams.delete(streamClass);
+    if (stream.kind !== 'bulk' && streams?.get(stream.kind) === stream) streams.delete(stream.kind);
     if (streams?.size === 0) this.#current.delete(peer);
   }
 }
 
-/**
- * A peer that opens a new stream has lost the old one, even if this node has not detected it yet. But when it moves from gRPC
- * to a bulk connection, it ends the old stream itself, after what it has sent there.
- */
-const isStillUsed = (former: PeerStream, next: PeerStream): boolean =>
-  former.carrier === 'gRPC' && next.carrier === 'bulk';
+const memberOf = ({ nodeId, incarnation }: Hello): MemberId => memberId(nodeId, incarnation);

@@ -216,11 +216,19 @@ export const networkMutants: readonly Mutant[] = [
     killer: bulk,
   },
   {
-    id: 'bulk-early-end',
-    guard: 'messages that gRPC still carries when a bulk connection opens are not lost',
+    id: 'bulk-former-link',
+    guard: 'replies do not go to a bulk connection that the peer has given up',
     in: 'PeerStreams',
-    find: 'if (each !== undefined && !isStillUsed(each, stream)) each.end();',
-    plant: 'each?.end();',
+    find: '    this.#endBulkOf(peer);\n',
+    plant: '',
+    killer: bulk,
+  },
+  {
+    id: 'bulk-breaks-again',
+    guard: 'a firewall that breaks open bulk connections does not interrupt the link again and again',
+    in: 'BulkRoute',
+    find: 'this.#retries.broke(control.boot, now, now - openedAt);',
+    plant: 'this.#retries.failed(control.boot, now);',
     killer: bulk,
   },
   {

@@ -26,10 +26,21 @@ afterEach(async () => {
 const appendOf = (from: TestNode, to: TestNode, bytes = 10): Buffer =>
   encodeFrames([append(from, to, 1, bytes)], 10_000_000).frames[0]?.bytes ?? Buffer.alloc(0);
 
+const replyOf = (from: TestNode, to: TestNode): Packet => ({
+  kind: 'raft',
+  message: { kind: 'append-reply', from: from.member, to: to.member, term: 3, accepted: true, request: 1, match: 9 },
+});
+
+/** A gRPC stream of the node `c` that `node` has accepted. */
+async function stream(node: TestNode, c: TestNode, name: 'Control' | 'Append'): Promise<Stranger> {
+  const call = opened(new Stranger(node.address, peerPath(name))).say(helloTuple(c.hello()));
+  await call.until(() => call.answers.length > 0);
+  return call;
+}
+
 /** A bulk connection of the node `c`, which has a control stream to `node`. */
 async function accepted(node: TestNode, c: TestNode): Promise<BulkStranger> {
-  const control = opened(new Stranger(node.address, peerPath('Control'))).say(helloTuple(c.hello()));
-  await control.until(() => control.answers.length > 0);
+  await stream(node, c, 'Control');
   const bulk = opened(new BulkStranger(node)).introduce(c.hello());
   await bulk.until(() => bulk.frames.some(({ kind }) => kind === 'greeting'));
   return bulk;
@@ -246,6 +257,51 @@ describe('a bulk connection', () => {
     expect(before).toBeLessThan(3);
     expect(a.downs).toEqual([]);
     expect(a.warnings).toMatchObject([{ kind: 'bulk', peer: 'b' }]);
+  });
+
+  it('that a firewall lets begin and then cuts interrupts the link only once', async () => {
+    const [a, b] = [await start('a', { timing: { bulkRetryMin: 0, bulkPatience: 60_000 } }), await start('b')];
+    let attempts = 0;
+    const proxy = opened(
+      new ConnectionProxy(b.port, ({ kind }) => {
+        if (kind === 'bulk') attempts += 1;
+      }),
+    );
+    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    await a.until(() => a.ups.length > 0);
+
+    for (const connection of proxy.connections) if (connection.kind === 'bulk') connection.cut();
+    await a.until(() => a.ups.length > 1);
+    a.transport.send(b.member, [append(a, b, 2, 10)]);
+    await b.until(() => b.received.length > 0);
+
+    expect(attempts).toBe(1);
+    expect(a.warnings).toMatchObject([{ kind: 'bulk', peer: 'b' }]);
+  });
+
+  it('keeps the replies when a gRPC stream that its peer has given up arrives late', async () => {
+    const [b, c] = [await start('b'), new TestNode('c')];
+    const bulk = (await accepted(b, c)).say('append', appendOf(c, b));
+    await b.until(() => b.received.length > 0);
+
+    await stream(b, c, 'Append');
+    b.transport.send(c.member, [replyOf(b, c)]);
+    await bulk.until(() => bulk.hasEnded || bulk.frames.some(({ kind }) => kind === 'append'));
+
+    expect(bulk.hasEnded).toBe(false);
+  });
+
+  it('of a former link does not get the replies of the present one', async () => {
+    const [b, c] = [await start('b'), new TestNode('c')];
+    const former = await accepted(b, c);
+    await stream(b, c, 'Control');
+    const present = await stream(b, c, 'Append');
+
+    former.say('ping', Buffer.alloc(0));
+    await former.until(() => former.hasEnded || former.frames.some(({ kind }) => kind === 'alive'));
+    b.transport.send(c.member, [replyOf(b, c)]);
+
+    await expect.poll(() => present.answers.length, { timeout: 5_000 }).toBe(2);
   });
 
   it('whose other side has vanished is given up, and the link with it', async () => {

@@ -47,9 +47,8 @@ export class BulkRoute {
   /** Connects to the process that has introduced itself with `control` on the control stream. */
   open(control: Hello): void {
     const wait = this.#retries.waitFor(control.boot, this.#context.clock.now());
-    if (wait === 0) return this.#dial(control);
-    this.#events.unavailable();
-    this.#retry = this.#context.clock.after(wait, () => this.#dial(control));
+    if (wait === 0) this.#dial(control);
+    else this.#postpone(control, 'the last one failed');
   }
 
   /** Ends the connection after sending all accepted packets. */
@@ -66,27 +65,36 @@ export class BulkRoute {
     this.#connection = undefined;
   }
 
+  #postpone(control: Hello, why: string): void {
+    const { clock, notices } = this.#context;
+    const wait = this.#retries.waitFor(control.boot, clock.now());
+    const text = `no connection for log entries (${why}); gRPC carries them for ${Math.ceil(wait / 1_000)} s`;
+    notices.warn('bulk', control.nodeId, text);
+    this.#retry = clock.after(wait, () => this.#dial(control));
+    this.#events.unavailable();
+  }
+
   #dial(control: Hello): void {
-    let wasOpen = false;
-    this.#patience = this.#context.clock.after(this.#context.timing.bulkPatience, () => this.#events.unavailable());
+    const { clock, timing } = this.#context;
+    let openedAt: number | undefined;
+    this.#patience = clock.after(timing.bulkPatience, () => this.#events.unavailable());
     this.#connection = new OutboundBulk(this.#target, this.#context, {
       greeted: (hello) => otherProcess(hello, control) ?? this.#events.judge(hello),
       opened: () => {
-        wasOpen = true;
+        openedAt = clock.now();
         this.#patience?.cancel();
         this.#events.opened();
       },
       closed: (why) => {
+        const now = clock.now();
         this.#connection = undefined;
         this.#patience?.cancel();
-        this.#retries.failed(control.boot, this.#context.clock.now());
-        if (wasOpen) return this.#events.broken();
-        this.#context.notices.warn(
-          'bulk',
-          control.nodeId,
-          `gRPC carries log entries, because a connection failed: ${why}`,
-        );
-        this.open(control);
+        if (openedAt === undefined) {
+          this.#retries.failed(control.boot, now);
+          return this.#postpone(control, why);
+        }
+        this.#retries.broke(control.boot, now, now - openedAt);
+        this.#events.broken();
       },
     });
   }

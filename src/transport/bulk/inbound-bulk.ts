@@ -7,12 +7,11 @@ import type { PeerStream, PeerStreamEvents } from '../peer-stream.ts';
 import type { StreamContext } from '../stream-context.ts';
 import type { Hello, Refused } from '../transport.ts';
 import { BulkChannel } from './bulk-channel.ts';
-import { type BulkClass, bulkClasses } from './frames.ts';
+import type { BulkClass } from './frames.ts';
 
 /** The bulk connection that a peer opened to this node. It receives log entries and snapshots, and sends the replies. */
 export class InboundBulk implements PeerStream {
-  readonly carrier = 'bulk';
-  readonly classes: readonly BulkClass[] = bulkClasses;
+  readonly kind = 'bulk';
   readonly #context: StreamContext;
   readonly #events: PeerStreamEvents;
   readonly #host: string;

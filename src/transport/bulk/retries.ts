@@ -1,31 +1,55 @@
 import type { TransportTiming } from '../limits.ts';
 
+const hourMs = 3_600_000;
+
+/** After a connection broke in use: the growth of the delay, its maximum, and the time in use that resets it. */
+const afterBreak = { factor: 10, waitMsMax: 24 * hourMs, provenAfterMs: hourMs };
+
 /**
- * Decides when to open a bulk connection again that has failed although the peer was running, for example because a
- * firewall allows only HTTP/2. The delay doubles with each failure. It begins anew with another process of the peer, and
- * after a time without failures.
+ * Decides when to open a bulk connection again that has failed. An attempt that fails during the handshake disturbs nothing,
+ * so it is repeated soon. A connection that breaks in use delays log entries until that is noticed, and a firewall can do
+ * this to each new one. gRPC is only a little slower, so it then carries the entries for much longer.
+ *
+ * All delays begin anew with another process of the peer.
  */
 export class BulkRetries {
   readonly #timing: TransportTiming;
   #boot = '';
-  #waitMs = 0;
-  #failedAt = Number.NEGATIVE_INFINITY;
+  #failures = 0;
+  #breaks = 0;
+  #retryAt = Number.NEGATIVE_INFINITY;
 
   constructor(timing: TransportTiming) {
     this.#timing = timing;
   }
 
-  /** The process `boot` of the peer was running when its bulk connection failed. */
+  /** A connection to the process `boot` could not be opened. */
   failed(boot: string, now: number): void {
     const { bulkRetryMin, bulkRetryMax } = this.#timing;
-    const isFirst = boot !== this.#boot || now - this.#failedAt > 2 * bulkRetryMax;
-    this.#waitMs = isFirst ? bulkRetryMin : Math.min(2 * this.#waitMs, bulkRetryMax);
-    this.#boot = boot;
-    this.#failedAt = now;
+    this.#follow(boot);
+    this.#retryAt = now + Math.min(bulkRetryMin * 2 ** this.#failures, bulkRetryMax);
+    this.#failures += 1;
+  }
+
+  /** A connection to the process `boot` broke after it had been open for `openMs`. */
+  broke(boot: string, now: number, openMs: number): void {
+    const { factor, waitMsMax, provenAfterMs } = afterBreak;
+    this.#follow(boot);
+    if (openMs >= provenAfterMs) this.#breaks = 0;
+    this.#retryAt = now + Math.min(this.#timing.bulkRetryMax * factor ** this.#breaks, waitMsMax);
+    this.#breaks += 1;
+    this.#failures = 0;
   }
 
   /** Milliseconds until the next attempt; 0 if there is nothing to wait for. */
   waitFor(boot: string, now: number): number {
-    return boot === this.#boot ? Math.max(0, this.#failedAt + this.#waitMs - now) : 0;
+    return boot === this.#boot ? Math.max(0, this.#retryAt - now) : 0;
+  }
+
+  #follow(boot: string): void {
+    if (boot === this.#boot) return;
+    this.#boot = boot;
+    this.#failures = 0;
+    this.#breaks = 0;
   }
 }
