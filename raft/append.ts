@@ -1,5 +1,5 @@
 import { violation } from './invariant.ts';
-import type { Append } from './message.ts';
+import { type Append, commitNotice } from './message.ts';
 import type { RaftState } from './raft-state.ts';
 import type { Entry, LogIndex } from './types.ts';
 
@@ -10,14 +10,16 @@ export function receiveAppend(server: RaftState, append: Append): void {
   const { prevIndex, prevTerm, entries } = append;
   // Every later leader has all entries that are committed here, so the log cannot differ at or below the commit index.
   const agrees = prevIndex <= server.commit ? committedAgrees(server, append) : log.agreesAt(prevIndex, prevTerm);
+  const needsReply = append.request !== commitNotice;
   if (!agrees) {
-    reject(server, append);
+    if (needsReply) reject(server, append);
     return;
   }
   for (const entry of entries) take(server, entry);
   const verified = prevIndex + entries.length;
   const commit = Math.min(append.commit, verified);
   if (commit > server.commit) server.commitTo(commit);
+  if (!needsReply) return;
   const match = Math.max(verified, server.commit);
   const { self, term } = server;
   server.post(

@@ -11,3 +11,4 @@ export * from './message.ts';
 export * from './options.ts';
 export * from './status.ts';
 export * from './types.ts';
+export { commitNotice } from './message.ts';

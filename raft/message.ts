@@ -47,7 +47,7 @@ export interface VoteReply extends Envelope {
 /** Log entries, or an empty probe for the position where the logs agree (paper, 5.3). */
 export interface Append extends Envelope {
   readonly kind: 'append';
-  /** Numbered by the leader, rising within its term. The reply repeats it. */
+  /** Numbered by the leader, rising within its term, or `commitNotice`. The reply repeats it. */
   readonly request: number;
   readonly prevIndex: LogIndex;
   readonly prevTerm: Term;
@@ -56,6 +56,12 @@ export interface Append extends Envelope {
   /** The leader's commit index. The receiver must not commit beyond the last entry that this message verified. */
   readonly commit: LogIndex;
 }
+
+/**
+ * The `request` of an empty append that only announces the commit index. It needs no reply. Earlier versions send one, which
+ * the leader ignores.
+ */
+export const commitNotice: number = Number.MAX_SAFE_INTEGER;
 
 export type AppendReply = AppendAccepted | AppendRejected;
 

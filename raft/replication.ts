@@ -1,5 +1,5 @@
 import { violation } from './invariant.ts';
-import type { AppendReply } from './message.ts';
+import { type AppendReply, commitNotice } from './message.ts';
 import { Peers } from './peers.ts';
 import { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
@@ -32,6 +32,7 @@ export class Replication {
   /** Returns true if the peer's `match` rose. */
   replied(progress: Progress, reply: AppendReply): boolean {
     const { log, now } = this.#server;
+    if (reply.request === commitNotice) return false;
     // An empty append passes where larger ones do not.
     const isNews = !reply.accepted || reply.match > progress.match || reply.match >= log.last.index;
     if (isNews) progress.heard(now);
@@ -128,12 +129,15 @@ export class Replication {
   }
 
   #append(progress: Progress, entries: readonly Entry[]): void {
+    this.#request += 1;
+    this.#post(progress, entries, this.#request);
+  }
+
+  #post(progress: Progress, entries: readonly Entry[], request: number): void {
     const { log, self, term, commit } = this.#server;
     const prevIndex = progress.next - 1;
     const prevTerm =
       log.termAt(prevIndex) ?? violation(`an append after ${prevIndex}, the log begins at ${log.base.index}`);
-    this.#request += 1;
-    const request = this.#request;
     this.#server.post({
       kind: 'append',
       from: self,
@@ -149,9 +153,17 @@ export class Replication {
     if (progress.mode === 'replicate') progress.told(Math.min(commit, prevIndex + entries.length));
   }
 
-  /** Announces a new commit index at once, because clients of other nodes wait for their locks. Needs no reply. */
+  /**
+   * Announces a new commit index at once, because clients of other nodes wait for their locks. A heartbeat can name only
+   * entries that the peer has acknowledged. An empty append follows the entries on their connection and lets the peer
+   * compare the logs, so it does not have to wait for that.
+   */
   #announce(progress: Progress): void {
-    if (!progress.reverted && Math.min(progress.match, this.#server.commit) > progress.commitSent) {
+    const { log, commit } = this.#server;
+    if (progress.reverted) return;
+    if (progress.mode === 'replicate' && progress.next > log.base.index) {
+      if (Math.min(progress.next - 1, commit) > progress.commitSent) this.#post(progress, [], commitNotice);
+    } else if (Math.min(progress.match, commit) > progress.commitSent) {
       this.#heartbeat(progress, noRound);
     }
   }

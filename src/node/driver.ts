@@ -14,7 +14,7 @@ import type { Histogram } from '../metrics/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import type { PeerTransport } from '../transport/index.ts';
 import { asError } from './failure.ts';
-import { HeartbeatCoalescer } from './heartbeat-coalescer.ts';
+import { CommitNotices } from './commit-notices.ts';
 import { LogWriter } from './log-writer.ts';
 import type { Observer } from './observer.ts';
 import type { Timings } from './options.ts';
@@ -66,7 +66,7 @@ const ticksPerHeartbeat = { min: 1, max: 5 };
 export class Driver {
   readonly #deps: DriverDeps;
   readonly #disk: LogWriter;
-  readonly #announcements = new HeartbeatCoalescer();
+  readonly #announcements = new CommitNotices();
   #mailbox: Input[] = [];
   #isScheduled = false;
   #isTickDue = false;
@@ -227,8 +227,8 @@ export class Driver {
   }
 
   /**
-   * Sends the heartbeats that only carry a commit index and were not made redundant in this turn. See
-   * `HeartbeatCoalescer`.
+   * Sends the messages that only carry a commit index and were not made redundant in this turn. See
+   * `CommitNotices`.
    */
   #announce(): void {
     for (const message of this.#announcements.take(this.#deps.handlers.isAwaitedElsewhere())) {
