@@ -53,7 +53,11 @@ export async function openDatabase(path: string, options: DatabaseOptions): Prom
 export async function* scan(database: Database, range: Range): AsyncGenerator<[Buffer, Buffer][], void, undefined> {
   const iterator = database.iterator({ ...range, fillCache: false, highWaterMarkBytes: scanBytes });
   try {
-    for (let batch = await iterator.nextv(scanRows); batch.length > 0; batch = await iterator.nextv(scanRows)) {
+    let next = iterator.nextv(scanRows);
+    for (let batch = await next; batch.length > 0; batch = await next) {
+      // LevelDB reads in a thread of its own while the caller works. An error is thrown when the caller gets there.
+      next = iterator.nextv(scanRows);
+      next.catch(() => {});
       yield batch;
     }
   } catch (error) {

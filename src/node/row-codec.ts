@@ -3,7 +3,10 @@ import { Packr } from 'msgpackr';
 import type { Row, RowChange } from '../../storage/index.ts';
 import type { RowTuple, Table } from '../table/index.ts';
 
-const packr = new Packr({ useRecords: false, variableMapSize: true });
+const packr = new Packr({ useRecords: false, variableMapSize: true, copyBuffers: true });
+
+/** msgpackr prepares each buffer that is new to it, which takes longer than to copy a small row into this one. */
+const scratch: Buffer = Buffer.alloc(256);
 
 /** Encodes a row of the table for the store. */
 export function rowChangeOf(row: RowTuple): RowChange {
@@ -13,8 +16,11 @@ export function rowChangeOf(row: RowTuple): RowChange {
 
 /** Decodes a stored row. The table validates its contents. */
 export function rowTupleOf(row: Row): { readonly key: string; readonly value: unknown } {
-  const value: unknown = packr.unpack(row.value);
-  return { key: asBuffer(row.key).toString('utf8'), value };
+  const { length } = row.value;
+  const isSmall = length > 0 && length <= scratch.length;
+  if (isSmall) scratch.set(row.value);
+  const value: unknown = packr.unpack(isSmall ? scratch : row.value, length);
+  return { key: asBuffer(row.key).toString(), value };
 }
 
 const asBuffer = (bytes: Uint8Array): Buffer =>

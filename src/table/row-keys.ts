@@ -25,11 +25,18 @@ export const keyOf = (letter: string, ...numbers: readonly number[]): string =>
 export function numbersIn(key: string, count: 1): readonly [number];
 export function numbersIn(key: string, count: 2): readonly [number, number];
 export function numbersIn(key: string, count: 1 | 2): readonly number[] {
-  if (key.length !== 1 + count * digits || !hexKey.test(key)) throw new FieldError('its key is not well formed');
+  if (key.length !== 1 + count * digits) throw new FieldError('its key is not well formed');
   return count === 1 ? [numberAt(key, 0)] : [numberAt(key, 0), numberAt(key, 1)];
 }
 
-const hexKey = /^.[0-9a-f]+$/;
-
-const numberAt = (key: string, place: number): number =>
-  positive(Number.parseInt(key.slice(1 + place * digits, 1 + (place + 1) * digits), 16), 'a number in its key');
+/** Runs for each of up to two million rows, where a regular expression and `parseInt` take several times as long. */
+function numberAt(key: string, place: number): number {
+  let number = 0;
+  for (let at = 1 + place * digits; at <= (place + 1) * digits; at += 1) {
+    const code = key.charCodeAt(at);
+    if (code >= 0x30 && code <= 0x39) number = number * 16 + (code - 0x30);
+    else if (code >= 0x61 && code <= 0x66) number = number * 16 + (code - 0x61 + 10);
+    else throw new FieldError('its key is not well formed');
+  }
+  return positive(number, 'a number in its key');
+}
