@@ -165,6 +165,7 @@ export const checkNodeOptions = (
     heartbeatInterval: given.heartbeatInterval,
     electionTimeout: given.electionTimeout,
     diskStallTimeout: given.diskStallTimeout ?? given.electionTimeout,
+    commitNoticeDelay: 4,
   };
   if (timings.electionTimeout < 5 * timings.heartbeatInterval) {
     const { electionTimeout, heartbeatInterval } = timings;

@@ -1,53 +1,56 @@
 import { commitNotice, type MemberId, type Message } from '../../raft/index.ts';
+import type { Clock, Timer } from '../platform/index.ts';
 
 type Notice = Message & { readonly kind: 'heartbeat' | 'append' };
 
-interface Held {
-  readonly message: Notice;
-  /** Whether it was held back in an earlier turn already. */
-  isDue: boolean;
-}
-
 /**
- * Delays messages that only announce a new commit index to the next turn, which follows at once. They are not delayed
- * if a session of another node waits for what was committed.
+ * Delays messages that only announce a new commit index, unless a session of another node waits for what was committed.
  *
- * A commit that answers a session of this node often leads to its next request at once. The append with that request
- * also carries the commit index, so one message is saved. The delay is safe, because any message can be late.
+ * An answer often leads to the next request at once. The append with that request also carries the commit index, so a
+ * message to each follower is saved. The delay is safe, because any message can be late.
  */
 export class CommitNotices {
-  readonly #held = new Map<MemberId, Held>();
+  readonly #clock: Clock;
+  readonly #delayMs: number;
+  readonly #send: (notice: Message) => void;
+  readonly #held = new Map<MemberId, Notice>();
+  #timer: Timer | undefined;
 
-  /** Whether notices are held back, so that another turn is needed soon. */
-  get hasAny(): boolean {
-    return this.#held.size > 0;
-  }
-
-  /** Marks the notices that are held back as due. */
-  turnBegins(): void {
-    for (const held of this.#held.values()) held.isDue = true;
+  /** With a delay of 0, notices wait only until the end of the turn. */
+  constructor(clock: Clock, delayMs: number, send: (notice: Message) => void) {
+    this.#clock = clock;
+    this.#delayMs = delayMs;
+    this.#send = send;
   }
 
   /** Takes a message that can wait. Returns false if it must be sent now. Call it for every message. */
   holds(message: Message): boolean {
     if (message.kind !== 'heartbeat' && message.kind !== 'append') return false;
+    const { to, term, commit } = message;
     if (message.kind === 'heartbeat' ? message.round === 0 : message.request === commitNotice) {
-      this.#held.set(message.to, { message, isDue: this.#held.get(message.to)?.isDue ?? false });
+      this.#held.set(to, message);
       return true;
     }
-    if (message.kind === 'append' && this.#held.size > 0) this.#told(message.to, message.term, message.commit);
+    const held = this.#held.get(to);
+    if (held !== undefined && held.term === term && held.commit <= commit) this.#held.delete(to);
     return false;
   }
 
-  /** Removes and returns the notices to send: those that are due, or all. */
-  take(all: boolean): readonly Notice[] {
-    const due = [...this.#held.values()].filter(({ isDue }) => all || isDue).map(({ message }) => message);
-    for (const { to } of due) this.#held.delete(to);
-    return due;
+  /** Call it at the end of each turn. `isAwaited`: a session of another node waits for what the turn has committed. */
+  turnEnded(isAwaited: boolean): void {
+    if (isAwaited || this.#delayMs === 0 || this.#held.size === 0) this.#flush();
+    else this.#timer ??= this.#clock.after(this.#delayMs, () => this.#flush());
   }
 
-  #told(to: MemberId, term: number, commit: number): void {
-    const held = this.#held.get(to)?.message;
-    if (held !== undefined && held.term === term && held.commit <= commit) this.#held.delete(to);
+  /** Drops the notices that wait. */
+  clear(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    if (this.#held.size > 0) this.#held.clear();
+  }
+
+  #flush(): void {
+    for (const notice of this.#held.values()) this.#send(notice);
+    this.clear();
   }
 }

@@ -13,8 +13,8 @@ import type { Store } from '../../storage/index.ts';
 import type { Histogram } from '../metrics/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import type { PeerTransport } from '../transport/index.ts';
-import { asError } from './failure.ts';
 import { CommitNotices } from './commit-notices.ts';
+import { asError } from './failure.ts';
 import { LogWriter } from './log-writer.ts';
 import type { Observer } from './observer.ts';
 import type { Timings } from './options.ts';
@@ -35,8 +35,10 @@ export interface DriverHandlers {
   proposalAnswered(answer: ProposalAnswer): void;
   readAnswered(answer: ReadAnswer): void;
   sendSnapshot(to: MemberId): void;
-  /** Whether an answer in the entries applied since the last call belongs to a session of another node. */
+  /** Whether a session of another node may wait for the entries that were applied since the last call. */
   isAwaitedElsewhere(): boolean;
+  /** Whether this node is a follower and has no requests to repeat, so that ticks can be rare. */
+  isIdle(): boolean;
   /** The last call of a turn, after all its effects. `now`: time of the turn. */
   turnEnded(now: number): void;
   failed(error: Error): void;
@@ -59,6 +61,12 @@ export interface DriverDeps {
 const ticksPerHeartbeat = { min: 1, max: 5 };
 
 /**
+ * An idle follower ticks when a heartbeat wakes it. Its own timer is longer than the pauses of an idle leader, and shorter than
+ * what the core takes for a stall of the process.
+ */
+const idleTicksPerElection = 4;
+
+/**
  * The event loop of a node. Each turn feeds all waiting inputs to the core, and then carries out what the core asks
  * for: send, write and apply. A turn is synchronous. An exception in it is a violated invariant, which stops the driver
  * for good.
@@ -66,7 +74,7 @@ const ticksPerHeartbeat = { min: 1, max: 5 };
 export class Driver {
   readonly #deps: DriverDeps;
   readonly #disk: LogWriter;
-  readonly #announcements = new CommitNotices();
+  readonly #announcements: CommitNotices;
   #mailbox: Input[] = [];
   #isScheduled = false;
   #isTickDue = false;
@@ -79,6 +87,9 @@ export class Driver {
 
   constructor(deps: DriverDeps) {
     this.#deps = deps;
+    this.#announcements = new CommitNotices(deps.clock, deps.timings.commitNoticeDelay ?? 0, (message) =>
+      deps.transport.send(message.to, [{ kind: 'raft', message }]),
+    );
     this.#disk = new LogWriter(deps.store, deps.clock, {
       durable: (write, released) => {
         this.#send(released);
@@ -101,6 +112,7 @@ export class Driver {
     this.#isStopped = true;
     this.#mailbox = [];
     this.#ticker?.cancel();
+    this.#announcements.clear();
     this.#disk.close();
   }
 
@@ -135,12 +147,17 @@ export class Driver {
     this.#schedule();
   }
 
+  get #isIdle(): boolean {
+    return !this.#disk.isBusy && this.#deps.handlers.isIdle();
+  }
+
   /** Schedules the next tick, or moves it forward if the core needs one earlier. */
   #armTicker(): void {
     const { core, clock, timings } = this.#deps;
-    const { heartbeatInterval } = timings;
+    const { heartbeatInterval, electionTimeout } = timings;
     const earliest = this.#tickedAt + heartbeatInterval / ticksPerHeartbeat.max;
-    const latest = this.#tickedAt + heartbeatInterval / ticksPerHeartbeat.min;
+    const pauseMs = this.#isIdle ? electionTimeout / idleTicksPerElection : heartbeatInterval / ticksPerHeartbeat.min;
+    const latest = this.#tickedAt + pauseMs;
     const at = Math.min(latest, Math.max(earliest, core.due ?? latest));
     if (this.#ticker !== undefined && at >= this.#tickAt) return;
     this.#ticker?.cancel();
@@ -176,22 +193,28 @@ export class Driver {
     const now = clock.now();
     const inputs = this.#mailbox;
     this.#mailbox = [];
-    this.#announcements.turnBegins();
     for (const input of inputs) this.#step(input, now);
     handlers.turnBegins(now);
     // Last: a process that was paused must handle the messages of its peers before it concludes from silence that they
     // are gone.
-    if (this.#isTickDue) this.#tick(now);
+    if (this.#isTickDue || this.#savesWakeUp(now)) this.#tick(now);
     for (let effects = core.take(); effects !== undefined; effects = core.take()) {
       this.#perform(effects, now);
       if (this.#isStopped) return;
     }
-    if (this.#announcements.hasAny) this.#announce();
+    this.#announcements.turnEnded(handlers.isAwaitedElsewhere());
     handlers.turnEnded(now);
     this.#armTicker();
   }
 
+  /** Whether a tick in this turn can replace the timer. One that is overdue must fire, because it measures the delay. */
+  #savesWakeUp(now: number): boolean {
+    return now - this.#tickedAt >= this.#deps.timings.heartbeatInterval && now < this.#tickAt;
+  }
+
   #tick(now: number): void {
+    this.#ticker?.cancel();
+    this.#ticker = undefined;
     this.#isTickDue = false;
     this.#tickedAt = now;
     const isStalled = this.#disk.busyMs > this.#deps.timings.diskStallTimeout;
@@ -224,17 +247,6 @@ export class Driver {
     for (const answer of effects.proposals) handlers.proposalAnswered(answer);
     for (const answer of effects.reads) handlers.readAnswered(answer);
     for (const member of effects.snapshots) handlers.sendSnapshot(member);
-  }
-
-  /**
-   * Sends the messages that only carry a commit index and were not made redundant in this turn. See
-   * `CommitNotices`.
-   */
-  #announce(): void {
-    for (const message of this.#announcements.take(this.#deps.handlers.isAwaitedElsewhere())) {
-      this.#deps.transport.send(message.to, [{ kind: 'raft', message }]);
-    }
-    if (this.#announcements.hasAny) this.#schedule();
   }
 
   /** Makes one call to the transport per receiver. */

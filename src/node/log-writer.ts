@@ -31,6 +31,10 @@ export class LogWriter {
     this.#handlers = handlers;
   }
 
+  get isBusy(): boolean {
+    return this.#busySince !== undefined;
+  }
+
   /** Milliseconds since the start of the current write; 0 if there is none. */
   get busyMs(): number {
     return this.#busySince === undefined ? 0 : this.#clock.now() - this.#busySince;

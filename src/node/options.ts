@@ -12,6 +12,8 @@ export interface Timings {
   readonly electionTimeout: number;
   /** If a write to the log takes longer than this, a leader stops its heartbeats, so that another member takes over. */
   readonly diskStallTimeout: number;
+  /** How late followers may learn of a commit for which none of their sessions waits. Default 0. */
+  readonly commitNoticeDelay?: number;
 }
 
 export interface NodeLimits {

@@ -74,6 +74,11 @@ export class PendingRequests {
     return this.#openCount < this.#openMax;
   }
 
+  /** Whether no request waits, and no session is being opened. */
+  get isEmpty(): boolean {
+    return this.#openCount === 0 && this.#openings.size === 0 && this.#started === undefined;
+  }
+
   get hasOutbox(): boolean {
     return this.#outbox.length > 0;
   }
@@ -142,7 +147,7 @@ export class PendingRequests {
     attachment.goodbye = this.#issue({ kind: 'close', session });
   }
 
-  /** Whether an answer since the last call belongs to a session that is not attached to this node. */
+  /** Whether an event since the last call may concern a session that is not attached to this node. */
   takeAwaitedElsewhere(): boolean {
     const isAwaited = this.#isAwaitedElsewhere;
     this.#isAwaitedElsewhere = false;
@@ -185,6 +190,8 @@ export class PendingRequests {
 
   /** Handles an event of the local table. */
   heard(event: TableEvent, self: { readonly identity: Pick<Identity, 'incarnation'>; readonly boot: string }): void {
+    // Grants and releases come with an answer. Other events are rare, so it does not pay to find out whom they concern.
+    this.#isAwaitedElsewhere ||= event.kind !== 'answered' && event.kind !== 'granted' && event.kind !== 'released';
     switch (event.kind) {
       case 'answered':
         return this.#answered(event.session, event.sequence, event.answer);
@@ -303,9 +310,7 @@ export class PendingRequests {
    */
   #holdRevoked(event: TableEvent & { readonly kind: 'lost' }): void {
     if (event.by === undefined) return;
-    const attachment = this.#attached.get(event.session);
-    if (attachment === undefined) this.#isAwaitedElsewhere = true;
-    else attachment.listener.holdRevoked(revokedHoldOf(event, event.by));
+    this.listenerOf(event.session)?.holdRevoked(revokedHoldOf(event, event.by));
   }
 
   #ended(session: SessionId, end: SessionEnd, by?: OperatorAction): void {

@@ -297,6 +297,7 @@ export class Replica {
       readAnswered: (answer) => this.#reads.answered(answer),
       sendSnapshot: (to) => this.#snapshots.send(to, this.#core.status.term),
       isAwaitedElsewhere: () => this.#deps.pendingRequests.takeAwaitedElsewhere(),
+      isIdle: () => this.#status.role === 'follower' && this.#deps.pendingRequests.isEmpty,
       turnEnded: (now) => this.#turnEnded(now),
       failed: (error) => this.#deps.failed(error),
     };

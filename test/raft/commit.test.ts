@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { InvariantViolation, type Message } from '../../raft/index.ts';
+import { commitNotice, InvariantViolation, type Message } from '../../raft/index.ts';
 import { CoreCluster } from './core-cluster.ts';
 import { logOf, textOf, votersOf } from './entries.ts';
 import { accepted, heartbeat, heartbeatReply, preVoteReply, rejected, voteReply } from './messages.ts';
@@ -206,7 +206,7 @@ describe('a leader', () => {
     node.propose('x');
     const requests = node.sent('append').map(({ request }) => request);
     const acknowledged = (from: string): number => {
-      const request = Math.max(...requests);
+      const request = Math.max(...requests.filter((each) => each !== commitNotice));
       return node.receive(accepted({ term: 1, from, request, match: 2 })).status.commitIndex;
     };
     acknowledged('b');

@@ -59,14 +59,14 @@ describe('5.3: a leader', () => {
     expect(cluster.node('b').status.commitIndex).toBe(2);
   });
 
-  test('5.3: tells in appends and heartbeats how far it has committed, and followers apply that far, in order', () => {
+  test('5.3: tells in appends how far it has committed, and followers apply that far, in order', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a').propose('x').propose('y');
 
     cluster.settle();
 
     expect(cluster.node('c').applied).toEqual(leader.disk.entries);
-    expect(cluster.delivered.filter(({ kind }) => kind === 'heartbeat').at(-1)).toMatchObject({ commit: 3 });
+    expect(cluster.delivered.filter(({ kind }) => kind === 'append').at(-1)).toMatchObject({ commit: 3 });
   });
 
   test('5.3: never overwrites or deletes an entry of its own log', () => {

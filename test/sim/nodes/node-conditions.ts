@@ -145,6 +145,7 @@ export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}):
       electionTimeout,
       heartbeatInterval: electionTimeout / stream.pick([5, 10]),
       diskStallTimeout: electionTimeout,
+      commitNoticeDelay: 4,
     },
     limits: {
       ...drawLimits(stream, faults.includes('compaction')),
