@@ -2,6 +2,7 @@ import { invariant } from './invariant.ts';
 import type { Log } from './log.ts';
 import type { AppendAccepted, AppendRejected } from './message.ts';
 import type { CoreLimits } from './options.ts';
+import { PeerContact } from './peer-contact.ts';
 import type { PeerProgress } from './status.ts';
 import type { Entry, LogIndex, MemberId } from './types.ts';
 
@@ -35,7 +36,7 @@ export class Progress {
   #waitsSince: number | undefined;
   /** No snapshot is sent before this time. */
   #snapshotFrom = Number.NEGATIVE_INFINITY;
-  #contactAt: number;
+  readonly #contact: PeerContact;
   #round = 0;
   #commitSent: LogIndex = 0;
   #reverted = false;
@@ -46,7 +47,7 @@ export class Progress {
     this.#since = start.since;
     this.#first = start.since;
     this.#matchAsOf = start.since;
-    this.#contactAt = start.contactAt;
+    this.#contact = new PeerContact(start.contactAt);
   }
 
   get match(): LogIndex {
@@ -72,7 +73,12 @@ export class Progress {
 
   /** Time of the last contact. A peer that lost its log counts as silent. */
   get contactAt(): number {
-    return this.#reverted ? Number.NEGATIVE_INFINITY : this.#contactAt;
+    return this.#reverted ? Number.NEGATIVE_INFINITY : this.#contact.at;
+  }
+
+  /** Time of the last answer, also if only heartbeats reach the peer. */
+  get heardAt(): number {
+    return this.#contact.heardAt;
   }
 
   /** The newest heartbeat round that the peer answered. */
@@ -89,11 +95,14 @@ export class Progress {
     return this.#flightBytes;
   }
 
+  /** The peer answered an append or voted for this leader. */
   heard(now: number): void {
-    this.#contactAt = now;
+    this.#contact.heard(now);
   }
 
-  answered(round: number): void {
+  /** The peer answered the heartbeat of this round. */
+  answered(round: number, now: number): void {
+    this.#contact.heardBeat(now);
     this.#round = Math.max(this.#round, round);
   }
 
@@ -164,7 +173,12 @@ export class Progress {
     this.#probe(Math.max(this.#match, agreed) + 1, asOf);
   }
 
-  /** The connection broke, so unacknowledged appends are probably lost. */
+  /** A connection to the peer broke. `patience`: see `PeerContact`. */
+  disconnected(now: number, patience: number): void {
+    this.#contact.broke(now, patience);
+  }
+
+  /** Unacknowledged appends are probably lost. */
   broken(asOf: number): void {
     if (this.#mode !== 'snapshot') this.#probe(this.#match + 1, asOf);
   }
@@ -186,6 +200,7 @@ export class Progress {
 
   /** The peer has the whole snapshot. Its acknowledgement is due and may get lost. */
   snapshotDelivered(now: number): void {
+    this.#contact.heard(now);
     if (this.#mode === 'snapshot') this.#waitsSince = now;
   }
 

@@ -1,5 +1,5 @@
 import { violation } from './invariant.ts';
-import type { AppendReply } from './message.ts';
+import { type AppendReply, commitNotice } from './message.ts';
 import { Peers } from './peers.ts';
 import { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
@@ -32,7 +32,11 @@ export class Replication {
   /** Returns true if the peer's `match` rose. */
   replied(progress: Progress, reply: AppendReply): boolean {
     const { log, now } = this.#server;
-    progress.heard(now);
+    if (reply.request === commitNotice) return false;
+    // An empty append passes where larger ones do not.
+    const isNews = !reply.accepted || reply.match > progress.match || reply.match >= log.last.index;
+    if (isNews) progress.heard(now);
+    else progress.answered(0, now);
     if (reply.request > this.#request) return false;
     if (!reply.accepted) {
       progress.rejected(reply, log, this.#request);
@@ -44,8 +48,10 @@ export class Replication {
     return progress.accepted(reply, this.#request, now);
   }
 
-  /** The connection to the peer broke, or the log was compacted past the pending request. */
+  /** A connection to the peer broke, so unacknowledged appends are probably lost. */
   broken(progress: Progress): void {
+    const { now, options } = this.#server;
+    progress.disconnected(now, options.electionTimeout);
     progress.broken(this.#request);
   }
 
@@ -83,7 +89,7 @@ export class Replication {
         }
       } else if (progress.isOverdue(now, options.heartbeatInterval)) {
         // The log was compacted past the pending request, so the peer needs a snapshot.
-        if (progress.next <= log.base.index) this.broken(progress);
+        if (progress.next <= log.base.index) progress.broken(this.#request);
         else this.#ask(progress);
       }
     }
@@ -117,18 +123,21 @@ export class Replication {
   #offerSnapshot(progress: Progress): void {
     const { log, now, options, outbox } = this.#server;
     // A snapshot for an unreachable peer would only occupy its single transfer.
-    if (!progress.wantsSnapshot(now) || now - progress.contactAt >= options.electionTimeout) return;
+    if (!progress.wantsSnapshot(now) || now - progress.heardAt >= options.electionTimeout) return;
     progress.snapshotAsked(log.base.index);
     outbox.wantSnapshot(progress.id);
   }
 
   #append(progress: Progress, entries: readonly Entry[]): void {
+    this.#request += 1;
+    this.#post(progress, entries, this.#request);
+  }
+
+  #post(progress: Progress, entries: readonly Entry[], request: number): void {
     const { log, self, term, commit } = this.#server;
     const prevIndex = progress.next - 1;
     const prevTerm =
       log.termAt(prevIndex) ?? violation(`an append after ${prevIndex}, the log begins at ${log.base.index}`);
-    this.#request += 1;
-    const request = this.#request;
     this.#server.post({
       kind: 'append',
       from: self,
@@ -144,9 +153,17 @@ export class Replication {
     if (progress.mode === 'replicate') progress.told(Math.min(commit, prevIndex + entries.length));
   }
 
-  /** Announces a new commit index at once, because clients of other nodes wait for their locks. Needs no reply. */
+  /**
+   * Announces a new commit index at once, because clients of other nodes wait for their locks. A heartbeat can name only
+   * entries that the peer has acknowledged. An empty append follows the entries on their connection and lets the peer
+   * compare the logs, so it does not have to wait for that.
+   */
   #announce(progress: Progress): void {
-    if (!progress.reverted && Math.min(progress.match, this.#server.commit) > progress.commitSent) {
+    const { log, commit } = this.#server;
+    if (progress.reverted) return;
+    if (progress.mode === 'replicate' && progress.next > log.base.index) {
+      if (Math.min(progress.next - 1, commit) > progress.commitSent) this.#post(progress, [], commitNotice);
+    } else if (Math.min(progress.match, commit) > progress.commitSent) {
       this.#heartbeat(progress, noRound);
     }
   }

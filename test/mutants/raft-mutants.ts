@@ -205,4 +205,20 @@ export const raftMutants: readonly Mutant[] = [
     plant: 'for (const pending of this.#pending) pending.upTo = Math.max(pending.upTo, 0 * index);',
     killer: raft,
   },
+  {
+    id: 'heartbeats-are-enough',
+    guard: 'a leader that gets no append through gives way, although its heartbeats are answered',
+    in: 'PeerContact',
+    find: '    this.#isStuck = true;\n',
+    plant: '',
+    killer: { tests: ['test/raft/contact.test.ts', 'test/node/blocked-connections.test.ts'] },
+  },
+  {
+    id: 'restart-counts-as-failure',
+    guard: 'a restarted follower counts before it has answered an append',
+    in: 'PeerContact',
+    find: 'if (now - this.#heardAt >= patience) this.#failingSince = now;',
+    plant: '',
+    killer: { tests: ['test/raft/contact.test.ts'] },
+  },
 ];

@@ -177,6 +177,82 @@ describe('the quorum check', () => {
     expect(cluster.leaders()).toHaveLength(1);
   });
 
+  test('a leader whose connections break before any append arrives gives way, though its heartbeats are answered', () => {
+    const cluster = CoreCluster.of(['a', 'b', 'c']);
+    const leader = cluster.elect('a');
+    cluster.loses = ({ kind, from }) => kind === 'append' && from === 'a';
+    leader.propose('x', 1);
+
+    for (let ms = 0; ms < 2 * electionTimeout; ms += 300) {
+      for (const peer of ['b', 'c']) {
+        cluster.wait(150);
+        leader.step({ kind: 'unreachable', peer, refused: false });
+      }
+    }
+
+    expect(leader.status.role).not.toBe('leader');
+  });
+
+  test('a busy leader stays when connections break after a long wait for answers', () => {
+    const cluster = CoreCluster.of(['a', 'b', 'c']);
+    const leader = cluster.elect('a');
+    cluster.settle();
+    cluster.loses = ({ kind }) => kind === 'append-reply';
+    leader.propose('x', 1);
+
+    cluster.wait(electionTimeout * 0.9);
+    for (const peer of ['b', 'c']) leader.step({ kind: 'unreachable', peer, refused: false });
+    cluster.wait(electionTimeout * 0.9);
+    cluster.loses = () => false;
+    cluster.wait(electionTimeout);
+    leader.propose('y', 2);
+    cluster.settle();
+
+    expect(leader.status).toMatchObject({ role: 'leader', term: 1 });
+    expect(leader.proposals).toMatchObject([{ kind: 'accepted' }, { kind: 'accepted' }]);
+  });
+
+  test('a leader stays if a follower is gone before the other, restarted one has answered an append', () => {
+    const cluster = CoreCluster.of(['a', 'b', 'c']);
+    const leader = cluster.elect('a');
+    cluster.settle();
+
+    for (const [peer, other] of [
+      ['b', 'c'],
+      ['c', 'b'],
+    ] as const) {
+      // The append is on its way when the process ends.
+      cluster.loses = ({ kind, from }) => kind === 'append-reply' && from === peer;
+      leader.propose('x', 1);
+      cluster.wait(heartbeatInterval);
+      leader.step({ kind: 'unreachable', peer, refused: true });
+      cluster.loses = ({ from, to }) => from === peer || to === peer;
+      for (let tries = 0; tries < 10; tries += 1) {
+        cluster.wait(electionTimeout / 5);
+        leader.step({ kind: 'unreachable', peer, refused: true });
+      }
+      cluster.loses = ({ kind, from, to }) =>
+        (kind === 'append-reply' && from === peer) || from === other || to === other;
+      cluster.wait(electionTimeout * 1.2);
+      cluster.loses = () => false;
+      cluster.wait(heartbeatInterval);
+    }
+
+    expect(leader.status).toMatchObject({ role: 'leader', term: 1 });
+  });
+
+  test('a leader stays while followers with slow disks answer heartbeats alone', () => {
+    const cluster = CoreCluster.of(['a', 'b', 'c']);
+    const leader = cluster.elect('a');
+    cluster.settle();
+    cluster.loses = ({ kind }) => kind === 'append-reply';
+    leader.propose('x', 1);
+
+    cluster.wait(3 * electionTimeout);
+
+    expect(leader.status.role).toBe('leader');
+  });
+
   test('a voter of a higher term is freed by one election (S10)', () => {
     const entries = logOf([1]);
     const cluster = new CoreCluster([
