@@ -7,8 +7,7 @@ import {
   termsField,
   tokensToldMax,
 } from '../commands/index.ts';
-import type { Value } from '../transport/index.ts';
-import { MalformedError, TupleReader } from './tuple-reader.ts';
+import { MessageReader, refuse, type Value } from '../messages/index.ts';
 
 const nameCharsMax = 600;
 const modes = ['X', 'R', 'U', 'W', 'S'] as const;
@@ -45,52 +44,52 @@ const answerKinds = [
   'denied',
 ] as const;
 
-/** Decodes an answer of `serverTuple`. Throws a `MalformedError` if it is invalid. */
+/** Decodes an answer of `serverTuple`. Call it within `reading`, which reports an invalid one. */
 export const readAnswer = (value: Value): Answer => {
-  const fields = new TupleReader(value, 'answer');
-  const kind = fields.one(answerKinds);
+  const fields = new MessageReader(value, 'answer');
+  const kind = fields.oneOf('kind', answerKinds);
   switch (kind) {
     case 'granted': {
-      const token = fields.count();
-      const grantedAt = fields.number();
-      return fields.hasMore ? { kind, token, grantedAt, terms: readTerms(fields.value()) } : { kind, token, grantedAt };
+      const token = fields.count('token');
+      const grantedAt = fields.number('grantedAt');
+      return fields.hasMore ? { kind, token, grantedAt, terms: readTerms(fields.any()) } : { kind, token, grantedAt };
     }
     case 'denied':
-      return { kind, text: fields.text() };
+      return { kind, text: fields.text('text') };
     case 'already-granted':
-      return { kind, token: fields.count() };
+      return { kind, token: fields.count('token') };
     case 'limit-exceeded': {
-      const limit = fields.text(nameCharsMax);
-      return { kind, limit, max: fields.count() };
+      const limit = fields.text('limit', nameCharsMax);
+      return { kind, limit, max: fields.count('max') };
     }
     case 'wrong-mode':
-      return { kind, mode: fields.one(modes) };
+      return { kind, mode: fields.oneOf('mode', modes) };
     case 'kind-mismatch': {
-      const name = fields.text(nameCharsMax);
-      return { kind, name, is: fields.one(lockKinds) };
+      const name = fields.text('name', nameCharsMax);
+      return { kind, name, is: fields.oneOf('is', lockKinds) };
     }
     case 'deadlock':
-      return { kind, cycle: fields.list(cycleStepsMax).map(readStep) };
+      return { kind, cycle: fields.list('cycle', cycleStepsMax).map(readStep) };
     case 'semaphore-limit': {
-      const name = fields.text(nameCharsMax);
-      return { kind, name, limit: fields.count() };
+      const name = fields.text('name', nameCharsMax);
+      return { kind, name, limit: fields.count('limit') };
     }
     case 'fenced':
-      return { kind, highest: fields.count() };
+      return { kind, highest: fields.count('highest') };
     case 'written':
     case 'version-mismatch':
-      return { kind, version: fields.count() };
+      return { kind, version: fields.count('version') };
     case 'queue-full': {
-      const name = fields.text(nameCharsMax);
-      return { kind, name, max: fields.count() };
+      const name = fields.text('name', nameCharsMax);
+      return { kind, name, max: fields.count('max') };
     }
     case 'force-released':
     case 'revoke-requested': {
-      const count = fields.count();
-      return { kind, count, tokens: fields.list(tokensToldMax).map(readToken) };
+      const count = fields.count('count');
+      return { kind, count, tokens: fields.list('tokens', tokensToldMax).map(readToken) };
     }
     case 'not-closed':
-      return { kind, why: fields.one(['unknown', 'own'] as const) };
+      return { kind, why: fields.oneOf('why', ['unknown', 'own'] as const) };
     default:
       fields.end();
       return { kind };
@@ -102,17 +101,17 @@ const readTerms = (value: Value): HoldTerms => {
   try {
     return termsField(value, 'the terms of a hold');
   } catch (error) {
-    if (error instanceof FieldError) throw new MalformedError(error.message);
+    if (error instanceof FieldError) return refuse(error.message);
     throw error;
   }
 };
 
-const readToken = (value: Value): number => new TupleReader([value], 'tokens').count();
+const readToken = (value: Value): number => new MessageReader([value], 'tokens').count('token');
 
 const readStep = (value: Value): CycleStep => {
-  const fields = new TupleReader(value, 'step');
-  const owner = fields.optionalText(nameCharsMax);
-  const lock = fields.text(nameCharsMax);
+  const fields = new MessageReader(value, 'step');
+  const owner = fields.optionalText('owner', nameCharsMax);
+  const lock = fields.text('lock', nameCharsMax);
   fields.end();
   return { owner: owner ?? null, lock };
 };

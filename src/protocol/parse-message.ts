@@ -6,10 +6,9 @@ import {
   type SessionRequest,
 } from '../commands/index.ts';
 import { type AdminRequest, adminRequestOf, failureCodes, type NodeStatus, type Query } from '../gateway/index.ts';
-import type { Value } from '../transport/index.ts';
+import { MessageReader, reading, refuse, type Value } from '../messages/index.ts';
 import type { ClientMessage, ClusterView, ServerMessage } from './client-protocol.ts';
 import { readAnswer } from './parse-answer.ts';
-import { MalformedError, TupleReader } from './tuple-reader.ts';
 
 /** An invalid message. `bad` describes the mistake in one line for the log. */
 export interface BadMessage {
@@ -30,12 +29,8 @@ export const parseClientMessage = (value: Value): ClientMessage | BadMessage => 
 export const parseServerMessage = (value: Value): ServerMessage | BadMessage => guarded(() => readServer(value));
 
 const guarded = <T>(read: () => T): T | BadMessage => {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof MalformedError) return { kind: 'bad', bad: error.message };
-    throw error;
-  }
+  const decoded = reading(read);
+  return decoded.ok ? decoded.value : { kind: 'bad', bad: decoded.bad };
 };
 
 const clientKinds = [
@@ -54,54 +49,54 @@ const clientKinds = [
 ] as const;
 
 const readClient = (value: Value): ClientMessage => {
-  const fields = new TupleReader(value, 'message');
-  const kind = fields.one(clientKinds);
+  const fields = new MessageReader(value, 'message');
+  const kind = fields.oneOf('kind', clientKinds);
   const message = readClientBody(kind, fields);
   fields.end();
   return message;
 };
 
-const readClientBody = (kind: (typeof clientKinds)[number], fields: TupleReader): ClientMessage => {
+const readClientBody = (kind: (typeof clientKinds)[number], fields: MessageReader): ClientMessage => {
   switch (kind) {
     case 'open': {
-      const id = fields.count();
-      const nonce = fields.text(nonceCharsMax);
-      const ttlMs = fields.count();
-      return { kind, id, nonce, ttlMs, label: fields.text(nameCharsMax) };
+      const id = fields.count('id');
+      const nonce = fields.text('nonce', nonceCharsMax);
+      const ttlMs = fields.count('ttlMs');
+      return { kind, id, nonce, ttlMs, label: fields.text('label', nameCharsMax) };
     }
     case 'attach': {
-      const session = fields.count();
-      return { kind, session, nonce: fields.text(nonceCharsMax) };
+      const session = fields.count('session');
+      return { kind, session, nonce: fields.text('nonce', nonceCharsMax) };
     }
     case 'submit':
-      return { kind, request: readRequest(fields.value()) };
+      return { kind, request: readRequest(fields.any()) };
     case 'forget': {
-      const session = fields.count();
-      return { kind, session, sequence: fields.count() };
+      const session = fields.count('session');
+      return { kind, session, sequence: fields.count('sequence') };
     }
     case 'beat': {
-      const session = fields.count();
-      return { kind, session, counter: fields.count() };
+      const session = fields.count('session');
+      return { kind, session, counter: fields.count('counter') };
     }
     case 'end':
-      return { kind, session: fields.count() };
+      return { kind, session: fields.count('session') };
     case 'query': {
-      const id = fields.count();
-      return { kind, id, query: readQuery(fields.value()) };
+      const id = fields.count('id');
+      return { kind, id, query: readQuery(fields.any()) };
     }
     case 'replace': {
-      const id = fields.count();
-      return { kind, id, nodeId: fields.text(nonceCharsMax) };
+      const id = fields.count('id');
+      return { kind, id, nodeId: fields.text('nodeId', nonceCharsMax) };
     }
     case 'admin': {
-      const id = fields.count();
+      const id = fields.count('id');
       return { kind, id, request: readAdmin(fields) };
     }
     case 'ping':
-      return { kind, id: fields.count() };
+      return { kind, id: fields.count('id') };
     case 'watch-hold':
     case 'unwatch-hold': {
-      const session = fields.count();
+      const session = fields.count('session');
       return { kind, session, hold: readHold(fields) };
     }
     default:
@@ -109,10 +104,10 @@ const readClientBody = (kind: (typeof clientKinds)[number], fields: TupleReader)
   }
 };
 
-const readAdmin = (fields: TupleReader): AdminRequest => {
-  const cells = fields.value();
+const readAdmin = (fields: MessageReader): AdminRequest => {
+  const cells = fields.any();
   const request = Array.isArray(cells) ? adminRequestOf(cells) : undefined;
-  if (request === undefined) throw new MalformedError('a request of an administrator is none that is known');
+  if (request === undefined) return refuse('a request of an administrator is none that is known');
   return request;
 };
 
@@ -133,17 +128,17 @@ const readRequest = (value: Value): SessionRequest => {
     case 'unseal':
     case 'restore':
     case 'founders':
-      throw new MalformedError(`a client does not send the command ${command.kind}`);
+      return refuse(`a client does not send the command ${command.kind}`);
     case 'malformed':
-      throw new MalformedError(command.reason);
+      return refuse(command.reason);
     default:
       return command;
   }
 };
 
 const readQuery = (value: Value): Query => {
-  const fields = new TupleReader(value, 'query');
-  const kind = fields.one([
+  const fields = new MessageReader(value, 'query');
+  const kind = fields.oneOf('kind', [
     'inspect',
     'list',
     'sessions',
@@ -159,43 +154,43 @@ const readQuery = (value: Value): Query => {
   return query;
 };
 
-const readQueryBody = (kind: Query['kind'], fields: TupleReader): Query => {
+const readQueryBody = (kind: Query['kind'], fields: MessageReader): Query => {
   switch (kind) {
     case 'inspect':
     case 'register': {
-      const name = fields.text(nameCharsMax);
-      return { kind, name, consistency: fields.one(consistencies) };
+      const name = fields.text('name', nameCharsMax);
+      return { kind, name, consistency: fields.oneOf('consistency', consistencies) };
     }
     case 'list': {
-      const prefix = fields.text(nameCharsMax);
-      const limit = fields.count();
-      const after = fields.optionalText(nameCharsMax);
-      return { kind, prefix, limit, after, consistency: fields.one(consistencies) };
+      const prefix = fields.text('prefix', nameCharsMax);
+      const limit = fields.count('limit');
+      const after = fields.optionalText('after', nameCharsMax);
+      return { kind, prefix, limit, after, consistency: fields.oneOf('consistency', consistencies) };
     }
     case 'sessions':
-      return { kind, consistency: fields.one(consistencies) };
+      return { kind, consistency: fields.oneOf('consistency', consistencies) };
     case 'verify': {
-      const name = fields.text(nameCharsMax);
-      const token = fields.count();
-      return { kind, name, token, consistency: fields.one(consistencies) };
+      const name = fields.text('name', nameCharsMax);
+      const token = fields.count('token');
+      return { kind, name, token, consistency: fields.oneOf('consistency', consistencies) };
     }
     case 'events': {
-      const prefix = fields.text(nameCharsMax);
-      const index = fields.optionalCount();
-      const place = fields.count();
+      const prefix = fields.text('prefix', nameCharsMax);
+      const index = fields.optionalCount('index');
+      const place = fields.count('place');
       return { kind, prefix, after: index === undefined ? undefined : { index, place } };
     }
     case 'status':
       return { kind };
     case 'backup': {
-      const backup = fields.text(nonceCharsMax);
-      const from = fields.count();
-      return { kind, backup, from, consistency: fields.one(consistencies) };
+      const backup = fields.text('backup', nonceCharsMax);
+      const from = fields.count('from');
+      return { kind, backup, from, consistency: fields.oneOf('consistency', consistencies) };
     }
     case 'position': {
-      const session = fields.count();
-      const sequence = fields.count();
-      return { kind, session, sequence, consistency: fields.one(consistencies) };
+      const session = fields.count('session');
+      const sequence = fields.count('sequence');
+      return { kind, session, sequence, consistency: fields.oneOf('consistency', consistencies) };
     }
     default:
       return kind satisfies never;
@@ -220,65 +215,65 @@ const serverKinds = [
 ] as const;
 
 const readServer = (value: Value): ServerMessage => {
-  const fields = new TupleReader(value, 'message');
-  const kind = fields.one(serverKinds);
+  const fields = new MessageReader(value, 'message');
+  const kind = fields.oneOf('kind', serverKinds);
   const message = readServerBody(kind, fields);
   fields.end();
   return message;
 };
 
-const readServerBody = (kind: (typeof serverKinds)[number], fields: TupleReader): ServerMessage => {
+const readServerBody = (kind: (typeof serverKinds)[number], fields: MessageReader): ServerMessage => {
   switch (kind) {
     case 'opened': {
-      const id = fields.count();
-      return { kind, id, session: fields.count() };
+      const id = fields.count('id');
+      return { kind, id, session: fields.count('session') };
     }
     case 'failed': {
-      const id = fields.count();
-      const code = fields.one(failureCodes);
-      return { kind, id, failure: { code, text: fields.text() } };
+      const id = fields.count('id');
+      const code = fields.oneOf('code', failureCodes);
+      return { kind, id, failure: { code, text: fields.text('text') } };
     }
     case 'attached':
-      return { kind, session: fields.count() };
+      return { kind, session: fields.count('session') };
     case 'answer': {
-      const session = fields.count();
-      const sequence = fields.count();
-      return { kind, session, sequence, answer: readAnswer(fields.value()) };
+      const session = fields.count('session');
+      const sequence = fields.count('sequence');
+      return { kind, session, sequence, answer: readAnswer(fields.any()) };
     }
     case 'later': {
-      const session = fields.count();
-      return { kind, session, sequence: fields.count() };
+      const session = fields.count('session');
+      return { kind, session, sequence: fields.count('sequence') };
     }
     case 'beat': {
-      const session = fields.count();
-      return { kind, session, counter: fields.count() };
+      const session = fields.count('session');
+      return { kind, session, counter: fields.count('counter') };
     }
     case 'taken':
     case 'revoke': {
-      const session = fields.count();
-      const name = fields.text(nameCharsMax);
-      const token = fields.count();
+      const session = fields.count('session');
+      const name = fields.text('name', nameCharsMax);
+      const token = fields.count('token');
       const by = readOperatorAction(fields);
-      const isHandedOver = kind === 'taken' && fields.hasMore && fields.flag();
+      const isHandedOver = kind === 'taken' && fields.hasMore && fields.flag('isHandedOver');
       return { kind, session, taken: isHandedOver ? { name, token, by, isHandedOver } : { name, token, by } };
     }
     case 'contended': {
-      const session = fields.count();
+      const session = fields.count('session');
       return { kind, session, hold: readHold(fields) };
     }
     case 'ended': {
-      const session = fields.count();
-      const end = fields.one(ends);
+      const session = fields.count('session');
+      const end = fields.oneOf('end', ends);
       return fields.hasMore ? { kind, session, end, by: readOperatorAction(fields) } : { kind, session, end };
     }
     case 'result': {
-      const id = fields.count();
-      const json = fields.text();
-      return { kind, id, json, appliedIndex: fields.count() };
+      const id = fields.count('id');
+      const json = fields.text('json');
+      return { kind, id, json, appliedIndex: fields.count('appliedIndex') };
     }
     case 'replaced':
     case 'pong':
-      return { kind, id: fields.count() };
+      return { kind, id: fields.count('id') };
     case 'cluster':
       return { kind, view: readView(fields) };
     default:
@@ -286,27 +281,27 @@ const readServerBody = (kind: (typeof serverKinds)[number], fields: TupleReader)
   }
 };
 
-const readHold = (fields: TupleReader): HoldName => {
-  const name = fields.text(nameCharsMax);
-  return { name, token: fields.count() };
+const readHold = (fields: MessageReader): HoldName => {
+  const name = fields.text('name', nameCharsMax);
+  return { name, token: fields.count('token') };
 };
 
-const readOperatorAction = (fields: TupleReader): OperatorAction => {
-  const session = fields.count();
-  const actor = fields.text(nameCharsMax);
-  return { session, actor, reason: fields.text(nameCharsMax) };
+const readOperatorAction = (fields: MessageReader): OperatorAction => {
+  const session = fields.count('session');
+  const actor = fields.text('actor', nameCharsMax);
+  return { session, actor, reason: fields.text('reason', nameCharsMax) };
 };
 
-const readView = (fields: TupleReader): ClusterView => {
-  const nodeId = fields.text(nonceCharsMax);
-  const role = fields.one(roles);
-  const isReady = fields.flag();
-  const isDiskLow = fields.flag();
-  const leader = fields.optionalText(nonceCharsMax);
-  const members = fields.list(membersMax).map((value) => {
-    const member = new TupleReader(value, 'member');
-    const id = member.text(nonceCharsMax);
-    const address = member.text(addressCharsMax);
+const readView = (fields: MessageReader): ClusterView => {
+  const nodeId = fields.text('nodeId', nonceCharsMax);
+  const role = fields.oneOf('role', roles);
+  const isReady = fields.flag('isReady');
+  const isDiskLow = fields.flag('isDiskLow');
+  const leader = fields.optionalText('leader', nonceCharsMax);
+  const members = fields.list('members', membersMax).map((value) => {
+    const member = new MessageReader(value, 'member');
+    const id = member.text('id', nonceCharsMax);
+    const address = member.text('address', addressCharsMax);
     member.end();
     return { id, address };
   });

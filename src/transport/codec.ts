@@ -1,10 +1,10 @@
 import { Packr } from 'msgpackr';
+import type { Decoded } from '../messages/index.ts';
 import { defaultTransportLimits, type TransportLimits } from './limits.ts';
 import type { Value } from './transport.ts';
 import { validateMsgpack } from './validate-msgpack.ts';
 
-/** The result of decoding bytes from another process. `bad` describes the mistake. */
-export type Decoded<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly bad: string };
+export type { Decoded };
 
 /** The part of `TransportLimits` that decoders need. */
 export type CodecBounds = Pick<TransportLimits, 'messageBytesMax' | 'elementsMax' | 'depthMax'>;

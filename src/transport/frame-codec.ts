@@ -1,6 +1,6 @@
 import type { Message } from '../../raft/index.ts';
+import { isList } from '../messages/index.ts';
 import { type CodecBounds, type Decoded, decodeValue, encodeValue } from './codec.ts';
-import { isList } from './fields.ts';
 import { messageToValue, valueToMessage } from './message-codec.ts';
 import type { Packet, Value } from './transport.ts';
 

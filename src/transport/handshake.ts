@@ -1,6 +1,6 @@
+import { MessageReader, reading, refuse } from '../messages/index.ts';
 import { isAddress } from './address.ts';
 import { type CodecBounds, decodeValue, encodeValue } from './codec.ts';
-import { MessageReader, reading, refuse } from './fields.ts';
 import { printable } from './rate-limited-log.ts';
 import type { ClientHello, Hello, RefusalCode, Refused, ServerHello, Value } from './transport.ts';
 
@@ -70,7 +70,7 @@ function decode<T>(bytes: Uint8Array, role: Role, read: (fields: MessageReader) 
 
 function readGreeting<T>(value: Value, role: Role, read: (fields: MessageReader) => T): HandshakeMessage<T> {
   const fields = new MessageReader(value, 'greeting');
-  const tag = fields.text('tag', nameCharsMax);
+  const tag = fields.id('tag', nameCharsMax);
   if (tag === 'refused') return { kind: 'refused', refused: readRefusal(fields), byUs: false };
   if (tag !== 'hello') refuse('greeting: neither a hello nor a refusal');
   const version = fields.count('protocol');
@@ -79,7 +79,7 @@ function readGreeting<T>(value: Value, role: Role, read: (fields: MessageReader)
     const text = `this node speaks protocol ${protocolVersion}, the other one ${version}`;
     return { kind: 'refused', refused: { code: 'PROTOCOL', text }, byUs: true };
   }
-  const came = fields.text('role', nameCharsMax);
+  const came = fields.id('role', nameCharsMax);
   if (came !== role) refuse(`greeting: expected a ${role}, came a ${printable(came)}`);
   const hello = read(fields);
   fields.end();
@@ -88,13 +88,13 @@ function readGreeting<T>(value: Value, role: Role, read: (fields: MessageReader)
 
 function readPeerHello(fields: MessageReader): Hello {
   return {
-    clusterId: fields.optionalText('cluster id', nameCharsMax),
+    clusterId: fields.optionalId('cluster id', nameCharsMax),
     nodeId: readId(fields, 'node id'),
     incarnation: readIncarnation(fields),
     run: fields.count('run'),
-    boot: fields.text('boot', nameCharsMax),
+    boot: fields.id('boot', nameCharsMax),
     configIndex: fields.count('configuration index'),
-    membersHash: fields.text('hash of members', nameCharsMax, true),
+    membersHash: fields.text('hash of members', nameCharsMax),
     address: readAddress(fields),
     genesis: fields.list('genesis', genesisMembersMax).map(readGenesisMember),
   };
@@ -114,13 +114,13 @@ function readGenesisMember(value: Value): readonly [nodeId: string, incarnation:
  * clients will connect to them.
  */
 function readAddress(fields: MessageReader): string {
-  const address = fields.text('address', addressCharsMax, true);
+  const address = fields.text('address', addressCharsMax);
   return address === '' || isAddress(address) ? address : refuse('address is none: expected host:port or [ipv6]:port');
 }
 
 /** Ids appear in logs as they are. */
 function readId(fields: MessageReader, name: string): string {
-  const id = fields.text(name, nameCharsMax);
+  const id = fields.id(name, nameCharsMax);
   return id === printable(id) ? id : refuse(`${name} contains control characters`);
 }
 
@@ -131,15 +131,15 @@ function readIncarnation(fields: MessageReader): string {
 }
 
 function readClientHello(fields: MessageReader): ClientHello {
-  const clusterId = fields.optionalText('cluster id', nameCharsMax);
-  const label = fields.text('label', labelBytesMax, true);
+  const clusterId = fields.optionalId('cluster id', nameCharsMax);
+  const label = fields.text('label', labelBytesMax);
   if (Buffer.byteLength(label) > labelBytesMax) refuse(`label exceeds ${labelBytesMax} bytes`);
   return { clusterId, label, requireLeader: fields.flag('need of a leader') };
 }
 
 const readServerHello = (fields: MessageReader): ServerHello => ({
-  clusterId: fields.optionalText('cluster id', nameCharsMax),
-  nodeId: fields.text('node id', nameCharsMax),
+  clusterId: fields.optionalId('cluster id', nameCharsMax),
+  nodeId: fields.id('node id', nameCharsMax),
 });
 
 const refusalCodes: Readonly<Record<RefusalCode, RefusalCode>> = {
@@ -158,8 +158,8 @@ const refusalCodes: Readonly<Record<RefusalCode, RefusalCode>> = {
 };
 
 function readRefusal(fields: MessageReader): Refused {
-  const code = fields.text('code', nameCharsMax);
-  const text = printable(fields.text('text', textCharsMax, true));
+  const code = fields.id('code', nameCharsMax);
+  const text = printable(fields.text('text', textCharsMax));
   const known = Object.values(refusalCodes).find((candidate) => candidate === code);
   // A newer node may use codes that this version does not know. Its text is still reported.
   return known === undefined ? { code: 'PROTOCOL', text: `${printable(code)}: ${text}` } : { code: known, text };

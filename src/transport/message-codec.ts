@@ -1,7 +1,6 @@
 import type { Append, AppendReply, Entry, EntryKind, Message } from '../../raft/index.ts';
-import { type CodecBounds, type Decoded, decodeValue, encodeValue } from './codec.ts';
-import { MessageReader, reading, refuse } from './fields.ts';
-import { defaultTransportLimits } from './limits.ts';
+import { MessageReader, reading, refuse } from '../messages/index.ts';
+import type { Decoded } from './codec.ts';
 import type { Value } from './transport.ts';
 
 /** A member id is `<node id>@<incarnation>`. The handshake limits both parts. */
@@ -26,14 +25,6 @@ const entryKindCodes: Readonly<Record<EntryKind, number>> = { noop: 0, configura
 const entryKinds: readonly EntryKind[] = ['noop', 'configuration', 'commands'];
 
 /** Encodes a Raft message as `[kind, from, to, term, ...fields]`, with the fields in the order of `raft/message.ts`. */
-export const encodeMessage = (message: Message): Buffer => encodeValue(messageToValue(message));
-
-/** The inverse of `encodeMessage`. Every field is validated; see `valueToMessage`. Never throws. */
-export function decodeMessage(bytes: Uint8Array, bounds: CodecBounds = defaultTransportLimits): Decoded<Message> {
-  const decoded = decodeValue(bytes, bounds);
-  return decoded.ok ? valueToMessage(decoded.value) : decoded;
-}
-
 export function messageToValue(message: Message): Value {
   return [kindCodes[message.kind], message.from, message.to, message.term, ...bodyOf(message)];
 }
@@ -89,8 +80,8 @@ function readMessage(value: Value): Message {
   const fields = new MessageReader(value, 'message');
   const code = fields.count('kind');
   const read = readers[code] ?? refuse(`message: kind ${code} is not known`);
-  const from = fields.text('from', memberCharsMax);
-  const to = fields.text('to', memberCharsMax);
+  const from = fields.id('from', memberCharsMax);
+  const to = fields.id('to', memberCharsMax);
   const term = fields.count('term');
   const message = read({ from, to, term }, fields);
   fields.end();

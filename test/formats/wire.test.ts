@@ -13,7 +13,7 @@ import { decodeFrame, encodeFrames } from '../../src/transport/frame-codec.ts';
 import * as greeting from '../../src/transport/handshake.ts';
 import type { ClientHello, Hello, Refused, ServerHello, Value } from '../../src/transport/index.ts';
 import { defaultTransportLimits } from '../../src/transport/limits.ts';
-import { decodeMessage, encodeMessage } from '../../src/transport/message-codec.ts';
+import { decodeMessage, encodeMessage } from '../transport/single-message.ts';
 import { wireSamples } from './golden.ts';
 
 /** How this version writes and reads one kind of sample. */

@@ -6,10 +6,10 @@ import { type Clock, silentLogger, unpatchedTimers } from '../../src/platform/in
 import { clockOf } from '../../src/platform/system-clock.ts';
 import { NodeClock, VirtualTime } from '../../src/testing/index.ts';
 import { defaultTransportLimits } from '../../src/transport/limits.ts';
-import { encodeMessage } from '../../src/transport/message-codec.ts';
 import { accepted } from '../raft/messages.ts';
 import { leaderOver } from '../raft/node.ts';
 import { acquire } from '../table/table-harness.ts';
+import { encodeMessage } from '../transport/single-message.ts';
 
 const dayMs = 86_400_000;
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Entry, Message } from '../../raft/index.ts';
 import { decodeValue, encodeValue } from '../../src/transport/codec.ts';
 import type { Value } from '../../src/transport/index.ts';
-import { decodeMessage, encodeMessage } from '../../src/transport/message-codec.ts';
+import { decodeMessage, encodeMessage } from './single-message.ts';
 
 const count = fc.oneof(fc.nat(300), fc.maxSafeNat());
 const member = fc.string({ minLength: 1, maxLength: 40, unit: 'grapheme' });

@@ -1,6 +1,6 @@
 import { type Decoded, decodeValue, encodeValue } from '../../../src/transport/codec.ts';
 import type { Packet } from '../../../src/transport/index.ts';
-import { decodeMessage, encodeMessage } from '../../../src/transport/message-codec.ts';
+import { decodeMessage, encodeMessage } from '../../transport/single-message.ts';
 
 /** The stream on which a packet is sent. Packets on one stream keep their order. */
 export const streamOf = (packet: Packet | undefined): string =>

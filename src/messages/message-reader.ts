@@ -1,6 +1,8 @@
 import { types } from 'node:util';
-import type { Decoded } from './codec.ts';
-import type { Value } from './transport.ts';
+import type { Decoded, Value } from './value.ts';
+
+/** Long texts such as JSON can fill a whole message. */
+const textCharsMax = 4 * 1024 * 1024;
 
 /** A message has an invalid format. Thrown and caught only within the decoders. */
 class MalformedMessage extends Error {}
@@ -42,24 +44,40 @@ export class MessageReader {
   }
 
   optionalCount(name: string): number | undefined {
-    if (this.#values[this.#next] !== null) return this.count(name);
-    this.#next += 1;
-    return undefined;
+    return this.#skipsNull() ? undefined : this.count(name);
   }
 
-  /** A string of at most `charsMax` UTF-16 code units. It must not be empty unless `canBeEmpty` is set. */
-  text(name: string, charsMax: number, canBeEmpty = false): string {
+  /** A string of at most `charsMax` UTF-16 code units. */
+  text(name: string, charsMax: number = textCharsMax): string {
     const value = this.any();
-    if (typeof value !== 'string' || value.length > charsMax || (value === '' && !canBeEmpty)) {
-      return this.#refuse(name, `a string of ${canBeEmpty ? 0 : 1} to ${charsMax} characters`, value);
-    }
-    return value;
+    if (typeof value === 'string' && value.length <= charsMax) return value;
+    return this.#refuse(name, `a string of 0 to ${charsMax} characters`, value);
   }
 
   optionalText(name: string, charsMax: number): string | undefined {
-    if (this.#values[this.#next] !== null) return this.text(name, charsMax);
-    this.#next += 1;
-    return undefined;
+    return this.#skipsNull() ? undefined : this.text(name, charsMax);
+  }
+
+  /** Like `text`, but not empty. */
+  id(name: string, charsMax: number): string {
+    const value = this.any();
+    if (typeof value === 'string' && value !== '' && value.length <= charsMax) return value;
+    return this.#refuse(name, `a string of 1 to ${charsMax} characters`, value);
+  }
+
+  optionalId(name: string, charsMax: number): string | undefined {
+    return this.#skipsNull() ? undefined : this.id(name, charsMax);
+  }
+
+  /** Any finite number. */
+  number(name: string): number {
+    const value = this.any();
+    return typeof value === 'number' && Number.isFinite(value) ? value : this.#refuse(name, 'a number', value);
+  }
+
+  oneOf<T extends string>(name: string, known: readonly T[]): T {
+    const value = this.any();
+    return known.find((each) => each === value) ?? this.#refuse(name, `one of ${known.join(', ')}`, value);
   }
 
   flag(name: string): boolean {
@@ -86,10 +104,21 @@ export class MessageReader {
     return value;
   }
 
+  /** Whether an optional field follows. */
+  get hasMore(): boolean {
+    return this.#next < this.#values.length;
+  }
+
   end(): void {
     if (this.#next !== this.#values.length) {
       refuse(`${this.#what} has ${this.#values.length} fields, expected ${this.#next}`);
     }
+  }
+
+  #skipsNull(): boolean {
+    if (this.#values[this.#next] !== null) return false;
+    this.#next += 1;
+    return true;
   }
 
   #refuse(name: string, expected: string, came: Value): never {
