@@ -1,20 +1,6 @@
 import type { HoldStarted, MaxHoldExpired, TableEvent } from '../commands/index.ts';
 import type { Table } from '../table/index.ts';
-
-/**
- * Proposes the end of a hold whose maximum time has passed. `refused` is called if the command certainly did not enter
- * the log.
- */
-export type ProposeOverdue = (command: MaxHoldExpired, refused: () => void) => void;
-
-interface MaxHoldEntry {
-  readonly name: string;
-  readonly deadline: number;
-  readonly isProposed: boolean;
-}
-
-/** The most holds that are ended in one sweep, so that many that are due after an outage are spread out. */
-const overduePerSweepMax = 64;
+import { Countdowns, type ProposeEnd } from './countdowns.ts';
 
 /**
  * The leader's deadlines for holds with `maxHold`. It counts from when it executed the holder's report that the hold
@@ -23,12 +9,12 @@ const overduePerSweepMax = 64;
  */
 export class MaxHoldTimers {
   readonly #table: () => Table;
-  readonly #propose: ProposeOverdue;
+  readonly #propose: ProposeEnd<MaxHoldExpired>;
   /** By token. */
-  readonly #bounds = new Map<number, MaxHoldEntry>();
+  readonly #bounds = new Countdowns<number, MaxHoldExpired>();
   #leads = false;
 
-  constructor(table: () => Table, propose: ProposeOverdue) {
+  constructor(table: () => Table, propose: ProposeEnd<MaxHoldExpired>) {
     this.#table = table;
     this.#propose = propose;
   }
@@ -44,7 +30,7 @@ export class MaxHoldTimers {
 
   /** A holder reported that its hold has begun. Repeated reports have no effect. */
   begun({ name, token }: HoldStarted, now: number): void {
-    if (!this.#leads || this.#bounds.has(token)) return;
+    if (!this.#leads || this.#bounds.get(token) !== undefined) return;
     const holdMsMax = this.#table().views.boundOf(name, token);
     if (holdMsMax !== undefined) this.#count(token, name, now + holdMsMax);
   }
@@ -57,23 +43,14 @@ export class MaxHoldTimers {
   }
 
   heard(event: TableEvent): void {
-    if (this.#bounds.size === 0) return;
-    if (event.kind === 'released' || event.kind === 'lost') this.#bounds.delete(event.token);
+    if (this.#bounds.isEmpty) return;
+    if (event.kind === 'released' || event.kind === 'lost') this.#bounds.stop(event.token);
     else if (event.kind === 'converted' && event.had !== event.token) this.#renamed(event.had, event.token);
   }
 
   /** Ends the holds whose time has passed. Call it once per heartbeat interval. */
   sweep(now: number): void {
-    let room = overduePerSweepMax;
-    for (const [token, bound] of this.#bounds) {
-      if (room <= 0) return;
-      if (bound.deadline > now || bound.isProposed) continue;
-      room -= 1;
-      this.#bounds.set(token, { ...bound, isProposed: true });
-      this.#propose({ kind: 'overdue', name: bound.name, token }, () => {
-        if (this.#bounds.has(token)) this.#count(token, bound.name, bound.deadline);
-      });
-    }
+    this.#bounds.sweep(now, this.#propose);
   }
 
   /**
@@ -83,11 +60,11 @@ export class MaxHoldTimers {
   #renamed(had: number, token: number): void {
     const bound = this.#bounds.get(had);
     if (bound === undefined) return;
-    this.#bounds.delete(had);
-    this.#count(token, bound.name, bound.deadline);
+    this.#bounds.stop(had);
+    this.#count(token, bound.value.name, bound.deadline);
   }
 
   #count(token: number, name: string, deadline: number): void {
-    this.#bounds.set(token, { name, deadline, isProposed: false });
+    this.#bounds.start(token, { kind: 'overdue', name, token }, deadline);
   }
 }

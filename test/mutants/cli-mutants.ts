@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-const lockArguments = { in: 'src/cli/lock-kind.ts', killer: { tests: ['test/e2e/lock-arguments.test.ts'] } };
+const lockArguments = { in: 'splitWords', killer: { tests: ['test/e2e/lock-arguments.test.ts'] } };
 const scopes = { tests: ['test/testing/hazards.test.ts', 'test/api/composite.test.ts'] };
 
 /** Bugs of the program, and of what runs while something is held. */

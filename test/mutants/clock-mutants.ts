@@ -26,7 +26,7 @@ export const clockMutants: readonly Mutant[] = [
   {
     id: 'time-to-come-shown',
     guard: 'no time is shown that is later than the present',
-    in: 'src/table/table-reader.ts',
+    in: 'shown',
     find: 'Math.min(at - aheadMs, present);',
     plant: 'Math.max(at - aheadMs, Math.min(0, present));',
     killer: times,

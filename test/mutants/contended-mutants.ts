@@ -106,7 +106,7 @@ export const contendedMutants: readonly Mutant[] = [
   {
     id: 'contended-release-goes-on-watching',
     guard: 'a release ends the watch',
-    in: 'src/session/hold.ts',
+    in: 'Hold',
     find: '    this.#bound?.remove(this);\n    this.unwatch();\n',
     plant: '    this.#bound?.remove(this);\n',
     killer: handles,
@@ -122,7 +122,7 @@ export const contendedMutants: readonly Mutant[] = [
   {
     id: 'contended-upgrade-keeps-its-old-watch',
     guard: 'after an upgrade the hold is watched under its new token',
-    in: 'src/session/hold.ts',
+    in: 'Hold',
     find: '    if (isMoved) this.watch();\n',
     plant: '',
     killer: handles,

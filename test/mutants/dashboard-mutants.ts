@@ -40,7 +40,7 @@ export const dashboardMutants: readonly Mutant[] = [
   {
     id: 'dashboard-operates',
     guard: 'a page that is read-only changes nothing',
-    in: 'src/dashboard/ui-handler.ts',
+    in: 'Site',
     find: 'if (!this.#options.canOperate) {',
     plant: 'if (this.#options.canOperate === undefined) {',
     killer: requests,
@@ -48,7 +48,7 @@ export const dashboardMutants: readonly Mutant[] = [
   {
     id: 'dashboard-any-hold',
     guard: 'an operator releases only the hold that was shown',
-    in: 'src/dashboard/operations.ts',
+    in: 'operate',
     find: "provider.forceRelease(textIn(body, 'name'), { token: numberIn(body, 'token'), ...by })",
     plant: "provider.forceRelease(textIn(body, 'name'), { token: numberIn(body, 'token') > 0 ? undefined : 1, ...by })",
     killer: requests,

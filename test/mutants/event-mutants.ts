@@ -121,7 +121,7 @@ export const eventMutants: readonly Mutant[] = [
   {
     id: 'event-patience',
     guard: 'a poll without events gets an empty answer after a time limit',
-    in: 'src/node/event-polls.ts',
+    in: 'EventPolls',
     find: 'const patienceMs = 2_000;',
     plant: 'const patienceMs = 2_000_000;',
     killer: reading,
@@ -161,7 +161,7 @@ export const eventMutants: readonly Mutant[] = [
   {
     id: 'event-steps',
     guard: 'concurrent steps of an iterator run in order',
-    in: 'src/queries/reader.ts',
+    in: 'Reader',
     find: 'this.#last.then(() => this.#step())',
     plant: 'this.#step()',
     killer: reading,
@@ -169,7 +169,7 @@ export const eventMutants: readonly Mutant[] = [
   {
     id: 'event-abort-listener',
     guard: 'the listener is taken off the signal at the end',
-    in: 'src/queries/reader.ts',
+    in: 'Reader',
     find: '    this.#forgetSignal?.();\n',
     plant: '',
     killer: reading,

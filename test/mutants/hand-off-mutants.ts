@@ -73,7 +73,7 @@ export const handOffMutants: readonly Mutant[] = [
   {
     id: 'hand-off-forgets-those-who-wait',
     guard: 'callers queue again after a loss',
-    in: 'src/session/hold.ts',
+    in: 'Hold',
     find: '      this.#session.metrics.publishLoss(this, loss);\n      this.#sharing?.ended();\n',
     plant: '      this.#session.metrics.publishLoss(this, loss);\n',
     killer: queues,
@@ -97,7 +97,7 @@ export const handOffMutants: readonly Mutant[] = [
   {
     id: 'hand-off-between-owners',
     guard: 'the cluster compares the owners of all requests',
-    in: 'src/locks/acquire.ts',
+    in: 'acquire',
     find: 'localHandOff && waits && !isOwn',
     plant: 'localHandOff && waits',
     killer: options,

@@ -73,7 +73,7 @@ export const historyMutants: readonly Mutant[] = [
   {
     id: 'hold-keeps-old-token',
     guard: 'a handle goes on under the token of its upgrade',
-    in: 'src/session/hold.ts',
+    in: 'Hold',
     find: '    this.#mode = mode;\n    this.#token = token;\n    this.#session',
     plant: '    this.#mode = mode;\n    this.#session',
     killer: byHistory,

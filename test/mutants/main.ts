@@ -77,7 +77,8 @@ async function firstFailingSeed({ killer }: Pick<Mutant, 'killer'>, copy: Copy, 
   const seeds = killer.seeds ?? Number(values.seeds);
   if (seeds === 0) return '';
   const env = { HOLDFAST_SWARM_SEEDS: `${seeds}` };
-  const { failed } = await runTests(copy.path, ['test/sim/nodes/swarm.test.ts'], { only: 'in seeds', env, limitMs });
+  const selection = { only: 'in seeds', bail: true, env, limitMs };
+  const { failed } = await runTests(copy.path, ['test/sim/nodes/swarm.test.ts'], selection);
   const [first] = failed;
   if (first === undefined) return `not in ${seeds} seeds`;
   // Only a seed that violates a rule counts; whatever else went wrong has to be looked at.

@@ -4,7 +4,7 @@ export interface Mutant {
   readonly id: string;
   /** The safety check that it removes, as a sentence. */
   readonly guard: string;
-  /** The class, function or constant to change, or the path of a file if several have that name. */
+  /** The class, function or constant to change. Of several with that name, it is the one that has the text. */
   readonly in: string;
   /** Occurs exactly once in that file; `plant` replaces it. */
   readonly find: string;

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-const names = { in: 'src/transport/names.ts', killer: { tests: ['test/transport/names.test.ts'] } };
+const names = { in: 'Names', killer: { tests: ['test/transport/names.test.ts'] } };
 const workers = { tests: ['test/e2e/cluster-workers.test.ts'] };
 const hung = { tests: ['test/node/hung-node.test.ts', 'test/api/remote-gateway.test.ts'] };
 const bulk = { tests: ['test/transport/bulk.test.ts'] };

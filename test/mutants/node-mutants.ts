@@ -195,7 +195,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'held-by-timer',
     guard: '`isHeld` compares clocks at the moment of the call',
-    in: 'src/session/hold.ts',
+    in: 'Hold',
     find: 'const sure = this.#session.check();',
     plant: 'const sure = this.#session.isOpen;',
     killer: sessions,
@@ -211,7 +211,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'listener-before-loss',
     guard: 'all holds of a session are lost before the first listener hears of it',
-    in: 'src/session/session.ts',
+    in: 'Session',
     find: '    for (const hold of holds) hold.markLost(ending, true);\n',
     plant: "    for (const hold of holds) {\n      hold.markLost(ending, true);\n      hold.emit('lost');\n    }\n",
     killer: sessions,
@@ -227,7 +227,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'queued-is-settled',
     guard: 'a queued acquire stays open until it is granted or cancelled',
-    in: 'src/session/session.ts',
+    in: 'Session',
     find: "    if (answer.kind !== 'queued') {\n      this.#handlers.delete(sequence);\n      this.#sequences.settle(sequence);\n    }\n",
     plant:
       "    if (answer.kind !== 'queued') this.#handlers.delete(sequence);\n    this.#sequences.settle(sequence);\n",

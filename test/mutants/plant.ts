@@ -12,7 +12,7 @@ export function planted({ id, in: where, find, plant }: Mutation, source: string
 const declaration = /^(?:export )?(?:abstract )?(?:async )?(?:class|function\*?|const) (\w+)/gm;
 
 /** Finds the files of mutants below `root`. */
-export function mutantFiles(root: string): (mutant: Pick<Mutation, 'id' | 'in'>) => string {
+export function mutantFiles(root: string): (mutant: Pick<Mutation, 'id' | 'in' | 'find'>) => string {
   const files = new Map<string, string[]>();
   for (const folder of ['raft', 'storage', 'src']) {
     for (const entry of readdirSync(join(root, folder), { withFileTypes: true, recursive: true })) {
@@ -23,10 +23,12 @@ export function mutantFiles(root: string): (mutant: Pick<Mutation, 'id' | 'in'>)
       }
     }
   }
-  return ({ id, in: where }) => {
-    if (where.includes('/')) return join(root, where);
-    const [path, ...others] = files.get(where) ?? [];
+  return ({ id, in: where, find }) => {
+    const declaring = [...new Set(files.get(where))];
+    const fitting =
+      declaring.length > 1 ? declaring.filter((path) => readFileSync(path, 'utf8').includes(find)) : declaring;
+    const [path, ...others] = fitting;
     if (path !== undefined && others.length === 0) return path;
-    throw new Error(`mutant ${id}: ${where} is declared in ${others.length + (path === undefined ? 0 : 1)} files`);
+    throw new Error(`mutant ${id}: ${where} is declared in ${fitting.length} files that have its text`);
   };
 }

@@ -66,7 +66,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     id: 'deadline-without-timer',
     guard: 'a holder is told at its deadline, not at the next heartbeat or check',
-    in: 'src/session/session.ts',
+    in: 'Session',
     find: '    this.#armDeadline();\n    return hold;\n',
     plant: '    return hold;\n',
     killer: pool,
