@@ -65,7 +65,39 @@ export class Core {
     return this.#role?.due;
   }
 
-  /** The current state. */
+  get role(): CoreStatus['role'] {
+    return this.#role?.role ?? 'follower';
+  }
+
+  get term(): CoreStatus['term'] {
+    return this.#server.term;
+  }
+
+  get leader(): CoreStatus['leader'] {
+    return this.#role?.leader;
+  }
+
+  get leads(): CoreStatus['leads'] {
+    return this.#role?.opened !== undefined && this.#server.applied >= this.#role.opened;
+  }
+
+  get commitIndex(): CoreStatus['commitIndex'] {
+    return this.#server.commit;
+  }
+
+  get durableIndex(): CoreStatus['durableIndex'] {
+    return this.#server.durableIndex;
+  }
+
+  get configIndex(): CoreStatus['configIndex'] {
+    return this.#server.membership.effective.index;
+  }
+
+  get configuration(): CoreStatus['configuration'] {
+    return this.#server.membership.effective.configuration;
+  }
+
+  /** A copy of the current state. Code that runs for each request reads the single fields above instead. */
   get status(): CoreStatus {
     this.#status ??= this.#statusNow;
     return this.#status;
@@ -77,7 +109,7 @@ export class Core {
     const { index: configIndex, configuration } = membership.effective;
     return {
       self,
-      role: role?.role ?? 'follower',
+      role: this.role,
       term,
       leader: role?.leader,
       firstIndex: log.base.index + 1,
@@ -88,7 +120,7 @@ export class Core {
       logBytes: log.bytes,
       configIndex,
       configuration,
-      leads: role?.opened !== undefined && applied >= role.opened,
+      leads: this.leads,
       progress: role?.progress ?? [],
     };
   }

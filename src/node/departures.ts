@@ -13,7 +13,10 @@ export class Departures {
    * The nodes that have left since the last call. `unjudged` returns the peers that were accepted although this node could
    * not tell whether they are members.
    */
-  since({ configIndex, commitIndex, configuration }: CoreStatus, unjudged: () => readonly string[]): readonly string[] {
+  since(
+    { configIndex, commitIndex, configuration }: Pick<CoreStatus, 'configIndex' | 'commitIndex' | 'configuration'>,
+    unjudged: () => readonly string[],
+  ): readonly string[] {
     if (configIndex === this.#index || configIndex > commitIndex) return [];
     const former = new Set([...this.#nodeIds, ...unjudged()]);
     this.#index = configIndex;

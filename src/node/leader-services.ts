@@ -77,7 +77,7 @@ export class LeaderServices {
     this.#delayTimers = new LockDelayTimers(table, (command, refused) => this.#propose(command, refused));
     this.#raises = new RaiseRequests({
       ...{ table, levels: options.levels ?? knownLevels },
-      below: (level) => membersBelow(level, core.status.configuration, deps.members),
+      below: (level) => membersBelow(level, core.configuration, deps.members),
       propose: (command, refused) => this.#propose(command, refused),
       firstToken: () => (options.hasTimedTokens === true ? tokenFloor(options.clock.wall()) : 0),
       wake: () => deps.driver.wake(),
@@ -132,7 +132,7 @@ export class LeaderServices {
 
   /** Proposes commands in the next turn. If this node is not the leader, the receipt says so at once. */
   take(commands: readonly Command[], receipt: ReceiptHandler): void {
-    if (this.#deps.core.status.role !== 'leader') return receipt('try-there');
+    if (this.#deps.core.role !== 'leader') return receipt('try-there');
     const isLow = isDiskLow(this.#deps.options);
     const isSealed = this.#deps.table().isSealed || this.#beginnings.opensNoSession;
     const mustWait = (command: Command): boolean =>
@@ -163,7 +163,7 @@ export class LeaderServices {
 
   /** Changes the cluster itself, if this node leads. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
-    if (this.#deps.core.status.role !== 'leader') {
+    if (this.#deps.core.role !== 'leader') {
       return done({ ok: false, failure: { code: 'CONNECTION', text: 'the leader changed: try again' } });
     }
     switch (request.kind) {
@@ -188,7 +188,7 @@ export class LeaderServices {
 
   /** Within a turn, after everything else was gathered: proposes all commands, in one entry if they fit. */
   flushCommands(now: number): void {
-    this.#raises.propose(this.#deps.core.status, now);
+    this.#raises.propose(this.#deps.core, now);
     this.#proposals.flush(now, this.#beginnings.awaitsTokens ? ({ kind }) => kind === 'open' : undefined);
   }
 
@@ -205,7 +205,7 @@ export class LeaderServices {
     if (event.kind === 'session-ended') this.#deadlines.ended(event.session);
     this.#holdTimers.heard(event);
     if (event.kind === 'delayed') this.#delayTimers.heard(event, this.#clock.now());
-    if (this.#deps.core.status.leads) reportForce(event, this.#deps.options.logger);
+    if (this.#deps.core.leads) reportForce(event, this.#deps.options.logger);
   }
 
   executed(command: Command): void {
@@ -215,12 +215,12 @@ export class LeaderServices {
   }
 
   /** Call it at the end of each turn, with the resulting state. */
-  turnEnded(status: CoreStatus, applied: Configuration, now: number): void {
+  turnEnded(status: Pick<CoreStatus, 'role' | 'term' | 'leads'>, applied: Configuration, now: number): void {
     this.#deadlines.lead(status.leads, now);
     this.#holdTimers.lead(status.leads, now);
     this.#delayTimers.lead(status.leads, now);
     this.#replacements.settle(applied, status.role === 'leader');
-    this.#memberChanges.turnEnded(now);
+    this.#memberChanges.turnEnded(status.leads, now);
     this.#raises.turnEnded(status);
     if (status.leads) this.#beginnings.lead();
   }
@@ -248,7 +248,7 @@ export class LeaderServices {
   }
 
   get #present(): { readonly term: Term; readonly now: number } {
-    return { term: this.#deps.core.status.term, now: this.#clock.now() };
+    return { term: this.#deps.core.term, now: this.#clock.now() };
   }
 
   /** Passes a request to the core. Returns the id of its answer. */

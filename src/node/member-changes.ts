@@ -144,8 +144,7 @@ export class MemberChanges {
   }
 
   /** Call it at the end of each turn. */
-  turnEnded(now: number): void {
-    const { leads } = this.#deps.status();
+  turnEnded(leads: boolean, now: number): void {
     if (leads && !this.#led) this.#leadsSince = now;
     this.#led = leads;
     if (this.#open?.isPaused === false) this.#continue(now);

@@ -41,6 +41,7 @@ export class NodeLifecycle {
   readonly #pendingRequests: PendingRequests;
   readonly #queries: Queries;
   readonly #watches: ContentionWatches;
+  readonly #joined: (replica: Replica) => void;
   readonly #boot: string;
   #readyWaiters: Done[] = [];
   #phase: Phase = 'new';
@@ -55,7 +56,13 @@ export class NodeLifecycle {
   readonly #closeWaiters: (() => void)[] = [];
   #lostCluster: LostCluster | undefined;
 
-  constructor(options: RuntimeOptions, { pendingRequests, queries, watches }: RequestTrackers) {
+  /** `joined` is called once, when the node becomes a member. */
+  constructor(
+    options: RuntimeOptions,
+    { pendingRequests, queries, watches }: RequestTrackers,
+    joined: (replica: Replica) => void,
+  ) {
+    this.#joined = joined;
     this.#options = options;
     this.#pendingRequests = pendingRequests;
     this.#queries = queries;
@@ -74,11 +81,6 @@ export class NodeLifecycle {
 
   get members(): PeerRegistry | undefined {
     return this.#members;
-  }
-
-  /** Defined once the node is a member. */
-  get replica(): Replica | undefined {
-    return this.#replica;
   }
 
   /**
@@ -240,6 +242,7 @@ export class NodeLifecycle {
       table,
     );
     this.#phase = 'member';
+    this.#joined(this.#replica);
     const { nodeId: node, incarnation, run } = members.identity;
     this.#options.observer?.began(this.#replica.status, restored, run);
     const started = { kind: 'started', node, incarnation, run, boot: this.#boot } as const;
@@ -289,7 +292,7 @@ export class NodeLifecycle {
 
   /** A node that has only received a snapshot from before its admission was not a member yet. */
   get #wasMember(): boolean {
-    const { replica, members } = this;
+    const [replica, members] = [this.#replica, this.#members];
     if (replica === undefined || members === undefined) return false;
     const { nodeId, incarnation } = members.identity;
     const isIn = membersOf(replica.configuration.configuration).some(({ id }) => id === members.self);

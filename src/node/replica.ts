@@ -75,6 +75,7 @@ export class Replica {
   readonly #addressReports: AddressReports = new AddressReports();
   readonly #departures: Departures = new Departures();
   readonly roles: RoleReports;
+  /** As of the last change of leader, term or members. */
   #status: CoreStatus;
   #sweptAt = 0;
   /** A snapshot was received, and the core has not yet decided whether to install it. */
@@ -113,8 +114,7 @@ export class Replica {
     this.#driver = new Driver({ core: this.#core, store, transport, clock, timings, observer, handlers });
     this.#reads = new ReadBarriers(this.#core, restored.checkpoint.position.index);
     this.#leadership = new LeaderServices({
-      ...{ options, members, isFounder: deps.isFounder },
-      core: this.#core,
+      ...{ options, members, isFounder: deps.isFounder, core: this.#core },
       driver: this.#driver,
       reads: this.#reads,
       table: () => this.#applier.table,
@@ -134,7 +134,7 @@ export class Replica {
       options,
       store,
       transport,
-      term: () => this.#core.status.term,
+      term: () => this.#core.term,
       level: () => this.#applier.table.level,
       sent: (to, delivered) => this.#driver.feed({ kind: 'snapshot-sent', to, delivered }),
       received: (from, term, snapshot) => this.#snapshotReceived(from, term, snapshot),
@@ -147,7 +147,7 @@ export class Replica {
 
   /** The newest configuration in the log, committed or not. */
   get configuration(): ConfigurationAt {
-    const { configIndex, configuration } = this.#core.status;
+    const { configIndex, configuration } = this.#core;
     return { index: configIndex, configuration };
   }
 
@@ -161,7 +161,7 @@ export class Replica {
 
   /** Whether there is another voter that can become the leader. */
   get hasPeers(): boolean {
-    return this.#core.status.configuration.voters.length > 1;
+    return this.#core.configuration.voters.length > 1;
   }
 
   get applier(): Applier {
@@ -295,27 +295,27 @@ export class Replica {
       installed: (write) => this.#installation.load(write),
       proposalAnswered: (answer) => this.#leadership.answered(answer),
       readAnswered: (answer) => this.#reads.answered(answer),
-      sendSnapshot: (to) => this.#snapshots.send(to, this.#core.status.term),
+      sendSnapshot: (to) => this.#snapshots.send(to, this.#core.term),
       isAwaitedElsewhere: () => this.#deps.pendingRequests.takeAwaitedElsewhere(),
-      isIdle: () => this.#status.role === 'follower' && this.#deps.pendingRequests.isEmpty,
+      isIdle: () => this.#core.role === 'follower' && this.#deps.pendingRequests.isEmpty,
       turnEnded: (now) => this.#turnEnded(now),
       failed: (error) => this.#deps.failed(error),
     };
   }
 
   #turnBegins(now: number): void {
-    this.#dispatcher.carry(this.#core.status);
+    this.#dispatcher.carry(this.#core);
     this.#leadership.flushBeats(now);
     this.#deps.queries.flush(now, this.#reads, this.#applier);
     this.#leadership.flushCommands(now);
   }
 
   #turnEnded(now: number): void {
-    const status = this.#core.status;
-    const former = this.#status;
-    this.#status = status;
+    const [status, former] = [this.#core, this.#status];
+    const isOtherLeader = status.leader !== former.leader || status.term !== former.term;
+    if (isOtherLeader || status.configIndex !== former.configIndex) this.#status = this.#core.status;
     this.#leadership.turnEnded(status, this.#applier.head.configuration.configuration, now);
-    if (status.leader !== former.leader || status.term !== former.term) this.#leaderChanged(status);
+    if (isOtherLeader) this.#leaderChanged(this.#status);
     if (former.role === 'leader' && status.role !== 'leader') this.#snapshots.stopSending();
     if (this.#isUnjudged) this.#snapshots.judged(this.#installation.isUnderWay);
     this.#isUnjudged = false;
@@ -327,7 +327,7 @@ export class Replica {
     if (now - this.#sweptAt < this.#deps.options.timings.heartbeatInterval) return;
     this.#sweptAt = now;
     this.#leadership.sweep(now);
-    this.#reportAddresses(status, now);
+    this.#reportAddresses(this.#core.status, now);
     this.#forward.sendReceipts();
     this.#diskWatch.look();
     this.#deps.pendingRequests.retry(now);

@@ -50,7 +50,9 @@ export class Runtime implements Gateway {
   readonly #pendingRequests: PendingRequests;
   readonly #queries: Queries;
   readonly #watches: ContentionWatches;
-  readonly #life: NodeLifecycle;
+  readonly #lifecycle: NodeLifecycle;
+  /** Undefined until this node is a member. */
+  #replica: Replica | undefined;
 
   constructor(options: RuntimeOptions) {
     this.#options = options;
@@ -59,19 +61,18 @@ export class Runtime implements Gateway {
     this.#watches = new ContentionWatches({
       clock: options.clock,
       perSessionMax: options.limits.table.holdsPerSessionMax,
-      views: () => this.#life.replica?.applier.table.views,
+      views: () => this.#replica?.applier.table.views,
       listenerOf: (session) => this.#pendingRequests.listenerOf(session),
     });
-    this.#life = new NodeLifecycle(options, {
-      pendingRequests: this.#pendingRequests,
-      queries: this.#queries,
-      watches: this.#watches,
+    const trackers = { pendingRequests: this.#pendingRequests, queries: this.#queries, watches: this.#watches };
+    this.#lifecycle = new NodeLifecycle(options, trackers, (replica) => {
+      this.#replica = replica;
     });
   }
 
   /** Opens the store and joins the cluster. Also succeeds for blank and quarantined nodes; see `status`. */
   start(done: (outcome: StartOutcome) => void): void {
-    this.#life.start(done);
+    this.#lifecycle.start(done);
   }
 
   /**
@@ -79,12 +80,12 @@ export class Runtime implements Gateway {
    * already.
    */
   whenReady(done: (outcome: StartOutcome) => void): void {
-    this.#life.whenReady(done);
+    this.#lifecycle.whenReady(done);
   }
 
   /** Whether this node can serve: it is a member, has caught up with the cluster once, and knows a leader. */
   get isReady(): boolean {
-    return this.#life.isReady;
+    return this.#lifecycle.isReady;
   }
 
   /** Whether the disk has too little free space for new locks and sessions. */
@@ -94,7 +95,7 @@ export class Runtime implements Gateway {
 
   /** Milliseconds since the start of the current write to the log; 0 if there is none. */
   get writeMs(): number {
-    return this.#life.replica?.writeMs ?? 0;
+    return this.#replica?.writeMs ?? 0;
   }
 
   /**
@@ -102,11 +103,12 @@ export class Runtime implements Gateway {
    * sessions before.
    */
   stop({ deadlineMs }: { readonly deadlineMs: number }, done: () => void): void {
-    this.#life.stop(deadlineMs, done);
+    this.#lifecycle.stop(deadlineMs, done);
   }
 
   status(): NodeStatus {
-    const { phase, failure, members, replica } = this.#life;
+    const { phase, failure, members } = this.#lifecycle;
+    const replica = this.#replica;
     const table = replica?.applier.table;
     const status = statusOf({
       nodeId: this.#options.nodeId,
@@ -135,29 +137,29 @@ export class Runtime implements Gateway {
 
   /** Whether no session was ever opened in the cluster of this node, so that its data are worth nothing. */
   get isUnused(): boolean {
-    return this.#life.replica?.applier.table.hasHadSessions === false;
+    return this.#replica?.applier.table.hasHadSessions === false;
   }
 
   /** Why the cluster of this node cannot have the founders of its options. */
   get refusalOfFounders(): Failure | undefined {
     const { founders } = this.#options;
-    const { replica } = this.#life;
+    const replica = this.#replica;
     if (founders === undefined || replica === undefined) return undefined;
     return refusalOfFounders(founders, replica.applier.table, replica.configuration.configuration.voters);
   }
 
   /** The addresses of nodes of other clusters that this node has met lately. Only in a cluster with founders. */
   get otherClustersAt(): readonly string[] {
-    return this.#life.otherClustersAt;
+    return this.#lifecycle.otherClustersAt;
   }
 
   /** What the metrics of this node show at this moment. */
   figures(): NodeFigures {
-    return figuresOf({ options: this.#options, status: this.status(), replica: this.#life.replica });
+    return figuresOf({ options: this.#options, status: this.status(), replica: this.#replica });
   }
 
   #levelsOf(member: MemberId): LevelRange | undefined {
-    const { members } = this.#life;
+    const { members } = this.#lifecycle;
     if (member === members?.self) return this.#options.levels ?? knownLevels;
     const hello = members?.introductionOf(member);
     return hello && levelsOf(hello);
@@ -168,7 +170,7 @@ export class Runtime implements Gateway {
    * administrators.
    */
   digest(): { readonly appliedIndex: number; readonly digest: string } | undefined {
-    const applier = this.#life.replica?.applier;
+    const applier = this.#replica?.applier;
     if (applier === undefined) return undefined;
     return { appliedIndex: applier.head.position.index, digest: digestOf(applier.table) };
   }
@@ -177,13 +179,13 @@ export class Runtime implements Gateway {
     const failure = this.#unserved();
     if (failure !== undefined) return this.#soon(() => done({ ok: false, failure }));
     const { nonce, ttlMs, label, isHome } = request;
-    const identity = this.#life.members?.identity;
+    const identity = this.#lifecycle.members?.identity;
     // A node's own session must name its process. Otherwise it would not end when the node starts again.
     const notYet: Failure = { code: 'NOT_READY', text: 'this node is still opening its data' };
     if (isHome && identity === undefined) return this.#soon(() => done({ ok: false, failure: notYet }));
     const home = isHome && identity !== undefined ? homeOf(identity) : undefined;
     this.#pendingRequests.open({ kind: 'open', nonce, ttlMs, home, label }, listener, done);
-    this.#life.replica?.wake();
+    this.#replica?.wake();
   }
 
   /**
@@ -204,7 +206,7 @@ export class Runtime implements Gateway {
 
   submit(request: SessionRequest): void {
     this.#pendingRequests.submit(request);
-    this.#life.replica?.wake();
+    this.#replica?.wake();
   }
 
   forget(session: SessionId, sequence: Sequence): void {
@@ -212,12 +214,12 @@ export class Runtime implements Gateway {
   }
 
   beat(session: SessionId, counter: number): void {
-    this.#life.replica?.beat({ session, counter });
+    this.#replica?.beat({ session, counter });
   }
 
   end(session: SessionId): void {
     this.#pendingRequests.end(session);
-    this.#life.replica?.wake();
+    this.#replica?.wake();
   }
 
   watchHold(session: SessionId, hold: HoldName): void {
@@ -237,7 +239,7 @@ export class Runtime implements Gateway {
     if (failure !== undefined) return this.#soon(() => done({ ok: false, failure }));
     if (query.kind === 'events') return this.#readEvents(query, done);
     this.#queries.ask(query, done);
-    this.#life.replica?.wake();
+    this.#replica?.wake();
   }
 
   replace(nodeId: string, done: (outcome: AdminOutcome) => void): void {
@@ -249,7 +251,7 @@ export class Runtime implements Gateway {
   }
 
   #asMember(done: (outcome: AdminOutcome) => void, run: (replica: Replica) => void): void {
-    const replica = this.#life.replica;
+    const replica = this.#replica;
     const failure = this.#unserved();
     if (failure === undefined && replica !== undefined) return run(replica);
     const notYet: Failure = { code: 'NOT_READY', text: 'this node is blank: ask a member' };
@@ -261,7 +263,7 @@ export class Runtime implements Gateway {
    * `unknown` if this node's table does not have the session, or if the nonce is wrong; the client cannot tell which.
    */
   attach(session: SessionId, nonce: string, listener: SessionListener): SessionEnd | undefined {
-    const known = this.#life.replica?.applier.table.views.session(session);
+    const known = this.#replica?.applier.table.views.session(session);
     if (known === undefined || known.nonce !== nonce) return 'unknown';
     // The client registers its watches again on the new stream.
     this.#watches.dropAll(session);
@@ -271,7 +273,7 @@ export class Runtime implements Gateway {
 
   /** The revoked holds that a newly attached session has not acknowledged. Listeners only receive later revocations. */
   takenFrom(session: SessionId): readonly RevokedHold[] {
-    return this.#life.replica?.applier.table.views.takenFrom(session) ?? [];
+    return this.#replica?.applier.table.views.takenFrom(session) ?? [];
   }
 
   /** Has no effect if another listener was attached since. */
@@ -287,11 +289,11 @@ export class Runtime implements Gateway {
 
   /** Whether this node's table has an answer to the request already, including `queued`. */
   isKnown(session: SessionId, sequence: Sequence): boolean {
-    return this.#life.replica?.applier.table.views.answerOf(session, sequence) !== undefined;
+    return this.#replica?.applier.table.views.answerOf(session, sequence) !== undefined;
   }
 
   #readEvents(query: EventsQuery, done: (outcome: QueryOutcome) => void): void {
-    const history = this.#life.replica?.applier.history;
+    const history = this.#replica?.applier.history;
     if (history !== undefined) return this.#queries.events.ask(query, history, done);
     const failure: Failure = { code: 'NOT_READY', text: 'this node is blank: nothing has happened here yet' };
     this.#soon(() => done({ ok: false, failure }));
@@ -302,7 +304,7 @@ export class Runtime implements Gateway {
    * member.
    */
   #unserved(): Failure | undefined {
-    const { failure, phase } = this.#life;
+    const { failure, phase } = this.#lifecycle;
     if (failure !== undefined) return failure;
     return phase === 'new' ? { code: 'NOT_READY', text: 'this node was not started' } : undefined;
   }
