@@ -7,8 +7,8 @@ const lookMs = 2_000;
 export interface Watched {
   /** The real clock. */
   readonly clock: Clock;
-  /** The virtual time. */
-  readonly now: () => number;
+  /** Rises whenever virtual time passes or the cluster does something. */
+  readonly progress: () => number;
   /** Whether a call waits for the cluster. */
   readonly isWaiting: () => boolean;
   readonly warn: (text: string) => void;
@@ -20,7 +20,7 @@ export interface Watched {
  */
 export class StandstillWatch {
   readonly #watched: Watched;
-  /** The virtual time at which a call was waiting at the last look. */
+  /** The progress at which a call was waiting at the last look. */
   #waitingAt: number | undefined;
   #timer: Timer;
 
@@ -34,8 +34,8 @@ export class StandstillWatch {
   }
 
   #look(): void {
-    const { clock, now, isWaiting, warn } = this.#watched;
-    const waitingAt = isWaiting() ? now() : undefined;
+    const { clock, progress, isWaiting, warn } = this.#watched;
+    const waitingAt = isWaiting() ? progress() : undefined;
     if (waitingAt !== undefined && waitingAt === this.#waitingAt) {
       return warn(
         'a call waits for a test cluster, whose virtual time stands still: await it with cluster.settle(promise), or call ' +

@@ -51,7 +51,7 @@ export class TestCluster implements AsyncDisposable {
     if (time === 'real') return;
     this.#standstill = new StandstillWatch({
       clock: systemClock,
-      now: () => this.now,
+      progress: () => this.now + this.#pace.time.steps,
       isWaiting: () => [...this.#hosts.nodes, ...this.#hosts.clients].some((provider) => provider.isWaiting),
       warn: (text) => process.emitWarning(text, 'HoldfastWarning'),
     });

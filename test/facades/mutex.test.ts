@@ -170,10 +170,7 @@ describe('a mutex', () => {
     const [here, there] = pair();
     const release = await here.acquire();
     const warnings: unknown[] = [];
-    // On a busy machine, the test cluster may warn that its time stands still.
-    const listen = (warning: Error): void => {
-      if (warning.name !== 'HoldfastWarning') warnings.push(warning);
-    };
+    const listen = (warning: unknown): void => void warnings.push(warning);
     process.on('warning', listen);
     const waiting = Array.from({ length: 100 }, () => errorOf(there.acquire()));
     await whenWaiting(here, 100);

@@ -8,7 +8,7 @@ it('a test learns before its time limit that virtual time stands still while a c
   const warnings: string[] = [];
   let now = 0;
   let isWaiting = false;
-  new StandstillWatch({ clock, now: () => now, isWaiting: () => isWaiting, warn: (text) => warnings.push(text) });
+  new StandstillWatch({ clock, progress: () => now, isWaiting: () => isWaiting, warn: (text) => warnings.push(text) });
 
   clock.pass(60_000);
   isWaiting = true;
