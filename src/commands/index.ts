@@ -119,7 +119,6 @@ export { tokenFloor, tokensPerSecond } from './token-floor.ts';
 export type {
   Contention,
   Counts,
-  Hold,
   HolderView,
   ListQuery,
   LockSummary,

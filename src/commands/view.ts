@@ -111,15 +111,6 @@ export interface SessionRecord {
   readonly mark: Sequence;
 }
 
-/** A hold, as reported to its session. */
-export interface Hold {
-  readonly name: string;
-  readonly token: number;
-  /** The sequence of the acquire that created it. */
-  readonly sequence: Sequence;
-  readonly grantedAt: number;
-}
-
 /** A hold that was forcibly ended or taken over, as reported to its session. */
 export interface RevokedHold {
   readonly name: string;

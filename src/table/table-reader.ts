@@ -2,7 +2,6 @@ import {
   type Answer,
   type Contention,
   type Counts,
-  type Hold,
   type HoldName,
   type ListQuery,
   type LockSummary,
@@ -135,15 +134,6 @@ export class TableReader {
   /** All lock delays. Must be read before the next `apply`. */
   *delays(): Generator<{ readonly name: string; readonly token: number; readonly delayMs: number }, void> {
     for (const { lock, token, ms } of this.#state.delayed) yield { name: lock.name, token, delayMs: ms };
-  }
-
-  /** The holds of a session by ascending token; empty for an unknown session. Must be read before the next `apply`. */
-  *holdsOf(id: SessionId): Generator<Hold, void> {
-    const session = this.#state.sessions.get(id);
-    if (session === undefined) return;
-    for (const { lock, token, sequence, since } of session.holds.values()) {
-      yield { name: lock.name, token, sequence, grantedAt: since };
-    }
   }
 
   /** Revoked holds that the session has not released yet, by ascending token. Empty for an unknown session. */

@@ -148,20 +148,12 @@ describe('a view of sessions', () => {
     expect(JSON.stringify([views.sessions(), views.inspect('x'), views.list()])).not.toContain(nonceOf(1));
   });
 
-  it('finds it by nonce, and its holds by rising token', () => {
+  it('finds it by nonce', () => {
     const harness = new TableHarness();
     harness.open(1);
-    for (const [at, name] of ['c', 'a', 'b'].entries()) harness.ask(acquire([1, at + 1], name));
 
-    const { views } = harness.table;
-
-    expect(views.sessionOf(nonceOf(1))?.session).toBe(1);
-    expect([...views.holdsOf(1)].map(({ name, token, sequence }) => [name, token, sequence])).toEqual([
-      ['c', 1, 1],
-      ['a', 2, 2],
-      ['b', 3, 3],
-    ]);
-    expect([...views.holdsOf(2)]).toEqual([]);
+    expect(harness.table.views.sessionOf(nonceOf(1))?.session).toBe(1);
+    expect(harness.table.views.sessionOf(nonceOf(2))).toBeUndefined();
   });
 
   it('tells what a repetition would be answered, or that the sequence was never seen', () => {

@@ -130,7 +130,7 @@ describe('a guarded request', () => {
     expect([again, closed]).toEqual([stolen, { kind: 'session-closed' }]);
     expect(late).toEqual([fenced, fenced]);
     expect(harness.table.views.sessions().map(({ session }) => session)).toEqual([1, 3]);
-    expect([...harness.table.views.holdsOf(1)]).toMatchObject([{ name: 'x', token: 3 }]);
+    expect(harness.table.views.inspect('x')?.holders).toMatchObject([{ session: 1, token: 3 }]);
   });
 
   it('may be any request of a session but another guarded one, a write of a register included', () => {
