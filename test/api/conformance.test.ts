@@ -12,8 +12,7 @@ describe('in a cluster of three', () => {
   afterAll(() => cluster.stop());
 
   gatewayConformance('the leader', async () => ({ subject: cluster.leader, other: cluster.follower }));
-  // A follower of a test cluster runs all tests, in test/testing/conformance.test.ts.
-  gatewayConformance('a follower', async () => ({ subject: cluster.follower, other: cluster.leader }));
+  conformance('a follower', async () => ({ subject: cluster.follower, other: cluster.leader }));
   conformance('a remote client', async () => ({ subject: await cluster.connect(), other: cluster.follower }));
 });
 
