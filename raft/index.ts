@@ -1,3 +1,5 @@
+/** The Raft algorithm as a deterministic state machine without I/O. It replicates bytes and knows nothing of locks. */
+
 export * from './config.ts';
 export { ConfigurationError, decodeConfiguration, encodeConfiguration } from './config-codec.ts';
 export { Core } from './core.ts';

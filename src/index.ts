@@ -1,3 +1,5 @@
+/** The public interface of the package: nodes, clients, locks, elections and their errors. */
+
 export type { AccessRule, AccessRules } from './access/index.ts';
 export type { HolderView, LockSummary, LockView, SessionView, WaiterView } from './commands/index.ts';
 export type { ElectionView, Leaders, LedView, ObserveOptions, VacantView } from './election/index.ts';

@@ -1,3 +1,5 @@
+/** The data directory of a node: its identity, its log and its lock table, verified at each start. */
+
 export { chainOf } from './chain.ts';
 export { addChunk, noChunks } from './chunk.ts';
 export { copyDataDir } from './copy-data-dir.ts';

@@ -1,3 +1,5 @@
+/** Completion scripts for bash, zsh and fish, generated from the commands and flags of the program. */
+
 import type { Command } from 'commander';
 import { bashScript } from './bash.ts';
 import { treeOf } from './command-tree.ts';
