@@ -1,7 +1,10 @@
-import Fastify from 'fastify';
+import { EventEmitter, once } from 'node:events';
+import { request as httpRequest } from 'node:http';
+import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { holdfastPlugin } from '../../src/adapters/fastify.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
+import { quick, temporaryDirectory } from '../api/real-cluster.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -50,5 +53,113 @@ describe('a route with a lock', () => {
     await held.release();
     await app.close();
     expect(cluster.node('a').status().role).not.toBe('stopped');
+  });
+
+  it('never runs without it if it was declared before the plugin was loaded', async () => {
+    const app = Fastify();
+    const config = { lock: 'early' };
+    let runs = 0;
+    const handler = async (): Promise<number> => ++runs;
+    app.register((child, _options, done) => {
+      child.get('/child', { config }, handler);
+      done();
+    });
+    app.register(holdfastPlugin, { provider: cluster.node('a') });
+    app.get('/early', { config }, handler);
+    app.get('/free', async () => 'free');
+    app.register((child, _options, done) => {
+      child.get('/late', { config }, async (request) => request.lock?.name);
+      done();
+    });
+
+    for (const url of ['/early', '/child']) expect((await app.inject(url)).body).toContain('await app.register');
+    expect(runs).toBe(0);
+    expect([(await app.inject('/free')).body, (await app.inject('/late')).body]).toEqual(['free', 'early']);
+    expect((await app.inject({ method: 'HEAD', url: '/late' })).statusCode).toBe(200);
+    expect((await app.inject('/unknown')).statusCode).toBe(404);
+    await app.close();
+  });
+
+  it('answers when an async handler returns nothing', async () => {
+    const app = await application();
+    app.get('/', { config: { lock: 'empty' } }, async (_request, reply) => void reply.code(204));
+
+    expect((await app.inject('/')).statusCode).toBe(204);
+    expect((await app.holdfast.inspect('empty')).holders).toEqual([]);
+    await app.close();
+  });
+
+  it('does not run if the request was answered while it waited', async () => {
+    const app = await application();
+    const replies: FastifyReply[] = [];
+    let runs = 0;
+    app.addHook('preHandler', async (_request, reply) => void replies.push(reply));
+    app.get('/', { config: { lock: 'slow' } }, async () => ++runs);
+    const held = await cluster.node('b').acquireLock('slow');
+    const answer = fetch(await app.listen({ host: '127.0.0.1', port: 0 }));
+    await expect.poll(async () => (await app.holdfast.inspect('slow')).queue).toHaveLength(1);
+    void replies[0]?.code(504).send();
+    await answer;
+    await held.release();
+
+    await expect.poll(async () => (await app.holdfast.inspect('slow')).holders).toEqual([]);
+    expect(runs).toBe(0);
+    await app.close();
+  });
+
+  it('answers 400 if a parameter cannot be part of a name', async () => {
+    const app = await application();
+    app.get('/:id', { config: { lock: 'orders/:id' } }, async () => 'never');
+
+    expect((await app.inject('/%01')).statusCode).toBe(400);
+    await app.close();
+  });
+});
+
+describe('a handler whose client has disconnected', () => {
+  /** Returns the reply of a request that the handler has begun, and that its client has given up. */
+  async function abandoned(app: FastifyInstance, lock: string, handler: (reply: FastifyReply) => unknown) {
+    const calls = new EventEmitter();
+    app.get('/', { config: { lock } }, (_request, reply) => {
+      calls.emit('call', reply);
+      return handler(reply);
+    });
+    const request = httpRequest(await app.listen({ host: '127.0.0.1', port: 0 })).end();
+    const reply: FastifyReply = (await once(calls, 'call'))[0];
+    request.on('error', () => undefined).destroy();
+    await once(reply.raw, 'close');
+    await app.holdfast.inspect(lock);
+    return { reply };
+  }
+
+  const send = (reply: FastifyReply): void => void reply.send('done');
+
+  it.each([
+    ['has a callback', () => undefined, send],
+    ['returns its reply', async (reply: FastifyReply) => reply, send],
+    ['ends the raw response', () => undefined, (reply: FastifyReply) => void reply.raw.end()],
+  ])('holds the lock until it answers, if it %s', async (name, handler, answer) => {
+    const app = await application();
+    const { reply } = await abandoned(app, name, handler);
+
+    expect(await cluster.node('b').tryAcquireLock(name)).toBeNull();
+    answer(reply);
+    await expect.poll(async () => (await app.holdfast.inspect(name)).holders).toEqual([]);
+    await app.close();
+  });
+
+  it('can end its work when the application closes', async () => {
+    await using directory = await temporaryDirectory();
+    const app = Fastify();
+    await app.register(holdfastPlugin, { ...quick, dataDir: directory.path });
+    const work = new EventEmitter();
+    const { reply } = await abandoned(app, 'closing', () => once(work, 'end'));
+    const closing = app.close();
+    const probe = () => app.holdfast.tryAcquireLock('closing').catch((error: unknown) => error);
+    await expect.poll(probe).toMatchObject({ code: 'SHUTTING_DOWN' });
+
+    expect(reply.request.lock?.isHeld).toBe(true);
+    work.emit('end');
+    await closing;
   });
 });
