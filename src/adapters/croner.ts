@@ -18,10 +18,11 @@ export const oncePerTick =
   async (job) =>
     provider.oncePerTick(name, scheduledTime(job), work, options);
 
-/** Croner tells when the job started. Its earlier runs are those before a time, so one at the same millisecond is missing. */
+/** Croner tells when the job started, and its runs before a time. Version 10 ignores the milliseconds of that time. */
 function scheduledTime(job: Pick<Cron, 'currentRun' | 'previousRuns'>): Date {
   const startedAt = job.currentRun()?.getTime() ?? Date.now();
-  const [scheduled] = job.previousRuns(1, new Date(startedAt + 1));
+  const nextSecond = (Math.floor(startedAt / 1_000) + 1) * 1_000;
+  const [scheduled] = job.previousRuns(1, new Date(nextSecond));
   if (scheduled !== undefined) return scheduled;
   throw wrongType('oncePerTick needs a schedule that has had a time before now');
 }

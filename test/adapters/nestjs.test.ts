@@ -153,3 +153,18 @@ it('parameters are read from the source of a method', () => {
 
   expect(parameterNames(method)).toEqual(['_one', '_two', '', '']);
 });
+
+it('a job is found although it does not name the local time zone, as with NestJS 10', () => {
+  class Jobs {
+    report() {
+      return undefined;
+    }
+  }
+  decorate(Jobs.prototype, 'report', Cron('0 3 * * *'));
+  const job = new CronJob('0 3 * * *', () => undefined);
+  Reflect.deleteProperty(job.cronTime, 'timeZone');
+  const registry = { getCronJobs: () => new Map([['any', job]]) };
+  const scheduled = new Date(2026, 5, 5, 3).getTime();
+
+  expect(scheduledTimeOf(Jobs.prototype.report, registry, scheduled + 5)).toBe(scheduled);
+});

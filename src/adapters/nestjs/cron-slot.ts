@@ -51,9 +51,10 @@ function jobOf(options: CronMetadata, jobs: ReadonlyMap<string, CronJob>): CronJ
   if (name !== undefined) return jobs.get(name);
   const local = utcOffset === undefined ? Intl.DateTimeFormat().resolvedOptions().timeZone : undefined;
   const timeZone = options.timeZone ?? local;
+  // With NestJS 10, a job in local time has no zone.
   return [...jobs.values()].find(
     ({ cronTime: time }) =>
-      String(time.source) === String(cronTime) && time.timeZone === timeZone && time.utcOffset === utcOffset,
+      String(time.source) === String(cronTime) && (time.timeZone ?? local) === timeZone && time.utcOffset === utcOffset,
   );
 }
 
