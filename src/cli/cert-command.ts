@@ -50,25 +50,58 @@ export function makeClientCertificate(name: string, flags: CertificateFlags): vo
 
 /** The hosts in a certificate, which were checked when it was made. */
 function hostsIn(path: string): readonly string[] {
-  if (!existsSync(path)) return [];
-  const names = new X509Certificate(readFileSync(path)).subjectAltName?.split(', ') ?? [];
+  const names = certificatesIn(path)[0]?.subjectAltName?.split(', ') ?? [];
   return names.flatMap((name) => /^(?:DNS|IP Address):(.+)$/.exec(name)?.slice(1) ?? []);
 }
 
-function make({ name, names, purposes }: Wanted, { dir, days, renew, json }: CertificateFlags): void {
+/** Empty if the file is missing or damaged. */
+function certificatesIn(path: string): readonly X509Certificate[] {
+  try {
+    const blocks = readFileSync(path, 'utf8').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
+    return (blocks ?? []).map((block) => new X509Certificate(block));
+  } catch {
+    return [];
+  }
+}
+
+/** Renewing overwrites the key, so the new certificate must work where the former one did. */
+function checkRenewal({ name, names }: Wanted, dir: string): void {
+  const [former] = certificatesIn(join(dir, name, 'tls.crt'));
+  const wasNode = former?.subjectAltName?.includes('URI:holdfast:node:') === true;
+  const wasClient = former !== undefined && former.subjectAltName === undefined;
+  if (names.length === 0 ? wasNode : wasClient) {
+    const kind = wasNode ? 'node' : 'client';
+    throw usageFailure(`${join(dir, name)} belongs to a ${kind}: use "holdfast cert ${kind} ${name} --renew"`);
+  }
+  const [ca, trustFile] = [join(dir, 'ca.crt'), join(dir, name, 'ca.crt')];
+  const [authority] = certificatesIn(ca);
+  if (authority === undefined) {
+    throw usageFailure(`${dir}: --renew needs ca.crt and ca.key of the authority there: run it where you keep them`);
+  }
+  const trusted = certificatesIn(trustFile);
+  if (trusted.length > 0 && !trusted.some(({ publicKey }) => publicKey.equals(authority.publicKey))) {
+    throw usageFailure(
+      `${trustFile} does not have the authority ${ca}: first add it to ca.crt of all nodes and clients`,
+    );
+  }
+}
+
+function make(wanted: Wanted, { dir, days, renew, json }: CertificateFlags): void {
+  const { name, names, purposes } = wanted;
   const directory = join(dir, name);
   const isThere = existsSync(join(directory, 'tls.crt'));
   if (isThere && renew !== true) {
     throw usageFailure(`${directory}: there is a certificate already; replace it with --renew`);
   }
-  mkdirSync(dir, { recursive: true, mode: 0o700 });
+  if (isThere) checkRenewal(wanted, dir);
   const draft = draftIn(dir);
   try {
     const authority = authorityIn(dir);
     const [request, extensions] = [join(draft, 'request'), join(draft, 'extensions')];
     const section = names.length === 0 ? [] : ['subjectAltName=@names', '[names]', ...names];
     writeFileSync(extensions, [`extendedKeyUsage=${purposes}`, ...section, ''].join('\n'));
-    openssl('req', ...newKey, '-keyout', join(draft, 'tls.key'), '-out', request, '-subj', `/CN=${name}`);
+    const subject = `/CN=${name.replaceAll('+', '\\+')}`;
+    openssl('req', ...newKey, '-keyout', join(draft, 'tls.key'), '-out', request, '-subj', subject);
     const signed = ['-CA', authority.ca, '-CAkey', authority.key, '-CAcreateserial', '-extfile', extensions];
     openssl('x509', '-req', '-in', request, '-out', join(draft, 'tls.crt'), '-days', String(days), ...signed);
     copyFileSync(authority.ca, join(draft, 'ca.crt'));
@@ -87,9 +120,11 @@ function make({ name, names, purposes }: Wanted, { dir, days, renew, json }: Cer
 function draftIn(dir: string): string {
   const draft = join(dir, '.draft');
   try {
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
     mkdirSync(draft, { mode: 0o700 });
     return draft;
   } catch {
+    if (!existsSync(draft)) throw usageFailure(`--dir: expected a directory that this user can write, got ${dir}`);
     throw usageFailure(`${dir}: another holdfast cert is at work there; if not, remove ${draft}`);
   }
 }

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
@@ -41,4 +41,46 @@ it('--renew also makes a first certificate, but not of a node without hosts', ()
   makeClientCertificate('billing', { dir, days: 1, renew: true });
   expect(certificateOf('billing').subject).toBe('CN=billing');
   expect(() => makeNodeCertificate('a', [], { dir, days: 1, renew: true })).toThrow('hosts: expected names');
+});
+
+it('a certificate is not replaced by one of an authority that its owner does not trust', () => {
+  const flags = { dir, days: 1, renew: true };
+  makeNodeCertificate('a', ['10.0.0.1'], flags);
+  const former = certificateOf('a').fingerprint256;
+  for (const file of ['ca.crt', 'ca.key']) rmSync(join(dir, file));
+
+  expect(() => makeNodeCertificate('a', [], flags)).toThrow('--renew needs ca.crt and ca.key');
+  expect(existsSync(join(dir, 'ca.key'))).toBe(false);
+  makeClientCertificate('of-another-authority', flags);
+  expect(() => makeNodeCertificate('a', [], flags)).toThrow('does not have the authority');
+  expect(certificateOf('a').fingerprint256).toBe(former);
+
+  appendFileSync(join(dir, 'a', 'ca.crt'), readFileSync(join(dir, 'ca.crt')));
+  makeNodeCertificate('a', [], flags);
+  expect(certificateOf('a').verify(new X509Certificate(readFileSync(join(dir, 'ca.crt'))).publicKey)).toBe(true);
+});
+
+it('renewing turns no node into a client, and no client into a node', () => {
+  const flags = { dir, days: 1, renew: true };
+  makeNodeCertificate('a', ['10.0.0.1'], flags);
+  makeClientCertificate('billing', flags);
+
+  expect(() => makeClientCertificate('a', flags)).toThrow('holdfast cert node a --renew');
+  expect(() => makeNodeCertificate('billing', ['10.0.0.1'], flags)).toThrow('holdfast cert client billing --renew');
+});
+
+it('the name of a client can have a plus sign', () => {
+  makeClientCertificate('ops+ci@example.test', { dir, days: 1 });
+  expect(certificateOf('ops+ci@example.test').toLegacyObject().subject.CN).toBe('ops+ci@example.test');
+});
+
+it('a damaged certificate and a wrong directory are mistakes of usage', () => {
+  const flags = { dir, days: 1, renew: true };
+  makeNodeCertificate('a', ['10.0.0.1'], flags);
+  writeFileSync(join(dir, 'a', 'tls.crt'), 'damaged');
+
+  expect(() => makeNodeCertificate('a', [], flags)).toThrow('hosts: expected names');
+  expect(() => makeClientCertificate('x', { dir: join(dir, 'ca.crt'), days: 1 })).toThrow(
+    '--dir: expected a directory',
+  );
 });
