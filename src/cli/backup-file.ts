@@ -3,7 +3,8 @@ import { createReadStream } from 'node:fs';
 import { open, realpath, rename, stat, unlink } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { lineCharsMax } from '../backup/index.ts';
-import { CommandFailure, exitCodes, usageFailure } from './exit-codes.ts';
+import { decodedChunks } from '../files/index.ts';
+import { CommandFailure, codeOf, exitCodes, usageFailure } from './exit-codes.ts';
 
 /**
  * Writes the lines to a file that only its owner can read. They are written beside it and synced first, so a failure or
@@ -18,16 +19,32 @@ export async function writeBackupFile(path: string, lines: readonly string[]): P
     await syncDirectory(dirname(target));
   } catch (error) {
     await unlink(beside).catch(() => undefined);
-    throw new CommandFailure(exitCodes.output, `the backup was not written: ${messageOf(error)}`, { cause: error });
+    const reason = codeOf(error) === 'ENOENT' ? `the directory ${dirname(target)} does not exist` : messageOf(error);
+    throw new CommandFailure(exitCodes.output, `the backup was not written: ${reason}`, { cause: error });
   }
 }
 
-/** The lines of a file, without line feeds. */
+/**
+ * The lines of a backup as they were written. Editors, terminals and Windows change the encoding and the line ends of a
+ * copy, and add blank lines at its end. The checksum still covers all content.
+ */
 export async function* linesOfFile(path: string): AsyncGenerator<string, undefined> {
+  let blanks = 0;
+  for await (const found of rawLines(path)) {
+    const line = found.length > lineCharsMax ? found : found.trimEnd();
+    if (line === '') blanks += 1;
+    else {
+      for (; blanks > 0; blanks -= 1) yield '';
+      yield line;
+    }
+  }
+}
+
+async function* rawLines(path: string): AsyncGenerator<string, undefined> {
   let rest = '';
   try {
-    for await (const chunk of createReadStream(path, 'utf8')) {
-      const parts = `${rest}${String(chunk)}`.split('\n');
+    for await (const chunk of decodedChunks(createReadStream(path))) {
+      const parts = `${rest}${chunk}`.split('\n');
       rest = parts.pop() ?? '';
       yield* parts;
       // The reader of the lines refuses such a line, and names it.

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
+import { TextDecoder } from 'node:util';
 
 /** A file that people write cannot be read. The message names the file, the position and what was expected. */
 export class FileError extends Error {
@@ -39,6 +40,19 @@ export function textIn(bytes: Buffer, path: string): string {
     throw new FileError(`${path}: expected text in UTF-8, got ${encoding}; save the file as UTF-8`);
   }
   return (encoding === 'UTF-16LE' ? content : Buffer.from(content).swap16()).toString('utf16le');
+}
+
+/** Decodes a file in UTF-8 or UTF-16 piece by piece. Invalid bytes become U+FFFD, so the content needs a checksum. */
+export async function* decodedChunks(chunks: AsyncIterable<Buffer>): AsyncGenerator<string, undefined> {
+  let decoder: TextDecoder | undefined;
+  for await (const chunk of chunks) {
+    if (decoder === undefined) {
+      const { encoding } = encodingOf(chunk);
+      decoder = new TextDecoder(encoding === 'UTF-32' ? 'UTF-8' : encoding);
+    }
+    yield decoder.decode(chunk, { stream: true });
+  }
+  if (decoder !== undefined) yield decoder.decode();
 }
 
 interface Encoding {

@@ -1,0 +1,40 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { linesOfFile, writeBackupFile } from '../../src/cli/backup-file.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'holdfast-backup-file-'));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+async function linesIn(content: string | Buffer): Promise<readonly string[]> {
+  const path = join(folder, 'backup.jsonl');
+  writeFileSync(path, content);
+  const found: string[] = [];
+  for await (const line of linesOfFile(path)) found.push(line);
+  return found;
+}
+
+// Long enough for characters that are split between two reads.
+const lines = Array.from({ length: 40 }, (_, at) => JSON.stringify({ at, value: '日本🔒\u2028'.repeat(500) }));
+const plain = `${lines.join('\n')}\n`;
+const windows = `\uFEFF${plain.replaceAll('\n', '\r\n')}`;
+
+it.each([
+  ['without the last line end', plain.trimEnd()],
+  ['with blank lines at the end', `${plain}\n \r\n`],
+  ['with the byte-order mark and line ends of Windows', windows],
+  ['in UTF-16, as PowerShell writes it', Buffer.from(windows, 'utf16le')],
+  ['in UTF-16 of the other order', Buffer.from(windows, 'utf16le').swap16()],
+])('a copy of a backup has the same lines %s', async (_name, content) => {
+  expect(await linesIn(content)).toEqual(lines);
+});
+
+it('blank lines within a backup stay, so that errors name the right line', async () => {
+  expect(await linesIn('a\n\n\nb\n')).toEqual(['a', '', '', 'b']);
+});
+
+it('a missing directory is named, not the temporary file in it', async () => {
+  const missing = join(folder, 'missing');
+  await expect(writeBackupFile(join(missing, 'backup'), [])).rejects.toThrow(`the directory ${missing} does not exist`);
+});
