@@ -29,19 +29,24 @@ export interface ServeStyle {
   readonly json: boolean;
   /** For messages about wrong settings. */
   readonly nameOf: NameOf;
+  /** Logged before the node starts. */
+  readonly warnings: readonly string[];
 }
 
 /** Runs a node until a signal or a failure ends it, and returns the exit code. */
-export async function serve(settings: ServeSettings, { json, nameOf }: ServeStyle): Promise<number> {
+export async function serve(settings: ServeSettings, { json, nameOf, warnings }: ServeStyle): Promise<number> {
   const output = new LogOutput();
   try {
     if (process.stdout.isTTY && !json) {
       // A terminal can be paused by Ctrl+S. Writing through `output` does not wait for it.
       const log = new TerminalLog((text) => void output.stream.write(text), settings.logLevel);
+      for (const warning of warnings) log.warn({}, warning);
       return await serving(settings, { logger: log, tellPeople: (text) => log.tell(text), nameOf, isTerminal: true });
     }
     const tellPeople = json ? () => undefined : printError;
-    return await serving(settings, { logger: jsonLogger(settings, output), tellPeople, nameOf, isTerminal: false });
+    const logger = jsonLogger(settings, output);
+    for (const warning of warnings) logger.warn({}, warning);
+    return await serving(settings, { logger, tellPeople, nameOf, isTerminal: false });
   } finally {
     await output.end();
   }

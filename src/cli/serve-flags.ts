@@ -56,10 +56,13 @@ export function addServe(root: Command, end: End): void {
 }
 
 async function run(flags: ServeFlags): Promise<number> {
-  const { serveSettings, typedNames } = await import('./serve-settings.ts');
-  const settings = serveSettings(flags, process.env);
+  const { configFileOf, serveSettings, typedNames } = await import('./serve-settings.ts');
+  const file = configFileOf(flags, process.env);
+  const settings = serveSettings(flags, process.env, file);
+  const { serveWarnings } = await import('./serve-warnings.ts');
+  const warnings = serveWarnings(settings, file);
   const { serve } = await import('./serve-command.ts');
-  return await serve(settings, { json: flags.json === true, nameOf: typedNames(flags, process.env) });
+  return await serve(settings, { json: flags.json === true, nameOf: typedNames(flags, process.env, file), warnings });
 }
 
 /** The flags that say which cluster the node founds or joins, and how it leaves. */

@@ -193,13 +193,21 @@ type Checked = z.output<typeof schema>;
  * Combines all sources of settings. Flags have precedence over the environment, the environment over the configuration
  * file, and the file over the defaults.
  */
-export function serveSettings(flags: ServeFlags, environment: NodeJS.ProcessEnv): ServeSettings {
-  const path = flags.config ?? environment['HOLDFAST_CONFIG'];
-  const file = typeof path === 'string' ? fileAt(path) : undefined;
+export function serveSettings(
+  flags: ServeFlags,
+  environment: NodeJS.ProcessEnv,
+  file: ConfigFile | undefined = configFileOf(flags, environment),
+): ServeSettings {
   const layers = settingKeys.map((key) => layerOf(key, { flags, environment, file }));
   const checked = schema.safeParse(Object.fromEntries(layers.map(({ key, value }) => [key, value])));
   if (!checked.success) throw usageFailure(checked.error.issues.map((issue) => complaint(issue, layers)).join('\n'));
   return completed(checked.data);
+}
+
+/** Reads the configuration file, if one is named. It may be a pipe, which can be read only once. */
+export function configFileOf(flags: ServeFlags, environment: NodeJS.ProcessEnv): ConfigFile | undefined {
+  const path = flags.config ?? environment['HOLDFAST_CONFIG'];
+  return typeof path === 'string' ? fileAt(path) : undefined;
 }
 
 interface Layer {
@@ -222,9 +230,11 @@ function layerOf(key: SettingKey, { flags, environment, file }: Sources): Layer 
 }
 
 /** Returns the name by which the user has given a setting, or its flag if it has its default. */
-export function typedNames(flags: ServeFlags, environment: NodeJS.ProcessEnv): NameOf {
-  const path = flags.config ?? environment['HOLDFAST_CONFIG'];
-  const file = typeof path === 'string' ? fileAt(path) : undefined;
+export function typedNames(
+  flags: ServeFlags,
+  environment: NodeJS.ProcessEnv,
+  file: ConfigFile | undefined = configFileOf(flags, environment),
+): NameOf {
   return (option) => {
     const keys = settingKeys.filter((key) => key === option || (option === 'tls' && key.startsWith('tls')));
     const layers = keys.map((key) => layerOf(key, { flags, environment, file }));

@@ -12,6 +12,8 @@ import { FileError, placeIn, placeText, textIn } from './text-file.ts';
 /** A JSON object from a file, with the positions of its values. */
 export interface JsonFile {
   readonly value: Readonly<Record<string, unknown>>;
+  /** Says where a name first stands twice in an object, if any does. `value` has the last one. */
+  readonly repetition: string | undefined;
   /** Returns `FILE: line 3, column 5`, the start of the value at this path. */
   whereIs(path: readonly (string | number)[]): string;
 }
@@ -38,13 +40,14 @@ export function jsonIn(
   if (error !== undefined) throw new FileError(`${path}: cannot be read as a JSON ${what}: ${complaint(text, error)}`);
   const value: unknown = tree === undefined ? undefined : getNodeValue(tree);
   if (tree?.type !== 'object' || !isRecord(value)) throw new FileError(`${path}: expected a JSON object of settings`);
-  const repeated = isStrict ? repeatedName(tree) : undefined;
-  if (repeated !== undefined) {
-    const where = placeText(placeIn(text, repeated.offset));
-    throw new FileError(`${path}: ${where}: ${JSON.stringify(repeated.value)} is there twice`);
-  }
+  const repeated = repeatedName(tree);
+  const repetition =
+    repeated &&
+    `${path}: ${placeText(placeIn(text, repeated.offset))}: ${JSON.stringify(repeated.value)} is there twice`;
+  if (isStrict && repetition !== undefined) throw new FileError(repetition);
   return {
     value,
+    repetition,
     whereIs: (at) => `${path}: ${placeText(placeIn(text, findNodeAtLocation(tree, [...at])?.offset ?? 0))}`,
   };
 }

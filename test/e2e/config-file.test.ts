@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { serveSettings } from '../../src/cli/serve-settings.ts';
+import { configFileOf, serveSettings, typedNames } from '../../src/cli/serve-settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-config-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -64,6 +64,16 @@ describe('a configuration file', () => {
     ['that is empty', '', 'line 1, column 1: expected a value, got the end of the file'],
   ])('is refused with the place and the reason %s', (_name, content, message) => {
     expect(() => settingsOf(content)).toThrow(message);
+  });
+
+  it('is needed only once, so it can be a pipe', () => {
+    const flags = { config: path };
+    writeFileSync(path, plain);
+    const file = configFileOf(flags, {});
+    rmSync(path);
+
+    expect(serveSettings(flags, {}, file).sessionTtl).toBe(30_000);
+    expect(typedNames(flags, {}, file)('sessionTtl')).toContain('line 4');
   });
 
   it('cannot hide a setting behind the name of an object', () => {
