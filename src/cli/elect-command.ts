@@ -1,7 +1,7 @@
 import type { ElectionView, Leadership } from '../election/index.ts';
 import type { HoldfastClient } from '../provider/index.ts';
 import { type ClientFlags, connectWith } from './client.ts';
-import { CommandFailure, codeOf, exitCodes, messageFor, usageFailure } from './exit-codes.ts';
+import { CommandFailure, codeOf, exitCodes, inPlainWords, messageFor, usageFailure } from './exit-codes.ts';
 import { closeClient, graceOf, pollIntervalMs, Signals, signalCode } from './lock-command.ts';
 import { isReporting, outputTaken, print, printError, printJson, type ReportFlags } from './output.ts';
 import { SupervisedCommand, type SupervisedEnd } from './supervised-command.ts';
@@ -148,7 +148,9 @@ class ElectRunner {
       const { name, fencingToken } = leadership;
       printError(`leadership of ${JSON.stringify(name)} (token ${fencingToken}) was lost; the command was killed`);
     } else if (this.#code !== 0 && this.#signals.first === undefined) {
-      throw new TermFailure(end.kind === 'failed' ? end.text : `the command ended with exit code ${this.#code}`);
+      throw new TermFailure(
+        end.kind === 'failed' ? inPlainWords(end.text) : `the command ended with exit code ${this.#code}`,
+      );
     }
   }
 

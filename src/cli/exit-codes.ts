@@ -94,8 +94,16 @@ const fileErrors: ReadonlyMap<string, string> = new Map([
   ['ENOTDIR', 'lies below a file'],
 ]);
 
+/** Rewrites texts of the system and the library for users of the command line. */
+export const inPlainWords = (text: string): string =>
+  withPlainFileErrors(text)
+    .replace('EISDIR: illegal operation on a directory, read', 'it is a directory, not a file')
+    .replace(/^spawn (.+) ENOENT$/, 'the program "$1" was not found')
+    .replace(/^spawn (.+) EACCES$/, 'the program "$1" cannot be executed: check its permissions')
+    .replaceAll('connections: set the option tls', 'connections: use --tls-dir');
+
 /** Replaces the system's text about a file, such as `ENOENT: no such file or directory, open 'a.json'`. */
-const inPlainWords = (text: string): string =>
+const withPlainFileErrors = (text: string): string =>
   text.replace(
     /(?:(\S+): )?(E[A-Z]+): [a-z ]+(?:, \w+)? '([^']+)'/g,
     (whole, before: string | undefined, code, path) => {

@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { HoldfastClient } from '../provider/index.ts';
 import { type ClientFlags, connectWith } from './client.ts';
 import { clusterTrouble } from './cluster-trouble.ts';
-import { CommandFailure, codeOf, exitCodes, messageFor, usageFailure } from './exit-codes.ts';
+import { CommandFailure, codeOf, exitCodes, inPlainWords, messageFor, usageFailure } from './exit-codes.ts';
 import { acquireByKind, type Held, type KindFlags, locksOf, shown, shownLoss } from './lock-kind.ts';
 import { isReporting, printError, type ReportFlags } from './output.ts';
 import { SupervisedCommand, type SupervisedEnd } from './supervised-command.ts';
@@ -143,7 +143,7 @@ async function concluded(end: SupervisedEnd, handle: Held, tell: Tell): Promise<
   await released(handle, tell);
   switch (end.kind) {
     case 'failed':
-      printError(`${end.text}`);
+      printError(inPlainWords(end.text));
       return end.code === 'ENOENT' ? exitCodes.notFound : exitCodes.notExecutable;
     case 'unguarded':
       throw new CommandFailure(exitCodes.internal, 'the watchdog of the command ended first; the command was killed');

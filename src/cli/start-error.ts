@@ -16,9 +16,10 @@ function listenErrorText(error: unknown, settings: ServeSettings, nameOf: NameOf
   const address = settings[option] ?? '';
   const host = address.slice(0, address.lastIndexOf(':'));
   const other = `with ${nameOf(isDerived(option, settings) ? 'listen' : option)}`;
+  const origin = isDerived(option, settings) ? `, the health port for ${settings.listen},` : '';
   switch (cause.code) {
     case 'EADDRINUSE':
-      return `${address} is in use: stop the process that listens there, or choose another port ${other}`;
+      return `${address}${origin} is in use: stop the process that listens there, or choose another port ${other}`;
     case 'EADDRNOTAVAIL':
       return `${host} is not an address of this machine: choose one that it has ${other}, and what others use with --advertise`;
     case 'EACCES':

@@ -8,6 +8,15 @@ it.each([
     'tls: a b/tls.key cannot be opened: this user has no permission',
   ],
   ["journal: EIO: i/o error, write '/x'", "journal: EIO: i/o error, write '/x'"],
+  ['certs: EISDIR: illegal operation on a directory, read', 'certs: it is a directory, not a file'],
+  ['spawn ./a b ENOENT', 'the program "./a b" was not found'],
+  ['spawn ./job.sh EACCES', 'the program "./job.sh" cannot be executed: check its permissions'],
 ])('a message says in plain words what is wrong with a file: %s', (text, shown) => {
   expect(messageFor(new CommandFailure(64, text))).toBe(shown);
+});
+
+it('advice to encrypt names the flag, not the option of the library', () => {
+  expect(messageFor(new CommandFailure(77, 'only encrypted connections: set the option tls'))).toBe(
+    'only encrypted connections: use --tls-dir',
+  );
 });
