@@ -136,6 +136,14 @@ export const networkMutants: readonly Mutant[] = [
     killer: bulk,
   },
   {
+    id: 'bulk-foreign-authority',
+    guard: 'no environment variable turns off the check of the certificate',
+    in: 'OutboundBulk',
+    find: '      rejectUnauthorized: true,\n',
+    plant: '',
+    killer: { tests: ['test/security/tls.test.ts'] },
+  },
+  {
     id: 'bulk-foreign-name',
     guard: 'a member cannot append in the name of another',
     in: 'BulkChannel',

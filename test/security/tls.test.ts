@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { type ConnectOptions, Holdfast, type HoldfastOptions } from '../../src/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
 import { bulkProtocol } from '../../src/transport/bulk/protocol.ts';
@@ -189,6 +189,24 @@ async function interceptor(port: number, impostor: number, isPassedOn = isCheck)
   const address = typeof bound === 'object' && bound !== null ? `127.0.0.1:${bound.port}` : '';
   return { address, hasAnswered: (times: number) => answered.until(() => count >= times) };
 }
+
+it('A certificate of another authority gets no log entries, even if the process accepts it elsewhere', async () => {
+  vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0');
+  open.push(async () => vi.unstubAllEnvs());
+  const a = await new TestNode('a', { tls: tlsOf({ directory: directoryOf('a') }) }).start();
+  const b = await new TestNode('b', { tls: tlsOf({ directory: directoryOf('b') }) }).start();
+  const foreign = tlsOf(stranger.issue('a', { names: ['URI:holdfast:node:a', ...local] }));
+  const impostor = await new TestNode('a', { tls: foreign }).start();
+  for (const { transport } of [a, b, impostor]) open.push(() => transport.close());
+  const { address } = await interceptor(a.port, impostor.port, (first) => !first.includes(bulkProtocol));
+
+  b.transport.setPeers([{ nodeId: 'a', address }]);
+  await b.until(() => b.ups.length > 0 && b.warnings.length > 0);
+
+  // The impostor would refuse an introduction, so it has not got one.
+  expect(impostor.warnings.map(({ kind }) => kind)).not.toContain('refused:UNAUTHENTICATED');
+  expect(b.warnings).toMatchObject([{ kind: 'bulk', text: expect.stringContaining('certificate') }]);
+});
 
 describe('Somebody on the way with a server certificate of the same authority', () => {
   const between = async (clients?: ClientAcceptor, isPassedOn = isCheck) => {

@@ -73,6 +73,8 @@ export class OutboundBulk {
     const { context } = this.#context.security.tls?.certificates() ?? tls.certificates;
     const socket = connectTls({
       ...{ host, port, secureContext: context, ALPNProtocols: [bulkProtocol] },
+      // The default depends on NODE_TLS_REJECT_UNAUTHORIZED, which an application may set for other connections.
+      rejectUnauthorized: true,
       // The names are checked below, with rules that depend on who is expected there.
       checkServerIdentity: () => undefined,
     });
