@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
+import { frameOf } from '../../src/transport/bulk/frames.ts';
 import { encodeValue } from '../../src/transport/codec.ts';
 import { encodeFrames } from '../../src/transport/frame-codec.ts';
 import type { Packet } from '../../src/transport/index.ts';
@@ -97,14 +98,27 @@ describe('a bulk connection', () => {
   });
 
   it('is judged like any other stream', async () => {
-    const a = await start('a', { judge: () => ({ code: 'UNKNOWN_MEMBER', text: 'who is that?' }) });
-    const c = new TestNode('c');
+    const [a, c] = [await start('a'), new TestNode('c')];
+    await stream(a, c, 'Control');
+    a.judging = () => ({ code: 'UNKNOWN_MEMBER', text: 'who is that?' });
 
     const bulk = opened(new BulkStranger(a)).introduce(c.hello());
     await bulk.ended();
 
-    expect(bulk.frames.map(({ kind }) => kind)).toEqual(['greeting']);
-    expect(a.received).toEqual([]);
+    expect(bulk.frames.map(({ body }) => body)).toEqual([encodeValue(['refused', 'UNKNOWN_MEMBER', 'who is that?'])]);
+  });
+
+  it('that was refused cannot introduce itself again', async () => {
+    const [a, c] = [await start('a'), new TestNode('c')];
+    await stream(a, c, 'Control');
+    const judged: unknown[] = [];
+    a.judging = (hello) => void judged.push(hello);
+    const hellos = [{ ...c.hello(), boot: 'b2' }, c.hello()];
+    const frames = hellos.map((hello) => frameOf('greeting', encodeValue(helloTuple(hello))));
+
+    await opened(new BulkStranger(a)).sayBytes(Buffer.concat(frames)).ended();
+
+    expect(judged).toEqual([]);
   });
 
   it('carries messages only in the name of its peer', async () => {
@@ -128,11 +142,12 @@ describe('a bulk connection', () => {
   ] as const)('that carries %s is closed, and the control stream goes on', async (_, kind, body) => {
     const a = await start('a');
     const c = new TestNode('c');
-    const control = opened(new Stranger(a.address, peerPath('Control'))).say(helloTuple(c.hello()));
-    const bulk = await accepted(a, c);
+    const control = await stream(a, c, 'Control');
+    const bulk = opened(new BulkStranger(a)).introduce(c.hello());
 
     await bulk.say(kind, body).ended();
     control.say([[6, c.member, a.member, 3, 7, 9]]);
+    await a.until(() => a.messages('heartbeat').length > 0);
 
     expect(a.warnings).toMatchObject([{ kind: 'bad-input', peer: c.member }]);
   });
@@ -184,7 +199,7 @@ describe('a bulk connection', () => {
   });
 
   it('that a firewall swallows does not delay the start', async () => {
-    const [a, b] = [await start('a', { timing: { hello: 60_000 } }), await start('b')];
+    const [a, b] = [await start('a', { timing: { hello: 60_000, bulkPatience: 0 } }), await start('b')];
     const swallows = (connection: ProxiedConnection): void => {
       if (connection.kind === 'bulk') connection.hold('up', 'down');
     };
@@ -238,10 +253,10 @@ describe('a bulk connection', () => {
   });
 
   it('that is blocked by a firewall is replaced by gRPC, and tried again later', async () => {
-    const [a, b] = [await start('a', { timing: { bulkRetryMin: 100 } }), await start('b')];
-    let refused = 0;
+    const [a, b] = [await start('a', { timing: { bulkRetryMin: 20, bulkRetryMax: 20 } }), await start('b')];
+    let isBlocked = true;
     const firewall = (connection: ProxiedConnection): void => {
-      if (connection.kind === 'bulk' && ++refused <= 3) connection.cut();
+      if (connection.kind === 'bulk' && isBlocked) connection.cut();
     };
     const proxy = opened(new ConnectionProxy(b.port, firewall));
     a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
@@ -249,12 +264,12 @@ describe('a bulk connection', () => {
 
     a.transport.send(b.member, [append(a, b, 1, 10)]);
     await b.until(() => b.received.length > 0);
-    const before = refused;
-    await expect.poll(() => refused > 3 && proxy.connections.length, { timeout: 10_000 }).toBe(2);
+    isBlocked = false;
+    const kinds = (): unknown => proxy.connections.map(({ kind }) => kind).toSorted();
+    await expect.poll(kinds, { timeout: 10_000 }).toEqual(['bulk', 'http2']);
     a.transport.send(b.member, [append(a, b, 2, 10)]);
     await b.until(() => b.received.length > 1);
 
-    expect(before).toBeLessThan(3);
     expect(a.downs).toEqual([]);
     expect(a.warnings).toMatchObject([{ kind: 'bulk', peer: 'b' }]);
   });

@@ -56,6 +56,7 @@ export class InboundBulk implements PeerStream {
   }
 
   #greet(bytes: Buffer, levels: LevelRange | undefined): void {
+    if (this.#isClosed) return;
     const greeting = greetPeer(bytes, levels, this.#context, this.#events);
     if (greeting.kind === 'bad') {
       this.#context.notices.warn('bad-input', this.#host, `bulk connection closed: ${greeting.bad}`);
