@@ -10,7 +10,6 @@ export * from './log-write.ts';
 export { incarnationOf, memberId, nodeIdOf } from './member-id.ts';
 export type { MemberChange } from './membership-change.ts';
 export * from './message.ts';
-export { commitNotice } from './message.ts';
 export * from './options.ts';
 export * from './status.ts';
 export * from './types.ts';

@@ -77,13 +77,6 @@ export class ProxiedCluster {
     return new ProxiedCluster(directory, proxies, nodes, faults);
   }
 
-  /** The node that leads the newest term. */
-  get leader(): (typeof nodeIds)[number] | undefined {
-    const leaders = this.nodes.map((node) => node.status()).filter(({ role }) => role === 'leader');
-    const newest = leaders.toSorted((one, other) => other.term - one.term)[0];
-    return nodeIds.find((nodeId) => nodeId === newest?.nodeId);
-  }
-
   /** Resolves when all faults have ended. */
   async suffer(faults: readonly Fault[]): Promise<void> {
     const passed = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

@@ -46,6 +46,7 @@ export function probeTls(address: Address, options: TlsProbeOptions, done: (outc
     ALPNProtocols: [probeProtocol],
     // TLS does not allow an IP address as the name of a server.
     ...(isIP(host) === 0 ? { servername: host } : {}),
+    rejectUnauthorized: true,
     checkServerIdentity: () => undefined,
   });
   const timer = clock.after(limitMs, () => fail({ kind: 'plaintext', text: `no TLS handshake within ${limitMs} ms` }));
