@@ -26,7 +26,7 @@ async function copy(layout: Layout, to: string): Promise<string> {
   const lock = await lockDirectory(layout);
   try {
     for (const { name } of await readdir(layout.root, { withFileTypes: true })) {
-      if (/^(identity\.json|watermark\.[ab]|log|table-\d+)$/.test(name))
+      if (/^(identity\.json|watermark\.[ab]|log|segments|table-\d+)$/.test(name))
         await copyAll(join(layout.root, name), join(to, name));
     }
     // The node is quarantined while this file exists, so its copy must be, too.

@@ -10,7 +10,10 @@ export interface Layout {
   readonly root: string;
   readonly identity: string;
   readonly watermarks: readonly [string, string];
+  /** The log in LevelDB. */
   readonly log: string;
+  /** The log in segments. The identity says which of the two is in force. */
+  readonly segments: string;
   readonly quarantine: string;
   /** Contains the reason why this node was quarantined. The node stays quarantined while the file exists. */
   readonly verdict: string;
@@ -28,6 +31,7 @@ export function layoutOf(dataDir: string): Layout {
     identity: join(root, 'identity.json'),
     watermarks: [join(root, 'watermark.a'), join(root, 'watermark.b')],
     log: join(root, 'log'),
+    segments: join(root, 'segments'),
     quarantine,
     verdict: join(quarantine, 'verdict.json'),
     lock: join(root, 'lock'),
@@ -50,7 +54,7 @@ const othersWrite = 0o002;
 
 /** Names that may exist in a directory before a node uses it. */
 const harmless = /^(\..*|lost\+found|lock|quarantine)$/;
-const ours = /^(identity\.json.*|watermark\.[ab]|log|table-\d+)$/;
+const ours = /^(identity\.json.*|watermark\.[ab]|log|segments|table-\d+)$/;
 /** Names that only this package creates. `log`, in contrast, also exists in /var. */
 const oursAlone = /^(identity\.json|watermark\.[ab])$/;
 

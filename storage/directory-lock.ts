@@ -55,7 +55,7 @@ export async function lockDirectory(layout: Layout): Promise<DirectoryLock> {
   try {
     claim = await claimInProcess(layout);
     await refuseBesideOwner(layout, claim);
-    const held = { database: await openLock(layout), claim };
+    const held = { database: await openLock(layout.lock), claim };
     await recordOwner(held);
     return { close: () => release(held).finally(() => opened.delete(key)) };
   } catch (error) {
@@ -127,14 +127,15 @@ async function recordOwner({ database, claim }: { database: Database; claim: Des
   }
 }
 
-async function openLock(layout: Layout): Promise<Database> {
+/** Takes a file lock of the operating system, by opening an empty database at `path`. */
+export async function openLock(path: string): Promise<Database> {
   const options = { ...defaultDatabaseOptions, create: true };
   try {
-    return await openDatabase(layout.lock, options);
+    return await openDatabase(path, options);
   } catch (error) {
     if (!(error instanceof StorageError) || error.code !== 'CORRUPT_STORAGE') throw error;
-    await emptyLock(layout);
-    return openDatabase(layout.lock, options);
+    await emptyLock(path);
+    return openDatabase(path, options);
   }
 }
 
@@ -142,7 +143,7 @@ async function openLock(layout: Layout): Promise<Database> {
  * Nothing is ever stored in this database, so it can be replaced without loss if it is damaged. The locked file itself
  * stays: another process may have it since, and a new file of that name would be a second lock.
  */
-async function emptyLock({ lock }: Layout): Promise<void> {
+async function emptyLock(lock: string): Promise<void> {
   const names = (await readdir(lock)).filter((name) => name !== 'LOCK');
   await Promise.all(names.map((name) => rm(join(lock, name), { recursive: true, force: true })));
 }

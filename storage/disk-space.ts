@@ -41,7 +41,7 @@ export class DiskSpace {
     if (!this.#isAsking && now - this.#askedAt >= freshMs) {
       this.#askedAt = now;
       this.#isAsking = true;
-      void this.#ask().then((bytes) => {
+      void this.measure().then((bytes) => {
         this.#bytes = bytes;
         this.#isAsking = false;
       });
@@ -49,7 +49,8 @@ export class DiskSpace {
     return this.#bytes;
   }
 
-  async #ask(): Promise<number | undefined> {
+  /** Queries the free bytes at once; undefined if the number is unknown. */
+  async measure(): Promise<number | undefined> {
     try {
       const found = await this.#source.blocks(this.#path);
       this.#unit ??= unitOf(found) ?? (await this.#unitFrom(found.blocks));

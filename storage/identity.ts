@@ -4,10 +4,12 @@ import { corrupt, StorageError } from './errors.ts';
 import type { Identity } from './store.ts';
 
 const identityFormat = 1;
-/** The format of unreleased builds that kept the log in segment files. It must not be reused: the next format is 3. */
+/** The format of unreleased builds with another kind of segment files. It must not be reused. */
 const segmentFormat = 2;
 /** Has a level. Data of the first level keeps format 1, so that release 0.1.0 can open it. */
 const levelFormat = 3;
+/** Has a level, and names the log that is in force. */
+const namedLogFormat = 4;
 
 /**
  * Reads the identity of the directory; undefined if the directory is empty. Throws if the identity is damaged or
@@ -38,23 +40,26 @@ const newer = (found: string): StorageError =>
 
 /** The identity is durable when the promise resolves. */
 export async function writeIdentity(layout: Layout, identity: Identity): Promise<void> {
-  const { clusterId = null, nodeId, incarnation, run, level } = identity;
-  const common = { clusterId, nodeId, incarnation, run };
-  const fields =
-    level === undefined ? { format: identityFormat, ...common } : { format: levelFormat, level, ...common };
+  const fields = fieldsOf(identity);
   await replaceFile(layout.identity, `${JSON.stringify({ ...fields, check: checkOf(identity) }, null, 2)}\n`);
 }
 
 /** Covers all fields, so that a flipped bit cannot turn it into another node or an earlier run. */
-const checkOf = ({ clusterId, nodeId, incarnation, run, level }: Identity): number => {
-  const common = [clusterId ?? null, nodeId, incarnation, run];
-  return crc32(JSON.stringify(level === undefined ? [identityFormat, ...common] : [levelFormat, level, ...common]));
-};
+const checkOf = (identity: Identity): number => crc32(JSON.stringify(Object.values(fieldsOf(identity))));
+
+/** The fields of the oldest format that can hold `identity`. The checksum depends on their order. */
+function fieldsOf({ clusterId, nodeId, incarnation, run, level, log }: Identity): Fields {
+  const common = { clusterId: clusterId ?? null, nodeId, incarnation, run };
+  if (level === undefined) return { format: identityFormat, ...common };
+  return log === undefined
+    ? { format: levelFormat, level, ...common }
+    : { format: namedLogFormat, level, log, ...common };
+}
 
 /** Data without an identity must not be treated as an empty node, because the node may have voted. */
 async function refuseOrphans(layout: Layout): Promise<void> {
   const tables = (await tableNumbers(layout)).map((number) => layout.table(number));
-  for (const path of [layout.log, ...layout.watermarks, ...tables, layout.verdict]) {
+  for (const path of [layout.log, layout.segments, ...layout.watermarks, ...tables, layout.verdict]) {
     if (!(await exists(path))) continue;
     const message = `${layout.identity} is missing although ${path} is there: restore it, or replace this member`;
     throw new StorageError('IDENTITY_LOST', message);
@@ -63,7 +68,7 @@ async function refuseOrphans(layout: Layout): Promise<void> {
 
 function parseIdentity(path: string, text: string): Identity {
   const fields = parseFields(path, text);
-  const { format, clusterId, nodeId, incarnation, run, check, level } = fields;
+  const { format, clusterId, nodeId, incarnation, run, check, level, log } = fields;
   if (format === segmentFormat) {
     const origin = 'it was written by an unreleased build that kept the log in segment files';
     const way = 'go on with that build, or replace this member with an empty directory';
@@ -72,11 +77,11 @@ function parseIdentity(path: string, text: string): Identity {
       `${path} has format ${format}: ${origin}, which this version cannot read: ${way}`,
     );
   }
-  if (typeof format === 'number' && format > levelFormat) {
-    throw newer(`${path} has format ${format}; this version reads up to ${levelFormat}`);
+  if (typeof format === 'number' && format > namedLogFormat) {
+    throw newer(`${path} has format ${format}; this version reads up to ${namedLogFormat}`);
   }
   const isWhole =
-    (format === levelFormat ? isLevel(level) : format === identityFormat && level === undefined) &&
+    fitsFormat(fields) &&
     (clusterId === null || (typeof clusterId === 'string' && clusterId !== '')) &&
     typeof nodeId === 'string' &&
     typeof incarnation === 'string' &&
@@ -86,16 +91,22 @@ function parseIdentity(path: string, text: string): Identity {
     run >= 0;
   if (!isWhole) throw corrupt(`${path} does not hold an identity`);
   const common = { clusterId: clusterId ?? undefined, nodeId, incarnation, run };
-  const identity: Identity = isLevel(level) ? { ...common, level } : common;
+  const identity: Identity = isLevel(level) ? { ...common, level, ...(log === 'segments' && { log }) } : common;
   if (check !== checkOf(identity)) throw corrupt(`${path} fails its checksum: it was edited or damaged`);
   return identity;
+}
+
+function fitsFormat({ format, level, log }: Fields): boolean {
+  if (format === namedLogFormat) return isLevel(level) && log === 'segments';
+  if (format === levelFormat) return isLevel(level) && log === undefined;
+  return format === identityFormat && level === undefined && log === undefined;
 }
 
 const isLevel = (value: unknown): value is number =>
   typeof value === 'number' && Number.isSafeInteger(value) && value > 1;
 
 type Fields = Readonly<
-  Partial<Record<'format' | 'clusterId' | 'nodeId' | 'incarnation' | 'run' | 'check' | 'level', unknown>>
+  Partial<Record<'format' | 'clusterId' | 'nodeId' | 'incarnation' | 'run' | 'check' | 'level' | 'log', unknown>>
 >;
 
 function parseFields(path: string, text: string): Fields {

@@ -10,7 +10,9 @@ import { DiskSpace } from './disk-space.ts';
 import { assertContract, StorageError } from './errors.ts';
 import { writeIdentity } from './identity.ts';
 import { LevelRowReader, LevelSnapshotReader, LevelSnapshotReceiver } from './level-snapshot.ts';
-import type { LogPlan } from './log-plan.ts';
+import { LogDatabase } from './log-database.ts';
+import { isMigrationDue, migrateLog } from './log-migration.ts';
+import { type LogPlan, planWrite } from './log-plan.ts';
 import { type OpenedDirectory, openDataDirectory } from './open-directory.ts';
 import { writeQuarantineReason } from './quarantine.ts';
 import { initializeMember, type OpenedFiles, type RecoveryOptions, tablePlace } from './recovery.ts';
@@ -59,19 +61,29 @@ export interface LevelStoreOptions {
    * Default: 16 MiB.
    */
   readonly writeBufferBytes?: number;
+  /** The log is moved into segments only if this much disk space stays free. Default: 0. */
+  readonly reserveBytes?: number;
+  /** Called if the log stays in LevelDB for lack of disk space. */
+  readonly postponed?: (reason: string) => void;
 }
+
+/**
+ * A log that has never been longer than this belongs to a new node, and is moved into segments as soon as the level
+ * allows it. Others wait for the next start: all nodes raise the level together, and cannot write during the move.
+ */
+const newLogEntriesMax = 64;
 
 /** The open data of a member. */
 interface OpenedMember {
-  readonly parts: OpenedFiles;
+  parts: OpenedFiles;
   readonly watermark: Watermark;
   table: TableDatabase;
   nextTable: number;
 }
 
 /**
- * Stores the log and the table of a node in two LevelDB databases. The README in this folder describes what is synced
- * and what `open` verifies.
+ * Stores the table of a node in LevelDB, and its log in segment files or LevelDB. The README in this folder describes
+ * what is synced and what `open` verifies.
  */
 export class LevelStore implements Store {
   readonly #layout: Layout;
@@ -88,6 +100,8 @@ export class LevelStore implements Store {
   readonly #underway = new Map<string, Promise<unknown>>();
   /** Open tables other than the current one: being installed, or replaced and still being read. */
   readonly #spare = new Set<TableDatabase>();
+  /** Set while the log is moved, and for good if that fails. Writes wait for it. */
+  #migration: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
   #watch: StallWatch | undefined;
   readonly #space: DiskSpace;
@@ -102,6 +116,8 @@ export class LevelStore implements Store {
       database: { ...defaultDatabaseOptions, writeBufferBytes },
       chainOf: options.chainOf ?? chainOf,
       progress: () => this.#watch?.progress(),
+      reserveBytes: options.reserveBytes ?? 0,
+      postponed: (reason) => options.postponed?.(reason),
     };
   }
 
@@ -135,7 +151,7 @@ export class LevelStore implements Store {
     const member = this.#member;
     assertContract(member !== undefined, 'write before the node is a member');
     assertContract(!this.#underway.has('write'), 'a write while another is under way');
-    const plan = member.parts.log.plan(write, member.table.head.position.index);
+    const plan = planWrite(member.parts.log.bounds, write, member.table.head.position.index);
     const installed = write.install && this.#receiver?.finished;
     if (write.install !== undefined) {
       const { index } = write.install.snapshot.position;
@@ -161,14 +177,11 @@ export class LevelStore implements Store {
   raiseLevel(level: number, done: Callback): void {
     if (!this.#answers(done)) return;
     const identity = this.#identity;
-    assertContract(identity !== undefined && this.#member !== undefined, 'raiseLevel before the node is a member');
+    const member = this.#member;
+    assertContract(identity !== undefined && member !== undefined, 'raiseLevel before the node is a member');
     assertContract(!this.#underway.has('raiseLevel'), 'a raiseLevel while another is under way');
     assertContract(level > (identity.level ?? 1), `a level ${level} that is not above the present one`);
-    const raised = { ...identity, level };
-    const work = writeIdentity(this.#layout, raised).then(() => {
-      this.#identity = raised;
-    });
-    toCallback(this.#latched('raiseLevel', work), this.#layout.root, done);
+    toCallback(this.#latched('raiseLevel', this.#raise(member, { ...identity, level })), this.#layout.root, done);
   }
 
   readSnapshot(): SnapshotReader {
@@ -253,15 +266,36 @@ export class LevelStore implements Store {
     return { parts, watermark, table: parts.table, nextTable: parts.table.place.number + 1 };
   }
 
+  async #raise(member: OpenedMember, identity: Identity): Promise<void> {
+    await writeIdentity(this.#layout, identity);
+    this.#identity = identity;
+    if (!isMigrationDue(identity)) return;
+    this.#migration = this.#migrateNewLog(member, identity);
+    await this.#migration;
+    this.#migration = undefined;
+  }
+
+  async #migrateNewLog(member: OpenedMember, identity: Identity): Promise<void> {
+    await this.#underway.get('write');
+    const { log, owner } = member.parts;
+    if (this.#failure !== undefined || !(log instanceof LogDatabase) || log.bounds.last.index > newLogEntriesMax)
+      return;
+    const entries = await log.readEntries(this.#recovery.chainOf, this.#recovery.progress);
+    const named = await migrateLog(this.#layout, { identity, log, owner, entries }, this.#recovery);
+    this.#identity = named.identity;
+    member.parts = { ...member.parts, log: named.log };
+  }
+
   async #write(
     member: OpenedMember,
     task: { write: LogWrite; plan: LogPlan; installed: TableDatabase | undefined },
   ): Promise<void> {
-    const { log } = member.parts;
     const { write, plan, installed } = task;
-    const before = log.hardState;
     const table = (installed ?? member.table).place.number;
     if (installed !== undefined) this.#adopt(installed);
+    if (this.#migration !== undefined) await this.#migration;
+    const { log } = member.parts;
+    const before = log.hardState;
     await log.write(write, { plan, table, beforeTruncation: (from) => member.watermark.lower(from - 1) });
     if (installed !== undefined) {
       this.#retire(member.table);
@@ -272,7 +306,7 @@ export class LevelStore implements Store {
     member.watermark.reached(log.bounds.last);
     if (hardState.term !== before.term || hardState.votedFor !== before.votedFor) {
       await member.watermark.secure(hardState);
-    } else {
+    } else if (log instanceof LogDatabase) {
       await member.parts.watermark.flushDrive();
     }
   }

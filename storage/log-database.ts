@@ -2,7 +2,7 @@ import type { ChainOf, Entry, HardState, LogIndex, LogWrite, Position } from '..
 import { type Database, type DatabaseOptions, openDatabase, scan } from './database.ts';
 import { corrupt } from './errors.ts';
 import { boundsKey, entriesEnd, entryIndexOf, entryKey, hardStateKey, nameOf } from './keys.ts';
-import { emptyLog, type LogPlan, planWrite } from './log-plan.ts';
+import { emptyLog } from './log-plan.ts';
 import {
   type DirectoryTag,
   decodeBounds,
@@ -15,6 +15,7 @@ import {
   seal,
   unseal,
 } from './record.ts';
+import { type StoredLog, verifyEntries, type WriteContext } from './stored-log.ts';
 import { toStorageError } from './translated.ts';
 
 /**
@@ -31,17 +32,8 @@ export interface LogPlace {
   readonly options: DatabaseOptions;
 }
 
-/** Additional input of a write. */
-export interface WriteContext {
-  readonly plan: LogPlan;
-  /** The number of the table directory that is current after the write. */
-  readonly table: number;
-  /** Called and awaited before the batch that deletes the entries from `from` on. */
-  readonly beforeTruncation: (from: LogIndex) => Promise<void>;
-}
-
 /** The `log` database: hard state, entries and the bounds of the log. */
-export class LogDatabase {
+export class LogDatabase implements StoredLog {
   readonly #database: Database;
   readonly #owner: DirectoryTag;
   #bounds: StoredBounds;
@@ -99,43 +91,21 @@ export class LogDatabase {
     return this.#hardState;
   }
 
-  /**
-   * Reads all entries after the base. Throws `CORRUPT_STORAGE` unless they are complete and contiguous, form one chain,
-   * have terms that never fall, and end at the stored bounds.
-   */
+  /** Reads and verifies all entries after the base. Throws `CORRUPT_STORAGE` if one is damaged or missing. */
   async readEntries(chainOf: ChainOf, progress: () => void): Promise<readonly Entry[]> {
-    const { base, last } = this.#bounds;
+    const { base } = this.#bounds;
     const entries: Entry[] = [];
-    let before: Position = base;
     for await (const batch of scan(this.#database, { gte: entryKey(base.index + 1), lt: entriesEnd })) {
       progress();
       for (const [key, value] of batch) {
         const index = entryIndexOf(key);
-        if (index !== before.index + 1) throw corrupt(`the log has a hole after entry ${before.index}`);
-        if (index > last.index) throw corrupt(`the log goes on after its last entry ${last.index}`);
-        const entry = decodeEntry(this.#owner, index, value);
-        if (entry.chain !== chainOf(before.chain, entry))
-          throw corrupt(`log entry ${index} does not continue its chain`);
-        if (entry.term < before.term) throw corrupt(`log entry ${index} is of a lower term than the one before`);
-        entries.push(entry);
-        before = entry;
+        if (index === undefined) throw corrupt(`the log has the unknown record ${nameOf(key)}`);
+        entries.push(decodeEntry(this.#owner, index, value));
       }
     }
-    if (before.index !== last.index) throw corrupt(`the log ends at ${before.index} instead of ${last.index}`);
-    if (before.chain !== last.chain || before.term !== last.term) throw corrupt('the log ends with another entry');
-    if (this.#hardState.term < last.term) {
-      throw corrupt(`the log holds entries of term ${last.term}, the hard state is of term ${this.#hardState.term}`);
-    }
+    verifyEntries(this, entries, chainOf);
     await this.#findLeftovers();
     return entries;
-  }
-
-  /**
-   * The effect of `write` on the bounds. Throws `MISUSE` if the write violates its contract. `covered` is the index of
-   * the newest checkpoint.
-   */
-  plan(write: LogWrite, covered: LogIndex): LogPlan {
-    return planWrite(this.#bounds, write, covered);
   }
 
   /** Executes `write` as one synced batch. */

@@ -81,7 +81,7 @@ async function judged(
       return { kind: 'blank', identity, lock };
     }
     const found = await recover(layout, { ...identity, clusterId }, { ...recovery, rows });
-    return { kind: 'member', identity, lock, ...found };
+    return { kind: 'member', lock, ...found };
   } catch (error) {
     if (!isDamage(error)) throw error;
     await writeQuarantineReason(layout, error.message);

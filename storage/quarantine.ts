@@ -103,7 +103,7 @@ async function reset(layout: Layout): Promise<void> {
   try {
     const tables = (await tableNumbers(layout)).map((number) => layout.table(number));
     // The identity is moved last: until then it shows that the directory is not blank.
-    const parts = [layout.log, ...tables, ...layout.watermarks, layout.verdict, layout.identity];
+    const parts = [layout.log, layout.segments, ...tables, ...layout.watermarks, layout.verdict, layout.identity];
     if ((await Promise.all(parts.map(exists))).includes(true)) await moveAside(layout, 'reset', parts);
   } finally {
     await lock.close();

@@ -55,7 +55,8 @@ export const sealedCrc = (record: Buffer): number => record.readUInt32BE(5);
 /** Header: version, kind, two unused bytes, owner, term, index, payload length, chain, CRC-32. */
 const entryHeadBytes = 36;
 const crcAt = 32;
-const kinds: readonly EntryKind[] = ['noop', 'configuration', 'commands'];
+/** By their stored numbers. */
+export const entryKinds: readonly EntryKind[] = ['noop', 'configuration', 'commands'];
 
 /** Encodes a log entry. The payload is copied only once. */
 export function encodeEntry(owner: DirectoryTag, entry: Entry): Buffer {
@@ -85,7 +86,7 @@ export function decodeEntry(owner: DirectoryTag, index: LogIndex, record: Buffer
     throw corrupt(`${what} fails its checksum`);
   }
   if (record[0] !== recordVersion) throw corrupt(`${what} has an impossible format`);
-  const kind = kinds[record[1] ?? kinds.length];
+  const kind = entryKinds[record[1] ?? entryKinds.length];
   if (kind === undefined) throw corrupt(`${what} has an unknown kind`);
   if (record.readUInt32BE(4) !== owner) throw corrupt(`${what} belongs to another node or another life of this one`);
   if (readIndex(record, 16) !== index) throw corrupt(`${what} says that it is entry ${readIndex(record, 16)}`);
@@ -94,6 +95,7 @@ export function decodeEntry(owner: DirectoryTag, index: LogIndex, record: Buffer
 }
 
 const positionBytes = 20;
+export const boundsBytes: number = 2 * positionBytes + 4;
 
 function writePosition(into: Buffer, position: Position, at: number): void {
   writeIndex(into, position.index, at);
@@ -113,7 +115,7 @@ export interface StoredBounds extends LogBounds {
 }
 
 export function encodeBounds(bounds: StoredBounds): Buffer {
-  const body = Buffer.allocUnsafe(2 * positionBytes + 4);
+  const body = Buffer.allocUnsafe(boundsBytes);
   writePosition(body, bounds.base, 0);
   writePosition(body, bounds.last, positionBytes);
   body.writeUInt32BE(bounds.table, 2 * positionBytes);
@@ -121,7 +123,7 @@ export function encodeBounds(bounds: StoredBounds): Buffer {
 }
 
 export function decodeBounds(body: Buffer): StoredBounds {
-  if (body.length !== 2 * positionBytes + 4) throw corrupt('the bounds of the log have another length');
+  if (body.length !== boundsBytes) throw corrupt('the bounds of the log have another length');
   const bounds = { base: readPosition(body, 0), last: readPosition(body, positionBytes) };
   if (bounds.last.index < bounds.base.index) throw corrupt('the log ends before it begins');
   return { ...bounds, table: body.readUInt32BE(2 * positionBytes) };

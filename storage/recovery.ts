@@ -5,11 +5,14 @@ import type { DatabaseOptions } from './database.ts';
 import { corrupt } from './errors.ts';
 import { writeIdentity } from './identity.ts';
 import { LogDatabase } from './log-database.ts';
+import { isMigrationDue, type MigrationOptions, migrateLog, removeOtherLog } from './log-migration.ts';
 import { emptyLog } from './log-plan.ts';
 import { isDamage, preflight, wasUsed } from './preflight.ts';
 import { copyEvidence, moveAside } from './quarantine.ts';
 import { type DirectoryTag, directoryTagOf, type StoredBounds } from './record.ts';
+import { SegmentLog } from './segment-log.ts';
 import type { Genesis, Identity, RowConsumer } from './store.ts';
+import type { FoundLog, LogState, StoredLog } from './stored-log.ts';
 import { TableDatabase, type TablePlace } from './table-database.ts';
 import { toStorageError } from './translated.ts';
 import { WatermarkFile, type WatermarkRecord } from './watermark-file.ts';
@@ -17,13 +20,13 @@ import { WatermarkFile, type WatermarkRecord } from './watermark-file.ts';
 /** The open files of a member's store. */
 export interface OpenedFiles {
   readonly owner: DirectoryTag;
-  readonly log: LogDatabase;
+  readonly log: StoredLog;
   readonly table: TableDatabase;
   readonly watermark: WatermarkFile;
   readonly mark: WatermarkRecord;
 }
 
-export interface RecoveryOptions {
+export interface RecoveryOptions extends MigrationOptions {
   readonly database: Omit<DatabaseOptions, 'create'>;
   readonly chainOf: ChainOf;
   /** Called repeatedly during long reads, to show that they make progress. */
@@ -34,25 +37,28 @@ const firstTable = 1;
 
 /**
  * Opens the data of a member. Each file is verified before LevelDB opens it, so that damaged data is not overwritten.
- * Then the records are verified and compared with the watermark. Throws `CORRUPT_STORAGE` at the first error.
+ * Then the records are verified and compared with the watermark. Throws `CORRUPT_STORAGE` at the first error. A log
+ * that passes is moved into segments, if the feature level allows that.
  */
 export async function recover(
   layout: Layout,
   identity: Identity & { readonly clusterId: string },
   options: RecoveryOptions & { readonly rows: RowConsumer },
-): Promise<{ readonly parts: OpenedFiles; readonly restored: Restored }> {
+): Promise<{ readonly identity: Identity; readonly parts: OpenedFiles; readonly restored: Restored }> {
   const owner = directoryTagOf(identity.clusterId, identity.incarnation);
   const opened: { close(): Promise<void> }[] = [];
   try {
     const { file, mark } = await WatermarkFile.open(layout, owner);
     opened.push(file);
     const database = { ...options.database, create: false };
-    const tornLog = await preflightDatabase(layout, layout.log, options.progress);
-    const log = await LogDatabase.open({ path: layout.log, owner, options: database });
-    opened.push(log);
-    const entries = await log.readEntries(options.chainOf, options.progress);
-    compareWithMark(mark, log, entries);
-    const { table: number } = log.bounds;
+    const found =
+      identity.log === 'segments'
+        ? await SegmentLog.read({ path: layout.segments, owner }, options.chainOf, options.progress)
+        : await readLogDatabase(layout, owner, options);
+    opened.push(found);
+    const { bounds, hardState, entries } = found;
+    compareWithMark(mark, found, entries);
+    const { table: number } = bounds;
     const tornTable = await preflightDatabase(layout, layout.table(number), options.progress);
     const take: RowConsumer = (rows) => {
       options.progress();
@@ -60,16 +66,36 @@ export async function recover(
     };
     const table = await TableDatabase.open(tablePlace(layout, number, { owner, options: database }), take);
     opened.push(table);
-    compareWithTable(table.head.position, log.bounds, entries);
+    compareWithTable(table.head.position, bounds, entries);
     await removeStaleTables(layout, number);
     // All checks passed without the torn write. So it was never acknowledged, and the copies are not needed.
-    for (const copy of [...tornLog, ...tornTable]) await rm(copy, { recursive: true, force: true });
-    const restored = { hardState: log.hardState, checkpoint: table.head, base: log.bounds.base, entries };
-    return { parts: { owner, log, table, watermark: file, mark }, restored };
+    await removeCopies(tornTable);
+    if (identity.log === 'segments') await removeOtherLog(layout, identity);
+    const accepted = { identity, owner, entries, log: await found.accept() };
+    const named = isMigrationDue(identity) ? await migrateLog(layout, accepted, options) : accepted;
+    const restored = { hardState, checkpoint: table.head, base: bounds.base, entries };
+    return { identity: named.identity, parts: { owner, log: named.log, table, watermark: file, mark }, restored };
   } catch (error) {
     for (const part of opened.reverse()) await part.close();
     throw toStorageError(error, layout.root);
   }
+}
+
+async function readLogDatabase(layout: Layout, owner: DirectoryTag, options: RecoveryOptions): Promise<FoundLog> {
+  const copies = await preflightDatabase(layout, layout.log, options.progress);
+  const log = await LogDatabase.open({ path: layout.log, owner, options: { ...options.database, create: false } });
+  try {
+    const entries = await log.readEntries(options.chainOf, options.progress);
+    const accept = (): Promise<StoredLog> => removeCopies(copies).then(() => log);
+    return { bounds: log.bounds, hardState: log.hardState, entries, accept, close: () => log.close() };
+  } catch (error) {
+    await log.close();
+    throw error;
+  }
+}
+
+async function removeCopies(copies: readonly string[]): Promise<void> {
+  for (const copy of copies) await rm(copy, { recursive: true, force: true });
 }
 
 export const tablePlace = (
@@ -93,7 +119,7 @@ async function preflightDatabase(layout: Layout, directory: string, progress: ()
   }
 }
 
-function compareWithMark(mark: WatermarkRecord, log: LogDatabase, entries: readonly Entry[]): void {
+function compareWithMark(mark: WatermarkRecord, log: LogState, entries: readonly Entry[]): void {
   const { bounds, hardState } = log;
   if (bounds.last.index < mark.index) {
     throw corrupt(`the log ends at ${bounds.last.index} but had reached ${mark.index}: it was cut or rolled back`);
@@ -138,6 +164,9 @@ async function removeStaleTables(layout: Layout, current: number): Promise<void>
  * already used: then the identity is older than the data.
  */
 export async function removePartialBootstrap(layout: Layout): Promise<void> {
+  const outdated = 'the identity is that of a blank node, the log beside it is not';
+  // Only a member creates segments.
+  if (await exists(layout.segments)) throw corrupt(outdated);
   const tables = (await tableNumbers(layout)).map((number) => layout.table(number));
   const parts = [layout.log, ...tables, ...layout.watermarks];
   if (!(await Promise.all(parts.map(exists))).includes(true)) return;
@@ -146,7 +175,7 @@ export async function removePartialBootstrap(layout: Layout): Promise<void> {
   const mark = await WatermarkFile.peek(layout);
   const hasMoved = mark !== undefined && (mark.index > 0 || mark.hardState.term > 0);
   if (hasMoved || ((await exists(layout.log)) && (await wasUsed(layout.log)))) {
-    throw corrupt('the identity is that of a blank node, the log beside it is not');
+    throw corrupt(outdated);
   }
   await moveAside(layout, 'unformed', parts);
 }

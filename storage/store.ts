@@ -22,6 +22,8 @@ export interface Identity {
    * is. Undefined for the first level.
    */
   readonly level?: number | undefined;
+  /** Set if the log is in segment files and not in LevelDB. */
+  readonly log?: 'segments' | undefined;
 }
 
 /** A change of one stored row of the lock table; opaque to the store. A value of `undefined` deletes the row. */

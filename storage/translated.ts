@@ -28,6 +28,9 @@ const ends =
 
 const failsToLock = has('LEVEL_LOCKED');
 
+const lacksSpace = (symptoms: Symptoms): boolean =>
+  has('ENOSPC', 'EDQUOT')(symptoms) || ends('no space left on device', 'disk quota exceeded')(symptoms);
+
 /**
  * LevelDB reports only the system's message, so failures can only be distinguished by that text. The first match
  * counts.
@@ -61,8 +64,7 @@ const diagnoses: readonly Diagnosis[] = [
     advice: 'raise the limit ("ulimit -n"), or look for what leaves files open',
   },
   {
-    fits: (symptoms) =>
-      has('ENOSPC', 'EDQUOT')(symptoms) || ends('no space left on device', 'disk quota exceeded')(symptoms),
+    fits: lacksSpace,
     code: 'BACKEND',
     finding: 'is on a full disk',
     advice: 'free some space outside of the data directory, then start this process again',
@@ -93,12 +95,19 @@ const diagnoses: readonly Diagnosis[] = [
  */
 const handleOutsideFile = /\.(ldb|sst): Invalid argument/;
 
+function symptomsOf(error: unknown): Symptoms {
+  const causes = causesOf(error);
+  const codes = causes.flatMap((cause) => codeOf(cause) ?? []);
+  return { codes, text: causes.length === 0 ? String(error) : causes.map(messageOf).join(': ') };
+}
+
+/** Whether `error` means that the disk is full, or a quota is used up. */
+export const isDiskFull = (error: unknown): boolean => lacksSpace(symptomsOf(error));
+
 /** Converts an error of LevelDB or the file system into a `StorageError` about `path`. */
 export function toStorageError(error: unknown, path: string): StorageError {
   if (error instanceof StorageError) return error;
-  const causes = causesOf(error);
-  const codes = causes.flatMap((cause) => codeOf(cause) ?? []);
-  const text = causes.length === 0 ? String(error) : causes.map(messageOf).join(': ');
+  const { codes, text } = symptomsOf(error);
   if (codes.includes('LEVEL_CORRUPTION') || handleOutsideFile.test(text)) {
     return corrupt(`LevelDB finds ${path} damaged (${text})`, error);
   }

@@ -105,6 +105,8 @@ export class NodeHost implements NodeEnvironment {
       store: new LevelStore({
         ...{ dataDir, nodeId, levelMax: knownLevels.max, lock: { close: () => this.#unlock(parts.lock) } },
         after: (ms, fire) => clock.after(ms, fire),
+        reserveBytes: nodeLimits(limits).diskFreeBytesMin,
+        postponed: (reason) => logger.warn({}, reason),
       }),
       chainOf,
       transport: (handlers) => this.#open(handlers),

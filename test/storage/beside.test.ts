@@ -53,7 +53,7 @@ describe('the files beside the databases', () => {
     const lost = await damaged();
     await rm(lost.path('identity.json'));
     const newer = await damaged();
-    await writeFile(newer.path('identity.json'), JSON.stringify({ format: 4 }));
+    await writeFile(newer.path('identity.json'), JSON.stringify({ format: 5 }));
     const unreleased = await damaged();
     await writeFile(unreleased.path('identity.json'), JSON.stringify({ format: 2 }));
 

@@ -1,0 +1,186 @@
+import { readdir, readFile, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
+import { syncDirectory } from './data-directory.ts';
+import { corrupt } from './errors.ts';
+import { type Content, decodeFrame, encodeFrame, frameBytes, sectorBytes, tornBytes } from './frame.ts';
+import type { DirectoryTag } from './record.ts';
+import { SyncedFile } from './synced-file.ts';
+
+/** The directory and owner of a log in segments. */
+export interface SegmentPlace {
+  readonly path: string;
+  readonly owner: DirectoryTag;
+}
+
+export interface SegmentShape {
+  readonly size: number;
+  /** The zeros are left to the file system instead of being written. */
+  readonly isSparse: boolean;
+}
+
+/** Where the next frame of a segment goes. */
+interface Cursor {
+  readonly number: number;
+  readonly size: number;
+  readonly offset: number;
+  /** Of the frame that ends at `offset`. */
+  readonly checksum: number;
+}
+
+/** The state in which a segment was found. */
+export interface FoundSegment extends Cursor {
+  /** The log continues in the next segment. */
+  readonly isFinished: boolean;
+  readonly lastFrame: Buffer;
+  /** The size of the torn frame at `offset`, or 0. */
+  readonly torn: number;
+}
+
+/** The first frame has the size of the file, the last one has a zero. All other frames are longer than these markers. */
+const markerBytes = 4;
+const marker = (value: number): Content => ({ length: markerBytes, write: (into) => void into.writeUInt32BE(value) });
+
+/** Zeros are synced in pieces, so that a write of the log never waits for more than one of them. */
+const fillBytes = 1024 * 1024;
+
+const nameOf = (number: number): string => `${String(number).padStart(8, '0')}.seg`;
+const seedOf = ({ owner }: SegmentPlace, number: number): number => crc32(nameOf(number), owner);
+
+export const segmentPath = ({ path }: SegmentPlace, number: number): string => join(path, nameOf(number));
+
+/** The size of the smallest segment that has room for `content`. */
+export const segmentBytes = (content: Content): number => frameBytes(content.length) + 2 * sectorBytes;
+
+/** The numbers of all segments, in ascending order. */
+export async function segmentNumbers({ path }: SegmentPlace): Promise<readonly number[]> {
+  const names = (await readdir(path)).filter(
+    (name) => /^\d+\./.test(name) && name === nameOf(Number.parseInt(name, 10)),
+  );
+  return names.map((name) => Number.parseInt(name, 10)).sort((a, b) => a - b);
+}
+
+/** Passes the content of each write to `take`. Changes nothing. Throws `CORRUPT_STORAGE` if the file is damaged. */
+export async function readSegment(
+  place: SegmentPlace,
+  number: number,
+  take: (content: Buffer) => void,
+): Promise<FoundSegment> {
+  const path = segmentPath(place, number);
+  const bytes = await readFile(path);
+  const header = decodeFrame(bytes, seedOf(place, number));
+  if (header?.content.length !== markerBytes) throw corrupt(`${path} is damaged, renamed or another node's`);
+  const size = header.content.readUInt32BE();
+  if (bytes.length !== size) throw corrupt(`${path} has ${bytes.length} bytes instead of ${size}`);
+  let { checksum } = header;
+  let lastAt = 0;
+  let offset = sectorBytes;
+  let isFinished = false;
+  while (!isFinished) {
+    const frame = decodeFrame(bytes.subarray(offset), checksum);
+    if (frame === undefined) break;
+    isFinished = frame.content.length === markerBytes;
+    if (!isFinished) take(frame.content);
+    checksum = frame.checksum;
+    lastAt = offset;
+    offset += frameBytes(frame.content.length);
+  }
+  const torn = isFinished ? 0 : tornBytes(bytes.subarray(offset), checksum);
+  if (torn === 'damaged') throw corrupt(`${path} is damaged at or after byte ${offset}`);
+  return { number, size, offset, checksum, isFinished, torn, lastFrame: Buffer.from(bytes.subarray(lastAt, offset)) };
+}
+
+/** A file of the log that is open for writing. Its size never changes, so a write syncs nothing but its own data. */
+export class Segment {
+  readonly number: number;
+  readonly size: number;
+  readonly #file: SyncedFile;
+  #offset: number;
+  #checksum: number;
+
+  private constructor(file: SyncedFile, cursor: Cursor) {
+    this.#file = file;
+    this.number = cursor.number;
+    this.size = cursor.size;
+    this.#offset = cursor.offset;
+    this.#checksum = cursor.checksum;
+  }
+
+  /** Creates a segment, or replaces an unused one. It gets its name only when it is durably filled with zeros. */
+  static async create(place: SegmentPlace, number: number, shape: SegmentShape): Promise<Segment> {
+    const { size } = shape;
+    const { bytes, checksum } = encodeFrame(marker(size), seedOf(place, number));
+    const unnamed = join(place.path, 'next');
+    const path = segmentPath(place, number);
+    try {
+      await fillSegment(unnamed, bytes, shape);
+    } catch (error) {
+      await rm(unnamed, { force: true });
+      throw error;
+    }
+    await rename(unnamed, path);
+    await syncDirectory(place.path);
+    return new Segment(await SyncedFile.open(path, 'existing'), { number, size, offset: bytes.length, checksum });
+  }
+
+  /**
+   * Opens a segment and erases its torn frame. The last valid frame is written again: if its process was killed or its
+   * sync failed, it can be read although it is not on the disk.
+   */
+  static async resume(place: SegmentPlace, found: FoundSegment): Promise<Segment> {
+    const { lastFrame, torn, offset } = found;
+    const file = await SyncedFile.open(segmentPath(place, found.number), 'existing');
+    try {
+      await file.write(Buffer.concat([lastFrame, Buffer.alloc(torn)]), offset - lastFrame.length);
+    } catch (error) {
+      await file.close();
+      throw error;
+    }
+    return new Segment(file, found);
+  }
+
+  get usedBytes(): number {
+    return this.#offset;
+  }
+
+  /** One sector stays free for `finish`. */
+  fits(content: Content): boolean {
+    return this.#offset + frameBytes(content.length) + sectorBytes <= this.size;
+  }
+
+  /** The frame is durable when the promise resolves. Calls must not overlap, and none may follow a failed one. */
+  append(content: Content): Promise<void> {
+    const { bytes, checksum } = encodeFrame(content, this.#checksum);
+    const offset = this.#offset;
+    this.#offset += bytes.length;
+    this.#checksum = checksum;
+    return this.#file.write(bytes, offset);
+  }
+
+  /** Records that the log continues in the next segment, which must exist. From then on, its loss is detected. */
+  finish(): Promise<void> {
+    return this.append(marker(0));
+  }
+
+  close(): Promise<void> {
+    return this.#file.close();
+  }
+}
+
+async function fillSegment(path: string, header: Buffer, { size, isSparse }: SegmentShape): Promise<void> {
+  const file = await SyncedFile.open(path, 'empty');
+  try {
+    if (isSparse) {
+      await file.write(header, 0);
+      return await file.extend(size);
+    }
+    const piece = Buffer.alloc(Math.min(size, fillBytes));
+    piece.set(header);
+    for (let offset = 0; offset < size; offset += piece.length) {
+      await file.write(piece.subarray(0, size - offset), offset);
+      piece.fill(0, 0, header.length);
+    }
+  } finally {
+    await file.close();
+  }
+}
