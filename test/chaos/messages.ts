@@ -57,6 +57,7 @@ export type Question =
   | { readonly kind: 'check'; readonly hold: number; readonly part?: number | undefined }
   | { readonly kind: 'inspect'; readonly seat: number; readonly name: string }
   | { readonly kind: 'clock' }
+  | { readonly kind: 'raise-level' }
   | { readonly kind: 'remove-member' | 'add-member'; readonly nodeId: string }
   | { readonly kind: 'status' };
 

@@ -151,6 +151,7 @@ class RunPhases {
     const { cluster, history, problems } = this.#parts;
     cluster.start();
     if (!(await this.#allJoin('at the start'))) return;
+    if (this.#options.seed % 3 !== 0) await this.#raiseLevel();
     const { signal } = this.#stopping;
     setMaxListeners(this.#workers.length, signal);
     this.#work = Promise.all(this.#workers.map((worker) => worker.work(signal)));
@@ -169,6 +170,15 @@ class RunPhases {
   async stopped(): Promise<void> {
     this.#stopping.abort();
     await this.#work;
+  }
+
+  /** Lets the nodes move their logs from LevelDB into segments. */
+  async #raiseLevel(): Promise<void> {
+    const { cluster, problems } = this.#parts;
+    for (const host of cluster.nodes) {
+      if ((await within(joinMs, host.ask({ kind: 'raise-level' })))?.kind === 'done') return;
+    }
+    problems.add('an operation never ended', 'no node raised the feature level');
   }
 
   async #injectFaults(): Promise<void> {

@@ -65,6 +65,9 @@ export class Executor {
       }
       case 'clock':
         return { kind: 'clock', wallMs: Date.now(), monotonicMs: performance.now() };
+      case 'raise-level':
+        await this.#at(0).raiseLevel();
+        return { kind: 'done' };
       case 'remove-member':
         await this.#at(0).removeMember(question.nodeId, { force: true });
         return { kind: 'done' };

@@ -153,7 +153,10 @@ ssize_t writev(int file, const struct iovec *parts, int count_of_parts) {
 ssize_t pwrite64(int file, const void *bytes, size_t length, off64_t at) {
   READY();
   REFUSE_IF(before_write(file));
-  return real_pwrite64(file, bytes, length, at);
+  ssize_t written = real_pwrite64(file, bytes, length, at);
+  /* The segments of the log are open with O_DSYNC, so each write to them ends with a sync. */
+  if (written > 0 && look(&orders->sync_action) != NOTHING && (fcntl(file, F_GETFL) & O_DSYNC)) REFUSE_IF(before_sync(file));
+  return written;
 }
 
 ssize_t pwrite(int file, const void *bytes, size_t length, off_t at) { return pwrite64(file, bytes, length, at); }
