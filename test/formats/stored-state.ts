@@ -21,7 +21,7 @@ export interface StoredState {
 
 /** Opens the data directory of a member, and closes it again. */
 export async function readState(dataDir: string, nodeId: string): Promise<StoredState> {
-  const store = new LevelStore({ dataDir, nodeId, chainOf });
+  const store = new LevelStore({ dataDir, nodeId, chainOf, levelMax: 3 });
   const stored = new TableLoader(defaultTableLimits);
   const letters = new Set<string>();
   const opened = await settled<Opened>((done) =>
@@ -39,6 +39,14 @@ export async function readState(dataDir: string, nodeId: string): Promise<Stored
     if (entry.index > restored.checkpoint.position.index) applyEntry(finished.value, entry);
   }
   return { identity, restored, table: finished.value, rowLetters: [...letters].sort().join('') };
+}
+
+/** Records a feature level in the data directory of a member. */
+export async function raiseStoredLevel(dataDir: string, nodeId: string, level: number): Promise<void> {
+  const store = new LevelStore({ dataDir, nodeId, levelMax: level });
+  await settled<Opened>((done) => store.open(() => undefined, done));
+  await settled((done) => store.raiseLevel(level, done));
+  await settled((done) => store.close(done));
 }
 
 export function applyEntry(table: Table, { kind, index, payload }: Pick<Entry, 'kind' | 'index' | 'payload'>): void {

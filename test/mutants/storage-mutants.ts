@@ -1,4 +1,5 @@
 import type { Mutant } from './mutant.ts';
+import { segmentMutants } from './segment-mutants.ts';
 
 const storage = { tests: ['test/storage'] };
 
@@ -31,7 +32,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'chain-ignored',
     guard: 'entries continue one chain',
-    in: 'LogDatabase',
+    in: 'verifyEntries',
     find: 'if (entry.chain !== chainOf(before.chain, entry))',
     plant: 'if (chainOf(before.chain, entry) < 0)',
     killer: { tests: ['test/storage/damage.test.ts'] },
@@ -199,7 +200,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'bounds-ignored',
     guard: 'a log ends where its bounds say',
-    in: 'LogDatabase',
+    in: 'verifyEntries',
     find: 'if (before.index !== last.index) throw',
     plant: 'if (before.index > last.index) throw',
     killer: { tests: ['test/storage/consistency/power-loss.test.ts'] },
@@ -268,4 +269,5 @@ export const storageMutants: readonly Mutant[] = [
     plant: 'replica.writeMs < Number.POSITIVE_INFINITY;',
     killer: { tests: ['test/node/stalls.test.ts'] },
   },
+  ...segmentMutants,
 ];

@@ -18,18 +18,20 @@ import {
   write,
 } from './samples.ts';
 
+type MachineOptions = Partial<LevelStoreOptions> & { readonly log?: 'LevelDB' | 'segments' };
+
 /** A data directory on a real disk, with the process that may use it. */
 export class LevelMachine {
   readonly root: string;
-  readonly #options: Partial<LevelStoreOptions>;
+  readonly #options: MachineOptions;
   #stores: LevelStore[] = [];
 
-  constructor(root: string, options: Partial<LevelStoreOptions> = {}) {
+  constructor(root: string, options: MachineOptions = {}) {
     this.root = root;
     this.#options = options;
   }
 
-  static async make(options: Partial<LevelStoreOptions> = {}): Promise<LevelMachine> {
+  static async make(options: MachineOptions = {}): Promise<LevelMachine> {
     return new LevelMachine(await mkdtemp(join(tmpdir(), 'holdfast-store-')), options);
   }
 
@@ -42,7 +44,8 @@ export class LevelMachine {
   }
 
   store(options: Partial<LevelStoreOptions> = {}): LevelStore {
-    const store = new LevelStore({ dataDir: this.dataDir, nodeId: 'n1', ...this.#options, ...options });
+    const Store = this.#options.log === 'segments' ? SegmentStore : LevelStore;
+    const store = new Store({ dataDir: this.dataDir, nodeId: 'n1', ...this.#options, ...options });
     this.#stores.push(store);
     return store;
   }
@@ -75,6 +78,24 @@ export class LevelMachine {
   async remove(): Promise<void> {
     await this.stop();
     await rm(this.root, { recursive: true, force: true });
+  }
+}
+
+/** A store whose log is in segments from the time when it is formed. */
+class SegmentStore extends LevelStore {
+  constructor(options: LevelStoreOptions) {
+    super({ ...options, levelMax: 3 });
+  }
+
+  override form(...[first, done]: Parameters<LevelStore['form']>): void {
+    super.form(first, (formed) => {
+      if (!formed.ok) return done(formed);
+      const identity = { ...formed.value.identity, level: 3, log: 'segments' } as const;
+      this.raiseLevel(3, (raised) => {
+        if (raised.ok) return done({ ok: true, value: { ...formed.value, identity } });
+        done(raised.error instanceof StorageError && raised.error.code === 'CLOSED' ? formed : raised);
+      });
+    });
   }
 }
 

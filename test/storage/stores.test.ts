@@ -21,3 +21,5 @@ storeContract('MemoryStore', memoryMachine);
 storeContract('LevelStore', () => LevelMachine.make());
 snapshotContract('MemoryStore', memoryMachine);
 snapshotContract('LevelStore', () => LevelMachine.make());
+storeContract('LevelStore with segments', () => LevelMachine.make({ log: 'segments' }));
+snapshotContract('LevelStore with segments', () => LevelMachine.make({ log: 'segments' }));

@@ -9,12 +9,13 @@ import { checkDirectory, type Verdict } from './verdict.ts';
 /** `HOLDFAST_TEST_KILLS=500` kills that many processes. */
 const kills = Number(process.env['HOLDFAST_TEST_KILLS'] ?? 6);
 
-/** Uses all operations of a store. */
-function allSteps(): Script {
+/** Uses all operations of a store. At level 3 it moves the log into segments. */
+function allSteps(level: number): Script {
   const script = new Script();
   script.write({ hardState: { term: 1, votedFor: 'a/1' } });
   for (let round = 0; round < 4; round += 1) {
     script.write({ entries: entriesAfter(script.last, 6, { bytes: 3_000 }) });
+    if (round === 0) script.raiseLevel(level);
   }
   const other = entriesAfter(script.at(20), 4, { term: 2 });
   script.write({ truncateFrom: 22 });
@@ -61,22 +62,26 @@ async function killAndCheck(script: Script, kill: { readonly step: number; reado
   }
 }
 
-test('a process that is killed in any step leaves all acknowledged data, and nothing else (S37, S64, S80, S100)', {
-  timeout: 60_000 + kills * 1_000,
-}, async () => {
-  const script = allSteps();
-  // The first two steps create the directory. Another test covers the blank node that they may leave.
-  const killPoints = Array.from({ length: kills }, (_, kill) => ({
-    step: 2 + (kill % (script.length - 2)),
-    turns: (kill * 37) % 223,
-  })).values();
-  const found: (Verdict & { readonly isKilled: boolean; readonly kill: unknown })[] = [];
-  const worker = async (): Promise<void> => {
-    for (const kill of killPoints) found.push(...(await killAndCheck(script, kill)));
-  };
+test.for([2, 3])(
+  'a process of level %i that is killed in any step leaves all acknowledged data, and nothing else (S37, S64, S80, S100)',
+  {
+    timeout: 60_000 + kills * 1_000,
+  },
+  async (level) => {
+    const script = allSteps(level);
+    // The first two steps create the directory. Another test covers the blank node that they may leave.
+    const killPoints = Array.from({ length: kills }, (_, kill) => ({
+      step: 2 + (kill % (script.length - 2)),
+      turns: (kill * 37) % 223,
+    })).values();
+    const found: (Verdict & { readonly isKilled: boolean; readonly kill: unknown })[] = [];
+    const worker = async (): Promise<void> => {
+      for (const kill of killPoints) found.push(...(await killAndCheck(script, kill)));
+    };
 
-  await Promise.all([worker(), worker()]);
+    await Promise.all([worker(), worker()]);
 
-  expect(found.filter(({ kind }) => kind !== 'whole')).toEqual([]);
-  expect(found.filter(({ isKilled }) => isKilled)).toHaveLength(kills);
-});
+    expect(found.filter(({ kind }) => kind !== 'whole')).toEqual([]);
+    expect(found.filter(({ isKilled }) => isKilled)).toHaveLength(kills);
+  },
+);

@@ -13,7 +13,7 @@ const built = fileURLToPath(new URL('../../../dist/unbundled/storage/index.js', 
 
 /** An operation on a store. `programs/steps.mjs` reads it as a line of JSON. */
 interface Step {
-  readonly kind: 'open' | 'form' | 'write' | 'checkpoint' | 'receive' | 'use up descriptors';
+  readonly kind: 'open' | 'form' | 'raise' | 'write' | 'checkpoint' | 'receive' | 'use up descriptors';
   readonly [field: string]: unknown;
 }
 
@@ -71,6 +71,10 @@ export class Script {
     // It takes effect with the write that installs it. Until then the log refers to another table.
     this.#tables.push({ table: this.log.table + 1, position: positionOf(position), rows });
     this.write({ install: { snapshot: head, keepsSuffix: false } });
+  }
+
+  raiseLevel(level: number): void {
+    this.#add({ kind: 'raise', level });
   }
 
   useUpDescriptors(): void {

@@ -50,7 +50,7 @@ export async function checkDirectory(image: Image, { image: before, expected }: 
 }
 
 async function opened(dataDir: string, image: Image, before: ExpectedDirectory): Promise<Verdict> {
-  const store = new LevelStore({ dataDir, nodeId: 'n1', after: never });
+  const store = new LevelStore({ dataDir, nodeId: 'n1', levelMax: 3, after: never });
   let reason: string;
   try {
     const found = await openStore(store);
@@ -111,7 +111,7 @@ async function acceptsWrites({ restored }: Found, store: LevelStore, dataDir: st
   const hardState = { term: Math.max(1, restored.hardState.term), votedFor: restored.hardState.votedFor };
   await write(store, { hardState, entries: more });
   await asked<void>((done) => store.close(done));
-  const again = new LevelStore({ dataDir, nodeId: 'n1', after: never });
+  const again = new LevelStore({ dataDir, nodeId: 'n1', levelMax: 3, after: never });
   try {
     const found = await openStore(again);
     const entries = found.kind === 'member' ? found.restored.entries : [];
@@ -132,7 +132,7 @@ function missingEvidence(dataDir: string, image: Image, sample: Image): string |
   const isNamed = [...image].every(([path, bytes]) => !path.includes('MANIFEST') || sample.get(path)?.equals(bytes));
   const contents = new Set([...imageOf(dataDir).values()].map((bytes) => bytes.toString('latin1')));
   return [...image].find(([path, bytes]) => {
-    if (!/^(log|table-\d+)\/(\d|MANIFEST)|^watermark/.test(path) || bytes.length === 0) return false;
+    if (!/^(log|segments|table-\d+)\/(\d|MANIFEST)|^watermark/.test(path) || bytes.length === 0) return false;
     if (sample.get(path)?.equals(bytes) || (path.endsWith('.ldb') && !isNamed)) return false;
     if (/\d\.log$|MANIFEST/.test(path) && readLog(bytes).damage === undefined) return false;
     return !contents.has(bytes.toString('latin1'));

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
  */
 const [modulePath = '', dataDir = '', writeBufferBytes = '65536'] = process.argv.slice(2);
 const { LevelStore } = await import(modulePath);
-const store = new LevelStore({ dataDir, nodeId: 'n1', writeBufferBytes: Number(writeBufferBytes) });
+const store = new LevelStore({ dataDir, nodeId: 'n1', levelMax: 3, writeBufferBytes: Number(writeBufferBytes) });
 
 const asked = (call) =>
   new Promise((resolve, reject) => {
@@ -18,6 +18,7 @@ const bytes = (text) => new Uint8Array(Buffer.from(text, 'base64'));
 async function take(step) {
   if (step.kind === 'open') return await asked((done) => store.open(() => {}, done));
   if (step.kind === 'form') return await asked((done) => store.form(step.genesis, done));
+  if (step.kind === 'raise') return await asked((done) => store.raiseLevel(step.level, done));
   if (step.kind === 'write') {
     const none = { hardState: undefined, install: undefined, base: undefined, truncateFrom: undefined };
     const entries = (step.entries ?? []).map((entry) => ({ ...entry, payload: bytes(entry.payload) }));
