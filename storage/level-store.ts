@@ -11,7 +11,7 @@ import { assertContract, StorageError } from './errors.ts';
 import { writeIdentity } from './identity.ts';
 import { LevelRowReader, LevelSnapshotReader, LevelSnapshotReceiver } from './level-snapshot.ts';
 import { LogDatabase } from './log-database.ts';
-import { isMigrationDue, migrateLog } from './log-migration.ts';
+import { isMigrationDue, migrateLog, newLogEntriesMax } from './log-migration.ts';
 import { type LogPlan, planWrite } from './log-plan.ts';
 import { type OpenedDirectory, openDataDirectory } from './open-directory.ts';
 import { writeQuarantineReason } from './quarantine.ts';
@@ -66,12 +66,6 @@ export interface LevelStoreOptions {
   /** Called if the log stays in LevelDB for lack of disk space. */
   readonly postponed?: (reason: string) => void;
 }
-
-/**
- * A log that has never been longer than this belongs to a new node, and is moved into segments as soon as the level
- * allows it. Others wait for the next start: all nodes raise the level together, and cannot write during the move.
- */
-const newLogEntriesMax = 64;
 
 /** The open data of a member. */
 interface OpenedMember {

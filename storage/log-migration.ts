@@ -13,6 +13,12 @@ import { isDiskFull } from './translated.ts';
 /** Every version that knows this feature level reads segments. Below it, a node must be able to return to one that does not. */
 const segmentsLevel = 3;
 
+/**
+ * A log that has never been longer than this belongs to a new node, and is moved into segments as soon as the level
+ * allows it. Others wait for the next start: all nodes raise the level together, and cannot write during the move.
+ */
+export const newLogEntriesMax = 64;
+
 export interface MigrationOptions {
   /** The disk space that must stay free. */
   readonly reserveBytes: number;
