@@ -26,7 +26,7 @@ export const segmentMutants: readonly Mutant[] = [
   {
     id: 'segment-checksum-ignored',
     guard: 'the content of a frame is verified',
-    in: 'decodeFrame',
+    in: 'storage/frame.ts',
     find: 'checksum === data.readUInt32BE(length)',
     plant: 'checksum >= 0',
     killer: frames,

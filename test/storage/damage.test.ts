@@ -5,6 +5,7 @@ import type { Opened } from '../../storage/index.ts';
 import { entryKey } from '../../storage/keys.ts';
 import { directoryTagOf, encodeEntry } from '../../storage/record.ts';
 import { recordsIn } from './consistency/byte-classes.ts';
+import { never } from './consistency/verdict.ts';
 import { alter, flipBit, type LevelMachine, openBare, reasonOf, usedMachine } from './level-machine.ts';
 import { entriesAfter, lastOf, write } from './samples.ts';
 
@@ -116,7 +117,7 @@ describe('a log cut short', () => {
   /** A copy with one write more than its watermark knows, which is what a crash leaves. */
   async function crashedAfterAWrite(): Promise<{ machine: LevelMachine; last: number }> {
     const living = await damaged();
-    const { store } = await living.open();
+    const { store } = await living.open({ after: never });
     const more = entriesAfter(lastOf([...original.entries]), 1, { bytes: 4_096 });
     await write(store, { entries: more });
     return { machine: await copyOf(living), last: lastOf(more).index };
