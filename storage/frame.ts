@@ -38,7 +38,7 @@ export function encodeFrame(content: Content, previous: number): { readonly byte
   for (let sector = bytes.length / sectorBytes - 1; sector >= 0; sector -= 1) {
     const at = sector * sectorBytes;
     const from = stampBytes + sector * dataBytes;
-    bytes.copyWithin(at + stampBytes, from, from + dataBytes);
+    if (sector > 0) bytes.copyWithin(at + stampBytes, from, from + dataBytes);
     bytes.writeUInt32BE(length, at);
     bytes.writeUInt32BE(stamp, at + 4);
     bytes[at + sectorBytes - 1] = endMark;

@@ -28,11 +28,11 @@ const entryHeadBytes = 17;
 export const entryBytes = ({ payload }: Entry): number => entryHeadBytes + payload.length;
 
 export function encodeChange({ bounds, hardState, entries }: LogChange): Content {
-  const state = encodeHardState(hardState);
+  const state = encodedOnce(hardState);
   return {
     length: entries.reduce((sum, entry) => sum + entryBytes(entry), headBytes + state.length),
     write(into: Buffer): void {
-      into.set(encodeBounds(bounds), 0);
+      encodeBounds(bounds, into);
       into.writeUInt32BE(entries.length, boundsBytes);
       into.writeUInt16BE(state.length, boundsBytes + 4);
       into.set(state, headBytes);
@@ -47,6 +47,18 @@ export function encodeChange({ bounds, hardState, entries }: LogChange): Content
       }
     },
   };
+}
+
+/** Every write repeats the hard state, which seldom changes. */
+const encodedStates = new WeakMap<HardState, Buffer>();
+
+function encodedOnce(hardState: HardState): Buffer {
+  let state = encodedStates.get(hardState);
+  if (state === undefined) {
+    state = encodeHardState(hardState);
+    encodedStates.set(hardState, state);
+  }
+  return state;
 }
 
 /** Decodes content whose checksum was verified. The payloads are views of it. */

@@ -114,8 +114,8 @@ export interface StoredBounds extends LogBounds {
   readonly table: number;
 }
 
-export function encodeBounds(bounds: StoredBounds): Buffer {
-  const body = Buffer.allocUnsafe(boundsBytes);
+/** Writes the bounds to the beginning of `body`. */
+export function encodeBounds(bounds: StoredBounds, body: Buffer = Buffer.allocUnsafe(boundsBytes)): Buffer {
   writePosition(body, bounds.base, 0);
   writePosition(body, bounds.last, positionBytes);
   body.writeUInt32BE(bounds.table, 2 * positionBytes);

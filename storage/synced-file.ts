@@ -1,4 +1,4 @@
-import { constants } from 'node:fs';
+import { constants, write } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 
 /**
@@ -22,13 +22,15 @@ export class SyncedFile {
     return new SyncedFile(await open(path, flags, 0o600), needsSync);
   }
 
-  async write(bytes: Buffer, offset: number): Promise<void> {
-    for (let done = 0; done < bytes.length; ) {
-      const { bytesWritten } = await this.#handle.write(bytes, done, bytes.length - done, offset + done);
-      if (bytesWritten === 0) throw new Error('the file system accepts no more bytes');
-      done += bytesWritten;
-    }
-    if (this.#needsSync) await this.#handle.datasync();
+  /** Uses a callback, which takes less time on the main thread than the method of the handle. */
+  write(bytes: Buffer, offset: number): Promise<void> {
+    return new Promise((resolve, reject) => {
+      write(this.#handle.fd, bytes, 0, bytes.length, offset, (error, count) => {
+        if (error !== null || count === 0) reject(error ?? new Error('the file system accepts no more bytes'));
+        else if (count < bytes.length) resolve(this.write(bytes.subarray(count), offset + count));
+        else resolve(this.#needsSync ? this.#handle.datasync() : undefined);
+      });
+    });
   }
 
   /** Durably makes the file longer. The new part reads as zeros, but has no space on the disk yet. */
@@ -37,6 +39,7 @@ export class SyncedFile {
     await this.#handle.datasync();
   }
 
+  /** No write may be in progress. */
   close(): Promise<void> {
     return this.#handle.close();
   }

@@ -43,8 +43,8 @@ export const segmentMutants: readonly Mutant[] = [
     id: 'segment-unsynced-elsewhere',
     guard: 'a write to a segment is synced on other systems',
     in: 'SyncedFile',
-    find: 'if (this.#needsSync) await',
-    plant: 'if (this.#needsSync && offset < 0) await',
+    find: 'this.#needsSync ?',
+    plant: 'this.#needsSync && offset < 0 ?',
     killer: segmentLog,
   },
   {

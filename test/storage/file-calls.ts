@@ -1,7 +1,9 @@
-import { readlinkSync } from 'node:fs';
+import fs, { readlinkSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
+import { promisify } from 'node:util';
 
-/** A call of a file handle that changes a file or makes it durable. */
+/** A call that changes a file or makes it durable. */
 export interface FileCall {
   readonly name: (typeof names)[number];
   readonly path: string;
@@ -17,17 +19,38 @@ export async function watchFileCalls(before: (call: FileCall) => unknown): Promi
   await handle.close();
   const originals = names.map((name) => [name, shared[name]] as const);
   const running = new Set<Promise<unknown>>();
+  async function watched<T>(name: FileCall['name'], descriptor: number, start: () => Promise<T>): Promise<T> {
+    // So `before` never reads a file in the middle of a write.
+    while (running.size > 0) await Promise.allSettled(running);
+    await before({ name, path: readlinkSync(`/proc/self/fd/${descriptor}`), descriptor });
+    const call = start();
+    running.add(call);
+    return await call.finally(() => running.delete(call));
+  }
   for (const [name, original] of originals) {
-    shared[name] = async function watched(this: FileHandle, ...given: unknown[]): Promise<unknown> {
-      // So `before` never reads a file in the middle of a write.
-      while (running.size > 0) await Promise.allSettled(running);
-      await before({ name, path: readlinkSync(`/proc/self/fd/${this.fd}`), descriptor: this.fd });
-      const call = original.apply(this, given);
-      running.add(call);
-      return await call.finally(() => running.delete(call));
+    shared[name] = function method(this: FileHandle, ...given: unknown[]): Promise<unknown> {
+      return watched(name, this.fd, () => original.apply(this, given));
     };
   }
-  return { [Symbol.dispose]: () => void Object.assign(shared, Object.fromEntries(originals)) };
+  const { write } = fs;
+  replaceWrite((...[descriptor, bytes, from, length, offset, done]) => {
+    const written = watched('write', descriptor, () => promisify(write)(descriptor, bytes, from, length, offset));
+    written.then(({ bytesWritten }) => done(null, bytesWritten), done);
+  });
+  return {
+    [Symbol.dispose]: () => {
+      Object.assign(shared, Object.fromEntries(originals));
+      replaceWrite(write);
+    },
+  };
+}
+
+type WriteArguments = [number, Buffer, number, number, number, (error: unknown, count?: number) => void];
+
+/** Puts another function in the place of `write` of `node:fs`. */
+export function replaceWrite(write: (...given: WriteArguments) => void): void {
+  Object.assign(fs, { write });
+  syncBuiltinESMExports();
 }
 
 export const systemError = (code: string): Error => Object.assign(new Error(code), { code });

@@ -1,11 +1,11 @@
-import { constants, readFileSync } from 'node:fs';
+import fs, { constants, readFileSync } from 'node:fs';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { RandomStream } from '../../src/testing/index.ts';
 import { copyDataDir, resetDataDir } from '../../storage/index.ts';
 import { imageOf } from './consistency/image.ts';
-import { systemError, watchFileCalls } from './file-calls.ts';
+import { replaceWrite, systemError, watchFileCalls } from './file-calls.ts';
 import { openBare } from './level-machine.ts';
 import { RecordedMember } from './recorded-member.ts';
 import { asked, entriesAfter } from './samples.ts';
@@ -36,6 +36,19 @@ describe('a log in segments', () => {
     await member.append(100);
 
     expect(calls).toEqual(expected);
+  });
+
+  it('completes a write of which the system takes only a part', async () => {
+    const member = await RecordedMember.with('segments');
+    const { write } = fs;
+    replaceWrite((...[file, bytes, from, length, at, done]) =>
+      write(file, bytes, from, Math.min(length, 700), at, done),
+    );
+    onTestFinished(() => replaceWrite(write));
+
+    await member.append(2_000);
+
+    expect(await member.verdictOn(await member.crash())).toBe('whole');
   });
 
   it('accepts writes while the next segment is filled', async () => {
