@@ -156,7 +156,12 @@ export class RaiseRequests {
     if (request.kind === 'level') return this.#levelCommand(this.#deps.levels.max);
     const command = this.#ownStep(request);
     if (command === undefined || isFailure(command)) return command;
-    return this.#levelCommand(levelOfTuple(commandTuple(command))) ?? command;
+    const raise = this.#levelCommand(levelOfTuple(commandTuple(command)));
+    if (raise === undefined) return command;
+    // A new cluster has no earlier version to return to, so it begins at the highest level if all members know that.
+    const { max } = this.#deps.levels;
+    const isNew = request.kind === 'tokens' && this.#deps.firstToken() > 0 && !this.#deps.table().hasHadSessions;
+    return (isNew && this.#deps.below(max).length === 0 ? this.#levelCommand(max) : undefined) ?? raise;
   }
 
   /** The next step of the request itself, whatever the level. */

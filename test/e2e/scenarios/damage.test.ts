@@ -6,17 +6,17 @@ import { until } from '../waiting.ts';
 
 const three = ['a', 'b', 'c'] as const;
 
-/** Turns one bit in the middle of what LevelDB wrote last of the log. */
+/** Turns one bit among the writes in the oldest segment of the log. */
 function flipBit(dataDir: string): void {
-  const folder = join(dataDir, 'log');
-  const newest = readdirSync(folder)
-    .filter((name) => name.endsWith('.log'))
+  const folder = join(dataDir, 'segments');
+  const oldest = readdirSync(folder)
+    .filter((name) => name.endsWith('.seg'))
     .toSorted()
-    .at(-1);
-  if (newest === undefined) throw new Error('no log file');
-  const path = join(folder, newest);
+    .at(0);
+  if (oldest === undefined) throw new Error('no log file');
+  const path = join(folder, oldest);
   const bytes = readFileSync(path);
-  const at = Math.floor(bytes.length / 3);
+  const at = 4 * 512 + 20;
   bytes[at] = (bytes[at] ?? 0) ^ 0x10;
   writeFileSync(path, bytes);
 }
