@@ -209,7 +209,7 @@ export const checkOwner = (owner: unknown): string => {
   throw wrongType(`an owner must be 1 to 256 bytes of text without control characters; this one is ${bad}`);
 };
 
-const checkTimeout = (timeout: unknown): number | undefined => {
+export const checkTimeout = (timeout: unknown): number | undefined => {
   if (timeout === undefined || timeout === Number.POSITIVE_INFINITY) return undefined;
   if (typeof timeout !== 'number') throw wrongType(`timeout must be a number of milliseconds, not ${typeof timeout}`);
   if (timeout >= 0 && timeout <= Number.MAX_SAFE_INTEGER) return timeout;

@@ -1,9 +1,9 @@
 import { types } from 'node:util';
-import { checkKeys } from '../arguments/index.ts';
+import { checkKeys, checkSignal } from '../arguments/index.ts';
 import { LockError, LockLostError, outOfRange, TimeoutError, wrongType } from '../errors.ts';
 import type { Consistency } from '../gateway/index.ts';
-import type { Clock } from '../platform/index.ts';
-import type { AcquireOptions } from './acquire-options.ts';
+import { type Clock, reasonOf, whenAborted } from '../platform/index.ts';
+import { type AcquireOptions, checkTimeout } from './acquire-options.ts';
 import type { LockHandle } from './handle.ts';
 import type { DistributedLock } from './lock.ts';
 import type { DistributedRegister } from './register.ts';
@@ -43,8 +43,11 @@ class SlotRecord {
   readonly #done: readonly number[];
 
   /** `text`: the value of the register, which has the slots in base 36. */
-  constructor(text: string | undefined) {
+  constructor(name: string, text: string | undefined) {
     this.#done = text === undefined ? [] : text.split(',').map((slot) => Number.parseInt(slot, 36));
+    if (text === undefined || text.split(',').some((slot) => /^[0-9a-z]{8,11}$/.test(slot))) return;
+    const found = `oncePerTick keeps its slots in the register ${JSON.stringify(name)}, which has another value`;
+    throw outOfRange(`${found}: give the job another name, or delete the register`);
   }
 
   /** Slots before all that are remembered count as done. */
@@ -74,7 +77,7 @@ export async function oncePerTick<T>(
   const { at, timeout = Number.POSITIVE_INFINITY, signal } = checkOptions(options);
   if (typeof work !== 'function') throw wrongType('oncePerTick(name, slot, work): work must be a function');
   const recorded = async (consistency: Consistency): Promise<SlotRecord> =>
-    new SlotRecord((await register.get({ consistency }))?.value);
+    new SlotRecord(register.name, (await unlessAborted(signal, () => register.get({ consistency })))?.value);
   const until = clock.now() + timeout;
   let hasBegun = false;
   const run = async (handle: LockHandle): Promise<TickResult<T>> => {
@@ -94,7 +97,7 @@ export async function oncePerTick<T>(
       const waitMs = Math.max(0, Math.min(lookMs, Math.ceil(until - clock.now())));
       return await lock.use({ timeout: waitMs, signal }, run);
     } catch (error) {
-      if (hasBegun || !mayPass(error) || clock.now() >= until) throw error;
+      if (hasBegun || signal?.aborted === true || !mayPass(error) || clock.now() >= until) throw error;
       if (error instanceof TimeoutError) continue;
       await new Promise<void>((resolve) => clock.after(restMs, resolve));
     }
@@ -108,6 +111,17 @@ export async function oncePerTick<T>(
 const mayPass = (error: unknown): boolean =>
   error instanceof LockError && (error.retryable || error instanceof LockLostError);
 
+/** Reads take no signal, and without a leader they fail only after seconds. */
+function unlessAborted<T>(signal: AbortSignal | undefined, read: () => Promise<T>): Promise<T> {
+  if (signal === undefined) return read();
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(reasonOf(signal));
+    if (signal.aborted) return abort();
+    const forget = whenAborted(signal, abort);
+    void read().then(resolve, reject).finally(forget);
+  });
+}
+
 function checkSlot(slot: unknown): number {
   const ms = types.isDate(slot) ? slot.getTime() : slot;
   if (typeof ms !== 'number')
@@ -118,8 +132,10 @@ function checkSlot(slot: unknown): number {
   return ms;
 }
 
-function checkOptions(options: TickOptions): TickOptions {
-  checkKeys(options, ['at', 'timeout', 'signal'], 'oncePerTick');
-  if (options.at === 'start' || options.at === 'end') return options;
+function checkOptions(options: TickOptions | undefined): TickOptions {
+  checkKeys(options ?? {}, ['at', 'timeout', 'signal'], 'oncePerTick');
+  checkTimeout(options?.timeout);
+  checkSignal(options?.signal);
+  if (options?.at === 'start' || options?.at === 'end') return options;
   throw wrongType("oncePerTick needs the option at: 'start' runs a job at most once, and 'end' at least once");
 }

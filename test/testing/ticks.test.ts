@@ -52,4 +52,44 @@ describe('a scheduled job', () => {
     await expect(cluster.settle(report)).rejects.toMatchObject({ message: expect.stringContaining('"printer"') });
     expect(runs).toBe(1);
   });
+
+  it('stops waiting for a quorum when its signal aborts', async () => {
+    const cluster = await start();
+    const stop = new AbortController();
+    cluster.kill('b');
+    cluster.kill('c');
+    const report = cluster.node('a').oncePerTick('report', midnight, () => 'done', { at: 'end', signal: stop.signal });
+    const outcomes: unknown[] = [];
+    report.catch((error: unknown) => outcomes.push(error));
+    await cluster.advance(5_000);
+
+    stop.abort(new Error('enough'));
+    await cluster.advance(300);
+
+    expect(outcomes).toEqual([new Error('enough')]);
+  });
+
+  it('does not overwrite a register of the same name that has something else', async () => {
+    const cluster = await start();
+    const register = cluster.node('a').createRegister('report');
+    await cluster
+      .node('a')
+      .createLock('pages')
+      .use((guard) => register.set('page 17', { guard }));
+
+    const report = cluster.node('a').oncePerTick('report', midnight, () => 'done', { at: 'end' });
+
+    await expect(cluster.settle(report)).rejects.toThrow('give the job another name');
+    expect(await register.get()).toMatchObject({ value: 'page 17' });
+  });
+
+  it('runs an earlier slot after a later one, but none before the 100 that it remembers', async () => {
+    const cluster = await start();
+    const runs = async (days: number): Promise<boolean> =>
+      (await cluster.node('a').oncePerTick('report', midnight + days * day, () => 0, { at: 'end' })).ran;
+
+    expect([await runs(1), await runs(0)]).toEqual([true, true]);
+    for (let days = 2; days <= 100; days += 1) await runs(days);
+    expect(await runs(0)).toBe(false);
+  });
 });
