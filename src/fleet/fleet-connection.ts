@@ -101,7 +101,7 @@ export class FleetConnection {
   host(node: HostedNode, role: Exclude<FleetRole, 'client'> = 'host'): void {
     const isHere = this.#node === node;
     this.#become(node, role);
-    if (isHere) return;
+    if (isHere && this.gateway.isConnected) return;
     this.gateway.redirect({ endpoints: [here], isFixed: true, clusterId: node.status().clusterId });
   }
 

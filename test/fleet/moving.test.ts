@@ -110,6 +110,25 @@ it('a process whose own node fails ends its locks and says why, unless it goes o
   }
 });
 
+it('a process that its own node has refused for long is served as soon as it says that the node is ready', async () => {
+  const { connection, hosted } = scene();
+  const { service, ...rest } = hosted('a');
+  let refusals = 0;
+  const accept: typeof service.accept = (hello, channel) => {
+    if (refusals === 6) return service.accept(hello, channel);
+    refusals += 1;
+    return { code: 'NOT_READY', text: 'still blank' };
+  };
+  const node = { ...rest, service: { accept } };
+  connection.host(node);
+  await pace.until(() => refusals === 6, 10_000);
+
+  connection.host(node);
+  await pace.advance(10);
+
+  expect(connection.gateway.isConnected).toBe(true);
+});
+
 it('a listener of a role must be a function, and the event must exist', () => {
   const { provider } = scene();
   expect(() => provider.on('role', undefined as never)).toThrow(TypeError);
