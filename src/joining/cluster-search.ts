@@ -59,20 +59,47 @@ export class ClusterSearch {
   look(isEnough: (cluster: FleetCluster) => boolean, done: (look: ClusterLook) => void): void {
     const { founders, discover } = this.#deps;
     const first = [...new Set([...Object.values(founders), ...this.#known])];
-    this.ask(first, isEnough, (found) => {
+    this.#ask(first, isEnough, (found) => {
       const look = this.#judge(found);
       if (look.cluster !== undefined || found.some(isEnough)) return done({ ...look, discovered: 0 });
       discover((discovered) => {
         const chosen = this.#some(discovered.filter((address) => !first.includes(address)));
-        this.ask(chosen, isEnough, (more) => {
+        this.#ask(chosen, isEnough, (more) => {
           done({ ...this.#judge([...found, ...more]), discovered: discovered.length });
         });
       });
     });
   }
 
+  /** Whether the cluster has the founders of this process, at their addresses. */
+  isOurs(cluster: FleetCluster): boolean {
+    return isOfFleet(cluster, this.founders) && isAt(cluster, Object.values(this.#deps.founders));
+  }
+
+  /**
+   * Asks these addresses and the founders for clusters that share a founder with `own`. Others do not count: the address of a
+   * member that is gone can be given to any node.
+   */
+  rivalsOf(
+    own: FleetCluster,
+    addresses: readonly string[],
+    isEnough: (cluster: FleetCluster) => boolean,
+    done: (found: readonly FleetCluster[]) => void,
+  ): void {
+    const given = Object.values(this.#deps.founders);
+    const founders = own.members.filter(({ id }) => this.founders.includes(id));
+    const isRival = (cluster: FleetCluster): boolean =>
+      (isRelated(cluster, this.founders) && isAt(cluster, given)) ||
+      founders.some(({ id, address }) => cluster.members.some((other) => other.id === id && other.address === address));
+    this.#ask(
+      [...new Set([...addresses, ...given])],
+      (cluster) => isRival(cluster) && isEnough(cluster),
+      (found) => done(found.filter(isRival)),
+    );
+  }
+
   /** Asks the nodes at these addresses for their clusters. */
-  ask(
+  #ask(
     addresses: readonly string[],
     isEnough: (cluster: FleetCluster) => boolean,
     done: (found: readonly FleetCluster[]) => void,
@@ -108,14 +135,16 @@ export class ClusterSearch {
     const all = [...clusters.values()].sort(inOrder);
     // Fleets in different environments often have equal names. Discovery can return the nodes of another one.
     const addresses = Object.values(this.#deps.founders);
-    const isHere = ({ endpoints }: FleetCluster): boolean => endpoints.some((address) => addresses.includes(address));
-    const related = all.filter((cluster) => isRelated(cluster, founders) && isHere(cluster));
+    const related = all.filter((cluster) => isRelated(cluster, founders) && isAt(cluster, addresses));
     const cluster = related.find((each) => each.hasLeader && isOfFleet(each, founders));
     const other = all.find((each) => each.hasLeader && each !== cluster);
     const isAlone = cluster === undefined && other !== undefined;
     return { related, cluster, stranger: isAlone ? strangerOf(other, founders, related.includes(other)) : undefined };
   }
 }
+
+const isAt = ({ endpoints }: FleetCluster, addresses: readonly string[]): boolean =>
+  endpoints.some((address) => addresses.includes(address));
 
 function inOrder(one: FleetCluster, other: FleetCluster): number {
   if (one.hasLeader !== other.hasLeader) return one.hasLeader ? -1 : 1;

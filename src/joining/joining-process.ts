@@ -2,10 +2,11 @@ import type { FleetConnection } from '../fleet/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import type { Clock, Logger, Random, Timer } from '../platform/index.ts';
 import type { ClusterLook, ClusterSearch } from './cluster-search.ts';
-import { clusterIn, type FleetCluster } from './fleet-cluster.ts';
+import type { FleetCluster } from './fleet-cluster.ts';
 import type { LocalNode, StartNode } from './local-node.ts';
-import { type OwnData, replacedBy, successorOf, successorOfData } from './own-data.ts';
+import { type OwnData, replacedBy, successorOfData } from './own-data.ts';
 import { PlaceRequest } from './place-request.ts';
+import { RivalWatch } from './rival-watch.ts';
 
 export interface JoiningProcessDeps {
   readonly nodeId: string;
@@ -52,9 +53,6 @@ const patienceMs = 3_000;
 /** The pause after a node has failed, in milliseconds. It doubles with each failure in a row. */
 const failureMs = { min: 1_000, max: 60_000 } as const;
 
-/** The pause between two looks for another cluster, while nodes of one are met, in milliseconds. */
-const compareMs = 1_000;
-
 /** Failures after which it makes sense to ask again soon. A new cluster gives no places before it has recorded its founders. */
 const passing: ReadonlySet<Failure['code']> = new Set(['CONNECTION', 'OVERLOADED', 'NOT_READY', 'SHUTTING_DOWN']);
 
@@ -85,13 +83,12 @@ interface Hosting {
 export class JoiningProcess {
   readonly #deps: JoiningProcessDeps;
   readonly #place: PlaceRequest;
+  readonly #rivals: RivalWatch;
   #hosting: Hosting | undefined;
   #cluster: FleetCluster | undefined;
   #look: ClusterLook | undefined;
   #timer: Timer | undefined;
   #isSearching = false;
-  #isComparing = false;
-  #compareAt = 0;
   #searchAt = 0;
   #searches = 0;
   #askAt = 0;
@@ -114,6 +111,7 @@ export class JoiningProcess {
   constructor(deps: JoiningProcessDeps) {
     this.#deps = deps;
     this.#place = new PlaceRequest(deps);
+    this.#rivals = new RivalWatch(deps);
   }
 
   /** `refused` is called if the options of this process are wrong, for example because the port is in use. */
@@ -188,21 +186,9 @@ export class JoiningProcess {
     this.#deps.connection.host(node, isVoter ? 'voter' : 'standby');
   }
 
-  /** Two clusters of one fleet can grant the same lock, so the nodes of one of them must stop. */
   #compare(hosting: Hosting, node: LocalNode): void {
-    const { clock, search } = this.#deps;
-    if (node.otherClustersAt.length === 0 || this.#isComparing || clock.now() < this.#compareAt) return;
-    const own = clusterIn(node.status());
-    if (own === undefined) return;
-    const precedesOwn = (cluster: FleetCluster): boolean => successorOf(own, [cluster]) !== undefined;
-    this.#isComparing = true;
-    search.ask(node.otherClustersAt, precedesOwn, (found) => {
-      this.#isComparing = false;
-      this.#compareAt = clock.now() + compareMs;
-      const successor = successorOf(own, found);
-      if (successor === undefined || this.#hosting !== hosting || this.#isClosed) return;
-      search.remember(successor.endpoints);
-      this.#failed(hosting, { code: node.isUnused ? 'REMOVED' : 'WRONG_CLUSTER', text: replacedBy(successor) });
+    this.#rivals.compare(node, node.isReady ? [] : (this.#look?.related ?? []), (failure) => {
+      if (this.#hosting === hosting && !this.#isClosed) this.#failed(hosting, failure);
     });
   }
 
@@ -213,7 +199,7 @@ export class JoiningProcess {
     const own = typeof this.#data === 'object' ? this.#data.clusterId : undefined;
     this.#isSearching = true;
     search.look(
-      ({ clusterId, hasLeader }) => hasLeader && clusterId === own,
+      (cluster) => cluster.hasLeader && (own === undefined ? search.isOurs(cluster) : cluster.clusterId === own),
       (look) => {
         this.#isSearching = false;
         if (!this.#isClosed) this.#found(look);
@@ -285,7 +271,7 @@ export class JoiningProcess {
     const isOurs = data === 'unreadable' || data.clusterId === this.#cluster?.clusterId;
     if (this.#isServed && isOurs) return this.#isDamaged ? this.#replaceData() : this.#host(this.#joining);
     if (this.#isDamaged || this.#look === undefined) return;
-    const successor = successorOfData(data, this.#look.related, search.founders);
+    const successor = successorOfData(data, this.#look.related, search.founders, this.#rivals.own);
     if (successor === undefined) return this.#host(isFounder ? { kind: 'found' } : this.#joining);
     this.#report({ code: 'WRONG_CLUSTER', text: replacedBy(successor) });
   }
@@ -346,6 +332,7 @@ export class JoiningProcess {
     this.#deps.start(how, failed, (outcome) => {
       if (outcome.ok) hosting.node = outcome.node;
       hosting.started();
+      if (outcome.ok && !this.#isClosed) this.#compare(hosting, outcome.node);
       if (outcome.ok || this.#isClosed) return;
       // Another process of this node has not ended yet.
       if (outcome.failure.code !== 'DATA_DIR_IN_USE') this.#refused(outcome.failure);

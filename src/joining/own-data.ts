@@ -15,16 +15,22 @@ export const successorOf = (
   related: readonly FleetCluster[],
 ): FleetCluster | undefined => related.find((cluster) => cluster.clusterId !== own.clusterId && precedes(cluster, own));
 
-/** The same for a cluster of which this process has data, before its node starts. Any cluster that runs has precedence then. */
+/**
+ * The same for a cluster of which this process has data, before its node starts. A cluster with a leader has precedence then.
+ * One without may be the earlier one, which only a node with these data can tell: `described` is what one has said.
+ */
 export function successorOfData(
   data: Exclude<OwnData, 'none'>,
   related: readonly FleetCluster[],
   founders: readonly string[],
+  described?: FleetCluster,
 ): FleetCluster | undefined {
   // The store refuses such data itself.
   if (data === 'unreadable') return undefined;
   const own = related.find(({ clusterId }) => clusterId === data.clusterId);
-  return successorOf(own ?? { clusterId: data.clusterId, founders, members: [], firstToken: 0 }, related);
+  const led = related.filter(({ hasLeader }) => hasLeader);
+  const serving = successorOf(own ?? { clusterId: data.clusterId, founders, members: [], firstToken: 0 }, led);
+  return serving ?? (described?.clusterId === data.clusterId ? successorOf(described, related) : undefined);
 }
 
 /** Why the data of this process are not used. */

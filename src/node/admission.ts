@@ -80,6 +80,9 @@ export class Admission implements PeerHandlers {
 
   refused(nodeId: string, { code, text, by }: Rejection): void {
     if (code === 'UNKNOWN_MEMBER' && by === 'peer' && this.#isRemoved(nodeId)) return this.#deps.removed(text);
+    // In a fleet, no administrator has replaced this disk, so none knows that its node must start anew.
+    const isReplaced = code === 'OTHER_INCARNATION' && this.#deps.lostCluster !== undefined;
+    if (isReplaced && by === 'peer' && this.#isRemoved(nodeId)) return this.#deps.removed(text);
     if (code === 'WRONG_CLUSTER') this.#deps.lostCluster?.isElsewhere(nodeId);
     const key = `${nodeId} ${code} ${by}`;
     if (this.#told.get(key) === text) return;

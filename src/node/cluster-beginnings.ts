@@ -1,4 +1,5 @@
 import type { CoreStatus } from '../../raft/index.ts';
+import type { Command, TableEvent } from '../commands/index.ts';
 import type { AdminOutcome } from '../gateway/index.ts';
 import type { Table } from '../table/index.ts';
 import { FirstSeal } from './first-seal.ts';
@@ -6,6 +7,7 @@ import { FirstTokens } from './first-tokens.ts';
 import { FounderRecord } from './founder-record.ts';
 import type { RuntimeOptions } from './options.ts';
 import type { LevelledRequest } from './raise-requests.ts';
+import { ReturnWait } from './return-wait.ts';
 
 interface ClusterBeginningsDeps {
   readonly options: RuntimeOptions;
@@ -13,11 +15,10 @@ interface ClusterBeginningsDeps {
   readonly status: () => CoreStatus;
   /** This process has formed the cluster. */
   readonly isFounder: boolean;
+  /** Identifies this process. */
+  readonly boot: string;
   readonly ask: (request: LevelledRequest, done: (outcome: AdminOutcome) => void) => void;
 }
-
-/** How long a process with data of a former start opens no session, in milliseconds. */
-const returnMs = 3_000;
 
 /** What the leader of a new cluster does before the first session: it seals it, chooses the first token, and records founders. */
 export class ClusterBeginnings {
@@ -25,13 +26,12 @@ export class ClusterBeginnings {
   readonly #tokens: FirstTokens | undefined;
   readonly #seal: FirstSeal | undefined;
   readonly #founders: FounderRecord | undefined;
-  readonly #since: number;
+  readonly #return: ReturnWait | undefined;
 
   constructor(deps: ClusterBeginningsDeps) {
     const { options, table, status, isFounder, ask } = deps;
     const { clock, logger, founders } = options;
     this.#deps = deps;
-    this.#since = clock.now();
     if (options.isSealed === true) {
       this.#seal = new FirstSeal({
         table,
@@ -40,6 +40,11 @@ export class ClusterBeginnings {
       });
     }
     if (founders !== undefined) {
+      this.#return = new ReturnWait({
+        ...{ clock, table, ttlMax: founders.ttlMax, boot: deps.boot, hasFormed: isFounder },
+        isFounder: founders.nodeIds.includes(options.nodeId),
+        raise: (above, done) => ask({ kind: 'tokens', above }, done),
+      });
       this.#founders = new FounderRecord({
         ...{ founders, table, status },
         record: (record, done) => ask({ kind: 'founders', founders: record }, done),
@@ -59,13 +64,7 @@ export class ClusterBeginnings {
 
   /** Whether clients must ask again later for a session. */
   get opensNoSession(): boolean {
-    return this.#seal?.isPending === true || this.#founders?.isAwaited === true || this.#isReturning;
-  }
-
-  /** If another cluster has taken the place of this one meanwhile, its nodes connect to this process in this time. */
-  get #isReturning(): boolean {
-    const { options, isFounder } = this.#deps;
-    return options.founders !== undefined && !isFounder && options.clock.now() - this.#since < returnMs;
+    return this.#seal?.isPending === true || this.#founders?.isAwaited === true || this.#return?.isPending === true;
   }
 
   /** Whether sessions wait for the first token. */
@@ -78,6 +77,14 @@ export class ClusterBeginnings {
     return this.#founders?.fixesVoters === true;
   }
 
+  executed(command: Command): void {
+    this.#return?.executed(command);
+  }
+
+  heard(event: TableEvent): void {
+    this.#return?.heard(event);
+  }
+
   /** Call it at the end of each turn in which this node leads. */
   lead(): void {
     this.#tokens?.lead();
@@ -88,6 +95,7 @@ export class ClusterBeginnings {
   sweep(now: number): void {
     this.#tokens?.sweep();
     this.#seal?.sweep();
+    this.#return?.sweep(this.#deps.status(), now);
     if (this.#deps.status().leads) this.#founders?.sweep(now);
   }
 }

@@ -89,13 +89,18 @@ export class FounderRecord {
   }
 }
 
-/** Why a cluster that was founded with `members` cannot record these founders. It may have other voters, and longer sessions. */
+/** Why a cluster cannot have these founders. One that was founded with `members` may have other voters, and longer sessions. */
 export function refusalOfFounders(
   founders: Founders,
   { founders: recorded, views }: Table,
   voters: readonly Member[],
 ): Failure | undefined {
-  if (recorded !== undefined) return undefined;
+  if (recorded !== undefined) {
+    const [theirs, ours] = [recorded, founders].map(({ nodeIds }) => [...nodeIds].sort().join(', '));
+    if (theirs === ours) return undefined;
+    const text = `the cluster has the founders ${theirs}, and this process names ${ours}`;
+    return { code: 'WRONG_CLUSTER', text: `${text}: name those of the cluster, because they cannot change` };
+  }
   if (!areEnoughFounders(voters, founders)) return tooFewFounders(voters, founders);
   if (![...views.sessionIds()].some((id) => (views.session(id)?.ttlMs ?? 0) > founders.ttlMax)) return undefined;
   const text = `there are sessions with a longer TTL than ${founders.ttlMax} ms`;

@@ -83,7 +83,7 @@ export class LeaderServices {
       wake: () => deps.driver.wake(),
     });
     this.#beginnings = new ClusterBeginnings({
-      ...{ options, table, status: () => core.status, isFounder: deps.isFounder },
+      ...{ options, table, status: () => core.status, isFounder: deps.isFounder, boot: deps.members.boot },
       ask: (request, done) => this.#raises.start(request, this.#present, done),
     });
     const voting = {
@@ -204,11 +204,13 @@ export class LeaderServices {
     if (event.kind === 'session-opened') this.#deadlines.opened(event.session, event.ttlMs, this.#clock.now());
     if (event.kind === 'session-ended') this.#deadlines.ended(event.session);
     this.#holdTimers.heard(event);
+    this.#beginnings.heard(event);
     if (event.kind === 'delayed') this.#delayTimers.heard(event, this.#clock.now());
     if (this.#deps.core.status.leads) reportForce(event, this.#deps.options.logger);
   }
 
   executed(command: Command): void {
+    this.#beginnings.executed(command);
     if (command.kind === 'expire') this.#deadlines.expiryExecuted(command.session, this.#clock.now());
     if (command.kind === 'begun') this.#holdTimers.begun(command, this.#clock.now());
     if (command.kind === 'unseal') this.#holdTimers.restored(this.#clock.now());

@@ -7,6 +7,7 @@ import type { PeerTransport } from '../transport/index.ts';
 import { Admission } from './admission.ts';
 import type { ContentionWatches } from './contention-watches.ts';
 import { failureOf, NewerFormatError } from './failure.ts';
+import { beginningIn, type LoggedBeginning } from './logged-beginning.ts';
 import { LostCluster } from './lost-cluster.ts';
 import { NewerRows } from './newer-rows.ts';
 import type { RuntimeOptions } from './options.ts';
@@ -53,6 +54,7 @@ export class NodeLifecycle {
   #isFounder = false;
   #isStoreClosed = false;
   readonly #closeWaiters: (() => void)[] = [];
+  #logged: LoggedBeginning | undefined;
   #lostCluster: LostCluster | undefined;
 
   constructor(options: RuntimeOptions, { pendingRequests, queries, watches }: RequestTrackers) {
@@ -74,6 +76,11 @@ export class NodeLifecycle {
 
   get members(): PeerRegistry | undefined {
     return this.#members;
+  }
+
+  /** What the stored log adds to the lock table, until the node has caught up. Only for a node with founders. */
+  get logged(): LoggedBeginning | undefined {
+    return this.#hasBegun ? undefined : this.#logged;
   }
 
   /** Defined once the node is a member. */
@@ -193,6 +200,9 @@ export class NodeLifecycle {
   #load(restored: Restored, stored: TableLoader): void {
     this.#warnOfOtherMembers(restored);
     const table = stored.finish();
+    if (this.#options.founders !== undefined && table.ok && table.value.founders === undefined) {
+      this.#logged = beginningIn(restored.entries);
+    }
     if (table.ok) this.#join(restored, table.value);
     // The rows have passed their checksums and are not from a newer version, but do not form a valid table.
     else this.#quarantine(table.error.message);

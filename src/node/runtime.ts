@@ -125,7 +125,7 @@ export class Runtime implements Gateway {
     const known = { ...status, isDiskLow: this.isDiskLow };
     const full = accessRules === undefined ? known : { ...known, accessRules: accessRules() };
     if (table === undefined) return full;
-    const { founders } = table;
+    const founders = table.founders ?? this.#life.logged?.founders;
     return {
       ...full,
       ...{ isSealed: table.isSealed, succeeds: table.seal.succeeds },
@@ -135,7 +135,7 @@ export class Runtime implements Gateway {
 
   /** Whether no session was ever opened in the cluster of this node, so that its data are worth nothing. */
   get isUnused(): boolean {
-    return this.#life.replica?.applier.table.hasHadSessions === false;
+    return this.#life.replica?.applier.table.hasHadSessions === false && this.#life.logged?.isUsed !== true;
   }
 
   /** Why the cluster of this node cannot have the founders of its options. */

@@ -29,7 +29,8 @@ describe('of two clusters with common founders, the one goes on', () => {
 });
 
 describe('the data of a former cluster', () => {
-  const successor = (...related: readonly FleetCluster[]) => successorOfData({ clusterId: 'old' }, related, three);
+  const successor = (...related: readonly FleetCluster[]) =>
+    successorOfData({ clusterId: 'old' }, related, three, cluster('old', { firstToken: 50 }));
 
   it('are used if no other cluster is found', () => {
     expect(successor()).toBeUndefined();
@@ -42,6 +43,10 @@ describe('the data of a former cluster', () => {
     expect([successor(later), successor(leaderless)]).toEqual([later, leaderless]);
     expect(replacedBy(later)).toContain('start it with an empty data directory');
     expect(replacedBy(leaderless)).toContain('but has no leader: start its other members');
+  });
+
+  it('are opened beside a cluster without a leader, as long as nobody knows which is the later one', () => {
+    expect(successorOfData({ clusterId: 'old' }, [cluster('x', { hasLeader: false })], three)).toBeUndefined();
   });
 
   it('are used beside a cluster of fewer founders, which will stop', () => {

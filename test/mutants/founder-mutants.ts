@@ -2,6 +2,7 @@ import type { Mutant } from './mutant.ts';
 
 const node = { tests: ['test/node/automatic-members.test.ts'] };
 const fleet = { tests: ['test/sim/fleet/fleet.test.ts'] };
+const two = { tests: ['test/sim/fleet/scenarios/two-clusters.test.ts'] };
 const data = { tests: ['test/joining/own-data.test.ts'] };
 
 /** Bugs of clusters that processes join by themselves. */
@@ -93,5 +94,37 @@ export const founderMutants: readonly Mutant[] = [
     find: 'if (hasAll !== isPart) return hasAll;',
     plant: 'if (hasAll !== isPart) return isPart;',
     killer: data,
+  },
+  {
+    id: 'return-without-wait',
+    guard: 'a cluster that comes back waits for the locks of one that ran meanwhile',
+    in: 'ReturnWait',
+    find: 'now - this.#led.since >= this.#deps.ttlMax',
+    plant: 'now >= this.#led.since',
+    killer: two,
+  },
+  {
+    id: 'return-with-old-tokens',
+    guard: 'a cluster that comes back raises its tokens',
+    in: 'ReturnWait',
+    find: 'isTimed ? tokenFloor',
+    plant: '!isTimed ? tokenFloor',
+    killer: two,
+  },
+  {
+    id: 'beginning-forgotten',
+    guard: 'a restarted node knows without a leader when its cluster began',
+    in: 'beginningIn',
+    find: '{ founders: command, isUsed: true }',
+    plant: '{ founders: undefined, isUsed }',
+    killer: two,
+  },
+  {
+    id: 'stranger-as-rival',
+    guard: 'nodes do not stop for a cluster of another fleet',
+    in: 'ClusterSearch',
+    find: 'done(found.filter(isRival))',
+    plant: 'done(found)',
+    killer: two,
   },
 ];

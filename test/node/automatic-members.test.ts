@@ -107,6 +107,7 @@ describe('a founder that has lost its disk', () => {
     const cluster = recorded(three);
     const client = openOn(cluster, 'a', 1, { isHome: false, ttlMs: ttlMax });
     const first = grantedTo(cluster, client, 'kept');
+    const { clusterId } = cluster.runtime('a').status();
 
     for (const id of three) {
       cluster.kill(id);
@@ -116,7 +117,10 @@ describe('a founder that has lost its disk', () => {
       cluster.time.advance(1_000);
     }
 
-    expect(grantedTo(cluster, openOn(cluster, 'b', 2, { isHome: false, ttlMs: ttlMax }), 'next')).toBe(first + 1);
+    expect(grantedTo(cluster, openOn(cluster, 'b', 2, { isHome: false, ttlMs: ttlMax }), 'next')).toBeGreaterThan(
+      first,
+    );
+    expect(cluster.runtime('a').status().clusterId).toBe(clusterId);
   });
 
   it('founds a cluster together with the others only if all of them have lost theirs', () => {

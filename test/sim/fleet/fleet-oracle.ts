@@ -18,14 +18,16 @@ interface Holder {
 
 /**
  * Checks a fleet. F1: two holders never rely on the same lock, also not in two clusters. F2: once a new cluster grants, the
- * former one grants nothing more. F3: tokens rise over all clusters. F4: voters that are no founders stay a minority. F2 and
- * F3 end when disks of a former cluster come back, because that can then go on.
+ * former one grants nothing more. F3: tokens rise over all clusters. F4: voters that are no founders stay a minority. F2
+ * ends when disks of a former cluster come back, because that can then go on.
  */
 export class FleetOracle {
   readonly #founders: ReadonlySet<string>;
   /** In the order of their first grants. */
   readonly #clusters = new Map<string, KnownCluster>();
   readonly #holders = new Map<string, Holder[]>();
+  /** The last token that a holder could rely on, by lock. */
+  readonly #tokens = new Map<string, number>();
   violation: Violation | undefined;
   /** When the last lock was granted, and the longest time without, in virtual milliseconds. */
   grantedAt = 0;
@@ -60,7 +62,11 @@ export class FleetOracle {
     const holders = (this.#holders.get(hold.name) ?? []).filter((other) => other.process.isAlive && other.hold.isHeld);
     this.#holders.set(hold.name, [...holders, { process, hold }]);
     const [other] = holders;
-    if (!hold.isHeld || other === undefined) return;
+    if (!hold.isHeld) return;
+    const last = this.#tokens.get(hold.name) ?? 0;
+    this.#tokens.set(hold.name, hold.token);
+    if (hold.token <= last) this.#fail('F3', `${process.name} has ${hold.name} with ${hold.token}, after ${last}`);
+    if (other === undefined) return;
     this.#fail(
       'F1',
       `${process.name} has ${hold.name} with ${hold.token}, ${other.process.name} with ${other.hold.token}`,

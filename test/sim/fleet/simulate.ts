@@ -1,3 +1,4 @@
+import { fleetTtlMsMax } from '../../../src/commands/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import type { MemoryImage } from '../../../storage/index.ts';
 import type { SeedOptions, SeedResult } from '../layers.ts';
@@ -72,7 +73,7 @@ class FleetRun {
     const drawn = fleetFaults.filter(() => this.#stream.chance(0.5));
     this.#faults = drawn.filter((fault) => !without.includes(fault));
     this.fleet = new FleetSimulation({
-      ...{ seed, ttlMs: this.#stream.pick([1_000, 3_000]), locks: this.#stream.int(1, 3) },
+      ...{ seed, ttlMs: this.#stream.pick([3_000, 3_000, fleetTtlMsMax]), locks: this.#stream.int(1, 3) },
       ...{ founders: this.#stream.pick([3, 3, 5]), processes: this.#stream.int(5, 8), thinkMs: 1_000 },
     });
     this.fleet.discover = () => this.#discovered();

@@ -1,0 +1,163 @@
+import { describe, expect, it } from 'vitest';
+import { fleetTtlMsMax } from '../../../../src/commands/index.ts';
+import type { Hold } from '../../../../src/session/hold.ts';
+import { SessionPool } from '../../../../src/session/session-pool.ts';
+import { acquireParams } from '../../../acquire-params.ts';
+import { FleetSimulation } from '../fleet-simulation.ts';
+
+const founders = ['p0', 'p1', 'p2'];
+
+function started(processes: number, seed = 1): FleetSimulation {
+  const fleet = new FleetSimulation({ seed, processes, founders: 3, ttlMs: fleetTtlMsMax, locks: 1, thinkMs: 2_000 });
+  for (const name of fleet.names) fleet.start(name);
+  const members = (): number => Object.values(fleet.members()).flat().length;
+  expect(fleet.run(60_000, () => members() === processes && fleet.oracle.grants > 0)).toBe(true);
+  fleet.run(6_000);
+  return fleet;
+}
+
+function grantsAgain(fleet: FleetSimulation): boolean {
+  const { grants } = fleet.oracle;
+  return fleet.run(60_000, () => fleet.oracle.grants > grants + 2);
+}
+
+/** Ends all processes, and lets the founders found another cluster. Returns what mounts their former disks again. */
+function foundAnew(fleet: FleetSimulation): () => void {
+  for (const name of fleet.names) fleet.kill(name);
+  const images = founders.map((name) => [name, fleet.cluster.disks.get(name)?.image] as const);
+  for (const name of founders) {
+    fleet.wipe(name);
+    fleet.start(name);
+  }
+  expect(grantsAgain(fleet)).toBe(true);
+  return () => {
+    fleet.oracle.hasOldDisks = true;
+    for (const [name, image] of images) {
+      fleet.kill(name);
+      if (image !== undefined) fleet.cluster.disks.get(name)?.restore(image);
+      fleet.start(name);
+    }
+  };
+}
+
+/** Runs until a new remote client has the lock `account`. */
+function acquired(fleet: FleetSimulation, label: string): Hold {
+  const { random } = fleet.cluster;
+  const pool = new SessionPool({ ...fleet.cluster.connect(label), random, ttlMs: fleetTtlMsMax, label, isHome: false });
+  let hold: Hold | undefined;
+  pool.acquire(acquireParams({ name: 'account', waits: true, limitMs: 60_000 }), (outcome) => {
+    if (outcome.kind === 'granted') hold = outcome.hold;
+  });
+  fleet.run(60_000, () => hold !== undefined);
+  if (hold === undefined) throw new Error(`${label} gets no lock:\n${fleet.table.join('\n')}`);
+  return hold;
+}
+
+describe('a cluster whose disks come back after another one was founded', () => {
+  it('grants only when the locks of that one have ended, and with higher tokens', () => {
+    const fleet = started(3);
+    const mountAgain = foundAnew(fleet);
+    const first = acquired(fleet, 'first');
+
+    mountAgain();
+    const second = acquired(fleet, 'second');
+
+    expect(first.isHeld).toBe(false);
+    expect(second.token).toBeGreaterThan(first.token);
+  });
+});
+
+describe('a member of an earlier cluster', () => {
+  it.each([
+    ['discovery finds it', ['p3:7400']],
+    ['it connects to them', []],
+  ])('does not keep the founders from starting the present one again, if %s', (_, discovered) => {
+    // With this seed, the earlier cluster has the higher id.
+    const fleet = started(4, 3);
+    foundAnew(fleet);
+    for (const name of founders) fleet.kill(name);
+    fleet.discover = () => discovered;
+
+    for (const name of ['p3', ...founders]) {
+      fleet.start(name);
+      fleet.run(6_000);
+    }
+
+    expect(grantsAgain(fleet), fleet.table.join('\n')).toBe(true);
+    expect(fleet.oracle.clusterIds).toHaveLength(2);
+  });
+});
+
+describe('a cluster', () => {
+  it('stays the same when all members get empty disks, one second apart', () => {
+    const fleet = started(5);
+
+    for (const name of fleet.names) {
+      fleet.kill(name);
+      fleet.wipe(name);
+      fleet.start(name);
+      fleet.run(1_000);
+    }
+
+    expect(grantsAgain(fleet)).toBe(true);
+    expect(fleet.oracle.clusterIds).toHaveLength(1);
+  });
+
+  it('opens sessions without a wait after its members were restarted one by one', () => {
+    const fleet = started(3);
+    for (const name of founders) {
+      fleet.kill(name);
+      fleet.start(name);
+      fleet.run(2_500);
+      const from = fleet.cluster.time.now;
+
+      acquired(fleet, `after ${name}`).release(() => undefined);
+
+      expect(fleet.cluster.time.now - from).toBeLessThan(2_000);
+    }
+  });
+
+  it('goes on when a node of an unrelated one gets the address of a member that is gone', () => {
+    const fleet = started(4);
+    const { cluster } = fleet;
+    const nodes = founders.map((name) => cluster.runtime(name));
+    fleet.kill('p3');
+    cluster.kill('stranger');
+
+    cluster.addresses.set('stranger', 'p3:7400');
+    cluster.founders = undefined;
+    cluster.observerOf = () => undefined;
+    cluster.start('stranger');
+    fleet.run(10_000);
+
+    expect(nodes.map(({ isReady }) => isReady)).toEqual([true, true, true]);
+  });
+
+  it('gets back the vote of a founder whose first disk returns after it was replaced', () => {
+    const fleet = started(3);
+    const votes = (): boolean => fleet.processes.get('p0')?.connection.role === 'voter';
+    fleet.kill('p0');
+    const image = fleet.cluster.disks.get('p0')?.image;
+    fleet.wipe('p0');
+    fleet.start('p0');
+    expect(fleet.run(30_000, votes)).toBe(true);
+    fleet.run(2_000);
+
+    fleet.kill('p0');
+    if (image !== undefined) fleet.cluster.disks.get('p0')?.restore(image);
+    fleet.start('p0');
+
+    expect(fleet.run(30_000, votes), fleet.table.join('\n')).toBe(true);
+  });
+
+  it('refuses other founders also when all of its members start with them', () => {
+    const fleet = started(3);
+    for (const name of founders) fleet.kill(name);
+    fleet.cluster.founders = { nodeIds: [...founders, 'p3'], ttlMax: fleetTtlMsMax };
+
+    for (const name of founders) fleet.start(name, { ...fleet.founders, p3: 'p3:7400' });
+    fleet.run(10_000);
+
+    expect(founders.map((name) => fleet.processes.get(name)?.refusal?.code)).toEqual(Array(3).fill('WRONG_CLUSTER'));
+  });
+});
