@@ -281,7 +281,7 @@ export class PeerRegistry {
     if (hello.membersHash !== this.#membersHash) {
       return {
         code: 'MEMBERS_DIFFER',
-        text: `${hello.nodeId} and ${this.#identity.nodeId} were started with different members or founders, or only one of them with --sealed`,
+        text: `${hello.nodeId} and ${this.#identity.nodeId} were started with different members or founders, or only one of them with --sealed: give both the same`,
       };
     }
     const promised = this.#promise?.find((member) => nodeIdOf(member.id) === hello.nodeId);
