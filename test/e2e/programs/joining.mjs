@@ -16,13 +16,17 @@ process.once('SIGTERM', async () => {
 });
 
 while (!isOver) {
+  let handle;
   try {
-    const handle = await provider.acquireLock('work', { timeout: 60_000 });
+    handle = await provider.acquireLock('work', { timeout: 60_000 });
     const { clusterId } = await provider.status();
-    if (handle.isHeld) say({ token: handle.fencingToken, clusterId });
+    // The time comes first: a lock that is held afterwards was held then.
+    const at = Date.now();
+    if (handle.isHeld) say({ at, token: handle.fencingToken, clusterId });
     await handle.release();
     await new Promise((resolve) => setTimeout(resolve, Math.random() * 500));
   } catch (error) {
     if (!isOver) say({ error: error.code ?? error.message });
+    await handle?.release().catch(() => undefined);
   }
 }

@@ -10,7 +10,10 @@ for (let tick = 0; tick < ticks; tick += 1) {
   const wait = slot + lateMs - Date.now();
   if (wait < -lateMs - everyMs) continue;
   await new Promise((resolve) => setTimeout(resolve, wait));
-  const work = () => appendFileSync(journal, `${tick}\n`);
+  const work = async () => {
+    appendFileSync(journal, `${tick}\n`);
+    await new Promise((resolve) => setTimeout(resolve, everyMs / 3));
+  };
   running.push(client.oncePerTick(name, slot, work, { at }).catch((error) => console.error(error.message)));
 }
 await Promise.all(running);

@@ -9,13 +9,15 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { freePorts } from '../../../src/cli/demo/free-ports.ts';
+import { until } from '../waiting.ts';
 
 const program = fileURLToPath(new URL('../programs/joining.mjs', import.meta.url));
 
 /** See test/README.md. */
 const size = Number(process.env['HOLDFAST_TEST_PROCESSES'] ?? 6);
 const tells = process.env['HOLDFAST_TEST_PROCESSES'] !== undefined;
-const founderCount = size >= 20 ? 5 : 3;
+/** With five, any two voters can be replaced. */
+const founderCount = tells ? 5 : 3;
 const sessionTtl = 2_000;
 
 interface Grant {
@@ -79,9 +81,11 @@ class Fleet implements AsyncDisposable {
     return Date.now() - from;
   }
 
-  /** Restarts all processes, one second apart, and returns the grants from the first one on. */
+  /** Restarts all processes, one second apart, and returns the grants from the last one before. */
   async restartAll(emptiesDisks: boolean): Promise<readonly Grant[]> {
-    this.grants.length = 0;
+    await this.untilGranted();
+    // The time without a grant may begin with the first restart.
+    this.grants.splice(0, this.grants.length - 1);
     for (const name of this.names) {
       await this.kill(name);
       if (emptiesDisks) await rm(join(this.folder, name), { recursive: true, force: true });
@@ -116,9 +120,9 @@ class Fleet implements AsyncDisposable {
   }
 }
 
-/** The clusters in the order of their tokens, and the longest time between two grants. */
+/** The clusters in the order of their grants, and the longest time between two grants. */
 function judged(grants: readonly Grant[]): { readonly clusters: readonly string[]; readonly longestGapMs: number } {
-  const sorted = grants.toSorted((one, other) => one.token - other.token);
+  const sorted = grants.toSorted((one, other) => one.at - other.at || one.token - other.token);
   const clusters = sorted.map(({ clusterId }) => clusterId).filter((id, at, all) => id !== all[at - 1]);
   const times = grants.map(({ at }) => at).sort((one, other) => one - other);
   return { clusters, longestGapMs: Math.max(...times.map((at, index) => at - (times[index - 1] ?? at))) };
@@ -129,7 +133,10 @@ it('processes with the same options become voters, standbys and clients of one c
   const voters = Math.min(5, size);
   const formedMs = await fleet.untilVoters(voters);
   if (tells) {
-    await pause(15_000);
+    await until('the standbys', () => fleet.with('standby').length >= Math.min(2, size - 5), 600_000);
+    await until('all processes', () => fleet.roles.size === size, 600_000);
+    // A process too many would have asked for a place by then.
+    await pause(10_000);
     const roles = ['voter', 'standby', 'client'].map((role) => `${fleet.with(role).length} ${role}s`);
     console.log(`${size} processes: ${roles.join(', ')}; five voters after ${formedMs} ms`);
     for (const name of fleet.with('voter').slice(0, 2)) await fleet.kill(name);
@@ -141,8 +148,10 @@ it('processes with the same options become voters, standbys and clients of one c
 
   for (const grants of [kept, emptied]) {
     const { clusters, longestGapMs } = judged(grants);
+    const times = grants.toSorted((one, other) => one.token - other.token).map(({ at }) => at);
     // Each cluster occurs once: none grants beside another one, and tokens rise from one to the next.
     expect(new Set(clusters).size).toBe(clusters.length);
+    expect(times).toEqual(times.toSorted((one, other) => one - other));
     const disks = grants === kept ? 'their' : 'empty';
     if (tells)
       console.log(`restarted with ${disks} disks: ${clusters.length} clusters, ${longestGapMs} ms without a grant`);

@@ -21,18 +21,24 @@ async function runsOf(at: 'start' | 'end'): Promise<readonly number[]> {
   const shared = { endpoints: serving.endpoints, at, name: 'job', first, everyMs, ticks, journal };
   const start = (lateMs: number): ChildProcess =>
     spawn(process.execPath, [program, JSON.stringify({ ...shared, lateMs })], { stdio: 'inherit' });
-  const steady = [start(0), start(2_000)];
+  const steady = [start(1_000), start(2_000)];
   const ends = steady.map((child) => once(child, 'exit'));
   const isOver = Promise.all(ends).then(() => true);
+  let kills = 0;
   for (let isDone = false; !isDone; ) {
-    const killed = start(1_000);
+    // The earliest process, because that one does the work.
+    const killed = start(0);
+    kills += 1;
     const gone = once(killed, 'exit');
     isDone = await Promise.race([isOver, pause(2_500, false)]);
     killed.kill('SIGKILL');
     await gone;
   }
   const runs = readFileSync(journal, 'utf8').trim().split('\n').map(Number);
-  return Array.from({ length: ticks }, (_, tick) => runs.filter((run) => run === tick).length);
+  const counts = Array.from({ length: ticks }, (_, tick) => runs.filter((run) => run === tick).length);
+  // A process works on one tick at a time.
+  expect(counts.filter((count) => count !== 1).length).toBeLessThanOrEqual(kills);
+  return counts;
 }
 
 it('a scheduled job runs once for each tick in a fleet, although clocks differ and processes die', async () => {
@@ -40,10 +46,6 @@ it('a scheduled job runs once for each tick in a fleet, although clocks differ a
 
   expect(atStart.filter((runs) => runs > 1)).toEqual([]);
   expect(atEnd.filter((runs) => runs === 0)).toEqual([]);
-  // A process rarely dies within the moment of the work itself.
-  expect(atStart.filter((runs) => runs === 0).length + atEnd.filter((runs) => runs > 1).length).toBeLessThan(
-    ticks / 10,
-  );
   if (process.env['HOLDFAST_TEST_ROUNDS'] !== undefined) {
     const counted = (runs: readonly number[]): string =>
       [0, 1, 2].map((times) => `${runs.filter((run) => run === times).length} ran ${times} times`).join(', ');
