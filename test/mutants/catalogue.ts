@@ -27,6 +27,7 @@ import { sharingMutants } from './sharing-mutants.ts';
 import { sideMutants } from './side-mutants.ts';
 import { storageMutants } from './storage-mutants.ts';
 import { tableMutants } from './table-mutants.ts';
+import { tickMutants } from './tick-mutants.ts';
 
 /** All bugs that `npm run mutants` plants, one at a time. */
 export const catalogue: readonly Mutant[] = [
@@ -58,4 +59,5 @@ export const catalogue: readonly Mutant[] = [
   ...dashboardMutants,
   ...backupMutants,
   ...sharingMutants,
+  ...tickMutants,
 ];
