@@ -7,6 +7,7 @@ import type { PeerTransport } from '../transport/index.ts';
 import { Admission } from './admission.ts';
 import type { ContentionWatches } from './contention-watches.ts';
 import { failureOf, NewerFormatError } from './failure.ts';
+import { beginningIn, type LoggedBeginning } from './logged-beginning.ts';
 import { LostCluster } from './lost-cluster.ts';
 import { NewerRows } from './newer-rows.ts';
 import type { RuntimeOptions } from './options.ts';
@@ -54,6 +55,7 @@ export class NodeLifecycle {
   #isFounder = false;
   #isStoreClosed = false;
   readonly #closeWaiters: (() => void)[] = [];
+  #logged: LoggedBeginning | undefined;
   #lostCluster: LostCluster | undefined;
 
   /** `joined` is called once, when the node becomes a member. */
@@ -81,6 +83,11 @@ export class NodeLifecycle {
 
   get members(): PeerRegistry | undefined {
     return this.#members;
+  }
+
+  /** What the stored log adds to the lock table, until the node has caught up. Only for a node with founders. */
+  get logged(): LoggedBeginning | undefined {
+    return this.#hasBegun ? undefined : this.#logged;
   }
 
   /**
@@ -195,6 +202,9 @@ export class NodeLifecycle {
   #load(restored: Restored, stored: TableLoader): void {
     this.#warnOfOtherMembers(restored);
     const table = stored.finish();
+    if (this.#options.founders !== undefined && table.ok && table.value.founders === undefined) {
+      this.#logged = beginningIn(restored.entries);
+    }
     if (table.ok) this.#join(restored, table.value);
     // The rows have passed their checksums and are not from a newer version, but do not form a valid table.
     else this.#quarantine(table.error.message);

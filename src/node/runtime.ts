@@ -127,7 +127,7 @@ export class Runtime implements Gateway {
     const known = { ...status, isDiskLow: this.isDiskLow };
     const full = accessRules === undefined ? known : { ...known, accessRules: accessRules() };
     if (table === undefined) return full;
-    const { founders } = table;
+    const founders = table.founders ?? this.#lifecycle.logged?.founders;
     return {
       ...full,
       ...{ isSealed: table.isSealed, succeeds: table.seal.succeeds },
@@ -137,7 +137,7 @@ export class Runtime implements Gateway {
 
   /** Whether no session was ever opened in the cluster of this node, so that its data are worth nothing. */
   get isUnused(): boolean {
-    return this.#replica?.applier.table.hasHadSessions === false;
+    return this.#replica?.applier.table.hasHadSessions === false && this.#lifecycle.logged?.isUsed !== true;
   }
 
   /** Why the cluster of this node cannot have the founders of its options. */
