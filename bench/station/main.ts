@@ -59,7 +59,7 @@ const handlers: Handlers = {
     await profiler.start();
     return {};
   },
-  profiled: async ({ path }) => ({ tolls: await profiler.stop(path) }),
+  profiled: async ({ path }) => ({ hotSpots: await profiler.stop(path) }),
   stop: async () => {
     await port.close();
     return {};

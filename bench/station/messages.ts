@@ -1,8 +1,8 @@
 import type { AdapterSettings } from '../adapters/settings.ts';
 import type { SlotReport } from '../alternation/slots.ts';
 import type { Latency } from '../statistics.ts';
+import type { HotSpot } from './hot-spots.ts';
 import type { PortStatus } from './port.ts';
-import type { Toll } from './tolls.ts';
 
 /** What a station is started with. */
 export interface StationSettings {
@@ -70,7 +70,7 @@ export interface Answers {
   readonly status: PortStatus;
   readonly memory: { readonly usedBytes: number; readonly residentBytes: number };
   readonly profile: Record<never, never>;
-  readonly profiled: { readonly tolls: readonly Toll[] };
+  readonly profiled: { readonly hotSpots: readonly HotSpot[] };
   readonly stop: Record<never, never>;
 }
 

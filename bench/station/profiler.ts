@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { Session } from 'node:inspector/promises';
-import { summaryOfProfile, type Toll } from './tolls.ts';
+import { type HotSpot, summaryOfProfile } from './hot-spots.ts';
 
 /** How often the profiler looks, in microseconds. */
 const intervalUs = 250;
@@ -17,7 +17,7 @@ export class Profiler {
   }
 
   /** Leaves the profile in `path`, for Chrome's developer tools or speedscope, and says what took the most time. */
-  async stop(path: string): Promise<readonly Toll[]> {
+  async stop(path: string): Promise<readonly HotSpot[]> {
     const { profile } = await this.#session.post('Profiler.stop');
     this.#session.disconnect();
     await writeFile(path, JSON.stringify(profile));

@@ -6,7 +6,7 @@ import { runLoad } from './load.ts';
 import type { Round, Workload } from './round.ts';
 
 /** The most expensive functions of a process that are shown; all are in its file. */
-const tollsShown = 15;
+const hotSpotsShown = 15;
 
 /** Pairs at once, unless `--widths` names others. */
 const widthDefault = 256;
@@ -38,8 +38,8 @@ async function profileAt(round: Round, place: Place, width: number): Promise<voi
   for (const each of arena.three) {
     const roles = [each === leader ? 'leader' : 'follower', ...(each === station ? ['with the load'] : [])].join(' ');
     const path = join(folder, `${place}-x${width}-${each.name}-${roles.replaceAll(' ', '-')}.cpuprofile`);
-    const { tolls } = await each.ask('profiled', { path });
-    const rows = tolls.slice(0, tollsShown).map(({ where, part }) => [where, `${(part * 100).toFixed(1)} %`]);
+    const { hotSpots } = await each.ask('profiled', { path });
+    const rows = hotSpots.slice(0, hotSpotsShown).map(({ where, part }) => [where, `${(part * 100).toFixed(1)} %`]);
     say(`\n${textTable([`${place} x ${width}: ${each.name}, ${roles}`, 'self'], rows)}\n${path}`);
   }
 }

@@ -119,11 +119,11 @@ async function guarded(
  */
 export const pollIntervalMs = (handle: Held): number => Math.min(250, Math.max(10, handle.remaining() / 40));
 
-type Tell = (event: 'acquired' | 'released' | 'lost', more?: Readonly<Record<string, unknown>>) => void;
+type ReportEvent = (event: 'acquired' | 'released' | 'lost', more?: Readonly<Record<string, unknown>>) => void;
 
 /** Prints one JSON line for each event, with the first lock and the list of all locks. */
 const lockEventPrinter =
-  (handle: Held, { json }: LockFlags): Tell =>
+  (handle: Held, { json }: LockFlags): ReportEvent =>
   (event, more = {}) => {
     const locks = namesAndTokens(handle);
     if (json === true) process.stderr.write(`${JSON.stringify({ event, ...locks[0], locks, ...more })}\n`);
@@ -132,7 +132,7 @@ const lockEventPrinter =
 const namesAndTokens = (handle: Held): readonly { readonly name: string; readonly token: number }[] =>
   locksOf(handle).map(({ name, fencingToken }) => ({ name, token: fencingToken }));
 
-async function concluded(end: SupervisedEnd, handle: Held, tell: Tell): Promise<number> {
+async function concluded(end: SupervisedEnd, handle: Held, tell: ReportEvent): Promise<number> {
   if (end.kind === 'exited' && end.cause !== 'itself') {
     tell('lost');
     printError(`${shownLoss(handle)} was lost while the command ran; it was killed`);
@@ -158,7 +158,7 @@ async function concluded(end: SupervisedEnd, handle: Held, tell: Tell): Promise<
  * Releases the lock. An error does not change the exit code, because the command has ended in time. A lock that is not
  * released ends with the session.
  */
-async function released(handle: Held, tell: Tell): Promise<void> {
+async function released(handle: Held, tell: ReportEvent): Promise<void> {
   try {
     await handle.release();
     tell('released');

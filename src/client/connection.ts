@@ -20,7 +20,7 @@ export interface ConnectionOptions extends Targets {
   /** False: also accepts a node that knows no leader. */
   readonly requireLeader: boolean;
   /** See `LinkOptions`. */
-  readonly pulseMs: number;
+  readonly pingIntervalMs: number;
   /** Opens a stream to a node. */
   readonly dial: Dial;
   /** Called if all nodes refuse the certificate or token of this client before one has accepted it. */
@@ -199,10 +199,10 @@ export class Connection {
 
   #dial(endpoint: string): void {
     if (this.#isClosed) return;
-    const { clock, insecure, tls, token, label, pulseMs, requireLeader, dial } = this.#options;
+    const { clock, insecure, tls, token, label, pingIntervalMs, requireLeader, dial } = this.#options;
     const hello = { clusterId: this.#meant ?? this.#clusterId, label, requireLeader, levels: knownLevels };
     const candidate = new Link(
-      { endpoint, hello, clock, insecure, tls, token, pulseMs, dialTimeoutMs, dial },
+      { endpoint, hello, clock, insecure, tls, token, pingIntervalMs, dialTimeoutMs, dial },
       {
         accepted: (link, clusterId) => {
           // From here on only this cluster is accepted: another one may be started at the same addresses. A node accepts a

@@ -51,7 +51,7 @@ export interface LinkOptions {
    * How often the node is pinged, in milliseconds. After three intervals without any message, the link is closed at the
    * next one.
    */
-  readonly pulseMs: number;
+  readonly pingIntervalMs: number;
   /** How long the node may take to accept the connection, in milliseconds. */
   readonly dialTimeoutMs: number;
   readonly dial: Dial;
@@ -62,7 +62,7 @@ const missesMax = 3;
 export class Link {
   readonly endpoint: string;
   readonly #clock: Clock;
-  readonly #pulseMs: number;
+  readonly #pingIntervalMs: number;
   readonly #events: LinkEvents;
   readonly #channel: ClientChannel;
   readonly #batcher: FrameBatcher;
@@ -79,7 +79,7 @@ export class Link {
   constructor(options: LinkOptions, events: LinkEvents) {
     this.endpoint = options.endpoint;
     this.#clock = options.clock;
-    this.#pulseMs = options.pulseMs;
+    this.#pingIntervalMs = options.pingIntervalMs;
     this.#events = events;
     this.#channel = options.dial({
       endpoint: options.endpoint,
@@ -161,10 +161,10 @@ export class Link {
 
   /** Counts pings without an answer. A pause of this process counts as one, however long it was. */
   #schedulePing(): void {
-    this.#timer = this.#clock.after(this.#pulseMs, () => {
+    this.#timer = this.#clock.after(this.#pingIntervalMs, () => {
       this.#misses += 1;
       if (this.#misses > missesMax) {
-        this.#closed({ text: `${this.endpoint}: silent for ${missesMax * this.#pulseMs} ms`, code: undefined });
+        this.#closed({ text: `${this.endpoint}: silent for ${missesMax * this.#pingIntervalMs} ms`, code: undefined });
         return this.#channel.close();
       }
       this.#pings += 1;

@@ -2,7 +2,7 @@ import type { CycleStep, HoldTerms } from './command.ts';
 import * as field from './fields.ts';
 import { FieldError, type RowCell } from './fields.ts';
 import { optionCells, optionsField } from './hold-options.ts';
-import { cycleStepsMax, type LimitName, tokensToldMax } from './limits.ts';
+import { cycleStepsMax, type LimitName, reportedTokensMax } from './limits.ts';
 import type { LockKind, Mode } from './lock-mode.ts';
 import { kindField, modeField } from './modes.ts';
 
@@ -35,11 +35,11 @@ export const sessionClosed: Answer = { kind: 'session-closed' };
 
 export const notClosed = (why: 'unknown' | 'own'): Answer => ({ kind: 'not-closed', why });
 
-/** The answer for these holds. It contains their number, but only the first `tokensToldMax` tokens. */
+/** The answer for these holds. It contains their number, but only the first `reportedTokensMax` tokens. */
 export const ofHolds = (kind: 'force-released' | 'revoke-requested', tokens: readonly number[]): Answer => ({
   kind,
   count: tokens.length,
-  tokens: tokens.slice(0, tokensToldMax),
+  tokens: tokens.slice(0, reportedTokensMax),
 });
 
 export const exceeded = (limit: LimitName, max: number): Answer => ({ kind: 'limit-exceeded', limit, max });
@@ -236,8 +236,8 @@ const whyField: field.Field<'unknown' | 'own'> = (cells, what) => {
 const heldField: field.Field<{ readonly count: number; readonly tokens: readonly number[] }> = (value, what) => {
   const [count, ...tokens] = field.tuple(value, what);
   const read = field.positive(count, 'its count');
-  if (tokens.length !== Math.min(read, tokensToldMax)) {
-    throw new FieldError(`${what} has ${tokens.length} tokens of ${read} holds, expected up to ${tokensToldMax}`);
+  if (tokens.length !== Math.min(read, reportedTokensMax)) {
+    throw new FieldError(`${what} has ${tokens.length} tokens of ${read} holds, expected up to ${reportedTokensMax}`);
   }
   return { count: read, tokens: tokens.map((token) => field.positive(token, 'a token')) };
 };
@@ -320,13 +320,13 @@ export type Answer =
    * executed after the mark has risen. Clients must keep their number of open requests below that limit.
    */
   | { readonly kind: 'limit-exceeded'; readonly limit: string; readonly max: number }
-  /** The number of ended holds, and the first `tokensToldMax` of their tokens. */
+  /** The number of ended holds, and the first `reportedTokensMax` of their tokens. */
   | { readonly kind: 'force-released'; readonly count: number; readonly tokens: readonly number[] }
   /** The other session was ended. */
   | { readonly kind: 'session-closed' }
   /** No session was ended: it does not exist, or it is the session that sent the request. */
   | { readonly kind: 'not-closed'; readonly why: 'unknown' | 'own' }
-  /** The number of holders that were asked to release, and the first `tokensToldMax` of their tokens. */
+  /** The number of holders that were asked to release, and the first `reportedTokensMax` of their tokens. */
   | { readonly kind: 'revoke-requested'; readonly count: number; readonly tokens: readonly number[] }
   /** Not sent to the cluster: the client may not do this. Never stored. */
   | { readonly kind: 'denied'; readonly text: string };

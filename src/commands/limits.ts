@@ -80,7 +80,7 @@ export const reasonBytesMax = 512;
 export const raisedTokenMax: number = 2 ** 52;
 
 /** Maximum number of tokens in an answer to an operator request. */
-export const tokensToldMax = 1_000;
+export const reportedTokensMax = 1_000;
 
 /**
  * Maximum number of revoked holds that are stored for a session until it has been notified. Beyond it, the one with the

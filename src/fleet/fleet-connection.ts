@@ -29,7 +29,7 @@ export interface FleetConnectionOptions {
   /** Name of this process in views and events. */
   readonly label: string;
   /** How often a node is pinged, in milliseconds. After three intervals without a message, it counts as lost. */
-  readonly pulseMs: number;
+  readonly pingIntervalMs: number;
   readonly insecure: boolean;
   readonly tls?: TlsSecurity | undefined;
   readonly token?: string | undefined;

@@ -4,7 +4,7 @@ import type { Discover } from './discovery.ts';
 import { clusterIn, type FleetCluster, isOfFleet, isRelated, precedes } from './fleet-cluster.ts';
 
 /** The result of one look. */
-export interface ClusterLook {
+export interface SearchResult {
   /** All clusters that have one of the founders, those with a leader first. */
   readonly related: readonly FleetCluster[];
   /** The cluster of this fleet that can serve. One without a leader may be lost, so it is not used. */
@@ -56,7 +56,7 @@ export class ClusterSearch {
    * Asks the founders and the nodes that are known, and what discovery returns only if none of them knows a leader. Calls
    * `done` once, early if a cluster `isEnough`.
    */
-  look(isEnough: (cluster: FleetCluster) => boolean, done: (look: ClusterLook) => void): void {
+  look(isEnough: (cluster: FleetCluster) => boolean, done: (look: SearchResult) => void): void {
     const { founders, discover } = this.#deps;
     const first = [...new Set([...Object.values(founders), ...this.#known])];
     this.#ask(first, isEnough, (found) => {
@@ -128,7 +128,7 @@ export class ClusterSearch {
       .map(({ address }) => address);
   }
 
-  #judge(found: readonly FleetCluster[]): Omit<ClusterLook, 'discovered'> {
+  #judge(found: readonly FleetCluster[]): Omit<SearchResult, 'discovered'> {
     const { founders } = this;
     const clusters = new Map<string, FleetCluster>();
     for (const cluster of found) clusters.set(cluster.clusterId, merged(clusters.get(cluster.clusterId), cluster));

@@ -3,7 +3,7 @@
  * place in it, and otherwise uses the nodes of others. See docs/members.md.
  */
 
-export { type ClusterLook, ClusterSearch } from './cluster-search.ts';
+export { ClusterSearch, type SearchResult } from './cluster-search.ts';
 export { discovererOf } from './discovery.ts';
 export { JoiningHost } from './joining-host.ts';
 export { JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';

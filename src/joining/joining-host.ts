@@ -33,7 +33,7 @@ export class JoiningHost {
     certificates?.watch({ clock, logger }, () => undefined);
     const dialling = { clock, random, logger, label: nodeId, insecure, tls };
     this.#settings = settings;
-    this.connection = new FleetConnection({ ...dialling, pulseMs: Math.min(1_000, sessionTtl / 10) });
+    this.connection = new FleetConnection({ ...dialling, pingIntervalMs: Math.min(1_000, sessionTtl / 10) });
     const search = new ClusterSearch({
       ...{ founders, random, discover: discovererOf(settings.discover, { clock, logger }) },
       probe: (address, done) => probe(address, { ...dialling, dial: connectClient }, done),

@@ -1,7 +1,7 @@
 import type { FleetConnection } from '../fleet/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import type { Clock, Logger, Random, Timer } from '../platform/index.ts';
-import type { ClusterLook, ClusterSearch } from './cluster-search.ts';
+import type { ClusterSearch, SearchResult } from './cluster-search.ts';
 import type { FleetCluster } from './fleet-cluster.ts';
 import type { LocalNode, StartNode } from './local-node.ts';
 import { type OwnData, replacedBy, successorOfData } from './own-data.ts';
@@ -86,7 +86,7 @@ export class JoiningProcess {
   readonly #rivals: RivalWatch;
   #hosting: Hosting | undefined;
   #cluster: FleetCluster | undefined;
-  #look: ClusterLook | undefined;
+  #look: SearchResult | undefined;
   #timer: Timer | undefined;
   #isSearching = false;
   #searchAt = 0;
@@ -122,7 +122,7 @@ export class JoiningProcess {
   }
 
   /** The last search for a cluster, for error messages. */
-  get lastLook(): ClusterLook | undefined {
+  get lastLook(): SearchResult | undefined {
     return this.#look;
   }
 
@@ -207,7 +207,7 @@ export class JoiningProcess {
     );
   }
 
-  #found(look: ClusterLook): void {
+  #found(look: SearchResult): void {
     const { clock, logger } = this.#deps;
     const { cluster, stranger } = look;
     if (stranger !== undefined && stranger.text !== this.#look?.stranger?.text) {

@@ -14,7 +14,7 @@ const probeMs = 2_000;
 export function probe(address: string, options: ProbeOptions, done: (status: NodeStatus | undefined) => void): void {
   const gateway = new RemoteGateway({
     ...options,
-    ...{ endpoints: [address], isFixed: true, clusterId: undefined, requireLeader: false, pulseMs: probeMs },
+    ...{ endpoints: [address], isFixed: true, clusterId: undefined, requireLeader: false, pingIntervalMs: probeMs },
   });
   let isOver = false;
   const finish = (status: NodeStatus | undefined): void => {

@@ -5,13 +5,13 @@ import type { Clock, Timer } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
 import type { Applier } from './applier.ts';
 
-interface Picture extends Omit<BackupPage, 'facts' | 'hasMore'> {
+interface Snapshot extends Omit<BackupPage, 'facts' | 'hasMore'> {
   readonly facts: readonly Fact[];
   timer: Timer;
 }
 
 /** The most backups that are read at the same time. One more ends the oldest. */
-const picturesMax = 4;
+const snapshotsMax = 4;
 
 /** How long a backup is kept after its last page was read, in milliseconds. */
 const keptMs = 30_000;
@@ -22,7 +22,7 @@ const pageCharsMax = 256 * 1024;
 /** Answers queries for backups. All pages of a backup show the table at the time of the first, whatever happens since. */
 export class BackupPages {
   readonly #clock: Clock;
-  readonly #pictures = new Map<string, Picture>();
+  readonly #snapshots = new Map<string, Snapshot>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -33,36 +33,36 @@ export class BackupPages {
     { backup, from }: { readonly backup: string; readonly from: number },
     { table, head }: Pick<Applier, 'table' | 'head'>,
   ): BackupPage | null {
-    const picture = from === 0 ? this.#take(backup, table, head.position) : this.#pictures.get(backup);
-    if (picture === undefined) return null;
-    picture.timer.cancel();
-    picture.timer = this.#expiry(backup);
+    const snapshot = from === 0 ? this.#take(backup, table, head.position) : this.#snapshots.get(backup);
+    if (snapshot === undefined) return null;
+    snapshot.timer.cancel();
+    snapshot.timer = this.#expiry(backup);
     const facts: string[] = [];
     let chars = 0;
-    for (let at = from; at < picture.facts.length && chars < pageCharsMax; at += 1) {
-      const fact = picture.facts[at];
+    for (let at = from; at < snapshot.facts.length && chars < pageCharsMax; at += 1) {
+      const fact = snapshot.facts[at];
       if (fact === undefined) break;
       const text = factText(fact);
       facts.push(text);
       chars += text.length;
     }
-    const { level, term, index, sessionTtlMax } = picture;
-    return { level, term, index, sessionTtlMax, facts, hasMore: from + facts.length < picture.facts.length };
+    const { level, term, index, sessionTtlMax } = snapshot;
+    return { level, term, index, sessionTtlMax, facts, hasMore: from + facts.length < snapshot.facts.length };
   }
 
   close(): void {
-    for (const backup of [...this.#pictures.keys()]) this.#drop(backup);
+    for (const backup of [...this.#snapshots.keys()]) this.#drop(backup);
   }
 
-  #take(backup: string, table: Table, { term, index }: Position): Picture {
+  #take(backup: string, table: Table, { term, index }: Position): Snapshot {
     this.#drop(backup);
     const { counters, others, sessionTtlMax } = table.facts();
     const facts = [counters, ...others];
-    const picture = { level: table.level, term, index, sessionTtlMax, facts, timer: this.#expiry(backup) };
-    this.#pictures.set(backup, picture);
-    const [oldest] = this.#pictures.keys();
-    if (this.#pictures.size > picturesMax && oldest !== undefined) this.#drop(oldest);
-    return picture;
+    const snapshot = { level: table.level, term, index, sessionTtlMax, facts, timer: this.#expiry(backup) };
+    this.#snapshots.set(backup, snapshot);
+    const [oldest] = this.#snapshots.keys();
+    if (this.#snapshots.size > snapshotsMax && oldest !== undefined) this.#drop(oldest);
+    return snapshot;
   }
 
   #expiry(backup: string): Timer {
@@ -70,7 +70,7 @@ export class BackupPages {
   }
 
   #drop(backup: string): void {
-    this.#pictures.get(backup)?.timer.cancel();
-    this.#pictures.delete(backup);
+    this.#snapshots.get(backup)?.timer.cancel();
+    this.#snapshots.delete(backup);
   }
 }

@@ -95,7 +95,7 @@ export class LeaderServices {
     this.#memberChanges = new MemberChanges({
       ...voting,
       electionTimeout: options.timings.electionTimeout,
-      joinRequestOf: (nodeId) => deps.members.knockOf(nodeId),
+      joinRequestOf: (nodeId) => deps.members.joinRequestOf(nodeId),
       writeSettings: (settings, done) => this.#raises.start({ kind: 'settings', settings }, this.#present, done),
       hasBeenMember: (nodeId) => table().views.runOf(nodeId) !== undefined,
       propose: (change) => this.#feed((id) => ({ kind: 'change-members', id, change })),
@@ -111,7 +111,7 @@ export class LeaderServices {
     this.#automatic = new AutomaticMembers({
       ...voting,
       hasFounders: options.founders !== undefined,
-      joinRequestOf: (nodeId) => deps.members.knockOf(nodeId),
+      joinRequestOf: (nodeId) => deps.members.joinRequestOf(nodeId),
       isConnected: (member) => deps.members.introductionOf(member) !== undefined,
       propose: (change) => this.#feed((id) => ({ kind: 'change-members', id, change })),
       replace: (nodeId, done) => this.replace(nodeId, done),
@@ -157,7 +157,11 @@ export class LeaderServices {
       return done({ ok: false, failure: { code: 'CONNECTION', text: 'the leader changed: try again' } });
     }
     const id = this.#proposals.takeId();
-    const change = this.#replacements.start(nodeId, { configuration, joinRequest: members.knockOf(nodeId), id }, done);
+    const change = this.#replacements.start(
+      nodeId,
+      { configuration, joinRequest: members.joinRequestOf(nodeId), id },
+      done,
+    );
     if (change !== undefined) driver.feed({ kind: 'replace', id, ...change });
   }
 

@@ -200,7 +200,7 @@ export class PeerRegistry {
   }
 
   /** The last blank node with this id that tried to connect. */
-  knockOf(nodeId: string): JoinRequest | undefined {
+  joinRequestOf(nodeId: string): JoinRequest | undefined {
     return this.#joinRequests.of(nodeId);
   }
 
@@ -260,7 +260,7 @@ export class PeerRegistry {
     }
     const refused = refusalOfLevels(hello, this.#deps.level());
     if (refused !== undefined) return refused;
-    return hello.clusterId === undefined ? this.#refusalOfKnock(hello) : this.#refusalOfMember(hello);
+    return hello.clusterId === undefined ? this.#refusalOfJoinRequest(hello) : this.#refusalOfMember(hello);
   }
 
   #refusalOfBlank(hello: Hello, weDialled: boolean): Refused | undefined {
@@ -314,7 +314,7 @@ export class PeerRegistry {
   /**
    * Decides about a blank peer: a first member that has not joined yet, a new learner, or a node that is not a member.
    */
-  #refusalOfKnock(hello: Hello): Refused | undefined {
+  #refusalOfJoinRequest(hello: Hello): Refused | undefined {
     const id = memberId(hello.nodeId, hello.incarnation);
     if (this.#known().some((member) => member.id === id)) return undefined;
     this.#joinRequests.add(hello);

@@ -4,8 +4,8 @@ import {
   cycleStepsMax,
   FieldError,
   type HoldTerms,
+  reportedTokensMax,
   termsField,
-  tokensToldMax,
 } from '../commands/index.ts';
 import { MessageReader, refuse, type Value } from '../messages/index.ts';
 
@@ -86,7 +86,7 @@ export const readAnswer = (value: Value): Answer => {
     case 'force-released':
     case 'revoke-requested': {
       const count = fields.count('count');
-      return { kind, count, tokens: fields.list('tokens', tokensToldMax).map(readToken) };
+      return { kind, count, tokens: fields.list('tokens', reportedTokensMax).map(readToken) };
     }
     case 'not-closed':
       return { kind, why: fields.oneOf('why', ['unknown', 'own'] as const) };

@@ -16,7 +16,7 @@ export const openClient = (settings: ClientSettings): Promise<HoldfastClient> =>
       clock: systemClock,
       random: systemRandom,
       denied: () => giveUp(reasonOf('this client and the nodes do not trust each other')),
-      pulseMs: Math.min(1_000, sessionTtl / 10),
+      pingIntervalMs: Math.min(1_000, sessionTtl / 10),
       dial: connectClient,
     });
     tls?.watch({ clock: systemClock, logger }, () => undefined);

@@ -57,7 +57,7 @@ export class SharedNode {
     this.#settings = settings;
     this.connection = new FleetConnection({
       ...{ clock: this.#clock, random: systemRandom, logger, label: nodeId, insecure: true },
-      pulseMs: Math.min(1_000, sessionTtl / 10),
+      pingIntervalMs: Math.min(1_000, sessionTtl / 10),
       lost: () => this.#seek(),
     });
   }

@@ -174,7 +174,7 @@ export class SimulatedCluster {
       insecure: true,
       clusterId: undefined,
       requireLeader: true,
-      pulseMs: 200,
+      pingIntervalMs: 200,
       dial: this.dialFrom(name, clock),
     });
     gateway.start(() => {});

@@ -92,7 +92,7 @@ export class ClientStreams {
     const answer = this.#acceptor.accept(hello, stream);
     if ('code' in answer) return this.#refuse(call, answer);
     const { handlers } = answer;
-    const farewell = this.#gate.welcome(call);
+    const onEnd = this.#gate.welcome(call);
     this.#open.add(stream);
     // A broken connection may look like an orderly end of the stream.
     const gone = (): void => stream.ended('the client ended the stream or its connection', undefined);
@@ -112,7 +112,7 @@ export class ClientStreams {
       drained: () => handlers.drained(),
       closed: (reason) => {
         this.#open.delete(stream);
-        farewell();
+        onEnd();
         handlers.closed(reason);
       },
     });

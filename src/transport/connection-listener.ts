@@ -146,22 +146,22 @@ export class ConnectionListener {
    * ended.
    */
   welcome(caller: Caller): () => void {
-    const guest = this.#connections.get(caller.getPeer());
-    if (guest === undefined) return () => {};
-    this.#strangers.delete(guest.socket);
-    guest.hasGreeted = true;
-    guest.streams += 1;
-    guest.timer?.cancel();
+    const connection = this.#connections.get(caller.getPeer());
+    if (connection === undefined) return () => {};
+    this.#strangers.delete(connection.socket);
+    connection.hasGreeted = true;
+    connection.streams += 1;
+    connection.timer?.cancel();
     return () => {
-      guest.streams -= 1;
-      if (guest.streams === 0 && !guest.socket.destroyed) this.#expectStream(guest, this.#timing.idle);
+      connection.streams -= 1;
+      if (connection.streams === 0 && !connection.socket.destroyed) this.#expectStream(connection, this.#timing.idle);
     };
   }
 
   /** A stream has introduced itself and was refused. The end of its connection is then not logged. */
   recognise(caller: Caller): void {
-    const guest = this.#connections.get(caller.getPeer());
-    if (guest !== undefined) guest.hasGreeted = true;
+    const connection = this.#connections.get(caller.getPeer());
+    if (connection !== undefined) connection.hasGreeted = true;
   }
 
   /** What the connection of `caller` proves about the other side. */
@@ -191,13 +191,13 @@ export class ConnectionListener {
       // The callback is also called, with an error, if the server never listened.
       this.#listener.close(() => resolve());
     });
-    for (const guest of this.#connections.values()) if (guest.streams === 0) guest.socket.destroy();
+    for (const connection of this.#connections.values()) if (connection.streams === 0) connection.socket.destroy();
     const grace = this.#clock.after(this.#timing.closeGrace, () => {
-      for (const guest of this.#connections.values()) guest.socket.destroy();
+      for (const connection of this.#connections.values()) connection.socket.destroy();
     });
     await closed;
     grace.cancel();
-    for (const guest of this.#connections.values()) guest.timer?.cancel();
+    for (const connection of this.#connections.values()) connection.timer?.cancel();
     this.server.forceShutdown();
   }
 
@@ -209,24 +209,24 @@ export class ConnectionListener {
     }
     const name = nameOf(socket);
     const host = String(socket.remoteAddress);
-    const guest: InboundConnection = {
+    const connection: InboundConnection = {
       socket,
       proof: unencrypted,
       streams: 0,
       hasGreeted: false,
       timer: undefined,
     };
-    this.#connections.set(name, guest);
+    this.#connections.set(name, connection);
     this.#strangers.add(socket);
-    this.#expectStream(guest, this.#timing.hello);
+    this.#expectStream(connection, this.#timing.hello);
     // The HTTP/2 session has its own error listeners. This one remains when they are removed.
     socket.on('error', () => {});
     socket.once('close', () => {
       this.#connections.delete(name);
       this.#strangers.delete(socket);
-      guest.timer?.cancel();
+      connection.timer?.cancel();
       // A probe sends no data, so its end is not logged.
-      if (!guest.hasGreeted && socket.bytesRead > 0) {
+      if (!connection.hasGreeted && socket.bytesRead > 0) {
         this.#notices.warn('stranger', host, 'a connection ended without a valid introduction');
       }
     });
@@ -237,13 +237,13 @@ export class ConnectionListener {
   }
 
   #secured(socket: TLSSocket): void {
-    const guest = this.#connections.get(nameOf(socket));
-    if (guest === undefined) {
+    const connection = this.#connections.get(nameOf(socket));
+    if (connection === undefined) {
       socket.destroy();
       return;
     }
-    guest.proof = proofOf(socket);
-    guest.hasGreeted = socket.alpnProtocol === probeProtocol;
+    connection.proof = proofOf(socket);
+    connection.hasGreeted = socket.alpnProtocol === probeProtocol;
     socket.on('error', () => {});
     this.#serve(socket, socket.alpnProtocol === bulkProtocol);
   }
@@ -258,9 +258,9 @@ export class ConnectionListener {
   #closeDistrusted(certificates: Certificates, unchecked: InboundConnection[]): void {
     const goOn = (): void => this.#closeDistrusted(certificates, unchecked);
     for (let checks = 0; checks < checksPerTurn; checks += 1) {
-      const guest = unchecked.pop();
-      if (guest === undefined || this.#isClosed) return;
-      const { proof, socket } = guest;
+      const connection = unchecked.pop();
+      if (connection === undefined || this.#isClosed) return;
+      const { proof, socket } = connection;
       if (proof.certificate === undefined || socket.destroyed || certificates.trusts(proof.certificate)) continue;
       socket.destroy();
       this.#clock.after(distrustedPauseMs, goOn);
@@ -269,9 +269,9 @@ export class ConnectionListener {
     this.#clock.soon(goOn);
   }
 
-  #expectStream(guest: InboundConnection, ms: number): void {
-    guest.timer?.cancel();
-    guest.timer = this.#clock.after(ms, () => guest.socket.destroy());
+  #expectStream(connection: InboundConnection, ms: number): void {
+    connection.timer?.cancel();
+    connection.timer = this.#clock.after(ms, () => connection.socket.destroy());
   }
 }
 

@@ -124,8 +124,8 @@ function targetOf(address: Address): string {
 export const serverOptions = (limits: TransportLimits, timing: TransportTiming): ChannelOptions => ({
   ...messageOptions(limits),
   'grpc.max_concurrent_streams': limits.streamsPerConnectionMax,
-  'grpc.keepalive_time_ms': timing.guestKeepalive,
-  'grpc.keepalive_timeout_ms': timing.guestKeepalive,
+  'grpc.keepalive_time_ms': timing.inboundKeepalive,
+  'grpc.keepalive_timeout_ms': timing.inboundKeepalive,
 });
 
 const messageOptions = (limits: TransportLimits): ChannelOptions => ({

@@ -60,7 +60,7 @@ export interface TransportTiming {
    * The same for connections that others opened to this node. It also limits how long an unresponsive client occupies a
    * connection.
    */
-  readonly guestKeepalive: number;
+  readonly inboundKeepalive: number;
   /** A connection without streams is closed after this time. */
   readonly idle: number;
   /** How long `close` waits for streams to end. */
@@ -76,7 +76,7 @@ export const defaultTransportTiming: TransportTiming = {
   bulkRetryMin: 1_000,
   bulkRetryMax: 60_000,
   keepalive: 500,
-  guestKeepalive: 10_000,
+  inboundKeepalive: 10_000,
   idle: 10_000,
   closeGrace: 500,
 };

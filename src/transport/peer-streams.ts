@@ -31,7 +31,7 @@ export class PeerStreams {
   readonly #current = new Map<MemberId, Map<StreamClass, PeerStream>>();
   /** The bulk connections in use. They come before gRPC streams, which the peer ends itself when it has moved. */
   readonly #bulk = new Map<MemberId, PeerStream>();
-  readonly #farewells = new Map<PeerStream, () => void>();
+  readonly #endCallbacks = new Map<PeerStream, () => void>();
   #isClosed = false;
 
   constructor(gate: ConnectionListener, context: StreamContext, arrivals: PeerArrivals) {
@@ -94,7 +94,7 @@ export class PeerStreams {
   #eventsOf(caller: Caller, distrust: PeerStreamEvents['distrust']): PeerStreamEvents {
     return {
       distrust,
-      accepted: (stream) => this.#farewells.set(stream, this.#gate.welcome(caller)),
+      accepted: (stream) => this.#endCallbacks.set(stream, this.#gate.welcome(caller)),
       opened: (stream, hello) => this.#opened(stream, hello),
       refused: (hello, refused) => {
         this.#gate.recognise(caller);
@@ -151,8 +151,8 @@ export class PeerStreams {
 
   #closed(stream: PeerStream): void {
     this.#streams.delete(stream);
-    this.#farewells.get(stream)?.();
-    this.#farewells.delete(stream);
+    this.#endCallbacks.get(stream)?.();
+    this.#endCallbacks.delete(stream);
     if (stream.hello === undefined) return;
     const peer = memberOf(stream.hello);
     if (this.#bulk.get(peer) === stream) this.#bulk.delete(peer);

@@ -34,7 +34,7 @@ const scene = ({ requireLeader = true } = {}) => {
   const said: ClientMessage[] = [];
   const gateway = new RemoteGateway({
     ...{ endpoints: ['a:1', 'b:1'], clock, random: countingRandom(), logger, label: 'client', insecure: true },
-    ...{ clusterId: undefined, requireLeader, pulseMs: 1_000 },
+    ...{ clusterId: undefined, requireLeader, pingIntervalMs: 1_000 },
     dial: (options) => {
       // The real function checks the address, too.
       parseAddress(options.endpoint);

@@ -16,7 +16,7 @@ function scene() {
   cluster.untilReady();
   const clock = new NodeClock(pace.time);
   const connection = new FleetConnection({
-    ...{ clock, random: cluster.random, logger: silentLogger, label: 'worker', pulseMs: 200, insecure: true },
+    ...{ clock, random: cluster.random, logger: silentLogger, label: 'worker', pingIntervalMs: 200, insecure: true },
     dial: cluster.dialFrom('worker', clock),
   });
   const provider = new FleetProvider({

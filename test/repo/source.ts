@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import ts from 'typescript';
 
-/** One file of the house, real or made up by a test. `path` is relative to the root, with `/`. */
+/** One file of the repository, real or made up by a test. `path` is relative to the root, with `/`. */
 export interface Source {
   readonly path: string;
   readonly text: string;

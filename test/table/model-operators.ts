@@ -5,11 +5,11 @@ import {
   type OperatorAction,
   type OperatorRequest,
   type RequestRevoke,
+  reportedTokensMax,
   type SessionEnd,
   type Steal,
   type TableLimits,
   type TakeOver,
-  tokensToldMax,
 } from '../../src/commands/index.ts';
 import { byToken, isHold, kinds, type ModelClaim, ModelClaims, type ModelSession } from './model-claims.ts';
 
@@ -179,5 +179,5 @@ export class ModelOperators extends ModelClaims {
 
 const told = (holds: readonly ModelClaim[]) => ({
   count: holds.length,
-  tokens: holds.slice(0, tokensToldMax).map(({ token = 0 }) => token),
+  tokens: holds.slice(0, reportedTokensMax).map(({ token = 0 }) => token),
 });

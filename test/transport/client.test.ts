@@ -158,7 +158,7 @@ describe('a client stream', () => {
 
   it('is noticed to be dead on both sides when the network goes silent', async () => {
     const lobby = new Lobby();
-    const node = await start(lobby, { timing: { guestKeepalive: 50 } });
+    const node = await start(lobby, { timing: { inboundKeepalive: 50 } });
     const proxy = new TcpProxy(node.port);
     open.push(proxy);
     const { end } = dialled(await proxy.listen(), { keepalive: 50 });

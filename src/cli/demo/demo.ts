@@ -5,7 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { CommandFailure } from '../exit-codes.ts';
 import { monotonicNow } from '../watchdog/protocol.ts';
 import { DemoCluster, type DemoEvent, nodeIds } from './cluster.ts';
-import { type Course, type DemoSummary, summarize } from './summary.ts';
+import { type DemoHistory, type DemoSummary, summarize } from './summary.ts';
 
 export interface DemoOptions {
   /** How long the workers run after the first leader was elected, in milliseconds. */
@@ -44,9 +44,9 @@ export async function runDemo(options: DemoOptions): Promise<DemoSummary> {
   }
 }
 
-type Say = (text: string) => void;
+type Print = (text: string) => void;
 
-async function play(cluster: DemoCluster, { runMs, signal }: DemoOptions, say: Say): Promise<Course> {
+async function play(cluster: DemoCluster, { runMs, signal }: DemoOptions, say: Print): Promise<DemoHistory> {
   const { ledger } = cluster;
   const come = async (what: string, isReached: () => boolean): Promise<void> =>
     await reached(cluster, { what, isReached }, signal);
@@ -106,7 +106,7 @@ async function reached(cluster: DemoCluster, { what, isReached }: Stage, signal:
 }
 
 /** Returns a function that prints events. Only the first refused write is printed. */
-function narrator(say: Say): (happening: DemoEvent) => void {
+function narrator(say: Print): (happening: DemoEvent) => void {
   let refusals = 0;
   return (happening) => {
     switch (happening.kind) {

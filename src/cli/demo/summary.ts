@@ -32,7 +32,7 @@ export interface DemoSummary {
 }
 
 /** What happened during the demo, as input for the summary. */
-export interface Course {
+export interface DemoHistory {
   readonly killed: string | undefined;
   /** Monotonic milliseconds. Undefined if no leader was killed. */
   readonly killedAt: number | undefined;
@@ -41,7 +41,7 @@ export interface Course {
   readonly closedWell: boolean;
 }
 
-export function summarize(cluster: DemoCluster, course: Course): DemoSummary {
+export function summarize(cluster: DemoCluster, course: DemoHistory): DemoSummary {
   const { ledger } = cluster;
   const counters = [...cluster.counters.values()];
   const { killed, killedAt, restartedAt, newLeader } = course;
@@ -66,7 +66,7 @@ export function summarize(cluster: DemoCluster, course: Course): DemoSummary {
 
 type Found = Omit<DemoSummary, 'ok' | 'broken'>;
 
-const claims = (found: Found, course: Course): readonly (readonly [holds: boolean, otherwise: string])[] => [
+const claims = (found: Found, course: DemoHistory): readonly (readonly [holds: boolean, otherwise: string])[] => [
   [found.grants > 0, 'nobody ever entered a critical section'],
   [found.overlaps === 0, `${found.overlaps} critical sections overlapped`],
   [found.tokensMonotonic, 'a fencing token did not rise'],

@@ -23,10 +23,10 @@ export class InboundBulk implements PeerStream {
     this.#context = context;
     this.#events = events;
     this.#host = String(socket.remoteAddress);
-    const { guestKeepalive } = context.timing;
+    const { inboundKeepalive } = context.timing;
     this.#channel = new BulkChannel(socket, context, {
       isOpener: false,
-      liveness: { busy: guestKeepalive, idle: guestKeepalive, reply: guestKeepalive },
+      liveness: { busy: inboundKeepalive, idle: inboundKeepalive, reply: inboundKeepalive },
       greeted: (greeting, levels) => this.#greet(greeting, levels),
       used: () => {
         if (!this.#isClosed && this.#hello !== undefined) this.#events.opened(this, this.#hello);

@@ -95,7 +95,7 @@ export class OutboundBulk {
     this.#self = memberId(own.nodeId, own.incarnation);
     this.#channel = new BulkChannel(this.#socket, this.#context, {
       isOpener: true,
-      liveness: { busy: timing.keepalive, idle: timing.guestKeepalive, reply: timing.keepalive },
+      liveness: { busy: timing.keepalive, idle: timing.inboundKeepalive, reply: timing.keepalive },
       greeted: (greeting, levels) => this.#greet(greeting, levels),
       used: () => {},
       closed: (mistake) => this.#fail(mistake ?? 'the connection ended'),

@@ -43,7 +43,7 @@ export class FleetProcess {
     const { random } = cluster;
     const dial = cluster.dialFrom(name, clock);
     const common = { clock, random, logger: silentLogger, label: name, insecure: true, tls: undefined, dial };
-    this.connection = new FleetConnection({ ...common, pulseMs: 200 });
+    this.connection = new FleetConnection({ ...common, pingIntervalMs: 200 });
     const search = new ClusterSearch({
       ...{ founders, random },
       discover: (done) => clock.soon(() => done(discover())),

@@ -31,7 +31,7 @@ export class SharedMachine {
     const clock = new NodeClock(time);
     const common = { clock, random, logger, label: this.nodeId };
     const dial = this.#cluster.dialFrom(this.nodeId, clock);
-    const connection = new FleetConnection({ ...common, dial, pulseMs: 200, insecure: true });
+    const connection = new FleetConnection({ ...common, dial, pingIntervalMs: 200, insecure: true });
     const shutDown = async (): Promise<void> => connection.gateway.close();
     const provider = new FleetProvider({ ...common, connection, shutDown, sessionTtl: 2_000, closeTimeout: 1_000 });
     const process = { clock, connection, provider };

@@ -6,8 +6,8 @@ import { type Complaint, type Import, lineOf, type Parsed, parse, type Source, v
 const fileLinesMax = 400;
 const functionLinesMax = 60;
 
-/** Every rule of the house that neither compiler nor linter sees, over `sources`. An empty answer is a tidy house. */
-export function tidy(sources: readonly Source[]): readonly Complaint[] {
+/** Every rule of the repository that neither compiler nor linter sees, over `sources`. Returns the violations. */
+export function violationsIn(sources: readonly Source[]): readonly Complaint[] {
   const files = sources.map(parse);
   return [...files.flatMap(complaintsOf), ...deadFiles(files), ...cycles(files)];
 }

@@ -1,7 +1,7 @@
 import type { Profiler } from 'node:inspector';
 
 /** What one function took by itself. */
-export interface Toll {
+export interface HotSpot {
   readonly where: string;
   /** Of the time in which the process was not idle, 0 to 1. */
   readonly part: number;
@@ -10,7 +10,7 @@ export interface Toll {
 const idleNames: ReadonlySet<string> = new Set(['(idle)', '(root)']);
 
 /** Self times by function, the largest first. */
-export function summaryOfProfile({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile): readonly Toll[] {
+export function summaryOfProfile({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile): readonly HotSpot[] {
   const places = new Map(nodes.map(({ id, callFrame }) => [id, placeOf(callFrame)]));
   const times = new Map<string, number>();
   let busy = 0;

@@ -2,8 +2,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { depthOf, folders } from './folders.ts';
+import { violationsIn } from './rules.ts';
 import type { Source } from './source.ts';
-import { tidy } from './tidy.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -18,13 +18,13 @@ const paths = ['raft', 'storage', 'src', 'test', 'bench', 'examples', 'web']
   .flatMap(sourcesUnder)
   .concat('vitest.config.ts');
 
-const house: readonly Source[] = paths.map((path) => ({ path, text: readFileSync(`${root}${path}`, 'utf8') }));
+const repository: readonly Source[] = paths.map((path) => ({ path, text: readFileSync(`${root}${path}`, 'utf8') }));
 
-describe('the house is tidy', () => {
+describe('the repository', () => {
   it('finds the files of every folder', () => {
     for (const folder of folders) {
       expect(
-        house.some(({ path }) => folder.owns(path)),
+        repository.some(({ path }) => folder.owns(path)),
         folder.name,
       ).toBe(true);
       for (const door of folder.doors) expect(existsSync(`${root}${door}`), door).toBe(true);
@@ -37,13 +37,13 @@ describe('the house is tidy', () => {
 
   // It parses all sources, which takes a while beside other tests.
   it('breaks no rule', { timeout: 60_000 }, () => {
-    expect(tidy(house)).toEqual([]);
+    expect(violationsIn(repository)).toEqual([]);
   });
 });
 
 /** What the rules say of one planted file, apart from that it is imported by nobody. */
 const complaintsAbout = (path: string, text: string): readonly string[] =>
-  tidy([{ path, text }]).filter((complaint) => !complaint.includes('nobody imports it'));
+  violationsIn([{ path, text }]).filter((complaint) => !complaint.includes('nobody imports it'));
 
 describe('a planted violation is reported', () => {
   it.each([
@@ -108,7 +108,7 @@ describe('a planted violation is reported', () => {
   });
 
   it('files that import each other', () => {
-    const complaints = tidy([
+    const complaints = violationsIn([
       { path: 'raft/index.ts', text: "export { a } from './a.ts';" },
       { path: 'raft/a.ts', text: "import { type B } from './b.ts';" },
       { path: 'raft/b.ts', text: "import { a } from './a.ts';" },
@@ -118,7 +118,7 @@ describe('a planted violation is reported', () => {
   });
 
   it('a file that only its test imports', () => {
-    const dead = tidy([
+    const dead = violationsIn([
       { path: 'storage/forgotten.ts', text: 'export const forgotten = 1;' },
       { path: 'test/storage/forgotten.test.ts', text: "import { forgotten } from '../../storage/forgotten.ts';" },
     ]);
