@@ -134,7 +134,8 @@ function checkSlot(slot: unknown): number {
 
 function checkOptions(options: TickOptions | undefined): TickOptions {
   checkKeys(options ?? {}, ['at', 'timeout', 'signal'], 'oncePerTick');
-  checkTimeout(options?.timeout);
+  // The time that remains until a deadline can be negative or a fraction.
+  if (typeof options?.timeout !== 'number') checkTimeout(options?.timeout);
   checkSignal(options?.signal);
   if (options?.at === 'start' || options?.at === 'end') return options;
   throw wrongType("oncePerTick needs the option at: 'start' runs a job at most once, and 'end' at least once");

@@ -59,7 +59,6 @@ export const scheduling = (pair: () => Pair): void => {
   it.each([
     ['no choice of at', midnight, {}, /needs the option at/],
     ['no options', midnight, undefined, /needs the option at/],
-    ['a negative timeout', midnight, { at: 'end', timeout: -1 }, /timeout/],
     ['a timeout as text', midnight, { at: 'end', timeout: '5000' }, /timeout/],
     ['a slot in seconds', midnight / 1_000, { at: 'end' }, /before the year 2000/],
     ['an invalid date', new Date('never'), { at: 'end' }, /must be a valid time/],
