@@ -67,11 +67,14 @@ export async function recover(
     const table = await TableDatabase.open(tablePlace(layout, number, { owner, options: database }), take);
     opened.push(table);
     compareWithTable(table.head.position, bounds, entries);
+    // The write that names this table may not be durable before this, so the former table is still needed.
+    const log = await found.accept();
+    opened[opened.indexOf(found)] = log;
     await removeStaleTables(layout, number);
     // All checks passed without the torn write. So it was never acknowledged, and the copies are not needed.
     await removeCopies(tornTable);
     if (identity.log === 'segments') await removeOtherLog(layout, identity);
-    const accepted = { identity, owner, entries, log: await found.accept() };
+    const accepted = { identity, owner, entries, log };
     const named = isMigrationDue(identity) ? await migrateLog(layout, accepted, options) : accepted;
     const restored = { hardState, checkpoint: table.head, base: bounds.base, entries };
     return { identity: named.identity, parts: { owner, log: named.log, table, watermark: file, mark }, restored };

@@ -29,7 +29,10 @@ export interface StoredLog extends LogState {
 export interface FoundLog extends LogState {
   /** All entries after the base. */
   readonly entries: readonly Entry[];
-  /** Call it when all checks have passed: it removes the traces of a torn write. The result takes over the open files. */
+  /**
+   * Call it when all checks have passed: it makes what was read durable, and removes the traces of a torn write. The
+   * result takes over the open files.
+   */
   accept(): Promise<StoredLog>;
   close(): Promise<void>;
 }

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { watchFileCalls } from '../file-calls.ts';
 import { RecordedMember } from '../recorded-member.ts';
 import { type Damage, damaged } from './damage.ts';
-import { changed, fileIn, type Image } from './image.ts';
+import { changed, fileIn, type Image, writeImage } from './image.ts';
 import type { ExpectedStates } from './store-recorder.ts';
 
 const [first, second, third] = ['segments/00000001.seg', 'segments/00000002.seg', 'segments/00000003.seg'] as const;
@@ -60,6 +60,27 @@ describe('a log in segments whose watermark is behind', () => {
       // With a watermark that covers the write, the same bytes are damage, and stay as they are.
       expect(await member.verdictOn(withFile(member.image, first, torn))).toBe('refused');
     }
+  });
+
+  it('keeps the former table until the write that installs a snapshot is certainly on the disk', async () => {
+    const [member, leader] = [await RecordedMember.with('segments'), await RecordedMember.with('segments')];
+    await leader.append(100, 5);
+    await leader.recorder.checkpoint(leader.recorder.at(5), { a: '1' });
+    const head = await member.recorder.receive(leader.recorder.store);
+    const { image: synced } = member;
+    const { expected } = member.recorder;
+    await member.recorder.install(head, { a: '1' });
+    // The process ends before its sync, so the next one reads the write from the cache of the system.
+    writeImage(withFile(synced, first, fileIn(await member.crash(), first)), member.machine.dataDir);
+    const powerLosses: Image[] = [];
+    {
+      using _ = await watchFileCalls(({ path }) => {
+        if (path.endsWith(first)) powerLosses.push(withFile(member.image, first, fileIn(synced, first)));
+      });
+      await member.restart();
+    }
+
+    expect(await Promise.all(powerLosses.map((image) => member.verdictOn(image, expected)))).toEqual(['whole']);
   });
 
   it('loses nothing by a crash while segments are filled, finished, truncated and removed', async () => {
