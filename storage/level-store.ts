@@ -217,7 +217,6 @@ export class LevelStore implements Store {
     const { nodeId, levelMax = 1, random = () => randomBytes(16).toString('hex') } = this.#options;
     const options = { nodeId, levelMax, random, recovery: this.#recovery, rows: take, lock: this.#options.lock };
     const entered = await openDataDirectory(this.#layout, options);
-    this.#lock = entered.lock;
     // Queried at this point, so that the result is available when the first lock is requested.
     this.#space.free();
     // The open completed after its timeout. The caller has already received an error and may be gone.
@@ -226,6 +225,7 @@ export class LevelStore implements Store {
       throw this.#failure;
     }
     const { identity } = entered;
+    this.#lock = entered.lock;
     this.#identity = identity;
     if (entered.kind === 'quarantined') {
       this.#failure = new StorageError('CORRUPT_STORAGE', entered.reason);
@@ -336,12 +336,14 @@ export class LevelStore implements Store {
     await this.#receiver?.settled();
     // Read only at this point, because a pending `form` may have set it.
     const member = this.#member;
+    // An open that fails releases the lock itself. After a timeout it may still be running, and change files.
+    const lock = this.#watch === undefined ? this.#options.lock : this.#lock;
     await closeAll([
       () => (isSound ? member?.watermark.close() : member?.watermark.abandon()),
       () => member?.parts.log.close(),
       () => member?.table.close(),
       ...[...this.#spare].map((spare) => () => spare.close()),
-      () => (this.#lock ?? this.#options.lock)?.close(),
+      () => lock?.close(),
     ]);
   }
 

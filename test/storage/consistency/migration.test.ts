@@ -1,9 +1,12 @@
 import { readdirSync } from 'node:fs';
 import { relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { lockDataDir } from '../../../storage/index.ts';
+import type { After } from '../../../storage/watermark.ts';
 import { systemError, watchFileCalls } from '../file-calls.ts';
 import { RecordedMember } from '../recorded-member.ts';
 import { changed, fileIn, type Image, writeImage } from './image.ts';
+import { never } from './verdict.ts';
 
 const logsOf = ({ machine }: RecordedMember): readonly string[] =>
   readdirSync(machine.dataDir).filter((name) => name === 'log' || name === 'segments');
@@ -137,6 +140,35 @@ describe('the move of the log into segments', () => {
     expect(logsOf(member)).toEqual(['log']);
     await member.restart();
     expect(logsOf(member)).toEqual(['segments']);
+    expect(await member.verdictOn(await member.crash())).toBe('whole');
+  });
+
+  it('does not happen beside an open that has timed out and still runs', async () => {
+    const member = await due();
+    const { machine } = member;
+    let timeOut: (() => void) | undefined;
+    let release: (() => void) | undefined;
+    const after: After = (_ms, fire) => {
+      timeOut = fire;
+      return never();
+    };
+    using _ = await watchFileCalls(async ({ path }) => {
+      if (path !== machine.dataDir || release !== undefined) return;
+      await new Promise<void>((resolve) => {
+        release = resolve;
+        timeOut?.();
+      });
+    });
+    const lock = await lockDataDir(machine.dataDir, { waitMs: 0 });
+    await expect(machine.open({ lock, after })).rejects.toMatchObject({ code: 'OPEN_TIMEOUT' });
+    await machine.stop();
+    const open = (): Promise<string> => machine.open().then(({ found }) => found.kind, String);
+
+    const beside = await open();
+    release?.();
+
+    expect(beside).toContain('is in use');
+    await expect.poll(open, { timeout: 5_000 }).toBe('member');
     expect(await member.verdictOn(await member.crash())).toBe('whole');
   });
 
