@@ -133,11 +133,15 @@ export async function openLock(path: string): Promise<Database> {
   try {
     return await openDatabase(path, options);
   } catch (error) {
-    if (!(error instanceof StorageError) || error.code !== 'CORRUPT_STORAGE') throw error;
+    if (!(error instanceof StorageError) || !isLockDamaged(error)) throw error;
     await emptyLock(path);
     return openDatabase(path, options);
   }
 }
+
+/** LevelDB reports a missing MANIFEST as an error of the disk. */
+const isLockDamaged = ({ code, message }: StorageError): boolean =>
+  code === 'CORRUPT_STORAGE' || /MANIFEST-\d+: No such file/.test(message);
 
 /**
  * Nothing is ever stored in this database, so it can be replaced without loss if it is damaged. The locked file itself

@@ -147,6 +147,13 @@ describe('a directory with segments', () => {
     await expect(machine.open()).rejects.toMatchObject({ code: 'DATA_DIR_IN_USE' });
   });
 
+  it.each(['lock', 'segments/lock'])('opens although the empty database %s has lost its MANIFEST', async (lock) => {
+    const member = await stopped();
+    const image = new Map([...member.image].filter(([path]) => !path.startsWith(`${lock}/MANIFEST`)));
+
+    expect(await member.verdictOn(image)).toBe('whole');
+  });
+
   it('is refused by a version that knows only level 2, which changes no data', async () => {
     const member = await RecordedMember.with('LevelDB');
     await member.raiseLevel(3);
