@@ -26,7 +26,7 @@ export const segmentMutants: readonly Mutant[] = [
   {
     id: 'segment-checksum-ignored',
     guard: 'the content of a frame is verified',
-    in: 'storage/frame.ts',
+    in: 'decodeFrame',
     find: 'checksum === data.readUInt32BE(length)',
     plant: 'checksum >= 0',
     killer: frames,
@@ -118,6 +118,22 @@ export const segmentMutants: readonly Mutant[] = [
     find: "join(path, 'lock')",
     plant: "join(path, 'other')",
     killer: segmentLog,
+  },
+  {
+    id: 'segment-table-removed-early',
+    guard: 'a replaced table stays until the log durably names the new one',
+    in: 'removeStaleTables',
+    find: '    const log = await found.accept();\n',
+    plant: '    await removeStaleTables(layout, number);\n    const log = await found.accept();\n',
+    killer: segments,
+  },
+  {
+    id: 'segment-move-beside-late-open',
+    guard: 'an open that has timed out keeps the directory locked until it ends',
+    in: 'LevelStore',
+    find: 'this.#watch === undefined ?',
+    plant: 'this.#lock === undefined ?',
+    killer: migration,
   },
   {
     id: 'segment-below-its-level',
