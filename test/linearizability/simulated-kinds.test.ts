@@ -4,7 +4,7 @@ import { lockKindScenarios } from './commands.ts';
 import { checkHistory, describeVerdict } from './index.ts';
 import { noBug, type PlantedBug } from './planted-bugs.ts';
 import { RecordedSimulation } from './recorded-simulation.ts';
-import { runs } from './runs.ts';
+import { assertUntil, runs } from './runs.ts';
 
 const numRuns = runs(25);
 
@@ -39,17 +39,16 @@ const plantedBugs: Readonly<Record<string, () => PlantedBug>> = {
 describe('reader-writer locks and semaphores of whole nodes under random commands and faults', () => {
   it('have only linearizable histories', { timeout: 3_600_000 }, () => {
     let acquires = 0;
-    fc.assert(
+    assertUntil(
       fc.property(lockKindScenarios, (scenario) => {
         const verdict = checkHistory(new RecordedSimulation(scenario).run(), { gates: { recovery: scenario.nodes } });
 
         acquires += verdict.counts.acquires;
         expect(verdict.passed, describeVerdict(verdict)).toBe(true);
       }),
-      { numRuns },
+      numRuns,
+      () => acquires > 2 * numRuns,
     );
-
-    expect(acquires).toBeGreaterThan(2 * numRuns);
   });
 
   it.each(Object.entries(plantedBugs))('are rejected when %s', { timeout: 120_000 }, (_, bug) => {

@@ -4,7 +4,7 @@ import { scenarios } from './commands.ts';
 import { type Counts, checkHistory, describeVerdict, type Verdict } from './index.ts';
 import { type PlantedBug, plantedBugs } from './planted-bugs.ts';
 import { RecordedSimulation } from './recorded-simulation.ts';
-import { runs } from './runs.ts';
+import { assertUntil, runs } from './runs.ts';
 
 const numRuns = runs(40);
 
@@ -31,7 +31,7 @@ describe('whole nodes under random commands and faults', () => {
     let handovers = 0;
     let unknown = 0;
     let faults = 0;
-    fc.assert(
+    assertUntil(
       fc.property(scenarios, (scenario) => {
         const verdict = checkHistory(new RecordedSimulation(scenario).run(), { gates: { recovery: scenario.nodes } });
 
@@ -41,13 +41,9 @@ describe('whole nodes under random commands and faults', () => {
         faults += faultsOf(verdict.counts);
         expect(verdict.passed, describeVerdict(verdict)).toBe(true);
       }),
-      { numRuns },
+      numRuns,
+      () => acquires > 2 * numRuns && handovers > numRuns / 2 && unknown > numRuns / 5 && faults > numRuns / 2,
     );
-
-    expect(acquires).toBeGreaterThan(2 * numRuns);
-    expect(handovers).toBeGreaterThan(numRuns / 2);
-    expect(unknown).toBeGreaterThan(numRuns / 5);
-    expect(faults).toBeGreaterThan(numRuns / 2);
   });
 
   it.each(Object.entries(plantedBugs))('are rejected when %s', { timeout: 120_000 }, (_, bug) => {
