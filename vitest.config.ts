@@ -1,13 +1,19 @@
 import { defineConfig } from 'vitest/config';
 
+/** The examples, deployment files and terminal sessions of the documentation, each in processes of its own. */
+const examples = ['api/examples', 'adapters/nestjs-example', 'docs/code', 'deploy/kubernetes', 'e2e/terminal-sessions'];
+
 /** Long runs of what other tests cover in short ones. `.ci/run` and `npm run test:all` run them. */
-const scenarios = ['test/**/scenarios/**/*.test.ts'];
+const scenarios = ['test/**/scenarios/**/*.test.ts', ...examples.map((name) => `test/${name}.test.ts`)];
+
+/** With this variable set, Node.js parses all its certificates at each start, which takes a tenth of a second. */
+const env = { NODE_EXTRA_CA_CERTS: '' };
 
 /** Tests that start processes. They run after the others, in their own group. */
 const slow = ['test/e2e/**/*.test.ts'];
 
 /** These tests wait for clocks and other processes, so more of them run than there are processors. */
-const processes = { maxWorkers: 4, testTimeout: 180_000, hookTimeout: 60_000, sequence: { groupOrder: 1 } };
+const processes = { env, maxWorkers: 4, testTimeout: 180_000, hookTimeout: 60_000, sequence: { groupOrder: 1 } };
 
 /** Tests of the sources, the package and the tools of this repository. `npm run verify` runs them. */
 const repository = ['repo', 'package', 'mutants', 'bench', 'chaos'].map((folder) => `test/${folder}/**/*.test.ts`);
@@ -26,6 +32,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'fast',
+          env,
           maxWorkers: 4,
           include: ['test/**/*.test.ts'],
           exclude: [...slow, ...scenarios, ...repository],

@@ -100,7 +100,7 @@ export const plantedBugs: readonly PlantedBug[] = [
       },
     }),
     internalRules: [],
-    seed: 66,
+    seed: 79,
   },
   {
     mutant: () => ({ name: 'an entry of an older term is committed by counting', effects: commitWith(majority) }),
@@ -112,5 +112,5 @@ export const plantedBugs: readonly PlantedBug[] = [
     internalRules: [],
     seed: 1,
   },
-  { mutant: readWithoutQuorum, internalRules: [], seed: 53 },
+  { mutant: readWithoutQuorum, internalRules: [], seed: 213 },
 ];

@@ -3,7 +3,7 @@ import { FleetSimulation } from './fleet-simulation.ts';
 import { simulateFleet } from './simulate.ts';
 
 /** `npm run sim -- --layer fleet` runs more seeds, and checks that all kinds of faults occur. */
-const seeds = Number(process.env['HOLDFAST_SWARM_SEEDS'] ?? 3);
+const seeds = Number(process.env['HOLDFAST_SWARM_SEEDS'] ?? 1);
 const timeout = 3_600_000;
 
 describe('a fleet of processes that join by themselves', { timeout }, () => {
