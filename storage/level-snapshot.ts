@@ -11,26 +11,26 @@ import { TableDatabase, type TablePlace, type TableSnapshot } from './table-data
 
 /** Reads the rows of the newest checkpoint. If a row fails its checksum, `next` reports `CORRUPT_STORAGE`. */
 export class LevelRowReader implements RowReader {
-  readonly #picture: TableSnapshot;
+  readonly #snapshot: TableSnapshot;
   readonly #path: string;
 
   constructor(table: TableDatabase) {
-    this.#picture = table.picture();
+    this.#snapshot = table.snapshot();
     this.#path = table.place.path;
   }
 
   next(done: Callback<readonly Row[] | undefined>): void {
-    toCallback(nextRows(this.#picture), this.#path, done);
+    toCallback(nextRows(this.#snapshot), this.#path, done);
   }
 
   close(): void {
-    closeQuietly(this.#picture);
+    closeQuietly(this.#snapshot);
   }
 }
 
 /** Reads the rows of the newest checkpoint as chunks. */
 export class LevelSnapshotReader implements SnapshotReader {
-  readonly #picture: TableSnapshot;
+  readonly #snapshot: TableSnapshot;
   readonly #path: string;
   /** Rows that were read from the table and are not yet in a chunk. */
   #rows: readonly Row[] = [];
@@ -38,12 +38,12 @@ export class LevelSnapshotReader implements SnapshotReader {
   #total: SnapshotTotal = noChunks;
 
   constructor(table: TableDatabase) {
-    this.#picture = table.picture();
+    this.#snapshot = table.snapshot();
     this.#path = table.place.path;
   }
 
   get head(): SnapshotHead {
-    return this.#picture.head;
+    return this.#snapshot.head;
   }
 
   get total(): SnapshotTotal {
@@ -55,7 +55,7 @@ export class LevelSnapshotReader implements SnapshotReader {
   }
 
   close(): void {
-    closeQuietly(this.#picture);
+    closeQuietly(this.#snapshot);
   }
 
   async #cut(bytesMax: number): Promise<Chunk | undefined> {
@@ -63,7 +63,7 @@ export class LevelSnapshotReader implements SnapshotReader {
     let bytes = 0;
     for (;;) {
       if (this.#at === this.#rows.length) {
-        this.#rows = (await nextRows(this.#picture)) ?? [];
+        this.#rows = (await nextRows(this.#snapshot)) ?? [];
         this.#at = 0;
       }
       const row = this.#rows[this.#at];
@@ -79,16 +79,16 @@ export class LevelSnapshotReader implements SnapshotReader {
   }
 }
 
-async function nextRows(picture: TableSnapshot): Promise<readonly Row[] | undefined> {
-  const { value } = await picture.rows.next();
+async function nextRows(snapshot: TableSnapshot): Promise<readonly Row[] | undefined> {
+  const { value } = await snapshot.rows.next();
   // Closed at once, because an open LevelDB snapshot keeps a replaced table on the disk.
-  if (value === undefined) await picture.close();
+  if (value === undefined) await snapshot.close();
   return value ?? undefined;
 }
 
 /** An error here is ignored: the rows were already read, and read errors have been reported. */
-function closeQuietly(picture: TableSnapshot): void {
-  picture.close().catch(() => undefined);
+function closeQuietly(snapshot: TableSnapshot): void {
+  snapshot.close().catch(() => undefined);
 }
 
 /**

@@ -146,7 +146,7 @@ function compareWithTable(position: Position, bounds: StoredBounds, entries: rea
   if (position.index > last.index) throw corrupt(`the table is at ${position.index}, the log ends at ${last.index}`);
   const at = positionAt(position.index, bounds, entries);
   if (at?.term !== position.term || at.chain !== position.chain) {
-    throw corrupt(`the table at ${position.index} is not a picture of this log`);
+    throw corrupt(`the table at ${position.index} does not belong to this log`);
   }
 }
 

@@ -106,7 +106,7 @@ export class TableDatabase {
   }
 
   /** The rows of the newest checkpoint. Later writes have no effect on them. */
-  picture(): TableSnapshot {
+  snapshot(): TableSnapshot {
     const snapshot = this.#database.snapshot();
     // The header is read through the same snapshot as the rows, so that both are from the same checkpoint even if
     // another one completes at this moment.

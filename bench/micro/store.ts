@@ -19,11 +19,13 @@ export async function storeFigures(
 ): Promise<readonly MicroFigure[]> {
   const figures: MicroFigure[] = [];
   for (const size of [1, 64]) {
-    const store = new Store({ dataDir: join(folder, `store-${size}`), nodeId: 'a' });
+    const store = new Store({ dataDir: join(folder, `store-${size}`), nodeId: 'a', levelMax: 3 });
     await asked((done) => store.open(() => undefined, done));
     const voters = [{ id: 'a/1', address: 'localhost:1' }];
     const genesis = { clusterId: 'bench', configuration: { voters, outgoing: [], learners: [] } };
     await asked((done) => store.form(genesis, done));
+    // The preallocated log needs this level. Release 0.1.0 has no levels.
+    if (typeof store.raiseLevel === 'function') await asked((done) => store.raiseLevel(3, done));
     figures.push(...(await writes(store, { size, windowMs, chainOf })));
     await asked((done) => store.close(done));
   }

@@ -87,7 +87,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'snapshot-head-early',
-    guard: 'a table that lost a chunk is no picture of anything (S71)',
+    guard: 'a table that lost a chunk is refused (S71)',
     in: 'LevelSnapshotReceiver',
     find: 'await table.checkpoint({ head: unfinished(this.head), rows: decodeChunk(own) });',
     plant: 'await table.checkpoint({ head: this.head, rows: decodeChunk(own) });',

@@ -32,8 +32,8 @@ function node() {
       },
     },
   );
-  const picture = { head: store.readSnapshot().head, table: new Table(defaultNodeLimits.table) };
-  const applier = new Applier(picture, {
+  const applied = { head: store.readSnapshot().head, table: new Table(defaultNodeLimits.table) };
+  const applier = new Applier(applied, {
     event: () => {},
     executed: () => {},
     observer: undefined,

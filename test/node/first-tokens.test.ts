@@ -63,3 +63,16 @@ it('a token floor is a valid token at any time', () => {
   expect([at(1970), at(2020)]).toEqual([1, 1]);
   expect([at(2021), at(2026), at(9_000)].every((token) => Number.isSafeInteger(token) && token > 2 ** 40)).toBe(true);
 });
+
+describe('the feature level of a new cluster', () => {
+  it.each([1, 2, 3])('is the highest that all members know: %i', (max) => {
+    const cluster = new SimulatedCluster(three);
+    cluster.hasTimedTokens = true;
+    cluster.levelsOf.set('c', { min: 1, max });
+    cluster.startAll();
+
+    firstToken(cluster);
+
+    expect(cluster.runtime(cluster.untilReady()).status().level).toBe(max);
+  });
+});
