@@ -97,9 +97,11 @@ class FleetRun {
       fleet.kill(name);
       this.#start(name);
     }
+    // A new cluster that has granted nothing still gives way to a member of the former one.
+    const grantsBefore = fleet.oracle.grants;
     const isWhole = fleet.run(recoveryMs, () => {
       this.#emptyFormerDisks();
-      return this.#isWhole;
+      return this.#isWhole && fleet.oracle.grants > grantsBefore;
     });
     if (!isWhole) throw new Violation('F5', `no complete cluster after the faults: ${JSON.stringify(fleet.members())}`);
     const { grants } = fleet.oracle;
