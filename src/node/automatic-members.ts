@@ -1,4 +1,13 @@
-import { type CoreStatus, isJoint, type MemberChange, type MemberId, memberId, nodeIdOf } from '../../raft/index.ts';
+import {
+  type Configuration,
+  type CoreStatus,
+  isJoint,
+  type Member,
+  type MemberChange,
+  type MemberId,
+  memberId,
+  nodeIdOf,
+} from '../../raft/index.ts';
 import type { Founders, MemberSettings } from '../commands/index.ts';
 import { type AdminOutcome, type Failure, membersMax } from '../gateway/index.ts';
 import type { Logger } from '../platform/index.ts';
@@ -125,7 +134,18 @@ export class AutomaticMembers {
       const gone = learners.find(({ id }) => this.#isGone(id, now) && !this.#isObserver(id));
       if (gone !== undefined) return { kind: 'remove-learner', member: gone.id };
     }
-    return undefined;
+    const surplus = this.#surplusStandby(configuration, now);
+    return surplus && { kind: 'remove-learner', member: surplus.id };
+  }
+
+  /** Voters that were replaced come back as standbys, and must not fill the places that founders need. */
+  #surplusStandby({ voters, learners }: Configuration, now: number): Member | undefined {
+    const { settings, founders, isConnected } = this.#deps;
+    if (!settings().hasAutoVoters) return undefined;
+    const isHeard = ({ id }: Member): boolean => this.#silenceOf(id, now) < presentMs;
+    const standbys = learners.filter((each) => isHeard(each) && isConnected(each.id) && !this.#isObserver(each.id));
+    if (standbys.length <= standbysWanted || voters.length < this.#wanted || !voters.every(isHeard)) return undefined;
+    return standbys.findLast(({ id }) => founders()?.nodeIds.includes(nodeIdOf(id)) !== true);
   }
 
   #replace(nodeId: string): void {

@@ -162,3 +162,19 @@ it('a member of a lost cluster stops when the founders have founded another one,
   for (const id of ['d', 'e']) cluster.kill(id);
   expect(cluster.untilReady()).toMatch(/[abc]/);
 });
+
+it('a cluster keeps two standbys when a voter comes back that it has replaced', () => {
+  const cluster = recorded(three);
+  admit(cluster, 'd', 'e', 'f', 'g');
+  const members = () => cluster.runtime(cluster.leader() ?? 'a').status().members;
+  const votes = (nodeId: string): boolean => members().some(({ id, voter }) => id === nodeId && voter);
+  cluster.time.until(() => votes('d') && votes('e'), 30_000, 'there are five voters');
+  cluster.kill('d');
+  cluster.time.advance(130_000);
+  admit(cluster, 'h');
+
+  cluster.start('d');
+  cluster.time.advance(5_000);
+
+  expect(members().map(({ voter }) => voter)).toEqual([true, true, true, true, true, false, false]);
+});
