@@ -24,7 +24,8 @@ it.each(['express', 'fastify'])('the example of NestJS works with %s', async (se
     cwd: root,
   });
 
-  expect(stderr).toBe('');
+  // The package cron warns when a job starts just at one of its times.
+  expect(stderr.replace(/^\[Cron\] Missed execution deadline.*\n/gm, '')).toBe('');
   expect(stdout.trim().split('\n')).toEqual([
     "paid { id: '42', isLocked: true }",
     expect.stringMatching(/^leads true and wrote \d+ reports$/),

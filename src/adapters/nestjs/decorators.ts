@@ -39,7 +39,7 @@ export function OncePerTick(name: string, options: TickOptions): MethodDecorator
     const runtimeOf = injectRuntime(target, key);
     return async function replaced(...args) {
       const runtime = runtimeOf(this);
-      const slot = runtime.scheduledTimeOf(Reflect.get(this, key));
+      const slot = await runtime.scheduledTimeOf(Reflect.get(this, key));
       const work = (): unknown => method.apply(this, args);
       return runtime.run(async (signal) => {
         try {

@@ -40,12 +40,7 @@ export class HoldfastRuntime implements OnApplicationBootstrap, OnApplicationShu
   }
 
   onApplicationBootstrap(): void {
-    const instances = new Set<object>();
-    for (const { instance } of [...this.#discovery.getProviders(), ...this.#discovery.getControllers()]) {
-      if (typeof instance === 'object' && instance !== null) instances.add(instance);
-    }
-    this.#registry = [...instances].find(isJobRegistry);
-    this.#terms = [...instances].flatMap((instance) => this.#campaigns(instance));
+    this.#terms = this.#instances.flatMap((instance) => this.#campaigns(instance));
     this.#hooksTimer = setTimeout(() => this.#checkHooks(), hooksMs).unref();
   }
 
@@ -72,8 +67,20 @@ export class HoldfastRuntime implements OnApplicationBootstrap, OnApplicationShu
   }
 
   /** The scheduled time for which `@Cron` calls this method now. */
-  scheduledTimeOf(method: object): number {
-    return scheduledTimeOf(method, this.#registry, Date.now());
+  async scheduledTimeOf(method: object): Promise<number> {
+    const now = Date.now();
+    // A job that starts at one of its times fires before it is registered, and perhaps before this module has started.
+    await Promise.resolve();
+    this.#registry ??= this.#instances.find(isJobRegistry);
+    return scheduledTimeOf(method, this.#registry, now);
+  }
+
+  get #instances(): readonly object[] {
+    const instances = new Set<object>();
+    for (const { instance } of [...this.#discovery.getProviders(), ...this.#discovery.getControllers()]) {
+      if (typeof instance === 'object' && instance !== null) instances.add(instance);
+    }
+    return [...instances];
   }
 
   #campaigns(instance: object): readonly Promise<void>[] {
