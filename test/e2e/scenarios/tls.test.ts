@@ -17,7 +17,10 @@ it('a cluster changes to TLS, renews its certificates and changes its authority 
   await certificates.make(directory, 'client', 'worker');
   for (const id of three) await certificates.make(directory, 'node', id, '127.0.0.1');
   const tls = join(directory, 'worker');
-  await using client = await serving.connect(30_000, { tls, insecure: true });
+  const logged: unknown[] = [];
+  const log = (_context: unknown, text?: string): void => void logged.push(text);
+  const logger = { debug: () => {}, info: log, warn: log, error: log };
+  await using client = await serving.connect(30_000, { tls, insecure: true, logger });
   const kept = await client.acquireLock('kept');
   const load = new Load(client, { callers: 16, locks: 8 });
 
@@ -31,11 +34,11 @@ it('a cluster changes to TLS, renews its certificates and changes its authority 
   expect(await serving.status('a')).toBeUndefined();
   const term = await termOf(serving, tls);
   for (let round = 0; round < rounds; round += 1) await certificates.renew(`renewed-${round}`);
-  await certificates.changeAuthority();
+  await certificates.changeAuthority(async () => logged.includes('other TLS certificates are in force'));
 
   expect(await load.end()).toBe('');
   expect(await termOf(serving, tls)).toBe(term);
-  expect(kept.isHeld).toBe(true);
+  expect(kept.isHeld, String(kept.signal.reason)).toBe(true);
   await using other = await serving.connect(10_000, { tls });
   expect(await other.verify(kept)).toBe(true);
   if (process.env['HOLDFAST_TEST_ROUNDS'] !== undefined) {
@@ -76,7 +79,7 @@ class Certificates {
   }
 
   /** Trusts both authorities, replaces all certificates, and then trusts only the new one. */
-  async changeAuthority(): Promise<void> {
+  async changeAuthority(hasClientChanged: () => Promise<boolean>): Promise<void> {
     const next = join(this.#serving.folder, 'next');
     for (const id of three) await this.make(next, 'node', id, '127.0.0.1');
     await this.make(next, 'client', 'worker');
@@ -84,6 +87,7 @@ class Certificates {
     await this.#change((directory) => appendFileSync(join(directory, 'ca.crt'), authority));
     await this.#change((directory, id) => copyAll(pair, join(next, id), directory));
     copyAll([...pair, 'ca.crt'], join(next, 'worker'), join(this.directory, 'worker'));
+    await until('the client to use other certificates', hasClientChanged);
     await this.#change((directory) => writeFileSync(join(directory, 'ca.crt'), authority));
   }
 
