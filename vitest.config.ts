@@ -63,6 +63,7 @@ export default defineConfig({
           name: 'repository',
           maxWorkers: 3,
           include: repository,
+          exclude: scenarios,
           testTimeout: 60_000,
           hookTimeout: 60_000,
           sequence: { groupOrder: 2 },

@@ -1,5 +1,5 @@
 // A process of a fleet with `join: 'auto'`, which takes a lock again and again. Prints one JSON line for each change of its
-// role and for each grant. Argument: its options as JSON.
+// role and for each grant. Arguments: its options as JSON, and its longest pause in milliseconds.
 import { Holdfast } from 'holdfast';
 
 const say = (line) => console.log(JSON.stringify({ at: Date.now(), ...line }));
@@ -24,7 +24,7 @@ while (!isOver) {
     const at = Date.now();
     if (handle.isHeld) say({ at, token: handle.fencingToken, clusterId });
     await handle.release();
-    await new Promise((resolve) => setTimeout(resolve, Math.random() * 500));
+    await new Promise((resolve) => setTimeout(resolve, Math.random() * Number(process.argv[3])));
   } catch (error) {
     if (!isOver) say({ error: error.code ?? error.message });
     await handle?.release().catch(() => undefined);

@@ -51,7 +51,9 @@ class Fleet implements AsyncDisposable {
       ...{ nodeId: name, founders: this.#founders, sessionTtl, dataDir: join(this.folder, name) },
       listen: this.#founders[name] ?? '127.0.0.1:0',
     };
-    const child = spawn(process.execPath, [program, JSON.stringify(options)], { stdio: ['ignore', 'pipe', 'inherit'] });
+    // About twenty requests a second from all together, so that a large fleet does not use up the processors.
+    const args = [program, JSON.stringify(options), String(size * 100)];
+    const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
     this.#children.set(name, child);
     createInterface({ input: child.stdout }).on('line', (text) => this.#heard(name, JSON.parse(text)));
   }
