@@ -1,4 +1,4 @@
-import { close, ftruncate, open, read, write } from 'node:fs';
+import { close, existsSync, ftruncate, open, read, write } from 'node:fs';
 import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -112,6 +112,8 @@ async function refuseBesideOwner(layout: Layout, claim: Descriptor): Promise<voi
   const owner = Number(text);
   // This process has been examined already.
   if (text === undefined || owner === process.pid || !(await isOpenIn(owner, layout.claim))) return;
+  // On Linux, threads take their ids from the same numbers, and show the files of their process.
+  if (existsSync(`/proc/self/task/${owner}`)) return;
   const message = `${layout.root} is in use by another process (process ${owner})`;
   throw new StorageError('DATA_DIR_IN_USE', `${message}: stop that one, or ${ownDirectories}`);
 }
