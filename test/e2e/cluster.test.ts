@@ -51,7 +51,8 @@ describe('three nodes', () => {
       complaint: expect.stringContaining('1 of 3 voters run, and 2 are needed'),
     });
     expect(status.out).toMatch(new RegExp(`^${another} .*unreachable`, 'm'));
-    expect(left).toMatchObject({ code: 0, out: expect.stringContaining('next') });
+    // A follower may not have heard that the last grant is committed.
+    expect(left).toMatchObject({ code: 0, out: expect.stringContaining('orphan') });
   });
 
   it('hand leadership over when the leader is asked to stop, without waiting for an election', async () => {
