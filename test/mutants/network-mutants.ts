@@ -193,7 +193,7 @@ export const networkMutants: readonly Mutant[] = [
   },
   {
     id: 'bulk-blocked-by-socket',
-    guard: 'what waits for the socket goes on, whoever has written last',
+    guard: 'what waits for the socket goes on after any kind of write',
     in: 'PacedWriter',
     find: "    socket.on('drain', () => this.#report());\n",
     plant: '',
@@ -201,7 +201,7 @@ export const networkMutants: readonly Mutant[] = [
   },
   {
     id: 'bulk-blocked-by-window',
-    guard: 'what waits for confirmations goes on, whoever has written last',
+    guard: 'what waits for confirmations goes on after any kind of write',
     in: 'PacedWriter',
     find: '    this.#report();\n    return true;',
     plant: '    return true;',

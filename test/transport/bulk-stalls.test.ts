@@ -102,7 +102,7 @@ const happening = fc.oneof(
   { weight: 2, arbitrary: fc.record({ turns: fc.integer({ min: 1, max: 6 }) }) },
 );
 
-it('everything that a bulk connection has accepted arrives, whoever had stopped reading, and what was written then', async () => {
+it('everything that a bulk connection has accepted arrives, also if either side stops reading for a time', async () => {
   const schedules = fc.array(happening, { minLength: 4, maxLength: 40 });
   const run = async (schedule: readonly (typeof happening extends fc.Arbitrary<infer T> ? T : never)[]) => {
     const ends = connected();

@@ -31,7 +31,7 @@ export async function runDemo(options: DemoOptions): Promise<DemoSummary> {
     options.say(`${((monotonicNow() - startedAt) / 1_000).toFixed(2).padStart(7)} s  ${text}`);
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-demo-'));
   try {
-    const cluster = await DemoCluster.in(folder, narrator(say));
+    const cluster = await DemoCluster.in(folder, eventPrinter(say));
     try {
       options.watch?.(cluster);
       const course = await play(cluster, options, say);
@@ -106,7 +106,7 @@ async function reached(cluster: DemoCluster, { what, isReached }: Stage, signal:
 }
 
 /** Returns a function that prints events. Only the first refused write is printed. */
-function narrator(say: Print): (happening: DemoEvent) => void {
+function eventPrinter(say: Print): (happening: DemoEvent) => void {
   let refusals = 0;
   return (happening) => {
     switch (happening.kind) {

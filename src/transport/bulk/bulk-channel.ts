@@ -133,7 +133,7 @@ export class BulkChannel {
     };
   }
 
-  /** Sends what had to wait for the connection. The writer calls this whenever that can go on, whoever had blocked it. */
+  /** Sends what had to wait for the connection. The writer calls this whenever that can go on. */
   #flush(): void {
     for (const outbox of Object.values(this.#outboxes)) outbox.flush();
   }
