@@ -48,15 +48,18 @@ interface Frame {
   readonly tokens: readonly number[];
 }
 
-/** All tokens in the history, and some between them that no client has seen. */
+/** All tokens in the history, and those of the first part of a request whose second part has them. */
 function tokensIn(operations: readonly Operation[]): readonly number[] {
   const named = new Set(grantsOf(operations).map(({ token }) => token));
   for (const { call } of only(operations, 'release', 'upgrade', 'downgrade')) named.add(call.token);
   for (const { outcome } of only(operations, 'holder')) {
     if (outcome.kind === 'ok') for (const { token } of outcome.result.holders) named.add(token);
   }
-  return [0.5, ...[...named].flatMap((token) => [token, token - 1, token - 0.5, token + 0.25])];
+  return [...named].flatMap((token) => [token, token - 1]);
 }
+
+/** The tokens that a grant without an answer may have got. A fraction stands for one that no client has seen. */
+const tokensAfter = ({ highest }: PossibleState, { tokens }: Frame): readonly number[] => [highest + 0.01, ...tokens];
 
 const told = { isLoose: false };
 
@@ -72,7 +75,7 @@ function possibleOf(operation: Operation, frame: Frame): readonly Possible[] {
       if (operation.outcome.kind !== 'ok') {
         const drops = parts.map((): Possible => ({ from, until: undefined, apply: dropped }));
         const apply = (state: PossibleState): readonly PossibleState[] =>
-          frame.tokens.flatMap((token) => grant(state, { parts, client, token, isLoose: true }, frame));
+          tokensAfter(state, frame).flatMap((token) => grant(state, { parts, client, token, isLoose: true }, frame));
         return [{ from, until, apply }, ...drops];
       }
       const { result } = operation.outcome;
@@ -99,7 +102,8 @@ function possibleOf(operation: Operation, frame: Frame): readonly Possible[] {
         );
         return next.map((each) => ({ ...each, highest: token }));
       };
-      if (operation.outcome.kind !== 'ok') return one((state) => frame.tokens.flatMap((token) => to(state, token)));
+      if (operation.outcome.kind !== 'ok')
+        return one((state) => tokensAfter(state, frame).flatMap((token) => to(state, token)));
       const { result } = operation.outcome;
       if (result.granted) return one((state) => to(state, result.token));
       return one((state) => (isAlone(state) ? [] : changed(state, operation.call, (hold) => [hold])));

@@ -151,7 +151,7 @@ export function upgraded(
     return undefined;
   }
   return {
-    ...replaced(state, hold, { ...hold, mode: 'w', token: becomes, isConverted: true }),
+    ...replaced(state, hold, { ...received(hold), mode: 'w', token: becomes, isConverted: true }),
     last: Math.max(state.last, becomes ?? -1),
     lastWrite: Math.max(state.lastWrite, becomes ?? -1),
   };
@@ -164,8 +164,13 @@ export function weakened(
 ): LockState | undefined {
   const hold = holdOf(state, downgrade);
   const isStronger = hold?.mode === 'w' || (hold?.mode === 'u' && downgrade.to === 'r');
-  return hold !== undefined && isStronger ? replaced(state, hold, { ...hold, mode: downgrade.to }) : undefined;
+  return hold !== undefined && isStronger
+    ? replaced(state, hold, { ...received(hold), mode: downgrade.to })
+    : undefined;
 }
+
+/** A client that changes a hold knows of it, so the library does not release it. */
+const received = (hold: Hold): Hold => ({ ...hold, loose: Math.min(hold.loose, hold.count - 1) });
 
 /** The state after a change of the limit. */
 export const limited = (state: LockState, limit: NonNullable<LockState['limit']>): LockState => ({ ...state, limit });

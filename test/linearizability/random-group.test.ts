@@ -45,6 +45,15 @@ function knowsItsTokens(operations: readonly Operation[]): boolean {
 const wantsBoth = (operations: readonly Operation[]): boolean =>
   only(operations, 'tryAcquireAll').some(({ call }) => call.parts.length > 1);
 
+const unanswered = (which: number): RandomChange => ({ which, token: 1, how: 0 });
+
+const examples: [seed: number, acts: number, changes: RandomChange[]][] = [
+  // The second token of a request is never seen, and neither is that of the next grant.
+  [202_906_585, 5, [unanswered(0), unanswered(2)]],
+  // A hold is downgraded although its grant has no answer, and then the lock is granted again.
+  [16, 5, [unanswered(0), unanswered(2), { which: 3, token: 3, how: 1 }]],
+];
+
 describe('the search over two locks', { timeout: 3_600_000 }, () => {
   it('has the same result as a trial of every order', () => {
     const numRuns = runs(200);
@@ -68,7 +77,7 @@ describe('the search over two locks', { timeout: 3_600_000 }, () => {
         results[expected ? 'valid' : 'invalid'] += 1;
         expect(verdict.verdict, describeVerdict(verdict)).toBe(expected ? 'linearizable' : 'violation');
       }),
-      { numRuns },
+      { numRuns, examples },
     );
     expect(Math.min(results.valid, results.invalid)).toBeGreaterThan(numRuns / 20);
   });
