@@ -1,6 +1,6 @@
 import { types } from 'node:util';
 import { checkKeys, checkSignal } from '../arguments/index.ts';
-import { LockError, LockLostError, outOfRange, TimeoutError, wrongType } from '../errors.ts';
+import { CancelledError, LockError, LockLostError, outOfRange, wrongType } from '../errors.ts';
 import type { Consistency } from '../gateway/index.ts';
 import { type Clock, reasonOf, whenAborted } from '../platform/index.ts';
 import { type AcquireOptions, checkTimeout } from './acquire-options.ts';
@@ -29,10 +29,10 @@ export interface TickParts {
   readonly clock: Clock;
 }
 
-/** How long to wait for a running job before looking whether its slot is done, in milliseconds. */
+/** How often a call that waits for the lock looks whether its slot is done, in milliseconds. */
 const lookMs = 1_000;
 
-/** How long to rest after an error that is no time limit, in milliseconds: some come at once. */
+/** How long to rest after an error, in milliseconds: some come at once. */
 const restMs = 200;
 
 /**
@@ -40,19 +40,27 @@ const restMs = 200;
  * one must still run.
  */
 class SlotRecord {
+  readonly #name: string;
   readonly #done: readonly number[];
 
   /** `text`: the value of the register, which has the slots in base 36. */
   constructor(name: string, text: string | undefined) {
+    this.#name = name;
     this.#done = text === undefined ? [] : text.split(',').map((slot) => Number.parseInt(slot, 36));
     if (text === undefined || text.split(',').some((slot) => /^[0-9a-z]{8,11}$/.test(slot))) return;
     const found = `oncePerTick keeps its slots in the register ${JSON.stringify(name)}, which has another value`;
     throw outOfRange(`${found}: give the job another name, or delete the register`);
   }
 
-  /** Slots before all that are remembered count as done. */
+  /** Throws for a slot before all that are remembered, because either answer could be wrong. */
   has(slot: number): boolean {
-    return this.#done.includes(slot) || (this.#done.length >= slotsMax && slot < Math.min(...this.#done));
+    if (this.#done.length >= slotsMax && slot < Math.min(...this.#done)) {
+      throw outOfRange(
+        `slot ${new Date(slot).toISOString()} is before the newest ${slotsMax} that job ${JSON.stringify(this.#name)} ` +
+          'remembers, so it may or may not have run: check the clock of this process, and use another name to run old slots',
+      );
+    }
+    return this.#done.includes(slot);
   }
 
   with(slot: number): string {
@@ -89,24 +97,59 @@ export async function oncePerTick<T>(
     if (at === 'end') await register.set(record.with(due), { guard: handle });
     return { ran: true, value };
   };
-  let consistency: Consistency = 'local';
+  const isDone = async (): Promise<boolean> => (await recorded('linearizable')).has(due);
   for (;;) {
+    const waiting = waitUnless(isDone, clock, signal);
     try {
-      if ((await recorded(consistency)).has(due)) return { ran: false };
-      consistency = 'linearizable';
-      const waitMs = Math.max(0, Math.min(lookMs, Math.ceil(until - clock.now())));
-      return await lock.use({ timeout: waitMs, signal }, run);
+      if ((await recorded('local')).has(due)) return { ran: false };
+      const leftMs = Math.max(0, Math.ceil(until - clock.now()));
+      const waitMs = leftMs > Number.MAX_SAFE_INTEGER ? undefined : leftMs;
+      return await lock.use({ timeout: waitMs, signal: waiting.signal }, (handle) => {
+        waiting.end();
+        return run(handle);
+      });
     } catch (error) {
-      if (hasBegun || signal?.aborted === true || !mayPass(error) || clock.now() >= until) throw error;
-      if (error instanceof TimeoutError) continue;
-      await new Promise<void>((resolve) => clock.after(restMs, resolve));
+      if (hasBegun || signal?.aborted === true) throw error;
+      if (waiting.signal.aborted) return { ran: false };
+      if (!mayPass(error) || clock.now() >= until) throw error;
+    } finally {
+      waiting.end();
     }
+    await new Promise<void>((resolve) => clock.after(restMs, resolve));
   }
 }
 
 /**
- * Another process is at work, perhaps on this slot, or the cluster does not answer, as during a change of its leader. All
- * processes meet that at the same time, so if each gave up, nobody would run the job.
+ * A signal for the acquire, which aborts with that of the caller, or when the slot is done. Until then the call keeps its place
+ * in the queue: if it gave that up to look, later slots could overtake it without end.
+ */
+function waitUnless(
+  isDone: () => Promise<boolean>,
+  clock: Clock,
+  signal: AbortSignal | undefined,
+): { readonly signal: AbortSignal; end(): void } {
+  const stop = new AbortController();
+  const forget = signal?.aborted === false ? whenAborted(signal, () => stop.abort(reasonOf(signal))) : undefined;
+  let isEnded = false;
+  const look = async (): Promise<void> => {
+    // The read is repeated under the lock, where its error counts.
+    const done = await isDone().catch(() => false);
+    if (isEnded) return;
+    if (done) stop.abort();
+    else timer = clock.after(lookMs, () => void look());
+  };
+  let timer = clock.after(lookMs, () => void look());
+  const end = (): void => {
+    isEnded = true;
+    timer.cancel();
+    forget?.();
+  };
+  return { signal: stop.signal, end };
+}
+
+/**
+ * The cluster does not answer, as during a change of its leader. All processes meet that at the same time, so
+ * if each gave up, nobody would run the job.
  */
 const mayPass = (error: unknown): boolean =>
   error instanceof LockError && (error.retryable || error instanceof LockLostError);
@@ -115,7 +158,8 @@ const mayPass = (error: unknown): boolean =>
 function unlessAborted<T>(signal: AbortSignal | undefined, read: () => Promise<T>): Promise<T> {
   if (signal === undefined) return read();
   return new Promise((resolve, reject) => {
-    const abort = (): void => reject(reasonOf(signal));
+    const abort = (): void =>
+      reject(new CancelledError('the signal of oncePerTick aborted', { cause: reasonOf(signal) }));
     if (signal.aborted) return abort();
     const forget = whenAborted(signal, abort);
     void read().then(resolve, reject).finally(forget);

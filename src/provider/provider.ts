@@ -182,7 +182,7 @@ export class Provider extends ClusterProvider implements LockProvider {
   /**
    * Runs a scheduled job once for each scheduled time, however many processes call this. `slot` is that time, not the
    * time of the call, so late timers and clocks that differ do no harm. The job holds the lock `name`, so two slots never
-   * run at the same time. The register `name` has the newest 100 slots that are done; earlier ones are skipped.
+   * run at the same time. The register `name` has the newest 100 slots that are done; an earlier one is a RangeError.
    *
    * Waits for a cluster that does not answer, for `timeout` at most. Rejects like `createLock(name).use`, with what `work`
    * throws, and with a TypeError or RangeError for wrong arguments.

@@ -38,6 +38,14 @@ export const tickMutants: readonly Mutant[] = [
     killer: ticks,
   },
   {
+    id: 'tick-overtaken',
+    guard: 'a call that waits keeps its place in the queue',
+    in: 'SlotRecord',
+    find: 'timeout: waitMs,',
+    plant: 'timeout: Math.min(lookMs, leftMs),',
+    killer: ticks,
+  },
+  {
     id: 'tick-repeated-by-call',
     guard: 'a call passes the error of its work on',
     in: 'SlotRecord',

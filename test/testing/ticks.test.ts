@@ -66,7 +66,10 @@ describe('a scheduled job', () => {
     stop.abort(new Error('enough'));
     await cluster.advance(300);
 
-    expect(outcomes).toEqual([new Error('enough')]);
+    const cancelled = { code: 'CANCELLED', cause: new Error('enough') };
+    expect(outcomes).toMatchObject([cancelled]);
+    const late = cluster.node('a').oncePerTick('report', midnight, () => 'done', { at: 'end', signal: stop.signal });
+    await expect(late).rejects.toMatchObject(cancelled);
   });
 
   it('does not overwrite a register of the same name that has something else', async () => {
@@ -83,13 +86,39 @@ describe('a scheduled job', () => {
     expect(await register.get()).toMatchObject({ value: 'page 17' });
   });
 
-  it('runs an earlier slot after a later one, but none before the 100 that it remembers', async () => {
+  it('runs an earlier slot after a later one, but refuses one before the 100 that it remembers', async () => {
     const cluster = await start();
     const runs = async (days: number): Promise<boolean> =>
       (await cluster.node('a').oncePerTick('report', midnight + days * day, () => 0, { at: 'end' })).ran;
 
     expect([await runs(1), await runs(0)]).toEqual([true, true]);
     for (let days = 2; days <= 100; days += 1) await runs(days);
-    expect(await runs(0)).toBe(false);
+    expect(await runs(1)).toBe(false);
+    await expect(runs(0)).rejects.toMatchObject({
+      name: 'RangeError',
+      code: 'INVALID_ARGUMENT',
+      message: expect.stringMatching(/2026-11-14T00:00:00.000Z .* may or may not have run/),
+    });
+  });
+
+  it('runs every slot in the order of the calls, although the work takes longer than the time between them', async () => {
+    const cluster = await start();
+    const ran: number[] = [];
+    const calls: Promise<unknown>[] = [];
+    let finish = (): void => undefined;
+    const work = (tick: number) => (): Promise<void> =>
+      new Promise((resolve) => {
+        ran.push(tick);
+        finish = resolve;
+      });
+
+    for (let tick = 0; tick < 70; tick += 1) {
+      if (tick < 20) calls.push(cluster.node('a').oncePerTick('report', midnight + tick, work(tick), { at: 'end' }));
+      await cluster.advance(170);
+      if (tick % 3 === 2) finish();
+    }
+    await Promise.all(calls);
+
+    expect(ran).toEqual(calls.map((_, tick) => tick));
   });
 });

@@ -2,13 +2,13 @@
 import { appendFileSync } from 'node:fs';
 import { Holdfast } from 'holdfast';
 
-const { endpoints, at, name, first, everyMs, ticks, lateMs, journal } = JSON.parse(process.argv[2]);
+const { endpoints, at, name, first, everyMs, ticks, lateMs, startedAt, journal } = JSON.parse(process.argv[2]);
 const client = await Holdfast.connect({ endpoints, sessionTtl: 1_000 });
 const running = [];
 for (let tick = 0; tick < ticks; tick += 1) {
   const slot = first + tick * everyMs;
   const wait = slot + lateMs - Date.now();
-  if (wait < -lateMs - everyMs) continue;
+  if (slot < startedAt) continue;
   await new Promise((resolve) => setTimeout(resolve, wait));
   const work = async () => {
     appendFileSync(journal, `${tick}\n`);

@@ -20,7 +20,9 @@ async function runsOf(at: 'start' | 'end'): Promise<readonly number[]> {
   const first = Math.ceil(Date.now() / 1_000) * 1_000 + 2_000;
   const shared = { endpoints: serving.endpoints, at, name: 'job', first, everyMs, ticks, journal };
   const start = (lateMs: number): ChildProcess =>
-    spawn(process.execPath, [program, JSON.stringify({ ...shared, lateMs })], { stdio: 'inherit' });
+    spawn(process.execPath, [program, JSON.stringify({ ...shared, lateMs, startedAt: Date.now() })], {
+      stdio: 'inherit',
+    });
   const steady = [start(1_000), start(2_000)];
   const ends = steady.map((child) => once(child, 'exit'));
   const isOver = Promise.all(ends).then(() => true);
