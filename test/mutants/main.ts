@@ -56,7 +56,8 @@ async function runMutant(mutant: Mutant, copy: Copy): Promise<MutantResult> {
   return result;
 }
 
-const isTimeout = (message: string): boolean => message.includes('timed out');
+/** In its JSON report, Vitest has a placeholder as the message of a test that ran out of time. */
+const isTimeout = (message: string): boolean => /timed out|STACK_TRACE_ERROR/.test(message);
 
 /** The first test that fails, if any does. */
 async function firstFailingTest({ id, killer }: Mutant, copy: Copy): Promise<string | undefined> {

@@ -205,7 +205,7 @@ export const networkMutants: readonly Mutant[] = [
     in: 'PacedWriter',
     find: '    this.#report();\n    return true;',
     plant: '    return true;',
-    killer: stalls,
+    killer: { tests: ['test/transport/paced-writer.test.ts'] },
   },
   {
     id: 'bulk-answers',

@@ -188,6 +188,15 @@ describe('a node that joins', () => {
     expect(three.map((id) => cluster.runtime(id).status().role)).toEqual(['blank', 'blank', 'blank']);
   });
 
+  it('forms no cluster if it knows only itself', () => {
+    const cluster = new SimulatedCluster(['a']);
+    cluster.join('a');
+
+    cluster.time.advance(60_000);
+
+    expect(cluster.runtime('a').status().role).toBe('blank');
+  });
+
   it('is admitted by the next leader if the first one fails meanwhile', () => {
     const cluster = clusterOf(three, 'd');
     const leader = cluster.leader() ?? '';

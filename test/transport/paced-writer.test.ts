@@ -1,0 +1,21 @@
+import type { Socket } from 'node:net';
+import { PassThrough } from 'node:stream';
+import { expect, it, vi } from 'vitest';
+import { systemClock } from '../../src/platform/index.ts';
+import { confirmedBytes, PacedWriter } from '../../src/transport/bulk/paced-writer.ts';
+import { FlowWindow } from '../../src/transport/flow-window.ts';
+
+it('a writer that waits for its window goes on after a confirmation, although its socket never has to drain', () => {
+  const window = new FlowWindow(1);
+  const socket = new PassThrough({ highWaterMark: 4 * window.bytes });
+  const unblocked = vi.fn();
+  const writer = new PacedWriter(socket as unknown as Socket, systemClock, window, unblocked);
+  const bytes = window.bytes;
+
+  writer.write(Buffer.alloc(bytes + confirmedBytes));
+  expect([writer.isBlocked, socket.readableLength]).toEqual([true, bytes]);
+  writer.arrived(bytes);
+
+  expect([writer.isBlocked, socket.readableLength]).toEqual([false, bytes + confirmedBytes]);
+  expect(unblocked).toHaveBeenCalledOnce();
+});
