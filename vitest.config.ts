@@ -9,11 +9,11 @@ const scenarios = ['test/**/scenarios/**/*.test.ts', ...examples.map((name) => `
 /** With this variable set, Node.js parses all its certificates at each start, which takes a tenth of a second. */
 const env = { NODE_EXTRA_CA_CERTS: '' };
 
-/** Tests that start processes. They run after the others, in their own group. */
+/** Tests that start processes. They begin while the last of the others run. */
 const slow = ['test/e2e/**/*.test.ts'];
 
 /** These tests wait for clocks and other processes, so more of them run than there are processors. */
-const processes = { env, maxWorkers: 4, testTimeout: 180_000, hookTimeout: 60_000, sequence: { groupOrder: 1 } };
+const processes = { env, maxWorkers: 4, testTimeout: 180_000, hookTimeout: 60_000 };
 
 /** Tests of the sources, the package and the tools of this repository. `npm run verify` runs them. */
 const repository = ['repo', 'package', 'mutants', 'bench', 'chaos'].map((folder) => `test/${folder}/**/*.test.ts`);
@@ -66,7 +66,7 @@ export default defineConfig({
           exclude: scenarios,
           testTimeout: 60_000,
           hookTimeout: 60_000,
-          sequence: { groupOrder: 2 },
+          sequence: { groupOrder: 1 },
         },
       },
     ],
