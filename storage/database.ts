@@ -1,4 +1,4 @@
-import { Level } from 'level';
+import { type IteratorOptions, Level } from 'level';
 import { toStorageError } from './translated.ts';
 
 export interface DatabaseOptions {
@@ -49,9 +49,27 @@ export async function openDatabase(path: string, options: DatabaseOptions): Prom
   return database;
 }
 
+type Batches<Key> = AsyncGenerator<[Key, Buffer][], void, undefined>;
+
 /** Entries of `range` in key order, in batches. They are consistent as of the first call. */
-export async function* scan(database: Database, range: Range): AsyncGenerator<[Buffer, Buffer][], void, undefined> {
-  const iterator = database.iterator({ ...range, fillCache: false, highWaterMarkBytes: scanBytes });
+export const scan = (database: Database, range: Range): Batches<Buffer> => batchesOf(database, range, 'buffer');
+
+/**
+ * Like `scan`, and faster if the keys are text: the binding creates a string in a fraction of the time of a buffer. A key that
+ * is not UTF-8 starts a second scan, so the range needs a snapshot if there can be writes.
+ */
+export async function* scanTextKeys(database: Database, range: Range): Batches<Buffer> {
+  let { gte } = range;
+  for await (const batch of batchesOf<string>(database, range, 'utf8')) {
+    if (batch.some(([key]) => key.includes('\ufffd'))) return yield* scan(database, { ...range, gte });
+    yield batch.map(([key, value]) => [Buffer.from(key), value]);
+    gte = Buffer.from(`${batch.at(-1)?.[0]}\0`);
+  }
+}
+
+async function* batchesOf<Key>(database: Database, range: Range, keyEncoding: 'buffer' | 'utf8'): Batches<Key> {
+  const options = { ...range, keyEncoding, fillCache: false, highWaterMarkBytes: scanBytes };
+  const iterator = database.iterator<Key, Buffer>(options as IteratorOptions<Key, Buffer>);
   try {
     let next = iterator.nextv(scanRows);
     for (let batch = await next; batch.length > 0; batch = await next) {

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers';
 import type { SnapshotHead } from '../raft/index.ts';
-import { type Database, type DatabaseOptions, openDatabase, scan } from './database.ts';
+import { type Database, type DatabaseOptions, openDatabase, scanTextKeys } from './database.ts';
 import { corrupt } from './errors.ts';
 import { decodeTableHead, encodeTableHead, type TableHead } from './head-record.ts';
 import { headKey, rowKey, rowsBegin, rowsEnd } from './keys.ts';
@@ -139,7 +139,7 @@ export class TableDatabase {
   }
 
   async *#rows(snapshot: ReturnType<Database['snapshot']>): AsyncGenerator<readonly Row[], void, undefined> {
-    for await (const batch of scan(this.#database, { gte: rowsBegin, lt: rowsEnd, snapshot })) {
+    for await (const batch of scanTextKeys(this.#database, { gte: rowsBegin, lt: rowsEnd, snapshot })) {
       yield batch.map(([key, record]) => ({
         key: key.subarray(1),
         value: unseal(key, this.place.owner, record),
@@ -150,7 +150,7 @@ export class TableDatabase {
   async #verify(take: RowConsumer): Promise<void> {
     let rowCount = 0;
     let rowSum = 0;
-    for await (const batch of scan(this.#database, { gte: rowsBegin, lt: rowsEnd })) {
+    for await (const batch of scanTextKeys(this.#database, { gte: rowsBegin, lt: rowsEnd })) {
       const rows = batch.map(([key, record]): Row => {
         const value = unseal(key, this.place.owner, record);
         rowSum = plus(rowSum, sealedCrc(record));
