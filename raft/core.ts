@@ -39,10 +39,8 @@ export class Core {
   /** Processes one input at `now` (monotonic milliseconds). Network faults, crashes and stalls never make it throw. */
   step(input: Input, now: number): void {
     this.#guarded(() => {
-      invariant(
-        now >= this.#server.now || this.#role === undefined,
-        `time went back from ${this.#server.now} to ${now}`,
-      );
+      const isInOrder = now >= this.#server.now || this.#role === undefined;
+      if (!isInOrder) violation(`time went back from ${this.#server.now} to ${now}`);
       this.#server.now = now;
       this.#become(this.#handle(input, this.#current()));
     });
@@ -230,7 +228,7 @@ export class Core {
 
   #receive(message: Message, role: RoleState): Transition | undefined {
     const server = this.#server;
-    invariant(message.to === server.self, `a message for ${message.to} came to ${server.self}`);
+    if (message.to !== server.self) violation(`a message for ${message.to} came to ${server.self}`);
     if (message.from === server.self) return undefined;
     if (message.kind === 'pre-vote') return ignore(this.#preVote(message, role));
     if (message.kind === 'vote') return this.#vote(message, role);

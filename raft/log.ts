@@ -68,8 +68,9 @@ export class Log {
 
   /** Creates and appends the next entry. Only a leader does this. */
   add(term: Term, kind: EntryKind, payload: Uint8Array): Entry {
-    const body = { index: this.#last.index + 1, term, kind, payload };
-    const entry: Entry = { ...body, chain: this.#chainOf(this.#last.chain, body) };
+    const index = this.#last.index + 1;
+    const chain = this.#chainOf(this.#last.chain, { index, term, kind, payload });
+    const entry: Entry = { index, term, kind, payload, chain };
     this.#push(entry);
     return entry;
   }

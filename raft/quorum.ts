@@ -38,9 +38,10 @@ function reachedByMajority(members: readonly Member[], of: ValueOf): number {
     const value = of(member.id);
     let at = values.length;
     values.push(value);
-    for (let above = values[at - 1]; at > 0 && above !== undefined && above < value; above = values[at - 1]) {
+    for (; at > 0; at -= 1) {
+      const above = values[at - 1] ?? value;
+      if (above >= value) break;
       values[at] = above;
-      at -= 1;
     }
     values[at] = value;
   }

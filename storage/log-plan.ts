@@ -37,7 +37,9 @@ interface Ends {
  * entries that no checkpoint up to `covered` contains.
  */
 export function planWrite(bounds: LogBounds, write: LogWrite, covered: LogIndex): LogPlan {
-  const ends: Ends = { ...bounds, lastIndex: bounds.last.index, staleFrom: bounds.last.index + 1 };
+  // No spread: V8 gives each copy with further fields a shape of its own, which slows down all code that reads it.
+  const { base, last } = bounds;
+  const ends: Ends = { base, last, lastIndex: last.index, staleFrom: last.index + 1 };
   planInstall(ends, write);
   planBase(ends, write, covered);
   planTruncation(ends, write);

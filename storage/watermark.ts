@@ -48,7 +48,7 @@ export class Watermark {
    */
   reached(last: Position): void {
     if (last.index === this.#mark.index && last.chain === this.#mark.chain) return;
-    this.#mark = { ...this.#mark, index: last.index, chain: last.chain };
+    this.#mark = { hardState: this.#mark.hardState, index: last.index, chain: last.chain };
     if (last.index - this.#written.index >= this.#options.entriesMax) this.#flushBehind();
     else this.#timer ??= this.#options.after(this.#options.intervalMs, () => this.#flushBehind());
   }

@@ -94,7 +94,9 @@ function takeBatch(waiting: readonly Persist[]): readonly Persist[] {
  */
 const stillTrue = (batch: readonly Persist[], { hardState }: LogWrite): readonly Message[] => {
   const term = hardState?.term ?? 0;
-  return batch.flatMap(({ thenSend }) => thenSend.filter((message) => message.term >= term));
+  const messages: Message[] = [];
+  for (const { thenSend } of batch) messages.push(...thenSend.filter((message) => message.term >= term));
+  return messages;
 };
 
 /** Merges writes into one with the same effect. */
@@ -114,7 +116,7 @@ export function mergeWrites(writes: readonly LogWrite[]): LogWrite {
       truncateFrom: smaller(merged.truncateFrom, from),
     };
   }
-  return { ...merged, entries };
+  return { entries, ...merged };
 }
 
 const noChange = { hardState: undefined, install: undefined, base: undefined, truncateFrom: undefined };
