@@ -12,7 +12,7 @@ const entries = [
   ...['src/index', 'src/testing/public', 'src/facades/web-locks', 'src/facades/mutex', 'src/fencing/index'],
   ...['src/dashboard/index', 'src/metrics/prometheus', 'src/metrics/opentelemetry'],
   ...['nestjs/index', 'fastify', 'node-cron', 'croner'].map((adapter) => `src/adapters/${adapter}`),
-  ...['src/cli/main', 'src/cli/watchdog/main', 'src/cli/demo/node/main'],
+  ...['src/cli/main', 'src/cli/watchdog/main', 'src/cli/demo/node/main', 'storage/row-thread/main'],
   // Parts that are loaded when they are needed.
   ...['src/host/index', 'src/sharing/index', 'src/joining/index', 'src/provider/open-client', 'src/backup/index'],
 ];

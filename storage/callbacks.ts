@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers';
 import type { Callback, Outcome } from './store.ts';
 import { toStorageError } from './translated.ts';
 
@@ -29,3 +30,6 @@ export async function closeAll(closings: readonly (() => Promise<void> | undefin
   }
   if (errors.length > 0) throw errors[0];
 }
+
+/** Lets other events run between the steps of long work. */
+export const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

@@ -1,15 +1,20 @@
-import { setImmediate } from 'node:timers';
 import type { SnapshotHead } from '../raft/index.ts';
+import { yieldToEventLoop } from './callbacks.ts';
 import { type Database, type DatabaseOptions, openDatabase, scanTextKeys } from './database.ts';
 import { corrupt } from './errors.ts';
 import { decodeTableHead, encodeTableHead, type TableHead } from './head-record.ts';
 import { headKey, rowKey, rowsBegin, rowsEnd } from './keys.ts';
 import { type DirectoryTag, seal, sealedCrc, unseal } from './record.ts';
+import { readRowsInThread } from './row-thread/read-rows.ts';
 import type { Checkpoint, Row, RowChange, RowConsumer } from './store.ts';
 import { toStorageError } from './translated.ts';
+import { plus, type RowTally, readVerifiedRows } from './verified-rows.ts';
 
-/** Number of rows that a checkpoint processes before it yields to the event loop. */
+/** Number of rows that a checkpoint processes before it yields to the event loop, so that heartbeats are on time. */
 const stepRows = 1_000;
+
+/** From this number of rows on, a second thread saves more time than its start takes. */
+const manyRows = 100_000;
 
 /** The path, number and owner of a table. */
 export interface TablePlace {
@@ -65,11 +70,20 @@ export class TableDatabase {
    * number and checksum sum of all rows must match the header. This detects rows that are missing, reappeared or come
    * from elsewhere. `take` receives the rows meanwhile.
    */
-  static async open(place: TablePlace, take: RowConsumer): Promise<TableDatabase> {
-    const database = await openDatabase(place.path, { ...place.options, create: false });
+  static async open(place: TablePlace, take: RowConsumer, threadRowsMin: number = manyRows): Promise<TableDatabase> {
+    const options = { ...place.options, create: false };
+    let database = await openDatabase(place.path, options);
     try {
-      const table = new TableDatabase(place, database, await readHead(database, place.owner));
-      await table.#verify(take);
+      const head = await readHead(database, place.owner);
+      let tally: RowTally | undefined;
+      if (head.rowCount >= threadRowsMin) {
+        // Only one thread can have the database open. The lock of the data directory keeps others out meanwhile.
+        await database.close();
+        tally = await readRowsInThread({ ...place, options }, take);
+        database = await openDatabase(place.path, options);
+      }
+      const table = new TableDatabase(place, database, head);
+      table.#verify(tally ?? (await readVerifiedRows(database, place.owner, take)));
       return table;
     } catch (error) {
       await database.close();
@@ -147,18 +161,7 @@ export class TableDatabase {
     }
   }
 
-  async #verify(take: RowConsumer): Promise<void> {
-    let rowCount = 0;
-    let rowSum = 0;
-    for await (const batch of scanTextKeys(this.#database, { gte: rowsBegin, lt: rowsEnd })) {
-      const rows = batch.map(([key, record]): Row => {
-        const value = unseal(key, this.place.owner, record);
-        rowSum = plus(rowSum, sealedCrc(record));
-        return { key: key.subarray(1), value };
-      });
-      rowCount += rows.length;
-      take(rows);
-    }
+  #verify({ rowCount, rowSum }: RowTally): void {
     if (rowCount !== this.#head.rowCount || rowSum !== this.#head.rowSum) {
       throw corrupt(`${this.place.path} holds ${rowCount} rows that are not the ${this.#head.rowCount} it should hold`);
     }
@@ -176,7 +179,7 @@ export class TableDatabase {
   }
 
   /** The number and checksum sum of the rows after `changes`, computed from the rows that they replace. */
-  async #tallyAfter(changes: readonly SealedChange[]): Promise<{ rowCount: number; rowSum: number }> {
+  async #tallyAfter(changes: readonly SealedChange[]): Promise<RowTally> {
     let { rowCount, rowSum } = this.#head;
     for (let at = 0; at < changes.length; at += stepRows) {
       const part = changes.slice(at, at + stepRows);
@@ -196,11 +199,6 @@ export class TableDatabase {
     if (this.#users === 0) this.#retired?.();
   }
 }
-
-/** Lets other events run, because a large checkpoint must not delay heartbeats. */
-const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-
-const plus = (sum: number, crc: number): number => (sum + crc) % 2 ** 32;
 
 async function readHead(database: Database, owner: DirectoryTag): Promise<TableHead> {
   const record = await database.get(headKey);

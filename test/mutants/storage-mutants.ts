@@ -46,6 +46,14 @@ export const storageMutants: readonly Mutant[] = [
     killer: storage,
   },
   {
+    id: 'rows-read-twice',
+    guard: 'a table is not read again after its thread has delivered rows',
+    in: 'readRowsInThread',
+    find: 'hasStarted = true',
+    plant: 'hasStarted = false',
+    killer: { tests: ['test/storage/row-thread.test.ts'] },
+  },
+  {
     id: 'empty-under-old-data',
     guard: 'a log without an identity is no empty node (S97)',
     in: 'readIdentity',

@@ -1,0 +1,26 @@
+// The program of the worker thread that `readRowsInThread` starts.
+import { parentPort, workerData } from 'node:worker_threads';
+import { encodeChunk } from '../chunk.ts';
+import { openDatabase } from '../database.ts';
+import { toStorageError } from '../translated.ts';
+import { type RowTally, readVerifiedRows } from '../verified-rows.ts';
+import type { RowThreadMessage, RowThreadTask } from './read-rows.ts';
+
+const { path, owner, options }: RowThreadTask = workerData;
+const post = (message: RowThreadMessage): void => parentPort?.postMessage(message);
+
+async function read(): Promise<RowTally> {
+  const database = await openDatabase(path, options);
+  try {
+    return await readVerifiedRows(database, owner, (rows) => post({ kind: 'rows', chunk: encodeChunk(rows) }));
+  } finally {
+    await database.close();
+  }
+}
+
+try {
+  post({ kind: 'done', tally: await read() });
+} catch (error) {
+  const { code, message } = toStorageError(error, path);
+  post({ kind: 'failed', code, message });
+}
