@@ -196,7 +196,7 @@ export const checkNodeOptions = (
     listen,
     members,
     tls: given.tls === undefined ? undefined : nodeTlsOf(given.tls, self),
-    access: said('auth', () => new AccessControl(given.auth)),
+    access: withOptionErrors('auth', () => new AccessControl(given.auth)),
     healthListen,
     journal: given.journal,
     advertise,
@@ -229,7 +229,7 @@ export const checkClientOptions = (options: ConnectOptions): ClientSettings => {
 function nodeTlsOf(given: z.infer<typeof nodeTls> | string, self: NodeClaim): NodeTls {
   const { nodeNames, ...sources } = typeof given === 'string' ? { ...sourcesIn(given), nodeNames: undefined } : given;
   const use: CertificateUse = { kind: 'node', refusal: (certificate) => nodeRefusal(certificate, self, nodeNames) };
-  return { nodeNames, certificates: said('tls', () => new CertificateStore(sources, use)) };
+  return { nodeNames, certificates: withOptionErrors('tls', () => new CertificateStore(sources, use)) };
 }
 
 function clientTlsOf(given: z.infer<typeof clientTls> | string): CertificateStore {
@@ -237,11 +237,11 @@ function clientTlsOf(given: z.infer<typeof clientTls> | string): CertificateStor
   if ((sources.cert === undefined) !== (sources.key === undefined)) {
     throw wrongType('tls: cert and key belong together, and one of them is missing');
   }
-  return said('tls', () => new CertificateStore(sources, { kind: 'client' }));
+  return withOptionErrors('tls', () => new CertificateStore(sources, { kind: 'client' }));
 }
 
 /** Reports an error of a file as that of the option. */
-function said<T>(option: string, read: () => T): T {
+function withOptionErrors<T>(option: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
@@ -268,7 +268,7 @@ export const readOptions = <T extends z.ZodType>(schema: T, options: unknown): z
     throw wrongType(`unknown option ${names.join(', ')}${known}`);
   }
   const given = issue.path.reduce<unknown>((value, key) => (isRecord(value) ? value[String(key)] : undefined), options);
-  const message = `${path === '' ? 'options' : path} ${complaint(issue)}, got ${shown(given)}`;
+  const message = `${path === '' ? 'options' : path} ${describeProblem(issue)}, got ${shown(given)}`;
   const isOfSize = issue.code === 'too_small' || issue.code === 'too_big';
   if (isOfSize && (issue.origin === 'number' || issue.origin === 'int')) throw outOfRange(message);
   throw wrongType(message);
@@ -285,7 +285,7 @@ const expectations: Readonly<Record<string, string>> = {
 };
 
 /** Zod's own messages mention its schemas, so most of them are replaced. */
-const complaint = (issue: z.core.$ZodIssue): string => {
+const describeProblem = (issue: z.core.$ZodIssue): string => {
   if (issue.code === 'invalid_type') return `must be ${expectations[issue.expected] ?? issue.expected}`;
   const isNumber = 'origin' in issue && (issue.origin === 'number' || issue.origin === 'int');
   if (issue.code === 'too_small' && isNumber) return `must be at least ${issue.minimum}`;
@@ -326,8 +326,8 @@ const checkMembers = (
   }
   if (!ids.includes(self) && !join) {
     const text = `members: this node, ${JSON.stringify(self)}, is not among ${ids.join(', ')}`;
-    const cure = self === defaultNodeId ? 'set nodeId to one of them' : 'correct nodeId or members';
-    throw wrongType(`${text}: ${cure}; to join a cluster that exists, set join: true`);
+    const remedy = self === defaultNodeId ? 'set nodeId to one of them' : 'correct nodeId or members';
+    throw wrongType(`${text}: ${remedy}; to join a cluster that exists, set join: true`);
   }
   return Object.fromEntries(checked);
 };

@@ -28,12 +28,12 @@ export const healthView = ({ health, asOf }: Overview): HTMLElement =>
   );
 
 /** Replaces the state of the cluster when it is unknown. `last`: the last one that was known. */
-export const unknownView = (trouble: string, last: Overview | undefined): HTMLElement =>
+export const unknownView = (problem: string, last: Overview | undefined): HTMLElement =>
   element(
     'section',
     { class: 'health bad', 'aria-label': 'Health of the cluster' },
     element('p', { class: 'state' }, 'Unknown'),
-    element('h1', { 'aria-live': 'polite' }, `${trouble}.`),
+    element('h1', { 'aria-live': 'polite' }, `${problem}.`),
     last === undefined
       ? undefined
       : element('p', {}, `Everything below is as of ${clockTime(last.asOf.now, Date.now())}. The page keeps trying.`),

@@ -13,7 +13,7 @@ export interface Credentials {
 }
 
 /** How often the file is read again, in milliseconds. */
-const lookMs = 10_000;
+const pollMs = 10_000;
 
 /** For clients that have lost their token or certificate. */
 export const noPermissions: Permissions = new Permissions([]);
@@ -33,7 +33,7 @@ export class AccessControl {
   #permissions = new Map<string | undefined, Permissions>();
   #timer: Timer | undefined;
   #isWatching = false;
-  #trouble = '';
+  #lastError = '';
 
   /** `source`: the path of a file with `AccessRules` as JSON, or the rules. Throws an Error if they are wrong. */
   constructor(source: string | AccessRules | undefined) {
@@ -83,11 +83,11 @@ export class AccessControl {
   watch(deps: { readonly clock: Clock; readonly logger: Logger }): void {
     if (this.#path === undefined) return;
     this.#isWatching = true;
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       await this.reload(deps);
-      if (this.#isWatching) this.#timer = deps.clock.after(lookMs, () => void look());
+      if (this.#isWatching) this.#timer = deps.clock.after(pollMs, () => void poll());
     };
-    this.#timer = deps.clock.after(lookMs, () => void look());
+    this.#timer = deps.clock.after(pollMs, () => void poll());
   }
 
   close(): void {
@@ -100,12 +100,12 @@ export class AccessControl {
     if (this.#path === undefined) return;
     try {
       if (this.#take(await readFile(this.#path), this.#path)) logger.info({}, 'other permissions are in force');
-      this.#trouble = '';
+      this.#lastError = '';
     } catch (error) {
       const text = messageOf(error);
-      if (text !== this.#trouble)
+      if (text !== this.#lastError)
         logger.error({ reason: text }, 'the permissions are wrong: the former ones stay in force');
-      this.#trouble = text;
+      this.#lastError = text;
     }
   }
 

@@ -15,7 +15,7 @@ export interface CertificateFlags {
   readonly json?: boolean;
 }
 
-interface Wanted {
+interface CertificateParams {
   /** The directory of the files, and the common name. */
   readonly name: string;
   /** Subject alternative names as OpenSSL writes them in a section. */
@@ -65,7 +65,7 @@ function certificatesIn(path: string): readonly X509Certificate[] {
 }
 
 /** Renewing overwrites the key, so the new certificate must work where the former one did. */
-function checkRenewal({ name, names }: Wanted, dir: string): void {
+function checkRenewal({ name, names }: CertificateParams, dir: string): void {
   const [former] = certificatesIn(join(dir, name, 'tls.crt'));
   const wasNode = former?.subjectAltName?.includes('URI:holdfast:node:') === true;
   const wasClient = former !== undefined && former.subjectAltName === undefined;
@@ -86,7 +86,7 @@ function checkRenewal({ name, names }: Wanted, dir: string): void {
   }
 }
 
-function make(wanted: Wanted, { dir, days, renew, json }: CertificateFlags): void {
+function make(wanted: CertificateParams, { dir, days, renew, json }: CertificateFlags): void {
   const { name, names, purposes } = wanted;
   const directory = join(dir, name);
   const isThere = existsSync(join(directory, 'tls.crt'));

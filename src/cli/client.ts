@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { connect, type HoldfastClient } from '../provider/index.ts';
 import { addressIn } from './address.ts';
-import { withoutMajority } from './cluster-trouble.ts';
+import { withoutMajority } from './cluster-outage.ts';
 import { type EndpointFlags, endpointsFrom } from './endpoints.ts';
 import { CommandFailure, codeOf, exitCodeFor, exitCodes, messageFor, usageFailure } from './exit-codes.ts';
 import { isReporting, printError, type ReportFlags } from './output.ts';

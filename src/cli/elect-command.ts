@@ -135,7 +135,7 @@ class ElectRunner {
   }
 
   async #serveTerm(leadership: Leadership): Promise<void> {
-    const tell = this.#tellerOf(leadership);
+    const tell = this.#eventPrinterOf(leadership);
     tell('elected', { value: leadership.value, deadlineMs: Math.floor(Date.now() + leadership.remaining()) });
     const end = await this.#guarded(leadership);
     this.#code = codeFor(end);
@@ -163,10 +163,10 @@ class ElectRunner {
       HOLDFAST_ELECTION_VALUE: leadership.value,
     };
     const environment = { ...process.env, ...ours };
-    const lookMs = pollIntervalMs(leadership);
+    const pollMs = pollIntervalMs(leadership);
     // The command gets the terminal only on demand, because Ctrl-C must reach this process and end the whole campaign.
     const terminal = terminalUse() === undefined ? undefined : 'on-demand';
-    const run = { command, args, environment, graceMs, lookEveryMs: lookMs, terminal } as const;
+    const run = { command, args, environment, graceMs, pollIntervalMs: pollMs, terminal } as const;
     const running = new SupervisedCommand(leadership, run);
     // The command must also get a signal that arrived between the election and its start.
     if (this.#signals.first !== undefined) running.forward(this.#signals.first);
@@ -181,7 +181,7 @@ class ElectRunner {
     printError(`${error instanceof TermFailure ? error.message : messageFor(error)}; it campaigns again`);
   }
 
-  #tellerOf({ name, fencingToken: token }: Leadership) {
+  #eventPrinterOf({ name, fencingToken: token }: Leadership) {
     return (event: 'elected' | 'lost' | 'ended', more: Readonly<Record<string, unknown>>): void => {
       if (this.#work.flags.json === true) process.stderr.write(`${JSON.stringify({ event, name, token, ...more })}\n`);
     };

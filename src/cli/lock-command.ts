@@ -2,7 +2,7 @@ import { constants } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { HoldfastClient } from '../provider/index.ts';
 import { type ClientFlags, connectWith } from './client.ts';
-import { clusterTrouble } from './cluster-trouble.ts';
+import { clusterOutage } from './cluster-outage.ts';
 import { CommandFailure, codeOf, exitCodes, inPlainWords, messageFor, usageFailure } from './exit-codes.ts';
 import { acquireByKind, type Held, type KindFlags, locksOf, shown, shownLoss } from './lock-kind.ts';
 import { isReporting, printError, type ReportFlags } from './output.ts';
@@ -22,7 +22,7 @@ export interface LockFlags extends ClientFlags, KindFlags, ReportFlags {
 const graceMsMax = 2_000;
 
 /** Limit for the last requests of a client. They take a round trip to a healthy cluster, on a busy machine as well. */
-const goodbyeMs = 1_500;
+const closeTimeoutMs = 1_500;
 
 /** Acquires one or more locks, runs a command while they are held, and returns the exit code. */
 export async function runUnderLock(
@@ -85,9 +85,9 @@ async function acquired(
 
 /** With a cluster that grants nothing, a longer timeout would not help. */
 async function explained(error: unknown, client: HoldfastClient): Promise<unknown> {
-  const trouble = await clusterTrouble(client);
-  if (trouble === undefined) return error;
-  return new CommandFailure(exitCodes.notInTime, `${messageFor(error)}; ${trouble}`, { cause: error });
+  const outage = await clusterOutage(client);
+  if (outage === undefined) return error;
+  return new CommandFailure(exitCodes.notInTime, `${messageFor(error)}; ${outage}`, { cause: error });
 }
 
 async function guarded(
@@ -104,8 +104,8 @@ async function guarded(
     HOLDFAST_LOCK_DEADLINE_MS: String(Math.floor(Date.now() + handle.remaining())),
   };
   const environment = { ...process.env, ...ours };
-  const lookMs = pollIntervalMs(handle);
-  const run = { command, args, environment, graceMs, lookEveryMs: lookMs, terminal: terminalUse() };
+  const pollMs = pollIntervalMs(handle);
+  const run = { command, args, environment, graceMs, pollIntervalMs: pollMs, terminal: terminalUse() };
   const running = new SupervisedCommand(handle, run);
   // The command must also get a signal that arrived between the grant and its start.
   if (signals.first !== undefined) running.forward(signals.first);
@@ -173,7 +173,7 @@ export async function closeClient(client: HoldfastClient): Promise<void> {
   await Promise.race([client.close(), moment()]);
 }
 
-const moment = (): Promise<void> => pause(goodbyeMs);
+const moment = (): Promise<void> => pause(closeTimeoutMs);
 
 export const signalCode = (signal: NodeJS.Signals | undefined): number =>
   signal === undefined ? exitCodes.internal : 128 + constants.signals[signal];

@@ -41,12 +41,12 @@ export async function serve(settings: ServeSettings, { json, nameOf, warnings }:
       // A terminal can be paused by Ctrl+S. Writing through `output` does not wait for it.
       const log = new TerminalLog((text) => void output.stream.write(text), settings.logLevel);
       for (const warning of warnings) log.warn({}, warning);
-      return await serving(settings, { logger: log, tellPeople: (text) => log.tell(text), nameOf, isTerminal: true });
+      return await serving(settings, { logger: log, printMessage: (text) => log.tell(text), nameOf, isTerminal: true });
     }
-    const tellPeople = json ? () => undefined : printError;
+    const printMessage = json ? () => undefined : printError;
     const logger = jsonLogger(settings, output);
     for (const warning of warnings) logger.warn({}, warning);
-    return await serving(settings, { logger, tellPeople, nameOf, isTerminal: false });
+    return await serving(settings, { logger, printMessage, nameOf, isTerminal: false });
   } finally {
     await output.end();
   }
@@ -70,14 +70,14 @@ type OpenSettings = Omit<HoldfastOptions, 'join'> &
 interface ServeOutput {
   /** Writes to standard output. */
   readonly logger: NodeLog;
-  readonly tellPeople: (text: string) => void;
+  readonly printMessage: (text: string) => void;
   readonly nameOf: NameOf;
   /** Standard output is a terminal, and its reader a person. */
   readonly isTerminal: boolean;
 }
 
-async function serving(settings: ServeSettings, voices: ServeOutput): Promise<number> {
-  const { logger, tellPeople } = voices;
+async function serving(settings: ServeSettings, outputs: ServeOutput): Promise<number> {
+  const { logger, printMessage } = outputs;
   const signals = new StopSignals(logger);
   const { logLevel: _ours, ui, drain, leaveOnStop, checkpointEntries, keptEntries, keptEvents, ...forNode } = settings;
   const { nodeId } = settings;
@@ -90,7 +90,9 @@ async function serving(settings: ServeSettings, voices: ServeOutput): Promise<nu
   }
   const limits = { checkpointEntries, keptEntries, keptEvents };
   const opening = open({ ...forNode, limits, logger, readyTimeout: readyTimeoutMs });
-  const node = await Promise.race([opening, signals.first]).catch((error: unknown) => refused(error, settings, voices));
+  const node = await Promise.race([opening, signals.first]).catch((error: unknown) =>
+    refused(error, settings, outputs),
+  );
   if (typeof node === 'number') return node;
   // The node has not joined the cluster yet, so there is no leadership to hand over. Its disk is in the same state as
   // after a crash.
@@ -98,7 +100,9 @@ async function serving(settings: ServeSettings, voices: ServeOutput): Promise<nu
   running = node;
   const closeDashboard = await openDashboard(node, ui, logger);
   const report =
-    voices.isTerminal && 'drain' in node ? new ServeReport(node, settings, (text) => logger.info({}, text)) : undefined;
+    outputs.isTerminal && 'drain' in node
+      ? new ServeReport(node, settings, (text) => logger.info({}, text))
+      : undefined;
   if (report === undefined) logger.info({ status: await node.status() }, `node ${nodeId} is ready`);
   const systemd = new SystemdNotifier({
     environment: process.env,
@@ -116,8 +120,8 @@ async function serving(settings: ServeSettings, voices: ServeOutput): Promise<nu
   const failure = await Promise.race([drained, node.whenFailed()]);
   report?.close();
   if (failure !== undefined) {
-    if (!voices.isTerminal) logger.fatal({ err: failure }, `node ${nodeId} has failed`);
-    tellPeople(messageFor(failure));
+    if (!outputs.isTerminal) logger.fatal({ err: failure }, `node ${nodeId} has failed`);
+    printMessage(messageFor(failure));
     await closeDashboard();
     await node.close();
     return codeForNode(failure);
@@ -167,13 +171,13 @@ async function isAlive({ healthListen }: ServeSettings): Promise<boolean> {
 }
 
 /** Reports why the node cannot start, and returns the exit code. */
-function refused(error: unknown, settings: ServeSettings, voices: ServeOutput): number {
-  const { logger, tellPeople, nameOf, isTerminal } = voices;
+function refused(error: unknown, settings: ServeSettings, outputs: ServeOutput): number {
+  const { logger, printMessage, nameOf, isTerminal } = outputs;
   // A wrong option is a mistake of the user, so it is logged without a stack trace.
   const context = codeOf(error) === 'INVALID_ARGUMENT' ? { reason: messageFor(error) } : { err: error };
   if (!isTerminal) logger.fatal(context, `node ${settings.nodeId} cannot start`);
-  tellPeople(startErrorText(error, settings, nameOf));
-  if (codeOf(error) === 'QUARANTINED') tellPeople(recoveryHint(settings));
+  printMessage(startErrorText(error, settings, nameOf));
+  if (codeOf(error) === 'QUARANTINED') printMessage(recoveryHint(settings));
   return codeForNode(error);
 }
 

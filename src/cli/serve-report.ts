@@ -2,7 +2,7 @@ import type { HoldfastNode } from '../holdfast.ts';
 import type { ServeSettings } from './serve-settings.ts';
 
 /** How often the state of the node is compared with what was printed. */
-const lookMs = 500;
+const pollMs = 500;
 
 /** Elections take less time than this, so that a missing leader is worth a line only after it. */
 const leaderlessMs = 2_000;
@@ -36,7 +36,7 @@ export class ServeReport {
         '\n',
       ),
     );
-    this.#timer = setInterval(() => this.#look(), lookMs);
+    this.#timer = setInterval(() => this.#poll(), pollMs);
     this.#timer.unref();
   }
 
@@ -44,7 +44,7 @@ export class ServeReport {
     clearInterval(this.#timer);
   }
 
-  #look(): void {
+  #poll(): void {
     const { leader, term } = this.#node.status();
     const members = membersText(this.#node);
     if (members !== this.#members) this.#say(`members: ${members}`);

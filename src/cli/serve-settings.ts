@@ -200,7 +200,8 @@ export function serveSettings(
 ): ServeSettings {
   const layers = settingKeys.map((key) => layerOf(key, { flags, environment, file }));
   const checked = schema.safeParse(Object.fromEntries(layers.map(({ key, value }) => [key, value])));
-  if (!checked.success) throw usageFailure(checked.error.issues.map((issue) => complaint(issue, layers)).join('\n'));
+  if (!checked.success)
+    throw usageFailure(checked.error.issues.map((issue) => describeProblem(issue, layers)).join('\n'));
   return completed(checked.data);
 }
 
@@ -243,7 +244,7 @@ export function typedNames(
   };
 }
 
-const complaint = (issue: z.core.$ZodIssue, layers: readonly Layer[]): string => {
+const describeProblem = (issue: z.core.$ZodIssue, layers: readonly Layer[]): string => {
   const layer = layers.find(({ key }) => key === issue.path[0]);
   return layer === undefined ? issue.message : `${layer.where}: ${issue.message}`;
 };

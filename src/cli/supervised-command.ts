@@ -8,11 +8,11 @@ import type { TerminalUse } from './terminal.ts';
 import { TerminalJob } from './terminal-job.ts';
 import { jobVariable } from './watchdog/job-processes.ts';
 import {
+  controlPipe,
   type Deadline,
   deadlineIn,
   type ForwardedSignal,
   lineOf,
-  ordersPipe,
   reportIn,
   reportsPipe,
   type WatchdogCommand,
@@ -38,7 +38,7 @@ export interface SupervisedRun {
   /** Milliseconds before the deadline at which the process group gets SIGTERM. It gets SIGKILL at the deadline. */
   readonly graceMs: number;
   /** Interval in milliseconds at which the deadline of the watchdog is extended. */
-  readonly lookEveryMs: number;
+  readonly pollIntervalMs: number;
   /** How the command uses the terminal. Undefined: it runs in a session of its own, without a terminal. */
   readonly terminal?: TerminalUse | undefined;
 }
@@ -51,7 +51,7 @@ export type SupervisedEnd =
 /** Time limit for the helper process to return the terminal. */
 const terminalBackMs = 500;
 
-const orderFor = (run: SupervisedRun, deadline: Deadline): WatchdogCommand & { kind: 'run' } => {
+const startCommandFor = (run: SupervisedRun, deadline: Deadline): WatchdogCommand & { kind: 'run' } => {
   const { command, args, environment, graceMs } = run;
   return { kind: 'run', command, args, environment, graceMs, deadline };
 };
@@ -61,7 +61,7 @@ export class SupervisedCommand {
   /** Resolves when the whole process group has ended. Never rejects. */
   readonly ended: Promise<SupervisedEnd>;
   readonly #lease: Lease;
-  readonly #orders: Writable;
+  readonly #control: Writable;
   readonly #interval: NodeJS.Timeout;
   readonly #job: TerminalJob | undefined;
   readonly #jobId: string = randomUUID();
@@ -75,12 +75,12 @@ export class SupervisedCommand {
   constructor(lease: Lease, run: SupervisedRun) {
     this.#lease = lease;
     const watchdog = startWatchdog();
-    this.#orders = ordersOf(watchdog);
+    this.#control = controlPipeOf(watchdog);
     const reports = reportsOf(watchdog);
     this.#deadline = deadlineIn(() => lease.remaining());
     this.#job = run.terminal === undefined ? undefined : this.#onTerminal(run, run.terminal);
-    if (this.#job === undefined) this.#begin(orderFor(run, this.#deadline));
-    this.#interval = setInterval(this.#extend, run.lookEveryMs);
+    if (this.#job === undefined) this.#begin(startCommandFor(run, this.#deadline));
+    this.#interval = setInterval(this.#extend, run.pollIntervalMs);
     lease.signal.addEventListener('abort', this.#lose, { once: true });
     if (lease.signal.aborted) this.#lose();
     createInterface({ input: reports }).on('line', (line) => this.#take(reportIn(line)));
@@ -111,19 +111,19 @@ export class SupervisedCommand {
           this.#end = { kind: 'failed', code, text };
           this.#tell({ kind: 'exited', code: undefined, signal: undefined });
         },
-        unavailable: () => this.#begin(orderFor(run, this.#deadline)),
+        unavailable: () => this.#begin(startCommandFor(run, this.#deadline)),
       },
     );
   }
 
-  #begin(order: WatchdogCommand & { kind: 'run' | 'guard' }): void {
+  #begin(message: WatchdogCommand & { kind: 'run' | 'guard' }): void {
     this.#isGuarding = true;
-    for (const each of [order, ...this.#early]) this.#order(each);
+    for (const each of [message, ...this.#early]) this.#send(each);
   }
 
-  #tell(order: WatchdogCommand): void {
-    if (this.#isGuarding) this.#order(order);
-    else this.#early.push(order);
+  #tell(message: WatchdogCommand): void {
+    if (this.#isGuarding) this.#send(message);
+    else this.#early.push(message);
   }
 
   readonly #extend = (): void => {
@@ -131,13 +131,13 @@ export class SupervisedCommand {
     const deadline = deadlineIn(() => this.#lease.remaining());
     if (deadline.monotonicMs <= this.#deadline.monotonicMs + 1) return;
     this.#deadline = deadline;
-    this.#order({ kind: 'extend', deadline });
+    this.#send({ kind: 'extend', deadline });
   };
 
   readonly #lose = (): void => this.#tell({ kind: 'lost' });
 
-  #order(order: WatchdogCommand): void {
-    if (this.#orders.writable) this.#orders.write(lineOf(order));
+  #send(message: WatchdogCommand): void {
+    if (this.#control.writable) this.#control.write(lineOf(message));
   }
 
   #take(report: WatchdogReport): void {
@@ -157,7 +157,7 @@ export class SupervisedCommand {
 
   #conclude(): SupervisedEnd {
     clearInterval(this.#interval);
-    this.#orders.destroy();
+    this.#control.destroy();
     this.#lease.signal.removeEventListener('abort', this.#lose);
     if (this.#end !== undefined) return this.#end;
     if (this.#pid !== undefined) new ForeignGroup({ pid: this.#pid, job: this.#jobId }).signal('SIGKILL');
@@ -178,12 +178,12 @@ function startWatchdog(): ChildProcess {
   });
 }
 
-function ordersOf(watchdog: ChildProcess): Writable {
-  const orders = watchdog.stdio[ordersPipe];
-  if (!(orders instanceof Writable)) throw new Error('there is no pipe to the watchdog');
+function controlPipeOf(watchdog: ChildProcess): Writable {
+  const control = watchdog.stdio[controlPipe];
+  if (!(control instanceof Writable)) throw new Error('there is no pipe to the watchdog');
   // The watchdog has ended. The end of its reports is handled elsewhere.
-  orders.on('error', () => orders.destroy());
-  return orders;
+  control.on('error', () => control.destroy());
+  return control;
 }
 
 function reportsOf(watchdog: ChildProcess): Readable {

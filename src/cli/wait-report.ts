@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { LockView } from '../commands/index.ts';
 import type { HoldfastClient } from '../provider/index.ts';
 import { ownLabel } from './client.ts';
-import { clusterTrouble } from './cluster-trouble.ts';
+import { clusterOutage } from './cluster-outage.ts';
 import { codeOf, messageFor } from './exit-codes.ts';
 import { holderText } from './holder-text.ts';
 import { printError } from './output.ts';
@@ -10,10 +10,10 @@ import { localTime } from './times.ts';
 import { visible } from './visible.ts';
 
 /** Most locks are free, and granted before this time. */
-const firstLookMs = 300;
+const firstPollMs = 300;
 
-/** The time between two looks doubles up to this one. */
-const lookMsMax = 8_000;
+/** The time between two polls doubles up to this one. */
+const pollMsMax = 8_000;
 
 /**
  * Tells on standard error for whom this process waits and at which position, now and after each change. Ends when
@@ -21,10 +21,10 @@ const lookMsMax = 8_000;
  */
 export async function reportWait(client: HoldfastClient, names: readonly string[], signal: AbortSignal): Promise<void> {
   let last: string | undefined;
-  for (let ms = firstLookMs; !signal.aborted; ms = Math.min(lookMsMax, ms * 2)) {
+  for (let ms = firstPollMs; !signal.aborted; ms = Math.min(pollMsMax, ms * 2)) {
     // The signal ends the pause by an error.
     await pause(ms, undefined, { signal, ref: false }).catch(() => undefined);
-    const seen = signal.aborted ? [] : await Promise.all(names.map((name) => lookAt(client, name)));
+    const seen = signal.aborted ? [] : await Promise.all(names.map((name) => inspectWait(client, name)));
     const waits = seen.filter((wait) => wait !== undefined);
     // Of several locks, those that are free wait for the others.
     const blocked = waits.filter(({ isFree }) => !isFree);
@@ -41,13 +41,13 @@ interface Wait {
 }
 
 /** Undefined if this process does not wait for the lock. */
-async function lookAt(client: HoldfastClient, name: string): Promise<Wait | undefined> {
+async function inspectWait(client: HoldfastClient, name: string): Promise<Wait | undefined> {
   try {
     return waitFor(await client.inspect(name));
   } catch (error) {
     // Without the permission to see the lock, the process still waits for it.
     const why =
-      codeOf(error) === 'PERMISSION_DENIED' ? undefined : ((await clusterTrouble(client)) ?? messageFor(error));
+      codeOf(error) === 'PERMISSION_DENIED' ? undefined : ((await clusterOutage(client)) ?? messageFor(error));
     return { text: `waiting for ${JSON.stringify(name)}${why === undefined ? '' : `: ${why}`}`, isFree: false };
   }
 }

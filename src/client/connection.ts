@@ -66,7 +66,7 @@ export class Connection {
   #endpoints: Endpoints;
   #clusterId: string | undefined;
   /** The cluster of the nodes that this client was told to use, if any. */
-  #meant: string | undefined;
+  #expectedClusterId: string | undefined;
   #link: Link | undefined;
   /** The link in use if it must be replaced by one to another node. */
   #outdated: Link | undefined;
@@ -97,11 +97,11 @@ export class Connection {
   /** Dials others from now on. The present node serves until one of them does, unless it is among them. */
   redirect(targets: Targets): void {
     const { clock, random } = this.#options;
-    this.#meant = targets.clusterId;
+    this.#expectedClusterId = targets.clusterId;
     this.#endpoints = new Endpoints(targets, clock, random);
     if (this.view !== undefined) this.#endpoints.learn(this.view);
-    const isStillMeant = this.#link !== undefined && this.#endpoints.includes(this.#link.endpoint);
-    this.#outdated = isStillMeant ? undefined : this.#link;
+    const isStillTarget = this.#link !== undefined && this.#endpoints.includes(this.#link.endpoint);
+    this.#outdated = isStillTarget ? undefined : this.#link;
     this.#pause?.cancel();
     this.#pause = undefined;
     for (const candidate of [...this.#candidates]) {
@@ -200,7 +200,7 @@ export class Connection {
   #dial(endpoint: string): void {
     if (this.#isClosed) return;
     const { clock, insecure, tls, token, label, pingIntervalMs, requireLeader, dial } = this.#options;
-    const hello = { clusterId: this.#meant ?? this.#clusterId, label, requireLeader, levels: knownLevels };
+    const hello = { clusterId: this.#expectedClusterId ?? this.#clusterId, label, requireLeader, levels: knownLevels };
     const candidate = new Link(
       { endpoint, hello, clock, insecure, tls, token, pingIntervalMs, dialTimeoutMs, dial },
       {

@@ -140,7 +140,7 @@ export class RemoteGateway implements Gateway {
    * Why the cluster cannot be reached: no node serves this client, or the node knows no leader. Undefined if there is
    * no problem.
    */
-  get trouble(): Failure | undefined {
+  get outage(): Failure | undefined {
     const { isConnected, view } = this.#connection;
     if (!isConnected) return this.failure;
     if (view === undefined || view.isReady) return undefined;

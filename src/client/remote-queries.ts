@@ -126,7 +126,7 @@ export class RemoteQueries {
   /** Without a connection the messages are dropped, but count as sent. `connected` sends them again. */
   #sendFrom(window: SendWindow<Query>): void {
     for (let next = window.next(); next !== undefined; next = window.next()) {
-      const { id, thing: query } = next;
+      const { id, item: query } = next;
       const refusal = this.#refusalOf(query);
       if (refusal === undefined) this.#deps.connection.send({ kind: 'query', id, query });
       else this.#deps.clock.soon(() => this.failed(id, refusal));

@@ -8,8 +8,8 @@ export class SendWindow<T> {
     this.#underWayMax = underWayMax;
   }
 
-  add(id: number, thing: T): void {
-    this.#waiting.set(id, thing);
+  add(id: number, item: T): void {
+    this.#waiting.set(id, item);
   }
 
   /** The item was answered or is not needed any more. */
@@ -23,16 +23,16 @@ export class SendWindow<T> {
     const all = [...this.#underWay, ...this.#waiting];
     this.#underWay.clear();
     this.#waiting.clear();
-    for (const [id, thing] of all) this.#waiting.set(id, thing);
+    for (const [id, item] of all) this.#waiting.set(id, item);
   }
 
   /** The next item to send, which then counts as unanswered. Undefined if there is none, or if the limit is reached. */
-  next(): { readonly id: number; readonly thing: T } | undefined {
+  next(): { readonly id: number; readonly item: T } | undefined {
     if (this.#underWay.size >= this.#underWayMax) return undefined;
-    for (const [id, thing] of this.#waiting) {
+    for (const [id, item] of this.#waiting) {
       this.#waiting.delete(id);
-      this.#underWay.set(id, thing);
-      return { id, thing };
+      this.#underWay.set(id, item);
+      return { id, item };
     }
     return undefined;
   }

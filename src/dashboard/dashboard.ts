@@ -88,9 +88,9 @@ export class Dashboard {
   /** Sessions whose label, node or number contains `search`. */
   async sessions(search: string): Promise<SessionPage> {
     const [{ sessions, appliedIndex }] = await Promise.all([this.#sessions.get(), this.#record.status.read()]);
-    const sought = search.toLowerCase();
+    const searchText = search.toLowerCase();
     const matching = sessions.filter(({ session, label, node }) =>
-      [String(session), label, node ?? ''].some((text) => text.toLowerCase().includes(sought)),
+      [String(session), label, node ?? ''].some((text) => text.toLowerCase().includes(searchText)),
     );
     const shown = matching.toSorted((a, b) => b.waiters - a.waiters || b.holds - a.holds || a.session - b.session);
     return {

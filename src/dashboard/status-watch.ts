@@ -6,7 +6,7 @@ import type { Incidents } from './incidents.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
 /** How often the leader is looked up while nobody looks at the page, in milliseconds. */
-const lookMs = 5_000;
+const pollMs = 5_000;
 
 /** Records changes of the leader until the provider is closed, and knows as of when answers of the node are current. */
 export class StatusWatch {
@@ -26,7 +26,7 @@ export class StatusWatch {
     this.#incidents = incidents;
     this.startedAt = clock.wall();
     this.#ledAt = this.startedAt;
-    this.#lookAgain();
+    this.#poll();
   }
 
   /** Resolves to the status of the node that serves the provider. */
@@ -58,13 +58,13 @@ export class StatusWatch {
   }
 
   /** The timer does not keep the process running. */
-  #lookAgain(): void {
+  #poll(): void {
     this.read().then(
       ({ role }) => {
-        if (role !== 'stopped' && role !== 'failed') this.#clock.after(lookMs, () => this.#lookAgain());
+        if (role !== 'stopped' && role !== 'failed') this.#clock.after(pollMs, () => this.#poll());
       },
       (error: unknown) => {
-        if (!hasCode(error, 'SHUTTING_DOWN')) this.#clock.after(lookMs, () => this.#lookAgain());
+        if (!hasCode(error, 'SHUTTING_DOWN')) this.#clock.after(pollMs, () => this.#poll());
       },
     );
   }

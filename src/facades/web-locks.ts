@@ -56,7 +56,7 @@ interface ModeOperations {
 }
 
 /** Both modes use a reader-writer lock, because a name can only have one kind. */
-const ways: Readonly<Record<WebLockMode, ModeOperations>> = {
+const operationsByMode: Readonly<Record<WebLockMode, ModeOperations>> = {
   exclusive: {
     wait: (provider, name, options) => provider.acquireWriteLock(name, options),
     attempt: (provider, name) => provider.tryAcquireWriteLock(name),
@@ -141,10 +141,10 @@ export class WebLocks {
 
   async #ask(name: string, { mode, ifAvailable, steal, signal }: ResolvedWebLockOptions): Promise<LockHandle | null> {
     if (steal) return this.#provider.stealWriteLock(name, stealing);
-    const way = ways[mode];
-    if (ifAvailable) return way.attempt(this.#provider, name);
+    const operations = operationsByMode[mode];
+    if (ifAvailable) return operations.attempt(this.#provider, name);
     try {
-      return await way.wait(this.#provider, name, { signal });
+      return await operations.wait(this.#provider, name, { signal });
     } catch (error) {
       if (error instanceof CancelledError && signal?.aborted === true) throw reasonOf(signal);
       throw error;

@@ -37,7 +37,8 @@ export function jsonIn(
   const errors: ParseError[] = [];
   const tree = parseTree(text, errors, { allowTrailingComma: true });
   const [error] = errors;
-  if (error !== undefined) throw new FileError(`${path}: cannot be read as a JSON ${what}: ${complaint(text, error)}`);
+  if (error !== undefined)
+    throw new FileError(`${path}: cannot be read as a JSON ${what}: ${describeProblem(text, error)}`);
   const value: unknown = tree === undefined ? undefined : getNodeValue(tree);
   if (tree?.type !== 'object' || !isRecord(value)) throw new FileError(`${path}: expected a JSON object of settings`);
   const repeated = repeatedName(tree);
@@ -67,7 +68,7 @@ function repeatedName({ type, children = [] }: Node): Node | undefined {
   return undefined;
 }
 
-function complaint(text: string, { error, offset, length }: ParseError): string {
+function describeProblem(text: string, { error, offset, length }: ParseError): string {
   const name = printParseErrorCode(error);
   const found = text.slice(offset, offset + Math.min(length, 20));
   const got = found === '' ? 'the end of the file' : JSON.stringify(found);

@@ -86,8 +86,8 @@ export class FleetConnection {
   }
 
   /** Why this process cannot reach the cluster; undefined if it can. */
-  get trouble(): Failure | undefined {
-    return this.#node === undefined ? this.gateway.trouble : this.#node.outage;
+  get outage(): Failure | undefined {
+    return this.#node === undefined ? this.gateway.outage : this.#node.outage;
   }
 
   set watcher(watcher: FleetWatcher) {

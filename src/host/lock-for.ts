@@ -11,8 +11,8 @@ export async function lockFor(settings: DirectorySettings): Promise<DirectoryLoc
   const { dataDir, dataDirTimeout, allowNetworkFileSystem, logger } = settings;
   const network = allowNetworkFileSystem ? undefined : await networkFileSystem(dataDir);
   if (network !== undefined) {
-    const cure = 'use a local disk, or set allowNetworkFileSystem if its locks are reliable';
-    logger.warn({ dataDir }, `the data directory is on ${network}, where two nodes may open it at once: ${cure}`);
+    const remedy = 'use a local disk, or set allowNetworkFileSystem if its locks are reliable';
+    logger.warn({ dataDir }, `the data directory is on ${network}, where two nodes may open it at once: ${remedy}`);
   }
   try {
     const waits = (reason: string): void => logger.info({ reason }, `waits up to ${dataDirTimeout} ms for ${dataDir}`);

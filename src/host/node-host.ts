@@ -194,7 +194,7 @@ export class NodeHost implements NodeEnvironment {
   }
 
   get outage(): Failure | undefined {
-    return leaderlessness(this.runtime.status(), this.#troubleWithPeers);
+    return leaderlessness(this.runtime.status(), this.#peerOutage);
   }
 
   get loopDelays(): Histogram {
@@ -264,8 +264,8 @@ export class NodeHost implements NodeEnvironment {
   async #start(): Promise<void> {
     const { tls, access, logger, insecure } = this.#settings;
     if (access.hasRules && this.#listen !== undefined && (tls === undefined || insecure)) {
-      const cure = tls === undefined ? 'set the option tls' : 'remove the option insecure when all nodes use TLS';
-      logger.warn({}, `the rules of the option auth can be evaded without encryption: ${cure}`);
+      const remedy = tls === undefined ? 'set the option tls' : 'remove the option insecure when all nodes use TLS';
+      logger.warn({}, `the rules of the option auth can be evaded without encryption: ${remedy}`);
     }
     tls?.certificates.watch({ clock: this.clock, logger }, () => this.#transport?.renewCertificates());
     access.watch({ clock: this.clock, logger });
@@ -322,11 +322,11 @@ export class NodeHost implements NodeEnvironment {
     const isElsewhere = role === 'blank' && own !== undefined && own !== this.#address;
     const where = isElsewhere ? `, and others look for it at ${own} but it is at ${this.#address}` : '';
     const text = `node ${nodeId} is not ready after ${readyTimeout} ms: it is ${role} and ${seen}${where}`;
-    const outage = this.#troubleWithPeers;
+    const outage = this.#peerOutage;
     return new NotReadyError(withOutage(text, outage), outage === undefined ? {} : { cause: errorFor(outage) });
   }
 
-  get #troubleWithPeers(): Failure | undefined {
+  get #peerOutage(): Failure | undefined {
     const { nodeId, members } = this.runtime.status();
     const first = Object.entries(this.#settings.members ?? {});
     const known = members.length === 0 ? first : members.map(({ id, address }) => [id, address] as const);

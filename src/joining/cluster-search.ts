@@ -3,19 +3,19 @@ import type { Random } from '../platform/index.ts';
 import type { Discover } from './discovery.ts';
 import { clusterIn, type FleetCluster, isOfFleet, isRelated, precedes } from './fleet-cluster.ts';
 
-/** The result of one look. */
+/** The result of one search. */
 export interface SearchResult {
   /** All clusters that have one of the founders, those with a leader first. */
   readonly related: readonly FleetCluster[];
   /** The cluster of this fleet that can serve. One without a leader may be lost, so it is not used. */
   readonly cluster: FleetCluster | undefined;
   /** A cluster with a leader that was found, and must not be used. */
-  readonly stranger: Stranger | undefined;
+  readonly foreign: ForeignCluster | undefined;
   /** How many addresses discovery has returned. */
   readonly discovered: number;
 }
 
-export interface Stranger {
+export interface ForeignCluster {
   readonly text: string;
   /** It has some of the founders of this process, so one of the two lists is wrong. */
   readonly isRelated: boolean;
@@ -30,7 +30,7 @@ export interface ClusterSearchDeps {
   readonly probe: (address: string, done: (status: NodeStatus | undefined) => void) => void;
 }
 
-/** The most discovered addresses that are tried in one look. A fleet has many processes without a node. */
+/** The most discovered addresses that are tried in one search. A fleet has many processes without a node. */
 const triedMax = 8;
 
 /** Looks for clusters of the founders: at their addresses, at those that discovery returns, and where one was last. */
@@ -56,12 +56,12 @@ export class ClusterSearch {
    * Asks the founders and the nodes that are known, and what discovery returns only if none of them knows a leader. Calls
    * `done` once, early if a cluster `isEnough`.
    */
-  look(isEnough: (cluster: FleetCluster) => boolean, done: (look: SearchResult) => void): void {
+  run(isEnough: (cluster: FleetCluster) => boolean, done: (result: SearchResult) => void): void {
     const { founders, discover } = this.#deps;
     const first = [...new Set([...Object.values(founders), ...this.#known])];
     this.#ask(first, isEnough, (found) => {
-      const look = this.#judge(found);
-      if (look.cluster !== undefined || found.some(isEnough)) return done({ ...look, discovered: 0 });
+      const result = this.#judge(found);
+      if (result.cluster !== undefined || found.some(isEnough)) return done({ ...result, discovered: 0 });
       discover((discovered) => {
         const chosen = this.#some(discovered.filter((address) => !first.includes(address)));
         this.#ask(chosen, isEnough, (more) => {
@@ -139,7 +139,11 @@ export class ClusterSearch {
     const cluster = related.find((each) => each.hasLeader && isOfFleet(each, founders));
     const other = all.find((each) => each.hasLeader && each !== cluster);
     const isAlone = cluster === undefined && other !== undefined;
-    return { related, cluster, stranger: isAlone ? strangerOf(other, founders, related.includes(other)) : undefined };
+    return {
+      related,
+      cluster,
+      foreign: isAlone ? foreignClusterOf(other, founders, related.includes(other)) : undefined,
+    };
   }
 }
 
@@ -151,7 +155,7 @@ function inOrder(one: FleetCluster, other: FleetCluster): number {
   return precedes(one, other) ? -1 : 1;
 }
 
-function strangerOf(cluster: FleetCluster, own: readonly string[], hasOurs: boolean): Stranger {
+function foreignClusterOf(cluster: FleetCluster, own: readonly string[], hasOurs: boolean): ForeignCluster {
   const { endpoints, founders = cluster.members.map(({ id }) => id) } = cluster;
   const theirs = `the cluster at ${endpoints[0]} has the founders ${founders.join(', ')}`;
   if (isOfFleet(cluster, own)) return { text: `${theirs} at other addresses than this process`, isRelated: hasOurs };

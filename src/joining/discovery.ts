@@ -22,10 +22,10 @@ export function discovererOf(
   source: string | (() => readonly string[] | Promise<readonly string[]>) | undefined,
   { clock, logger }: DiscoveryDeps,
 ): Discover {
-  let told: string | undefined;
+  let lastReported: string | undefined;
   const warn = (text: string): void => {
-    if (text !== told) logger.warn({ reason: text }, 'discovery has no useful answer, and is asked again');
-    told = text;
+    if (text !== lastReported) logger.warn({ reason: text }, 'discovery has no useful answer, and is asked again');
+    lastReported = text;
   };
   if (source === undefined) return (done) => clock.soon(() => done([]));
   const ask = typeof source === 'string' ? () => lookUp(source) : async () => source();

@@ -82,7 +82,7 @@ export class JoiningHost {
     const { readyTimeout } = this.#settings.own;
     return new Promise((resolve) => {
       const timer = clock.after(readyTimeout, () => {
-        const text = whyNot(this.#settings, this.#joining, this.connection.trouble);
+        const text = whyNot(this.#settings, this.#joining, this.connection.outage);
         resolve(new NotReadyError(`no cluster after ${readyTimeout} ms: ${text}`));
       });
       const finish = (failure?: Failure): void => {
@@ -149,14 +149,14 @@ function localNode(host: NodeHost, name: string): LocalNode {
 /** Says what was found, and what to do next. */
 function whyNot(
   { own, founders }: JoiningSettings,
-  { lastLook, trouble: ownTrouble }: JoiningProcess,
-  trouble: Failure | undefined,
+  { lastSearch, outage: ownOutage }: JoiningProcess,
+  outage: Failure | undefined,
 ): string {
   const names = Object.keys(founders).join(', ');
-  if (lastLook?.stranger !== undefined) return `${lastLook.stranger.text}: give all processes the same founders`;
-  if (ownTrouble !== undefined) return ownTrouble.text;
-  if (lastLook?.cluster !== undefined) return trouble?.text ?? 'the cluster was found, but does not serve yet';
-  const found = `no cluster was found at the founders (${names}) and ${lastLook?.discovered ?? 0} discovered addresses`;
+  if (lastSearch?.foreign !== undefined) return `${lastSearch.foreign.text}: give all processes the same founders`;
+  if (ownOutage !== undefined) return ownOutage.text;
+  if (lastSearch?.cluster !== undefined) return outage?.text ?? 'the cluster was found, but does not serve yet';
+  const found = `no cluster was found at the founders (${names}) and ${lastSearch?.discovered ?? 0} discovered addresses`;
   if (Object.hasOwn(founders, own.nodeId)) {
     return `${found}. A new one is founded when all founders run with empty data directories and reach each other: start them`;
   }

@@ -30,7 +30,7 @@ export interface JoiningProcessDeps {
 }
 
 /** How often this process looks at its situation, in milliseconds. */
-const lookMs = 200;
+const pollMs = 200;
 
 /** The pause between two searches for the cluster, in milliseconds. */
 const searchMs = { min: 300, max: 5_000 } as const;
@@ -48,7 +48,7 @@ const askAgainMs = 300_000;
 const renewMs = 5_000;
 
 /** How long a node may be without a leader before its process uses others, in milliseconds. Elections are shorter. */
-const patienceMs = 3_000;
+const graceMs = 3_000;
 
 /** The pause after a node has failed, in milliseconds. It doubles with each failure in a row. */
 const failureMs = { min: 1_000, max: 60_000 } as const;
@@ -86,7 +86,7 @@ export class JoiningProcess {
   readonly #rivals: RivalWatch;
   #hosting: Hosting | undefined;
   #cluster: FleetCluster | undefined;
-  #look: SearchResult | undefined;
+  #lastSearch: SearchResult | undefined;
   #timer: Timer | undefined;
   #isSearching = false;
   #searchAt = 0;
@@ -122,12 +122,12 @@ export class JoiningProcess {
   }
 
   /** The last search for a cluster, for error messages. */
-  get lastLook(): SearchResult | undefined {
-    return this.#look;
+  get lastSearch(): SearchResult | undefined {
+    return this.#lastSearch;
   }
 
   /** Why this process hosts no node although it tries. */
-  get trouble(): Failure | undefined {
+  get outage(): Failure | undefined {
     return this.#failure ?? this.#hosting?.node?.outage;
   }
 
@@ -162,11 +162,11 @@ export class JoiningProcess {
   #act(): void {
     if (this.#isClosed) return;
     this.#timer?.cancel();
-    this.#timer = this.#deps.clock.after(lookMs, () => this.#act());
+    this.#timer = this.#deps.clock.after(pollMs, () => this.#act());
     const hosting = this.#hosting?.isStopping === false ? this.#hosting : undefined;
     if (hosting?.node !== undefined) this.#compare(hosting, hosting.node);
     if (hosting?.node?.isReady === true) return this.#serve(hosting.node);
-    if (this.#deps.clock.now() - this.#servedAt < patienceMs) return;
+    if (this.#deps.clock.now() - this.#servedAt < graceMs) return;
     this.#follow();
     if (this.#hosting === undefined) this.#considerHosting();
     else this.#considerGivingUp(this.#hosting);
@@ -187,7 +187,7 @@ export class JoiningProcess {
   }
 
   #compare(hosting: Hosting, node: LocalNode): void {
-    this.#rivals.compare(node, node.isReady ? [] : (this.#look?.related ?? []), (failure) => {
+    this.#rivals.compare(node, node.isReady ? [] : (this.#lastSearch?.related ?? []), (failure) => {
       if (this.#hosting === hosting && !this.#isClosed) this.#failed(hosting, failure);
     });
   }
@@ -198,37 +198,37 @@ export class JoiningProcess {
     if (this.#isServed || this.#isSearching || clock.now() < this.#searchAt) return;
     const own = typeof this.#data === 'object' ? this.#data.clusterId : undefined;
     this.#isSearching = true;
-    search.look(
+    search.run(
       (cluster) => cluster.hasLeader && (own === undefined ? search.isOurs(cluster) : cluster.clusterId === own),
-      (look) => {
+      (result) => {
         this.#isSearching = false;
-        if (!this.#isClosed) this.#found(look);
+        if (!this.#isClosed) this.#found(result);
       },
     );
   }
 
-  #found(look: SearchResult): void {
+  #found(result: SearchResult): void {
     const { clock, logger } = this.#deps;
-    const { cluster, stranger } = look;
-    if (stranger !== undefined && stranger.text !== this.#look?.stranger?.text) {
-      logger.warn({ reason: stranger.text }, 'a cluster was found that has other founders');
+    const { cluster, foreign } = result;
+    if (foreign !== undefined && foreign.text !== this.#lastSearch?.foreign?.text) {
+      logger.warn({ reason: foreign.text }, 'a cluster was found that has other founders');
     }
-    this.#look = look;
+    this.#lastSearch = result;
     this.#searches += 1;
     const pauseMs = Math.min(searchMs.max, searchMs.min * 2 ** Math.min(this.#searches, 10));
     this.#searchAt = clock.now() + this.#jittered(pauseMs, 0.5);
     if (cluster !== undefined) this.#use(cluster);
     // An election is over by then. Founders must not wait for a cluster that is lost.
     else if (this.#searches >= searchesMax) this.#cluster = undefined;
-    if (stranger?.isRelated === true) {
-      this.#refused({ code: 'WRONG_CLUSTER', text: `${stranger.text}: give all processes the same founders` });
+    if (foreign?.isRelated === true) {
+      this.#refused({ code: 'WRONG_CLUSTER', text: `${foreign.text}: give all processes the same founders` });
     }
     this.#act();
   }
 
   /** Whether a node of another process serves this one. */
   get #isServed(): boolean {
-    return this.#cluster !== undefined && this.#deps.connection.gateway.trouble === undefined;
+    return this.#cluster !== undefined && this.#deps.connection.gateway.outage === undefined;
   }
 
   #use(cluster: FleetCluster): void {
@@ -238,7 +238,7 @@ export class JoiningProcess {
     if (this.#hosting?.node?.isReady === true) return;
     this.#searches = 0;
     // A client follows the members of its cluster by itself.
-    if (isSame && this.#deps.connection.gateway.trouble === undefined) return;
+    if (isSame && this.#deps.connection.gateway.outage === undefined) return;
     const { clusterId, endpoints } = cluster;
     this.#deps.connection.connect({ clusterId, endpoints });
   }
@@ -248,8 +248,8 @@ export class JoiningProcess {
     if (this.#data === undefined || clock.now() < this.#hostAt) return;
     if (this.#data !== 'none') return this.#considerReturning(this.#data);
     if (this.#cluster === undefined) {
-      // A stranger may be the cluster of this fleet, with other options. Two clusters would be worse than none.
-      const isAlone = this.#look !== undefined && this.#look.stranger === undefined;
+      // A foreign cluster may be the cluster of this fleet, with other options. Two clusters would be worse than none.
+      const isAlone = this.#lastSearch !== undefined && this.#lastSearch.foreign === undefined;
       if (isFounder && isAlone) this.#host({ kind: 'found' });
       return;
     }
@@ -270,8 +270,8 @@ export class JoiningProcess {
     const { isFounder, search } = this.#deps;
     const isOurs = data === 'unreadable' || data.clusterId === this.#cluster?.clusterId;
     if (this.#isServed && isOurs) return this.#isDamaged ? this.#replaceData() : this.#host(this.#joining);
-    if (this.#isDamaged || this.#look === undefined) return;
-    const successor = successorOfData(data, this.#look.related, search.founders, this.#rivals.own);
+    if (this.#isDamaged || this.#lastSearch === undefined) return;
+    const successor = successorOfData(data, this.#lastSearch.related, search.founders, this.#rivals.own);
     if (successor === undefined) return this.#host(isFounder ? { kind: 'found' } : this.#joining);
     this.#report({ code: 'WRONG_CLUSTER', text: replacedBy(successor) });
   }
@@ -296,7 +296,7 @@ export class JoiningProcess {
     if (this.#cluster === undefined && otherClustersAt.length > 0) search.remember(otherClustersAt);
     // The cluster that it wanted to join is lost. A founder must be free to found another one.
     if (hosting.how === 'join' && this.#cluster === undefined) return this.#stop(hosting);
-    if (this.#cluster === undefined && this.#look?.stranger === undefined) return;
+    if (this.#cluster === undefined && this.#lastSearch?.foreign === undefined) return;
     if (hosting.how === 'found') return this.#stop(hosting);
     if (clock.now() >= this.#askAt) this.#ask(0, () => undefined);
   }
@@ -372,7 +372,7 @@ export class JoiningProcess {
         this.#data = undefined;
         // The cluster may be another one.
         if (isInUse) this.#cluster = undefined;
-        this.#look = undefined;
+        this.#lastSearch = undefined;
         this.#searchAt = 0;
         this.#readData();
       });

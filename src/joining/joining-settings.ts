@@ -79,12 +79,12 @@ export function checkJoiningOptions(options: JoiningOptions): JoiningSettings {
     const recorded: Founders = { nodeIds: Object.keys(founders).sort(), ttlMax: fleetTtlMsMax };
     return { ...checked, founders: recorded };
   };
-  const own = said(() => settings({ founds: isFounder, members: founders }));
+  const own = withOptionErrors(() => settings({ founds: isFounder, members: founders }));
   return { founders, discover, own, node: settings };
 }
 
 /** The addresses of founders are checked like those of members, but the message must name the option that was given. */
-function said<T>(check: () => T): T {
+function withOptionErrors<T>(check: () => T): T {
   try {
     return check();
   } catch (error) {

@@ -23,7 +23,7 @@ export class PlaceRequest {
   /** Calls `done` once, without a failure if the cluster has a place. Does nothing while no node serves this process. */
   ask(done: (failure: Failure | undefined) => void): void {
     const { clock, connection, nodeId } = this.#deps;
-    if (this.#isOpen || connection.gateway.trouble !== undefined) return;
+    if (this.#isOpen || connection.gateway.outage !== undefined) return;
     this.#isOpen = true;
     let isOver = false;
     const settle = (failure: Failure | undefined): void => {

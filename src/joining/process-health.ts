@@ -17,11 +17,11 @@ export async function openHealth(
     status: () => {
       const { node, gateway } = connection;
       if (node !== undefined) return node.status();
-      const { trouble, view } = gateway;
-      const leader = trouble === undefined ? view?.leader : undefined;
-      return { nodeId, role: 'client', leader, term: 0, appliedIndex: 0, reason: trouble?.text };
+      const { outage, view } = gateway;
+      const leader = outage === undefined ? view?.leader : undefined;
+      return { nodeId, role: 'client', leader, term: 0, appliedIndex: 0, reason: outage?.text };
     },
-    isReady: () => connection.trouble === undefined,
+    isReady: () => connection.outage === undefined,
     isDiskLow: () => false,
     writeMs: () => connection.node?.figures()?.member?.writeMs ?? 0,
   });

@@ -10,7 +10,7 @@ interface RivalWatchDeps {
   readonly search: ClusterSearch;
 }
 
-/** The pause between two looks for another cluster, while nodes of one are met, in milliseconds. */
+/** The pause between two searches for another cluster, while nodes of one are met, in milliseconds. */
 const compareMs = 1_000;
 
 /** Two clusters of one fleet can grant the same lock. Notices when the node of this process belongs to the one that must stop. */

@@ -95,7 +95,7 @@ export class DistributedRegister {
     const { name } = this;
     const shown = `register ${JSON.stringify(name)}`;
     const request = { kind: 'write', register: name, value, expected } as const;
-    const params = { asks: { kind: 'guarded', guard, request }, undone: `${shown} was not written` } as const;
+    const params = { body: { kind: 'guarded', guard, request }, undone: `${shown} was not written` } as const;
     const outcome = await new Promise<ImmediateOutcome>((resolve) => this.#deps.pool.run(params, resolve));
     if (!outcome.ok) throw withCallerStack(outcome.error);
     const { answer } = outcome;

@@ -22,7 +22,7 @@ export async function changeSemaphoreLimit(
   const guard = checkGuardOptions(options);
   const request = { kind: 'limit', name, limit } as const;
   const params = {
-    asks: guard === undefined ? request : ({ kind: 'guarded', guard, request } as const),
+    body: guard === undefined ? request : ({ kind: 'guarded', guard, request } as const),
     undone: `the limit of semaphore ${JSON.stringify(name)} was not changed`,
   };
   const outcome = await new Promise<ImmediateOutcome>((resolve) => pool.run(params, resolve));

@@ -13,7 +13,7 @@ export interface AddressWriterDeps {
 const pauseMs = { min: 1_000, max: 30_000 };
 
 /** After this many of its pauses without a change, the next pause of a member is the minimum again. */
-const calmPauses = 10;
+const backoffResetFactor = 10;
 
 interface Written {
   readonly at: number;
@@ -57,7 +57,7 @@ export class AddressWriter {
 
   #nextPause(member: MemberId, now: number): number {
     const last = this.#written.get(member);
-    if (last === undefined || now - last.at >= last.pauseMs * calmPauses) return pauseMs.min;
+    if (last === undefined || now - last.at >= last.pauseMs * backoffResetFactor) return pauseMs.min;
     return Math.min(last.pauseMs * 2, pauseMs.max);
   }
 }

@@ -37,18 +37,18 @@ export class PendingAdminRequests {
 
   /** The leader has received the request. */
   accepted(id: number): void {
-    const order = this.#open.get(id);
-    if (order === undefined) return;
-    order.timer.cancel();
-    order.timer = this.#fails(id, doneMs);
+    const pending = this.#open.get(id);
+    if (pending === undefined) return;
+    pending.timer.cancel();
+    pending.timer = this.#fails(id, doneMs);
   }
 
   answered(id: number, outcome: AdminOutcome): void {
-    const order = this.#open.get(id);
-    if (order === undefined) return;
+    const pending = this.#open.get(id);
+    if (pending === undefined) return;
     this.#open.delete(id);
-    order.timer.cancel();
-    order.done(outcome);
+    pending.timer.cancel();
+    pending.done(outcome);
   }
 
   /** The connection to this peer broke, so its answers may be lost. */

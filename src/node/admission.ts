@@ -18,7 +18,7 @@ interface AdmissionDeps {
   readonly wasMember: () => boolean;
   readonly now: () => number;
   /** How long a peer must refuse this node before that counts as a removal, in milliseconds. */
-  readonly patienceMs: number;
+  readonly graceMs: number;
   /** Undefined if this node waits for its cluster for ever. */
   readonly lostCluster?: Pick<LostCluster, 'met' | 'isElsewhere'> | undefined;
   /** This node was removed. */
@@ -31,7 +31,7 @@ interface AdmissionDeps {
 export class Admission implements PeerHandlers {
   readonly #deps: AdmissionDeps;
   /** The last refusal logged for each peer and code since its last connection: a refused peer tries again and again. */
-  readonly #told = new Map<string, string>();
+  readonly #lastReported = new Map<string, string>();
   /** Since when a peer says that it does not know this node. */
   readonly #unknownSince = new Map<string, number>();
 
@@ -63,7 +63,7 @@ export class Admission implements PeerHandlers {
     const peer = nodeIdOf(member);
     this.#unknownSince.delete(peer);
     this.#deps.members.connected(hello);
-    for (const key of this.#told.keys()) if (key.startsWith(`${peer} `)) this.#told.delete(key);
+    for (const key of this.#lastReported.keys()) if (key.startsWith(`${peer} `)) this.#lastReported.delete(key);
     this.#deps.logger.debug({ peer }, 'a link to a peer is up');
     this.#deps.replica()?.reached(member);
   }
@@ -85,8 +85,8 @@ export class Admission implements PeerHandlers {
     if (isReplaced && by === 'peer' && this.#isRemoved(nodeId)) return this.#deps.removed(text);
     if (code === 'WRONG_CLUSTER') this.#deps.lostCluster?.isElsewhere(nodeId);
     const key = `${nodeId} ${code} ${by}`;
-    if (this.#told.get(key) === text) return;
-    this.#told.set(key, text);
+    if (this.#lastReported.get(key) === text) return;
+    this.#lastReported.set(key, text);
     // If this node refused the peer as an old copy, that says nothing about this node's own data.
     if (code === 'OLD_RUN' && by === 'peer') return this.#deps.outlived(`node ${nodeId} refuses it: ${text}`);
     const context = { peer: nodeId, code };
@@ -104,7 +104,7 @@ export class Admission implements PeerHandlers {
     const now = this.#deps.now();
     const since = this.#unknownSince.get(peer) ?? now;
     this.#unknownSince.set(peer, since);
-    return now - since >= this.#deps.patienceMs;
+    return now - since >= this.#deps.graceMs;
   }
 
   /** Forms the cluster if this node is its only first member. */

@@ -49,7 +49,7 @@ export class ContentionWatches {
     this.#bySession.set(session, ofSession.set(hold.token, watch));
     this.#byName.set(hold.name, (this.#byName.get(hold.name) ?? new Set()).add(watch));
     this.#deps.clock.soon(() => {
-      if (this.#isKept(watch)) this.#look(watch);
+      if (this.#isKept(watch)) this.#check(watch);
     });
   }
 
@@ -78,10 +78,10 @@ export class ContentionWatches {
         return;
       // If this node lags, the holder may have registered its watch before the grant or upgrade is applied here.
       case 'granted':
-        return this.#lookSoonAt(event.name);
+        return this.#checkLockSoon(event.name);
       case 'converted':
         if (event.had !== event.token) this.drop(event.session, event.had);
-        return this.#lookSoonAt(event.name);
+        return this.#checkLockSoon(event.name);
       case 'released':
       case 'lost':
         return this.drop(event.session, event.token);
@@ -102,12 +102,12 @@ export class ContentionWatches {
 
   /** The table was replaced by a snapshot, so requests may have joined the queues without an event. */
   lookAtAll(): void {
-    for (const name of [...this.#byName.keys()]) this.#lookAt(name);
+    for (const name of [...this.#byName.keys()]) this.#checkLock(name);
   }
 
   /** Checks later, because the current command may grant more requests that are still in the queue at this moment. */
-  #lookSoonAt(name: string): void {
-    if (this.#byName.has(name)) this.#deps.clock.soon(() => this.#lookAt(name));
+  #checkLockSoon(name: string): void {
+    if (this.#byName.has(name)) this.#deps.clock.soon(() => this.#checkLock(name));
   }
 
   #isKept(watch: Watch): boolean {
@@ -115,18 +115,18 @@ export class ContentionWatches {
   }
 
   #queued(session: SessionId, sequence: number): void {
-    for (const { name } of this.#deps.views()?.waitsAt(session, sequence) ?? []) this.#lookAt(name);
+    for (const { name } of this.#deps.views()?.waitsAt(session, sequence) ?? []) this.#checkLock(name);
   }
 
-  #lookAt(name: string): void {
-    for (const watch of [...(this.#byName.get(name) ?? [])]) this.#look(watch);
+  #checkLock(name: string): void {
+    for (const watch of [...(this.#byName.get(name) ?? [])]) this.#check(watch);
   }
 
   /**
    * Reports contention if the queue was empty since the last check. Every arrival causes a check, so that is the case
    * when all waiting requests have arrived after the last one.
    */
-  #look(watch: Watch): void {
+  #check(watch: Watch): void {
     const contention = this.#deps.views()?.contention(watch.session, watch.hold);
     if (contention === undefined) return;
     const isNew = contention.first > watch.seen;

@@ -15,7 +15,7 @@ interface EventPoll {
 /**
  * How long a poll waits for an event. An empty answer moves the reader's position on, and frees polls of lost readers.
  */
-const patienceMs = 2_000;
+const longPollMs = 2_000;
 
 /** The most polls that wait. More are refused at once. */
 const openMax = 10_000;
@@ -38,14 +38,14 @@ export class EventPolls {
       return this.#clock.soon(() => done({ ok: false, failure }));
     }
     const answer = after === undefined ? { events: [], next: history.head } : history.read(after, prefix);
-    const reading: EventPoll = { prefix, after: after ?? history.head, history, done, release: undefined };
-    this.#open.add(reading);
+    const poll: EventPoll = { prefix, after: after ?? history.head, history, done, release: undefined };
+    this.#open.add(poll);
     if (after === undefined || !isEmpty(answer))
-      return this.#clock.soon(() => this.#settle(reading, this.#told(answer, history)));
-    reading.after = answer.next;
-    const timer = this.#clock.after(patienceMs, () => this.#settle(reading, this.#told(this.#read(reading), history)));
-    const stop = history.whenMore(() => this.#look(reading));
-    reading.release = () => {
+      return this.#clock.soon(() => this.#settle(poll, this.#outcomeOf(answer, history)));
+    poll.after = answer.next;
+    const timer = this.#clock.after(longPollMs, () => this.#settle(poll, this.#outcomeOf(this.#read(poll), history)));
+    const stop = history.whenMore(() => this.#check(poll));
+    poll.release = () => {
       timer.cancel();
       stop();
     };
@@ -53,16 +53,16 @@ export class EventPolls {
 
   /** Ends all polls with this failure. */
   close(outcome: QueryOutcome & { readonly ok: false }): void {
-    for (const reading of [...this.#open]) this.#settle(reading, outcome);
+    for (const poll of [...this.#open]) this.#settle(poll, outcome);
   }
 
-  #look(reading: EventPoll): void {
-    const answer = this.#read(reading);
-    if (isEmpty(answer)) reading.after = answer.next;
-    else this.#settle(reading, this.#told(answer, reading.history));
+  #check(poll: EventPoll): void {
+    const answer = this.#read(poll);
+    if (isEmpty(answer)) poll.after = answer.next;
+    else this.#settle(poll, this.#outcomeOf(answer, poll.history));
   }
 
-  #told(answer: EventsAnswer, history: EventBuffer): QueryOutcome {
+  #outcomeOf(answer: EventsAnswer, history: EventBuffer): QueryOutcome {
     return { ok: true, value: notLaterThan(Math.round(this.#clock.wall()), answer), appliedIndex: history.head.index };
   }
 
@@ -70,10 +70,10 @@ export class EventPolls {
     return history.read(after, prefix);
   }
 
-  #settle(reading: EventPoll, outcome: QueryOutcome): void {
-    if (!this.#open.delete(reading)) return;
-    reading.release?.();
-    reading.done(outcome);
+  #settle(poll: EventPoll, outcome: QueryOutcome): void {
+    if (!this.#open.delete(poll)) return;
+    poll.release?.();
+    poll.done(outcome);
   }
 }
 

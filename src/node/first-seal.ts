@@ -14,7 +14,7 @@ interface FirstSealDeps {
 export class FirstSeal {
   readonly #deps: FirstSealDeps;
   #state: 'idle' | 'asked' | 'refused' = 'idle';
-  #told: string | undefined;
+  #lastReported: string | undefined;
 
   constructor(deps: FirstSealDeps) {
     this.#deps = deps;
@@ -32,8 +32,8 @@ export class FirstSeal {
     this.#state = 'asked';
     this.#deps.seal((outcome) => {
       this.#state = 'refused';
-      if (outcome.ok || outcome.failure.code === 'CONNECTION' || outcome.failure.text === this.#told) return;
-      this.#told = outcome.failure.text;
+      if (outcome.ok || outcome.failure.code === 'CONNECTION' || outcome.failure.text === this.#lastReported) return;
+      this.#lastReported = outcome.failure.text;
       this.#deps.failed(outcome.failure);
     });
   }

@@ -51,7 +51,7 @@ const batchNamesMax = 2_048;
 const optionNames = 3;
 
 /** The actor and reason of an admin request are at most as large as this many names. */
-const orderNames = 2;
+const adminNameCount = 2;
 
 const namesPerValue = valueBytesMax / nameBytesMax;
 
@@ -62,14 +62,14 @@ export class Forwarder {
   readonly #transport: Pick<PeerTransport, 'send'>;
   readonly #handlers: ForwardHandlers;
   readonly #batches = new Map<number, readonly PendingRequest[]>();
-  readonly #orders: PendingAdminRequests;
+  readonly #adminRequests: PendingAdminRequests;
   /** By peer: batches that were accepted, and whose receipts have not been sent yet. */
   readonly #accepted = new Map<MemberId, number[]>();
   #nextId = 1;
 
   constructor(transport: Pick<PeerTransport, 'send'>, clock: Clock, handlers: ForwardHandlers) {
     this.#transport = transport;
-    this.#orders = new PendingAdminRequests(clock);
+    this.#adminRequests = new PendingAdminRequests(clock);
     this.#handlers = handlers;
   }
 
@@ -88,14 +88,14 @@ export class Forwarder {
 
   sendReplace(to: MemberId, nodeId: string, done: (outcome: AdminOutcome) => void): void {
     const id = this.#takeId();
-    this.#orders.add(id, to, done);
+    this.#adminRequests.add(id, to, done);
     this.#send(to, false, ['replace', id, nodeId]);
   }
 
   /** Only for a leader that announces the level of this message. */
   sendAdmin(to: MemberId, request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     const id = this.#takeId();
-    this.#orders.add(id, to, done);
+    this.#adminRequests.add(id, to, done);
     this.#send(to, false, ['admin', id, adminCells(request)]);
   }
 
@@ -120,12 +120,12 @@ export class Forwarder {
 
   /** Fails all admin requests, because the leader has changed or this node stops. */
   failOrders(text: string): void {
-    this.#orders.failAll(text);
+    this.#adminRequests.failAll(text);
   }
 
   /** The connection to this peer broke, so its answers may be lost. */
   unreachable(peer: MemberId): void {
-    this.#orders.unreachable(peer);
+    this.#adminRequests.unreachable(peer);
   }
 
   receive(from: MemberId, body: Value): void {
@@ -197,7 +197,7 @@ export class Forwarder {
     const pendingRequests = this.#batches.get(id);
     this.#batches.delete(id);
     if (pendingRequests !== undefined) this.#handlers.receipt(pendingRequests, receipt);
-    else this.#orders.accepted(id);
+    else this.#adminRequests.accepted(id);
     return undefined;
   }
 
@@ -230,7 +230,7 @@ export class Forwarder {
     if (!isCounter(id) || typeof isDone !== 'boolean' || typeof text !== 'string') return 'it is no answer';
     // A leader of another version may use an unknown code. Its text is still shown.
     const known = failureCodes.find((candidate) => candidate === code) ?? 'INVALID_ARGUMENT';
-    this.#orders.answered(id, isDone ? { ok: true } : { ok: false, failure: { code: known, text } });
+    this.#adminRequests.answered(id, isDone ? { ok: true } : { ok: false, failure: { code: known, text } });
     return undefined;
   }
 
@@ -285,7 +285,7 @@ function ownNames(asked: UnguardedCommand): number {
     case 'request-revoke':
     case 'end-session':
     case 'steal':
-      return 1 + orderNames;
+      return 1 + adminNameCount;
     default:
       return 1;
   }

@@ -32,7 +32,7 @@ export class FounderRecord {
   #pausedUntil = 0;
   /** Since when all founders have joined the new cluster, as far as this leader knows. */
   #since: number | undefined;
-  #told: string | undefined;
+  #lastReported: string | undefined;
   #missingSince: number | undefined;
 
   constructor(deps: FounderRecordDeps) {
@@ -83,8 +83,8 @@ export class FounderRecord {
   }
 
   #tell(failure: Failure): void {
-    if (failure.text === this.#told) return;
-    this.#told = failure.text;
+    if (failure.text === this.#lastReported) return;
+    this.#lastReported = failure.text;
     this.#deps.failed(failure);
   }
 }

@@ -9,7 +9,7 @@ export interface LostClusterDeps {
    * How long a majority must say that it has no data before the others give up theirs, in milliseconds. A disk that is mounted
    * late must not cost the last copies.
    */
-  readonly patienceMs: number;
+  readonly graceMs: number;
   /** Undefined while this node is blank. */
   readonly membership: () =>
     | { readonly self: MemberId; readonly configuration: Configuration; readonly leader: MemberId | undefined }
@@ -30,10 +30,10 @@ const leaderlessMs = 60_000;
 const emptyMs = 10_000;
 
 /** How often the members are looked at, in milliseconds. */
-const lookMs = 500;
+const pollMs = 500;
 
 /** Nodes of another cluster that have this one as a member try to connect several times in this time, in milliseconds. */
-const meetMs = 3_000;
+const recentContactMs = 3_000;
 
 /** What the node with the name of a member was last: that member, one without data, or a member of another cluster. */
 interface Seen {
@@ -58,13 +58,13 @@ export class LostCluster {
   constructor(deps: LostClusterDeps) {
     this.#deps = deps;
     this.#ledAt = deps.clock.now();
-    this.#lookLater();
+    this.#schedulePoll();
   }
 
   /** The addresses of nodes of other clusters that this member has met lately. */
   get othersAt(): readonly string[] {
     const now = this.#deps.clock.now();
-    for (const [address, at] of this.#others) if (now - at >= meetMs) this.#others.delete(address);
+    for (const [address, at] of this.#others) if (now - at >= recentContactMs) this.#others.delete(address);
     return this.#deps.membership() === undefined ? [] : [...this.#others.keys()];
   }
 
@@ -89,17 +89,17 @@ export class LostCluster {
     this.#timer?.cancel();
   }
 
-  #lookLater(): void {
-    const { clock, lost, patienceMs } = this.#deps;
-    this.#timer = clock.after(lookMs, () => {
+  #schedulePoll(): void {
+    const { clock, lost, graceMs } = this.#deps;
+    this.#timer = clock.after(pollMs, () => {
       this.#watchLeader();
       const failure = this.#loss;
       if (failure === undefined) this.#since = undefined;
       else this.#since ??= clock.now();
       const hasNoData = this.#deps.membership()?.configuration.voters.length === 0;
-      const limitMs = hasNoData ? emptyMs : patienceMs;
+      const limitMs = hasNoData ? emptyMs : graceMs;
       if (failure !== undefined && clock.now() - (this.#since ?? 0) >= limitMs) return lost(failure);
-      this.#lookLater();
+      this.#schedulePoll();
     });
   }
 
@@ -111,9 +111,9 @@ export class LostCluster {
     if (membership === undefined || membership.leader !== undefined || isOver) this.#ledAt = clock.now();
     if (membership === undefined || !isOver) return;
     const names = membership.configuration.voters.map(({ id }) => nodeIdOf(id)).join(', ');
-    const cure =
+    const remedy =
       'start them, or, if a majority has lost its disks for good, start all others with empty data directories';
-    leaderless(`no leader for ${leaderlessMs / 1_000} s. The voters are ${names}: ${cure}`);
+    leaderless(`no leader for ${leaderlessMs / 1_000} s. The voters are ${names}: ${remedy}`);
   }
 
   #isMember(member: MemberId): boolean {
@@ -151,6 +151,6 @@ export class LostCluster {
     if (nodeId === nodeIdOf(self)) return id !== self;
     const seen = this.#seen.get(nodeId);
     // A node that was stopped may come back with its data.
-    return seen !== undefined && seen.as !== id && this.#deps.clock.now() - seen.at < meetMs;
+    return seen !== undefined && seen.as !== id && this.#deps.clock.now() - seen.at < recentContactMs;
   }
 }

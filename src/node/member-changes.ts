@@ -14,7 +14,7 @@ import type { Founders, MemberSettings } from '../commands/index.ts';
 import { type AdminOutcome, type Failure, type MemberRequest, type MemberRole, membersMax } from '../gateway/index.ts';
 import { areEnoughFounders, chooseVoters, tooFewFounders } from './founders.ts';
 import type { JoinRequest } from './join-requests.ts';
-import { byMerit, isSilent, namesOf, setVoters, type View } from './member-view.ts';
+import { byPreference, isSilent, namesOf, setVoters, type View } from './member-view.ts';
 import { votersFor } from './voter-keeper.ts';
 
 export interface MemberChangesDeps {
@@ -241,8 +241,8 @@ export class MemberChanges {
       return invalid(`${nodeIdOf(voter.id)} votes already: remove it before you add it as ${role}`);
     const settings = this.#deps.settings();
     const steps = [...new Set(nodeIds)].map((nodeId) => this.#nextForNewcomer(nodeId, role, view));
-    const trouble = steps.find((step) => step === 'wait' || (typeof step === 'object' && 'code' in step));
-    if (trouble !== undefined) return trouble;
+    const obstacle = steps.find((step) => step === 'wait' || (typeof step === 'object' && 'code' in step));
+    if (obstacle !== undefined) return obstacle;
     const others = settings.observers.filter((nodeId) => !nodeIds.includes(nodeId));
     const observers = role === 'observer' ? [...others, ...nodeIds].sort() : others;
     if (observers.length !== settings.observers.length) return { settings: { ...settings, observers } };
@@ -313,7 +313,7 @@ export class MemberChanges {
     const { voters } = view.configuration;
     if (voters.length === wanted) return 'done';
     const founders = this.#deps.founders();
-    const present = byMerit(voters, view, this.#deps.electionTimeout);
+    const present = byPreference(voters, view, this.#deps.electionTimeout);
     if (voters.length > wanted) return setVoters(chooseVoters(present, wanted, founders));
     const learners = this.#standbys(view);
     const missing = wanted - voters.length;
@@ -355,7 +355,7 @@ export class MemberChanges {
   /** Running members that replicate and may vote, the most up-to-date first. */
   #standbys(view: View): Configuration['learners'] {
     const { observers } = this.#deps.settings();
-    return byMerit(view.configuration.learners, view, this.#deps.electionTimeout).filter(
+    return byPreference(view.configuration.learners, view, this.#deps.electionTimeout).filter(
       ({ id, replaces }) =>
         replaces === undefined && !observers.includes(nodeIdOf(id)) && !isSilent(id, view, this.#deps.electionTimeout),
     );

@@ -25,11 +25,15 @@ export function isSilent(
 }
 
 /** The leader first, then those that answer, the most up-to-date first. */
-export function byMerit<M extends Member>(members: readonly M[], view: View, electionTimeout: number): readonly M[] {
-  const meritOf = ({ id }: Member): number => {
+export function byPreference<M extends Member>(
+  members: readonly M[],
+  view: View,
+  electionTimeout: number,
+): readonly M[] {
+  const rankOf = ({ id }: Member): number => {
     if (id === view.self) return Number.POSITIVE_INFINITY;
     const match = view.progress.find((peer) => peer.id === id)?.match ?? 0;
     return isSilent(id, view, electionTimeout) ? match - Number.MAX_SAFE_INTEGER : match;
   };
-  return members.toSorted((one, other) => meritOf(other) - meritOf(one));
+  return members.toSorted((one, other) => rankOf(other) - rankOf(one));
 }

@@ -22,7 +22,7 @@ export class NewerRows {
     return this.#found;
   }
 
-  look(rows: readonly Row[]): void {
+  check(rows: readonly Row[]): void {
     if (this.#found !== undefined) return;
     for (const row of rows) {
       const letter = String.fromCharCode(row.key[0] ?? 0);

@@ -31,7 +31,7 @@ export interface RequestTrackers {
 }
 
 /** Members of a cluster that has lost its majority give up their data after so many times the longest session. */
-const patience = 12;
+const lostClusterTtls = 12;
 
 /** How often a leader that stops checks whether another member has taken over, in milliseconds. */
 const handOverPollMs = 10;
@@ -109,7 +109,7 @@ export class NodeLifecycle {
     const table = new TableLoader(this.#options.limits.table);
     const newer = new NewerRows();
     const take: RowConsumer = (rows) => {
-      newer.look(rows);
+      newer.check(rows);
       table.add(rows);
     };
     this.#options.store.open(take, (outcome) => {
@@ -137,12 +137,12 @@ export class NodeLifecycle {
     replica.transfer();
     // At most for an election timeout: after that, the other members elect a leader by themselves.
     const handOverUntil = Math.min(giveUpAt, clock.now() + timings.electionTimeout);
-    const look = (): void => {
+    const check = (): void => {
       const isOver = replica.status.role !== 'leader' || clock.now() >= handOverUntil || this.#phase !== 'member';
       if (isOver) this.#halt(giveUpAt, done);
-      else clock.after(handOverPollMs, look);
+      else clock.after(handOverPollMs, check);
     };
-    look();
+    check();
   }
 
   /** Fails the start, and leaves the data unchanged. */
@@ -179,12 +179,12 @@ export class NodeLifecycle {
       replica: () => (this.#phase === 'member' ? this.#replica : undefined),
       form,
       moved: () => clock.soon(() => this.#setPeers()),
-      outlived: (text) => this.#condemn(text),
+      outlived: (text) => this.#quarantineAndFail(text),
       lostCluster: this.#lostCluster,
       removed: (text) => this.#removed(text),
       wasMember: () => this.#wasMember,
       now: () => clock.now(),
-      patienceMs: 2 * this.#options.timings.electionTimeout,
+      graceMs: 2 * this.#options.timings.electionTimeout,
     });
     this.#transport = this.#options.transport(admission);
     if (opened.kind === 'member') this.#load(opened.restored, table);
@@ -264,7 +264,7 @@ export class NodeLifecycle {
   #begun(isCurrent: boolean): void {
     if (!isCurrent) {
       const what = `the cluster knows a later run of node ${this.#options.nodeId}`;
-      return this.#condemn(`${what}: this data directory is an old copy, or the node was replaced`);
+      return this.#quarantineAndFail(`${what}: this data directory is an old copy, or the node was replaced`);
     }
     this.#hasBegun = true;
     this.#tellReady({ ok: true });
@@ -292,12 +292,12 @@ export class NodeLifecycle {
    * A peer knows a later run of this data directory, so this is an old copy. The quarantine is permanent: each start
    * raises the run of the copy, which would otherwise pass for the newest one day.
    */
-  #condemn(reason: string): void {
+  #quarantineAndFail(reason: string): void {
     if (this.#phase !== 'member') return;
     const { nodeId, store } = this.#options;
     store.condemn(reason, () => {});
-    const cure = `node ${nodeId} is quarantined from now on; its cure: "holdfast replace ${nodeId}"`;
-    this.#fail({ code: 'CORRUPT_STORAGE', text: `${reason}; ${cure}` });
+    const remedy = `node ${nodeId} is quarantined from now on; its cure: "holdfast replace ${nodeId}"`;
+    this.#fail({ code: 'CORRUPT_STORAGE', text: `${reason}; ${remedy}` });
   }
 
   /** A node that has only received a snapshot from before its admission was not a member yet. */
@@ -313,14 +313,15 @@ export class NodeLifecycle {
   #removed(reason: string): void {
     if (this.#phase !== 'member') return;
     const { nodeId } = this.#options;
-    const cure = 'its data are of no more use. To let it join again, start it with --join and an empty data directory';
-    this.#fail({ code: 'REMOVED', text: `node ${nodeId} was removed from its cluster (${reason}); ${cure}` });
+    const remedy =
+      'its data are of no more use. To let it join again, start it with --join and an empty data directory';
+    this.#fail({ code: 'REMOVED', text: `node ${nodeId} was removed from its cluster (${reason}); ${remedy}` });
   }
 
   /** Only clusters with founders are founded anew by themselves. All others wait for their disks. */
   #watch({ ttlMax }: Founders): LostCluster {
     return new LostCluster({
-      ...{ clock: this.#options.clock, patienceMs: patience * ttlMax },
+      ...{ clock: this.#options.clock, graceMs: lostClusterTtls * ttlMax },
       membership: () => (this.#phase === 'member' ? this.#replica?.status : undefined),
       clusterId: () => this.#members?.identity.clusterId,
       addressesOf: (nodeId) => this.#members?.addressesOf(nodeId) ?? [],

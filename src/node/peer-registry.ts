@@ -379,9 +379,9 @@ export class PeerRegistry {
     const voters = this.#promise;
     if (voters === undefined || !this.#claims.allowFounding) return undefined;
     if (voters.length === 1 && !this.#mayFoundAlone) return undefined;
-    const word = memberSetDigest(voters.map((voter) => voter.id));
+    const digest = memberSetDigest(voters.map((voter) => voter.id));
     const agree = voters.every(
-      (voter) => voter.id === this.self || this.#met.get(nodeIdOf(voter.id))?.promise === word,
+      (voter) => voter.id === this.self || this.#met.get(nodeIdOf(voter.id))?.promise === digest,
     );
     if (!agree) return undefined;
     return { clusterId: clusterIdOf(voters), configuration: { voters, outgoing: [], learners: [] } };

@@ -31,7 +31,7 @@ interface Attachment {
   listener: SessionListener;
   readonly open: Map<Sequence, PendingRequest>;
   /** The command that closes the session, once that was requested. */
-  goodbye: PendingRequest | undefined;
+  closeRequest: PendingRequest | undefined;
 }
 
 interface SessionOpener {
@@ -91,7 +91,7 @@ export class PendingRequests {
   attach(session: SessionId, nonce: string, listener: SessionListener): void {
     const known = this.#attached.get(session);
     if (known === undefined) {
-      this.#attached.set(session, { nonce, listener, open: new Map(), goodbye: undefined });
+      this.#attached.set(session, { nonce, listener, open: new Map(), closeRequest: undefined });
       return;
     }
     const former = known.listener;
@@ -143,8 +143,8 @@ export class PendingRequests {
 
   end(session: SessionId): void {
     const attachment = this.#attached.get(session);
-    if (attachment === undefined || attachment.goodbye !== undefined) return;
-    attachment.goodbye = this.#issue({ kind: 'close', session });
+    if (attachment === undefined || attachment.closeRequest !== undefined) return;
+    attachment.closeRequest = this.#issue({ kind: 'close', session });
   }
 
   /** Whether an event since the last call may concern a session that is not attached to this node. */
@@ -269,7 +269,7 @@ export class PendingRequests {
     for (const opening of this.#openings.values()) yield opening.pending;
     for (const attachment of this.#attached.values()) {
       yield* attachment.open.values();
-      if (attachment.goodbye !== undefined) yield attachment.goodbye;
+      if (attachment.closeRequest !== undefined) yield attachment.closeRequest;
     }
   }
 

@@ -28,16 +28,16 @@ export class Queries {
   readonly events: EventPolls;
   readonly #backups: BackupPages;
   readonly #clock: Clock;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   readonly #open = new Set<PendingQuery>();
   /** Unanswered queries for which no read is under way, with the time from which on they can be read. */
   #waiting: { readonly asked: PendingQuery; readonly from: number }[] = [];
 
-  constructor(clock: Clock, patienceMs: number) {
+  constructor(clock: Clock, timeoutMs: number) {
     this.events = new EventPolls(clock);
     this.#backups = new BackupPages(clock);
     this.#clock = clock;
-    this.#patienceMs = patienceMs;
+    this.#timeoutMs = timeoutMs;
   }
 
   ask(query: TableQuery, done: (outcome: QueryOutcome) => void): void {
@@ -45,7 +45,7 @@ export class Queries {
       const failure = { code: 'OVERLOADED', text: `${openMax} queries wait already` } as const;
       return this.#clock.soon(() => done({ ok: false, failure }));
     }
-    const timer = this.#clock.after(this.#patienceMs, () => this.#settle(asked, tooLate));
+    const timer = this.#clock.after(this.#timeoutMs, () => this.#settle(asked, tooLate));
     const asked: PendingQuery = { query, done, timer };
     this.#open.add(asked);
     this.#waiting.push({ asked, from: this.#clock.now() });

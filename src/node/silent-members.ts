@@ -7,7 +7,7 @@ interface SilentMembersDeps {
 }
 
 /** A restart takes less time, in milliseconds. */
-const patienceMs = 5_000;
+const silenceMsMax = 5_000;
 
 /** Lets the leader log when a member has not answered for some time, and when it does again. */
 export class SilentMembers {
@@ -35,7 +35,7 @@ export class SilentMembers {
     for (const { id, contactAt } of progress) {
       const member = nodeIdOf(id);
       const silentMs = now - Math.max(contactAt, this.#since);
-      if (silentMs >= Math.max(patienceMs, 2 * electionTimeout) && !this.#silent.has(id)) {
+      if (silentMs >= Math.max(silenceMsMax, 2 * electionTimeout) && !this.#silent.has(id)) {
         this.#silent.add(id);
         logger.warn({ member }, `${member} does not answer: start it again, or replace it if its disk is lost`);
       } else if (contactAt >= now - electionTimeout && this.#silent.delete(id)) {

@@ -24,7 +24,7 @@ interface SnapshotSenderDeps {
   /** The feature level of the cluster. That of the newest checkpoint is not higher. */
   readonly level: () => number;
   /** How long a transfer may go without an acknowledgement before it fails, in milliseconds. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   readonly ended: (to: MemberId, delivered: boolean) => void;
   /** The table of this node cannot be read, so the transfer has failed. */
   readonly unreadable: (to: MemberId, error: Error) => void;
@@ -59,7 +59,7 @@ export class SnapshotSender {
     const reader = this.#deps.store.readSnapshot();
     const id = this.#nextId;
     this.#nextId += 1;
-    const timeout = this.#startPatience(to);
+    const timeout = this.#startTimeout(to);
     this.#transfers.set(to, {
       id,
       term,
@@ -86,7 +86,7 @@ export class SnapshotSender {
     if (kind !== 'got' || typeof count !== 'number') return this.#end(from, false);
     transfer.acknowledged = Math.max(transfer.acknowledged, count);
     transfer.timeout.cancel();
-    transfer.timeout = this.#startPatience(from);
+    transfer.timeout = this.#startTimeout(from);
     this.#pump(from);
   }
 
@@ -126,8 +126,8 @@ export class SnapshotSender {
     this.#send(to, ['chunk', transfer.id, transfer.sent, chunk]);
   }
 
-  #startPatience(to: MemberId): Timer {
-    return this.#deps.clock.after(this.#deps.patienceMs, () => this.#end(to, false));
+  #startTimeout(to: MemberId): Timer {
+    return this.#deps.clock.after(this.#deps.timeoutMs, () => this.#end(to, false));
   }
 
   #end(to: MemberId, delivered: boolean): void {

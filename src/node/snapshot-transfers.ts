@@ -18,12 +18,12 @@ export interface SnapshotTransfersDeps {
 }
 
 /** After this many election timeouts without a reply, a transfer fails. */
-const patienceElections = 5;
+const timeoutElections = 5;
 
 /** Sends and receives the snapshots of a node. */
 export class SnapshotTransfers {
   readonly #sender: SnapshotSender;
-  readonly #intake: IncomingSnapshot;
+  readonly #incoming: IncomingSnapshot;
 
   constructor({ options, store, transport, term, level, sent, received }: SnapshotTransfersDeps) {
     const { clock, limits, timings, logger } = options;
@@ -33,12 +33,12 @@ export class SnapshotTransfers {
       clock,
       level,
       chunkBytes: limits.snapshotChunkBytes,
-      patienceMs: timings.electionTimeout * patienceElections,
+      timeoutMs: timings.electionTimeout * timeoutElections,
       ended: sent,
       unreadable: (to, { message: reason }) =>
         logger.error({ to, reason }, 'the table cannot be read, so that no snapshot of it can be sent'),
     });
-    this.#intake = new IncomingSnapshot({
+    this.#incoming = new IncomingSnapshot({
       store,
       transport,
       term,
@@ -71,21 +71,21 @@ export class SnapshotTransfers {
     if (!Array.isArray(packet.body)) return;
     const tuple: readonly unknown[] = packet.body;
     if (packet.isReply) this.#sender.receive(from, tuple);
-    else this.#intake.receive(from, tuple);
+    else this.#incoming.receive(from, tuple);
   }
 
   /** The core has decided whether to install the received snapshot. */
   judged(isInstalling: boolean): void {
-    this.#intake.judged(isInstalling);
+    this.#incoming.judged(isInstalling);
   }
 
   /** The received snapshot was installed. */
   installed(): void {
-    this.#intake.forget();
+    this.#incoming.forget();
   }
 
   close(): void {
     this.#sender.close();
-    this.#intake.close();
+    this.#incoming.close();
   }
 }

@@ -41,7 +41,7 @@ export class FleetProvider extends Provider {
   constructor(parts: FleetProviderParts) {
     const { connection, clock, random, logger, label, sessionTtl, closeTimeout, shutDown } = parts;
     const { gateway } = connection;
-    const outage = (): Failure | undefined => connection.trouble;
+    const outage = (): Failure | undefined => connection.outage;
     // Not a home session: it must survive the node of this process.
     const pool = new SessionPool({ gateway, clock, random, ttlMs: sessionTtl, label, isHome: false, logger, outage });
     const { source, remove } = addSource({

@@ -33,7 +33,7 @@ export class HoldfastClient extends Provider {
       label,
       isHome: false,
       logger,
-      outage: () => gateway.trouble,
+      outage: () => gateway.outage,
     });
     const { source, remove } = addSource({
       ...{ type: 'client', name: label, sessions: pool, node: undefined },

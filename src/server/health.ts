@@ -121,7 +121,7 @@ export class Health {
       return send(response, 200, { type: contentTypes[format], body: metrics(format) });
     }
     const status = this.#options.status();
-    const checks = path === '/livez' ? this.#life(status) : this.#readiness(status);
+    const checks = path === '/livez' ? this.#liveness(status) : this.#readiness(status);
     const isOk = checks.every((check) => check.ok);
     const { nodeId, role, leader, term, appliedIndex } = status;
     reply(response, isOk ? 200 : 503, {
@@ -135,7 +135,7 @@ export class Health {
     });
   }
 
-  #life(status: HealthStatus): readonly Check[] {
+  #liveness(status: HealthStatus): readonly Check[] {
     const lagMs = Math.max(0, this.#options.clock.now() - this.#sampledAt - lagSampleMs);
     return [
       check('event-loop', lagMs <= lagMsMax, `${Math.round(lagMs)} ms behind`),

@@ -163,9 +163,9 @@ export class LockService implements ClientAcceptor {
   }
 }
 
-const unidentified = ({ token, trouble }: ClientProof): Refused => {
+const unidentified = ({ token, certificateError }: ClientProof): Refused => {
   const given = token === undefined ? 'neither a certificate of a trusted authority nor a token' : 'an unknown token';
-  const why = trouble === undefined ? '' : `, and its certificate is not trusted: ${trouble}`;
+  const why = certificateError === undefined ? '' : `, and its certificate is not trusted: ${certificateError}`;
   return { code: 'UNAUTHENTICATED', text: `this client has ${given}${why}` };
 };
 

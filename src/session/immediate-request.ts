@@ -6,7 +6,7 @@ import type { ReplyHandler, RequestSession, SessionTermination } from './reply-h
 
 /** The parameters of a request that never waits in a queue. */
 export interface ImmediateRequestParams {
-  readonly asks: RequestBody;
+  readonly body: RequestBody;
   /** How the error begins if no answer came in time, such as `the limit was not changed`. */
   readonly undone: string;
 }
@@ -19,7 +19,7 @@ export type OperatorRequestBody = Extract<RequestBody, { readonly kind: Operator
  * repeating.
  */
 export const operatorRequestOf = (body: OperatorRequestBody): ImmediateRequestParams => ({
-  asks: body,
+  body,
   undone: `the ${body.kind} was not confirmed`,
 });
 
@@ -62,7 +62,7 @@ export class ImmediateRequest implements ReplyHandler {
   begin(session: RequestSession): void {
     if (this.#isDone) return;
     this.#isAsked = true;
-    session.ask(this.#params.asks, this);
+    session.ask(this.#params.body, this);
   }
 
   refuse(error: LockError | RangeError): void {

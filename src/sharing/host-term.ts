@@ -24,7 +24,7 @@ export class HostTerm implements HostedNode {
   readonly #settings: NodeSettings;
   readonly #socket: string;
   /** The latest write of the record. After the directory is unlocked, there must be none. */
-  #told: Promise<void> = Promise.resolve();
+  #recordWritten: Promise<void> = Promise.resolve();
   #server: LocalServer | undefined;
   #isOver = false;
 
@@ -109,7 +109,7 @@ export class HostTerm implements HostedNode {
     this.#server = new LocalServer({ path: this.#socket, clients: this.service, clock, logger });
     await this.#server.listen();
     this.#tell();
-    await this.#told;
+    await this.#recordWritten;
     this.#host.runtime.whenReady(({ ok }) => {
       if (!ok || this.#isOver) return;
       this.service.announce();
@@ -120,14 +120,16 @@ export class HostTerm implements HostedNode {
   #tell(): void {
     const isBlank = this.status().clusterId === undefined;
     const record = recordOf(this.#settings, { isBlank, socket: this.#socket });
-    this.#told = this.#told.then(() => writeHostRecord(this.#settings.dataDir, record));
-    this.#told.catch((err: unknown) => this.#settings.logger.error({ err }, 'other processes cannot find this node'));
+    this.#recordWritten = this.#recordWritten.then(() => writeHostRecord(this.#settings.dataDir, record));
+    this.#recordWritten.catch((err: unknown) =>
+      this.#settings.logger.error({ err }, 'other processes cannot find this node'),
+    );
   }
 
   /** Before the directory is unlocked, because its files belong to the next host afterwards. */
   async #end(): Promise<void> {
     this.#isOver = true;
-    await this.#told.catch(() => undefined);
+    await this.#recordWritten.catch(() => undefined);
     await this.#server?.close();
     await removeOldSockets(this.#settings.dataDir, this.#socket).catch(() => undefined);
   }

@@ -58,7 +58,7 @@ export class SharedNode {
     this.connection = new FleetConnection({
       ...{ clock: this.#clock, random: systemRandom, logger, label: nodeId, insecure: true },
       pingIntervalMs: Math.min(1_000, sessionTtl / 10),
-      lost: () => this.#seek(),
+      lost: () => this.#findHost(),
     });
   }
 
@@ -76,7 +76,7 @@ export class SharedNode {
           this.#refuse = undefined;
           resolve();
         });
-        this.#seek();
+        this.#findHost();
       });
     } catch (error) {
       await this.close(0);
@@ -106,7 +106,7 @@ export class SharedNode {
   }
 
   /** Looks for a host, or becomes it, until a node serves this process. */
-  #seek(): void {
+  #findHost(): void {
     if (this.#isOver || this.#term !== undefined || this.#search !== undefined) return;
     this.#triedAt = this.#clock.now();
     this.#search = this.#untilServed().finally(() => {
@@ -176,7 +176,7 @@ export class SharedNode {
     this.connection.connect({ endpoints: [], isFixed: true });
     await term.close(0);
     this.#term = undefined;
-    this.#clock.after(waitMs, () => this.#seek());
+    this.#clock.after(waitMs, () => this.#findHost());
   }
 
   /** Uses the node of the process that has the directory. */

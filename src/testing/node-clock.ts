@@ -9,7 +9,7 @@ export class NodeClock implements Clock {
   readonly #time: VirtualTime;
   /** Milliseconds that this clock counts in one millisecond of virtual time. */
   readonly #rate: number;
-  #looks = 0;
+  #reads = 0;
   #isAlive = true;
   #missed: { readonly timers: (() => void)[]; readonly messages: (() => void)[] } | undefined;
   #asleepSince: number | undefined;
@@ -27,8 +27,8 @@ export class NodeClock implements Clock {
 
   /** Advances slightly with each call, as a real clock does. */
   now(): number {
-    this.#looks += 1;
-    return this.#awakeMs + this.#looks / 1e9;
+    this.#reads += 1;
+    return this.#awakeMs + this.#reads / 1e9;
   }
 
   wall(): number {

@@ -14,7 +14,7 @@ export interface PeerNetworkDeps {
   /** Delays in ms until each copy of a packet arrives. An empty list loses the packet, two entries duplicate it. */
   arrivals(from: string, to: string, packet: Packet | undefined): readonly number[];
   /** Returns the packet as the receiver gets it. */
-  travelled(packet: Packet): Packet;
+  inTransit(packet: Packet): Packet;
   /** Called before a packet is sent. The callee may kill the sender. */
   leaving(from: string, to: string, packet: Packet): void;
   /** Called when two processes have accepted each other's handshake. */
@@ -46,7 +46,7 @@ export class PeerNetwork {
     const dial = (): void => {
       if (!process.isAlive) return;
       for (const peer of peers) {
-        if (!process.links.has(peer.nodeId) && !process.breaking.has(peer.nodeId)) this.#look(process, peer);
+        if (!process.links.has(peer.nodeId) && !process.breaking.has(peer.nodeId)) this.#poll(process, peer);
       }
       this.#deps.time.at(redialMs, dial);
     };
@@ -94,7 +94,7 @@ export class PeerNetwork {
   }
 
   /** Dials the addresses of a peer in order until one succeeds. */
-  #look(process: SimulatedProcess, { nodeId, address, alternatives }: PeerAddress): void {
+  #poll(process: SimulatedProcess, { nodeId, address, alternatives }: PeerAddress): void {
     for (const each of new Set([address, ...(alternatives?.() ?? [])])) {
       if (this.#dial(process, nodeId, each)) return;
     }
@@ -140,7 +140,7 @@ export class PeerNetwork {
       for (const delay of this.#deps.arrivals(process.nodeId, nodeId, packet)) {
         this.#deps.time.at(delay, () => {
           if (!peer.isAlive || this.#deps.isCut(process.nodeId, nodeId) || this.#isLost(process, peer, packet)) return;
-          peer.clock.deliver(() => peer.handlers?.receive(sender, this.#deps.travelled(packet)));
+          peer.clock.deliver(() => peer.handlers?.receive(sender, this.#deps.inTransit(packet)));
         });
       }
     }
@@ -152,7 +152,7 @@ export class PeerNetwork {
 
   /** Whether the connection that carries `packet` is cut. The node that opened it notices that. */
   #isLost(from: SimulatedProcess, to: SimulatedProcess, packet: Packet): boolean {
-    const { isReply, isLog } = natureOf(packet);
+    const { isReply, isLog } = classify(packet);
     const [opener, other] = isReply ? [to, from] : [from, to];
     const paths: readonly Path[] = !isLog
       ? ['control']
@@ -170,7 +170,7 @@ export class PeerNetwork {
   }
 }
 
-function natureOf(packet: Packet): { readonly isReply: boolean; readonly isLog: boolean } {
+function classify(packet: Packet): { readonly isReply: boolean; readonly isLog: boolean } {
   if (packet.kind !== 'raft') return { isReply: packet.isReply, isLog: packet.kind === 'snapshot' };
   const { kind } = packet.message;
   return { isReply: kind.endsWith('-reply'), isLog: kind === 'append' || kind === 'append-reply' };

@@ -3,7 +3,7 @@ import type { TimeControl } from './time-control.ts';
 import { VirtualTime } from './virtual-time.ts';
 
 /** Interval at which `until` checks its condition. */
-const lookMs = 5;
+const pollMs = 5;
 
 /** Runs scheduled events in real time. */
 class WallClockTime extends VirtualTime {
@@ -79,7 +79,7 @@ export class RealTimeControl implements TimeControl {
     while (!holds()) {
       const leftMs = end - this.#time.now;
       if (leftMs <= 0) return false;
-      await new Promise<void>((resolve) => void unpatchedTimers.setTimeout(resolve, Math.min(lookMs, leftMs)));
+      await new Promise<void>((resolve) => void unpatchedTimers.setTimeout(resolve, Math.min(pollMs, leftMs)));
     }
     return true;
   }

@@ -65,7 +65,7 @@ export class SimulatedCluster {
   /** Returns the duration of a disk write in ms. Default: the value in `diskMs`, or 1. */
   writeMs: (nodeId: string, bytes: number) => number = (nodeId) => this.diskMs.get(nodeId) ?? 1;
   /** Returns the packet as the receiver gets it. Default: unchanged. */
-  travelled: (packet: Packet) => Packet = (packet) => packet;
+  inTransit: (packet: Packet) => Packet = (packet) => packet;
   /** Called before each packet is sent. */
   leaving: (from: string, to: string, packet: Packet) => void = () => {};
   /** Called when two processes have accepted each other's handshake. */
@@ -107,7 +107,7 @@ export class SimulatedCluster {
       processAt: (address) => this.#at(address),
       isCut: (from, to, path) => this.isCut(from, to, path),
       arrivals: (from, to, packet) => this.arrivals(from, to, packet),
-      travelled: (packet) => this.travelled(packet),
+      inTransit: (packet) => this.inTransit(packet),
       leaving: (from, to, packet) => this.leaving(from, to, packet),
       linked: (one, other) => this.linked(one, other),
     });

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../platform/index.ts';
 
 /** Test runners give up after five seconds, or later. Milliseconds. */
-const lookMs = 2_000;
+const pollMs = 2_000;
 
 /** What a `StandstillWatch` looks at. */
 export interface Watched {
@@ -20,20 +20,20 @@ export interface Watched {
  */
 export class StandstillWatch {
   readonly #watched: Watched;
-  /** The progress at which a call was waiting at the last look. */
+  /** The progress at which a call was waiting at the last poll. */
   #waitingAt: number | undefined;
   #timer: Timer;
 
   constructor(watched: Watched) {
     this.#watched = watched;
-    this.#timer = watched.clock.after(lookMs, () => this.#look());
+    this.#timer = watched.clock.after(pollMs, () => this.#poll());
   }
 
   close(): void {
     this.#timer.cancel();
   }
 
-  #look(): void {
+  #poll(): void {
     const { clock, progress, isWaiting, warn } = this.#watched;
     const waitingAt = isWaiting() ? progress() : undefined;
     if (waitingAt !== undefined && waitingAt === this.#waitingAt) {
@@ -43,6 +43,6 @@ export class StandstillWatch {
       );
     }
     this.#waitingAt = waitingAt;
-    this.#timer = clock.after(lookMs, () => this.#look());
+    this.#timer = clock.after(pollMs, () => this.#poll());
   }
 }

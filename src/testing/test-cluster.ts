@@ -12,7 +12,7 @@ import { closeTimeoutMs, TestHosts } from './test-hosts.ts';
 import type { TimeControl } from './time-control.ts';
 
 /** Default time limit of `settle` and `until`, in milliseconds. */
-const patienceMs = 60_000;
+const defaultTimeoutMs = 60_000;
 
 /** Time limit for a started node to become ready, as in `Holdfast.open`. */
 const readyTimeoutMs = 30_000;
@@ -33,7 +33,7 @@ export class NotInTimeError extends Error {
  */
 export class TestCluster implements AsyncDisposable {
   readonly #settings: TestClusterSettings;
-  readonly #pace: TimeControl;
+  readonly #timeControl: TimeControl;
   readonly #cluster: SimulatedCluster;
   readonly #hosts: TestHosts;
   readonly #isolated = new Set<string>();
@@ -43,15 +43,15 @@ export class TestCluster implements AsyncDisposable {
   private constructor(settings: TestClusterSettings) {
     const { nodeIds, time, seed, networkDelay, logger } = settings;
     this.#settings = settings;
-    this.#pace = time === 'real' ? new RealTimeControl() : new VirtualTimeControl();
-    this.#cluster = new SimulatedCluster(nodeIds, { seed, logger, time: this.#pace.time });
+    this.#timeControl = time === 'real' ? new RealTimeControl() : new VirtualTimeControl();
+    this.#cluster = new SimulatedCluster(nodeIds, { seed, logger, time: this.#timeControl.time });
     this.#cluster.linkMs = () => networkDelay;
     this.#cluster.writeMs = () => 0;
     this.#hosts = new TestHosts(this.#cluster, settings);
     if (time === 'real') return;
     this.#standstill = new StandstillWatch({
       clock: systemClock,
-      progress: () => this.now + this.#pace.time.steps,
+      progress: () => this.now + this.#timeControl.time.steps,
       isWaiting: () => [...this.#hosts.nodes, ...this.#hosts.clients].some((provider) => provider.isWaiting),
       warn: (text) => process.emitWarning(text, 'HoldfastWarning'),
     });
@@ -81,7 +81,7 @@ export class TestCluster implements AsyncDisposable {
 
   /** Milliseconds since the start of the cluster, in virtual or real time. */
   get now(): number {
-    return this.#pace.time.now;
+    return this.#timeControl.time.now;
   }
 
   /**
@@ -112,14 +112,14 @@ export class TestCluster implements AsyncDisposable {
    */
   advance(ms: number): Promise<void> {
     this.#assertOpen();
-    return this.#pace.advance(checkMs(ms, 'advance(ms)'));
+    return this.#timeControl.advance(checkMs(ms, 'advance(ms)'));
   }
 
   /**
    * Advances time until `promise` settles, and returns its result. Rejects with the error of `promise`, or with a
    * `NotInTimeError` after `withinMs` milliseconds. Default 60,000.
    */
-  async settle<T>(promise: PromiseLike<T>, withinMs: number = patienceMs): Promise<T> {
+  async settle<T>(promise: PromiseLike<T>, withinMs: number = defaultTimeoutMs): Promise<T> {
     let isSettled = false;
     const settled = (): void => {
       isSettled = true;
@@ -133,10 +133,10 @@ export class TestCluster implements AsyncDisposable {
    * Advances time until `condition` returns true. Rejects with a `NotInTimeError` after `withinMs` milliseconds.
    * Default 60,000.
    */
-  async until(condition: () => boolean, withinMs: number = patienceMs): Promise<void> {
+  async until(condition: () => boolean, withinMs: number = defaultTimeoutMs): Promise<void> {
     if (typeof condition !== 'function') throw wrongType('until(condition): condition must be a function');
     const limitMs = checkMs(withinMs, 'withinMs');
-    if (await this.#pace.until(condition, limitMs)) return;
+    if (await this.#timeControl.until(condition, limitMs)) return;
     throw new NotInTimeError(`not within ${limitMs} ms; the leader is ${this.leader ?? 'unknown'}`);
   }
 
@@ -237,7 +237,7 @@ export class TestCluster implements AsyncDisposable {
     // Clients are closed first, because they need nodes to end their sessions.
     await this.#closeAll(this.#hosts.clients);
     await this.#closeAll(this.#hosts.nodes);
-    this.#pace.close();
+    this.#timeControl.close();
   }
 
   async #closeAll(providers: readonly LockProvider[]): Promise<void> {
@@ -246,13 +246,13 @@ export class TestCluster implements AsyncDisposable {
       open -= 1;
     };
     for (const provider of providers) provider.close().then(closed, closed);
-    await this.#pace.until(() => open === 0, 2 * closeTimeoutMs);
+    await this.#timeControl.until(() => open === 0, 2 * closeTimeoutMs);
   }
 
   async #start(nodeId: string): Promise<HoldfastNode> {
     const node = this.#hosts.start(nodeId);
     const runtime = this.#cluster.runtime(nodeId);
-    if (await this.#pace.until(() => runtime.isReady, readyTimeoutMs)) return node;
+    if (await this.#timeControl.until(() => runtime.isReady, readyTimeoutMs)) return node;
     throw new NotReadyError(`node ${nodeId} is not ready after ${readyTimeoutMs} ms: is there a majority?`);
   }
 

@@ -11,14 +11,14 @@ import type { ClientAcceptor, ClientHello, ClientProof, Refused } from './transp
 
 /** The streams that remote clients opened to this node. */
 export class ClientStreams {
-  readonly #gate: ConnectionListener;
+  readonly #listener: ConnectionListener;
   readonly #context: Omit<StreamContext, 'handlers'>;
   readonly #acceptor: ClientAcceptor;
   readonly #open = new Set<SessionStream>();
   #isClosed = false;
 
-  constructor(gate: ConnectionListener, context: Omit<StreamContext, 'handlers'>, acceptor: ClientAcceptor) {
-    this.#gate = gate;
+  constructor(listener: ConnectionListener, context: Omit<StreamContext, 'handlers'>, acceptor: ClientAcceptor) {
+    this.#listener = listener;
     this.#context = context;
     this.#acceptor = acceptor;
   }
@@ -57,7 +57,7 @@ export class ClientStreams {
   /** Returns a refusal if the connection must be encrypted and is not. */
   #proofOf(call: IncomingCall): ClientProof | Refused {
     const { tls, insecure } = this.#context.security;
-    const { isEncrypted, certificate, trouble } = this.#gate.proofOf(call);
+    const { isEncrypted, certificate, certificateError } = this.#listener.proofOf(call);
     if (tls !== undefined && !isEncrypted && !insecure) {
       return { code: 'UNAUTHENTICATED', text: 'this node accepts only encrypted connections: set the option tls' };
     }
@@ -65,7 +65,7 @@ export class ClientStreams {
       certificate: certificate === undefined ? undefined : clientName(certificate),
       token: tokenIn(call.metadata),
       isNeeded: isEncrypted,
-      trouble,
+      certificateError,
     };
   }
 
@@ -86,13 +86,13 @@ export class ClientStreams {
       closeGrace: timing.closeGrace,
       abort: (why) => {
         this.#context.notices.warn('client-cut', hostOf(call), `client stream cut: ${why}`);
-        this.#gate.expel(call);
+        this.#listener.disconnect(call);
       },
     });
     const answer = this.#acceptor.accept(hello, stream);
     if ('code' in answer) return this.#refuse(call, answer);
     const { handlers } = answer;
-    const onEnd = this.#gate.welcome(call);
+    const onEnd = this.#listener.welcome(call);
     this.#open.add(stream);
     // A broken connection may look like an orderly end of the stream.
     const gone = (): void => stream.ended('the client ended the stream or its connection', undefined);
@@ -119,7 +119,7 @@ export class ClientStreams {
   }
 
   #refuse(call: IncomingCall, refused: Refused): void {
-    this.#gate.recognise(call);
+    this.#listener.recognise(call);
     this.#context.notices.refused('client-refused', hostOf(call), refused);
     call.write(encodeRefusal(refused));
     call.end();

@@ -12,7 +12,6 @@ import type { TransportLimits, TransportTiming } from './limits.ts';
 import type { RateLimitedLog } from './rate-limited-log.ts';
 import type { ReceiveWindows } from './receive-windows.ts';
 import { type Security, serverCredentials } from './security.ts';
-import { Strangers } from './strangers.ts';
 import {
   type ConnectionProof,
   handshakeByte,
@@ -22,6 +21,7 @@ import {
   unencrypted,
 } from './tls/acceptor.ts';
 import type { Certificates } from './tls/certificates.ts';
+import { UnidentifiedConnections } from './unidentified-connections.ts';
 
 /** An accepted connection. `streams` is the number of open streams with a completed handshake. */
 interface InboundConnection {
@@ -60,7 +60,7 @@ export class ConnectionListener {
   readonly #timing: TransportTiming;
   readonly #notices: RateLimitedLog;
   readonly #tls: TlsAcceptor | undefined;
-  readonly #strangers: Strangers;
+  readonly #unidentified: UnidentifiedConnections;
   readonly #connectionsMax: number;
   #isLocal = false;
   #accepted = 0;
@@ -81,8 +81,8 @@ export class ConnectionListener {
     this.#notices = options.notices;
     this.server = new Server(serverOptions(options.limits, options.timing));
     this.#connectionsMax = options.limits.connectionsMax;
-    const bytesMax = options.limits.strangerBytesMax;
-    this.#strangers = new Strangers({
+    const bytesMax = options.limits.unidentifiedBytesMax;
+    this.#unidentified = new UnidentifiedConnections({
       clock: options.clock,
       bytesMax,
       closed: ({ remoteAddress }) =>
@@ -148,7 +148,7 @@ export class ConnectionListener {
   welcome(caller: Caller): () => void {
     const connection = this.#connections.get(caller.getPeer());
     if (connection === undefined) return () => {};
-    this.#strangers.delete(connection.socket);
+    this.#unidentified.delete(connection.socket);
     connection.hasGreeted = true;
     connection.streams += 1;
     connection.timer?.cancel();
@@ -179,14 +179,14 @@ export class ConnectionListener {
   }
 
   /** Closes the connection of `caller`. Needed if the other side does not even read the end of the stream. */
-  expel(caller: Caller): void {
+  disconnect(caller: Caller): void {
     this.#connections.get(caller.getPeer())?.socket.destroy();
   }
 
   /** Stops listening at once. Connections that are still open after the grace period are closed. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#strangers.close();
+    this.#unidentified.close();
     const closed = new Promise<void>((resolve) => {
       // The callback is also called, with an error, if the server never listened.
       this.#listener.close(() => resolve());
@@ -217,13 +217,13 @@ export class ConnectionListener {
       timer: undefined,
     };
     this.#connections.set(name, connection);
-    this.#strangers.add(socket);
+    this.#unidentified.add(socket);
     this.#expectStream(connection, this.#timing.hello);
     // The HTTP/2 session has its own error listeners. This one remains when they are removed.
     socket.on('error', () => {});
     socket.once('close', () => {
       this.#connections.delete(name);
-      this.#strangers.delete(socket);
+      this.#unidentified.delete(socket);
       connection.timer?.cancel();
       // A probe sends no data, so its end is not logged.
       if (!connection.hasGreeted && socket.bytesRead > 0) {
@@ -231,9 +231,9 @@ export class ConnectionListener {
       }
     });
     if (this.#connections.size <= this.#connectionsMax) return;
-    // Otherwise strangers could occupy all connections, and keep out the other nodes.
+    // Otherwise unidentified peers could occupy all connections, and keep out the other nodes.
     this.#notices.warn('overloaded', 'all', 'too many connections: one was closed');
-    this.#strangers.closeOldest();
+    this.#unidentified.closeOldest();
   }
 
   #secured(socket: TLSSocket): void {

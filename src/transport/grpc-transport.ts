@@ -44,7 +44,7 @@ export class GrpcTransport implements PeerTransport {
   readonly #options: GrpcTransportOptions;
   readonly #context: StreamContext;
   readonly #links = new Map<string, PeerLink>();
-  readonly #gate: ConnectionListener;
+  readonly #listener: ConnectionListener;
   readonly #peers: PeerStreams;
   readonly #clients: ClientStreams | undefined;
   #closing: Promise<void> | undefined;
@@ -57,16 +57,16 @@ export class GrpcTransport implements PeerTransport {
     this.#options = options;
     const security = { insecure: options.insecure, tls: options.tls };
     this.#context = { clock, handlers, limits, timing, notices, windows: new ReceiveWindows(clock), security };
-    this.#gate = new ConnectionListener(this.#context);
-    this.#peers = new PeerStreams(this.#gate, this.#context, {
+    this.#listener = new ConnectionListener(this.#context);
+    this.#peers = new PeerStreams(this.#listener, this.#context, {
       hostsOf: (nodeId) => this.#links.get(nodeId)?.hosts ?? [],
-      arrived: (hello) => this.#links.get(hello.nodeId)?.nudge(),
+      arrived: (hello) => this.#links.get(hello.nodeId)?.retryIfDue(),
       refused: (hello, refused) => this.#links.get(hello.nodeId)?.report({ ...refused, by: 'us' }),
     });
-    this.#peers.register(this.#gate.server);
+    this.#peers.register(this.#listener.server);
     if (options.clients !== undefined) {
-      this.#clients = new ClientStreams(this.#gate, this.#context, options.clients);
-      this.#clients.register(this.#gate.server);
+      this.#clients = new ClientStreams(this.#listener, this.#context, options.clients);
+      this.#clients.register(this.#listener.server);
     }
   }
 
@@ -80,7 +80,7 @@ export class GrpcTransport implements PeerTransport {
     const address: Address = parseAddress(this.#options.listen, 'listen address');
     const exposed = refuseExposure(address, this.#context.security);
     if (exposed !== undefined) throw exposed;
-    return { port: await this.#gate.listen(address) };
+    return { port: await this.#listener.listen(address) };
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
@@ -111,7 +111,7 @@ export class GrpcTransport implements PeerTransport {
   /** Other certificates are in force. */
   renewCertificates(): void {
     const { tls } = this.#context.security;
-    if (tls !== undefined) this.#gate.renewCertificates(tls.certificates());
+    if (tls !== undefined) this.#listener.renewCertificates(tls.certificates());
   }
 
   /**
@@ -124,7 +124,7 @@ export class GrpcTransport implements PeerTransport {
   }
 
   async #close(): Promise<void> {
-    const closed = this.#gate.close();
+    const closed = this.#listener.close();
     for (const link of this.#links.values()) link.end();
     this.#links.clear();
     this.#peers.close();

@@ -99,8 +99,8 @@ export class InboundStream implements PeerStream {
     const decoded = decodeFrame(bytes, this.#route, this.#context.limits);
     if (!decoded.ok) return this.#fail(decoded.bad);
     for (const packet of decoded.value) {
-      const stranger = addressingError(packet, ends);
-      if (stranger !== undefined) this.#context.notices.warn('misaddressed', ends.peer, stranger);
+      const misaddressed = addressingError(packet, ends);
+      if (misaddressed !== undefined) this.#context.notices.warn('misaddressed', ends.peer, misaddressed);
       else this.#context.handlers.receive(ends.peer, packet);
     }
   }

@@ -21,7 +21,7 @@ export interface TransportLimits {
    */
   readonly connectionsMax: number;
   /** Maximum number of bytes that a connection may send before its first handshake is completed. */
-  readonly strangerBytesMax: number;
+  readonly unidentifiedBytesMax: number;
 }
 
 export const defaultTransportLimits: TransportLimits = {
@@ -34,7 +34,7 @@ export const defaultTransportLimits: TransportLimits = {
   clientStreamsMax: 10_000,
   streamsPerConnectionMax: 100,
   connectionsMax: 12_000,
-  strangerBytesMax: 256 * 1024,
+  unidentifiedBytesMax: 256 * 1024,
 };
 
 /** Timeouts and intervals of the transport, in milliseconds. */
@@ -47,7 +47,7 @@ export interface TransportTiming {
   readonly redialMin: number;
   readonly redialMax: number;
   /** If a bulk connection is not open after this time, gRPC carries the log entries until it is. */
-  readonly bulkPatience: number;
+  readonly bulkConnectWait: number;
   /**
    * The delay until a bulk connection that has failed is opened again. Meanwhile gRPC carries the log entries. It begins
    * with `bulkRetryMin` and doubles up to `bulkRetryMax`. After a connection broke in use, it begins with `bulkRetryMax`.
@@ -72,7 +72,7 @@ export const defaultTransportTiming: TransportTiming = {
   probe: 400,
   redialMin: 50,
   redialMax: 250,
-  bulkPatience: 200,
+  bulkConnectWait: 200,
   bulkRetryMin: 1_000,
   bulkRetryMax: 60_000,
   keepalive: 500,

@@ -18,7 +18,7 @@ export interface LocalServerOptions {
 /** Accepts clients of this machine at a Unix domain socket. Only the user who runs this process can connect to it. */
 export class LocalServer {
   readonly #path: string;
-  readonly #gate: ConnectionListener;
+  readonly #listener: ConnectionListener;
   readonly #clients: ClientStreams;
 
   constructor({ path, clients, clock, logger }: LocalServerOptions) {
@@ -27,20 +27,20 @@ export class LocalServer {
     const security = { insecure: true };
     const context = { clock, limits, timing, notices, windows: new ReceiveWindows(clock), security };
     this.#path = path;
-    this.#gate = new ConnectionListener(context);
-    this.#clients = new ClientStreams(this.#gate, context, clients);
-    this.#clients.register(this.#gate.server);
+    this.#listener = new ConnectionListener(context);
+    this.#clients = new ClientStreams(this.#listener, context, clients);
+    this.#clients.register(this.#listener.server);
   }
 
   /** Rejects with a `TransportError`. */
   async listen(): Promise<void> {
-    await this.#gate.listenLocally(this.#path);
+    await this.#listener.listenLocally(this.#path);
     if (process.platform !== 'win32') await chmod(this.#path, 0o600);
   }
 
   /** Ends all streams, and removes the socket. */
   close(): Promise<void> {
     this.#clients.close();
-    return this.#gate.close();
+    return this.#listener.close();
   }
 }

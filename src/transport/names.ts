@@ -13,7 +13,7 @@ export type Lookup = (name: string, done: (outcome: NameOutcome) => void) => voi
 const freshMs = 50;
 
 /** How long to wait for a lookup otherwise, in milliseconds. The lookup continues after that, for later requests. */
-const patienceMs = 2_000;
+const timeoutMs = 2_000;
 
 /** How long an earlier result can replace a failed lookup, in milliseconds. */
 const keptMs = 3_600_000;
@@ -33,7 +33,7 @@ const systemLookup: Lookup = (name, done) => {
   });
 };
 
-interface Wanted {
+interface PendingLookup {
   readonly waiters: Set<(outcome: NameOutcome) => void>;
   askedAt: number;
 }
@@ -46,7 +46,7 @@ interface Wanted {
 export class Names {
   readonly #lookup: Lookup;
   /** The requests for each name that must be looked up. */
-  readonly #wanted = new Map<string, Wanted>();
+  readonly #wanted = new Map<string, PendingLookup>();
   /** Names whose last lookup failed. It may have taken long, so other names come first. */
   readonly #failed = new Set<string>();
   readonly #known = new Map<string, { readonly outcome: NameOutcome; readonly at: number }>();
@@ -75,9 +75,9 @@ export class Names {
       stop();
       done(outcome.ok ? outcome : (former ?? outcome));
     };
-    const timer = clock.after(former === undefined ? patienceMs : freshMs, () => {
+    const timer = clock.after(former === undefined ? timeoutMs : freshMs, () => {
       stop();
-      done(former ?? { ok: false, text: `the lookup of ${name} takes longer than ${patienceMs} ms` });
+      done(former ?? { ok: false, text: `the lookup of ${name} takes longer than ${timeoutMs} ms` });
     });
     waiters.add(answered);
     this.#askNext(clock);

@@ -98,8 +98,8 @@ export class OutboundStream {
     const decoded = decodeFrame(bytes, this.#route, this.#context.limits);
     if (!decoded.ok) return this.#fail(decoded.bad);
     for (const packet of decoded.value) {
-      const stranger = addressingError(packet, { peer, self: this.#self });
-      if (stranger !== undefined) this.#context.notices.warn('misaddressed', peer, stranger);
+      const misaddressed = addressingError(packet, { peer, self: this.#self });
+      if (misaddressed !== undefined) this.#context.notices.warn('misaddressed', peer, misaddressed);
       else this.#context.handlers.receive(peer, packet);
     }
   }

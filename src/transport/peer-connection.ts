@@ -143,7 +143,7 @@ export class PeerConnection {
 
   /**
    * The second connection is made when the peer has accepted the first one. Otherwise a refused node would leave it
-   * without an introduction, which the peer reports as a stranger.
+   * without an introduction, which the peer logs as a warning.
    */
   #opened(streamClass: StreamClass): void {
     if (streamClass === 'control' && this.#hello !== undefined) {

@@ -65,8 +65,8 @@ export class PeerLink {
   /**
    * The peer has just connected to this node, so it is running. Connects at once instead of waiting for the back-off.
    */
-  nudge(): void {
-    if (this.#phase.kind === 'waiting' && this.#isRested) this.#attempt();
+  retryIfDue(): void {
+    if (this.#phase.kind === 'waiting' && this.#isRetryDue) this.#attempt();
   }
 
   /** Reports a refusal by either side, unless it is the same as the last one for this address. */
@@ -96,7 +96,7 @@ export class PeerLink {
   }
 
   /** Limits the rate of attempts, in case the peer closes every connection at once. */
-  get #isRested(): boolean {
+  get #isRetryDue(): boolean {
     return this.#context.clock.now() - this.#dialledAt >= this.#context.timing.redialMin;
   }
 
@@ -196,7 +196,7 @@ export class PeerLink {
     const dialled = this.#dialled;
     // If the peer's process has ended, followers can start an election at once. A new connection attempt finds that
     // out.
-    if (wasUp && this.#isRested) this.#attempt();
+    if (wasUp && this.#isRetryDue) this.#attempt();
     else this.#goOn();
     if (rejection !== undefined) this.report(rejection, dialled);
     if (wasUp || rejection === undefined) this.#context.handlers.linkDown(this.peer.nodeId, this.#member, false);

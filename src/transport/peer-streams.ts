@@ -13,7 +13,7 @@ import type { StreamContext } from './stream-context.ts';
 import { nodeRefusal } from './tls/node-identity.ts';
 import type { Hello, Refused } from './transport.ts';
 
-export interface PeerArrivals {
+export interface PeerStreamsDeps {
   /** The hosts where the cluster knows this node. Empty if it is no member. */
   hostsOf(nodeId: string): readonly string[];
   /** The control stream of a peer was accepted. */
@@ -24,9 +24,9 @@ export interface PeerArrivals {
 
 /** All streams that peers opened to this node. Only the newest stream of each member and class is used. */
 export class PeerStreams {
-  readonly #gate: ConnectionListener;
+  readonly #listener: ConnectionListener;
   readonly #context: StreamContext;
-  readonly #arrivals: PeerArrivals;
+  readonly #arrivals: PeerStreamsDeps;
   readonly #streams = new Set<PeerStream>();
   readonly #current = new Map<MemberId, Map<StreamClass, PeerStream>>();
   /** The bulk connections in use. They come before gRPC streams, which the peer ends itself when it has moved. */
@@ -34,8 +34,8 @@ export class PeerStreams {
   readonly #endCallbacks = new Map<PeerStream, () => void>();
   #isClosed = false;
 
-  constructor(gate: ConnectionListener, context: StreamContext, arrivals: PeerArrivals) {
-    this.#gate = gate;
+  constructor(listener: ConnectionListener, context: StreamContext, arrivals: PeerStreamsDeps) {
+    this.#listener = listener;
     this.#context = context;
     this.#arrivals = arrivals;
   }
@@ -47,7 +47,7 @@ export class PeerStreams {
         streamClasses.map((streamClass) => [streamClass, (call: IncomingCall) => this.#accept(call, streamClass)]),
       ),
     );
-    this.#gate.serveBulk((socket) => this.#acceptBulk(socket));
+    this.#listener.serveBulk((socket) => this.#acceptBulk(socket));
   }
 
   /** The queue for replies to `member`; undefined if it has no such stream. */
@@ -94,10 +94,10 @@ export class PeerStreams {
   #eventsOf(caller: Caller, distrust: PeerStreamEvents['distrust']): PeerStreamEvents {
     return {
       distrust,
-      accepted: (stream) => this.#endCallbacks.set(stream, this.#gate.welcome(caller)),
+      accepted: (stream) => this.#endCallbacks.set(stream, this.#listener.welcome(caller)),
       opened: (stream, hello) => this.#opened(stream, hello),
       refused: (hello, refused) => {
-        this.#gate.recognise(caller);
+        this.#listener.recognise(caller);
         this.#arrivals.refused(hello, refused);
       },
       closed: (stream) => this.#closed(stream),
@@ -113,13 +113,13 @@ export class PeerStreams {
 
   #distrust(caller: Caller, { nodeId }: Hello): Refused | undefined {
     const { tls, insecure } = this.#context.security;
-    const { isEncrypted, certificate, trouble } = this.#gate.proofOf(caller);
+    const { isEncrypted, certificate, certificateError } = this.#listener.proofOf(caller);
     if (tls === undefined || (!isEncrypted && insecure)) return undefined;
     const claim = { nodeId, hosts: this.#arrivals.hostsOf(nodeId) };
     const text = !isEncrypted
       ? 'this node accepts only encrypted connections: set the option tls'
       : certificate === undefined
-        ? `a node needs a certificate of a trusted authority${trouble === undefined ? '' : `: ${trouble}`}`
+        ? `a node needs a certificate of a trusted authority${certificateError === undefined ? '' : `: ${certificateError}`}`
         : nodeRefusal(certificate, claim, tls.nodeNames);
     return text === undefined ? undefined : { code: 'UNAUTHENTICATED', text };
   }

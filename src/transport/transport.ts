@@ -152,7 +152,7 @@ export interface ClientProof {
   /** Whether a client without a certificate or token must be refused. */
   readonly isNeeded: boolean;
   /** Why its certificate is not trusted. */
-  readonly trouble: string | undefined;
+  readonly certificateError: string | undefined;
 }
 
 /** The answer of a node that accepts a client. */

@@ -154,7 +154,7 @@ describe('a turn', () => {
     const asked: unknown[] = [];
     got[0]?.on('revokeRequested', (by) => asked.push(by.actor));
     const by = { actor: 'ann', reason: '' };
-    there.pool.run({ asks: { kind: 'request-revoke', name: 'x', token: undefined, ...by }, undone: '' }, () => {});
+    there.pool.run({ body: { kind: 'request-revoke', name: 'x', token: undefined, ...by }, undone: '' }, () => {});
     const theirs = other.acquire();
     await settle();
     void got[0]?.release();

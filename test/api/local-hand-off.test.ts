@@ -118,7 +118,7 @@ describe('a shared hold that is lost', () => {
       'is released by force',
       'forced',
       ({ there }) =>
-        there.pool.run({ asks: { kind: 'force-release', name: 'x', token: undefined, ...by }, undone: '' }, () => {}),
+        there.pool.run({ body: { kind: 'force-release', name: 'x', token: undefined, ...by }, undone: '' }, () => {}),
     ],
     [
       'is stolen',

@@ -89,7 +89,7 @@ function sentFrom(store: LevelStore): Promise<readonly Value[]> {
       if (kind === 'end') setImmediate(() => sender.receive('b/2', ['done', id]));
     });
     const sender = new SnapshotSender({
-      ...{ store, transport: sent, clock: systemClock, chunkBytes: 4 * 1024, patienceMs: 60_000, level: () => 1 },
+      ...{ store, transport: sent, clock: systemClock, chunkBytes: 4 * 1024, timeoutMs: 60_000, level: () => 1 },
       ended: (_to, delivered) => (delivered ? resolve(sent.bodies) : reject(new Error('the transfer failed'))),
       unreadable: (_to, error) => reject(error),
     });

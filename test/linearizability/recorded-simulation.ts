@@ -207,7 +207,7 @@ export class RecordedSimulation {
     if (seat === undefined || !this.#runs(seat)) return;
     this.#limitAsked = limit;
     const undone = 'the limit was not changed';
-    seat.pool.run({ asks: { kind: 'limit', name: 'lock-2', limit }, undone }, () => {});
+    seat.pool.run({ body: { kind: 'limit', name: 'lock-2', limit }, undone }, () => {});
   }
 
   #inspect(nodeId: string, name: string, isLocal: boolean): void {

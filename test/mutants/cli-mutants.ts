@@ -61,7 +61,7 @@ export const cliMutants: readonly Mutant[] = [
     id: 'cli-terminal-unguarded',
     guard: 'a command that has the terminal is ended before its lock can pass on, too',
     in: 'Watchdog',
-    find: 'new ForeignGroup(order)',
+    find: 'new ForeignGroup(message)',
     plant: "new ForeignGroup({ pid: 0, job: '-' })",
     killer: { tests: ['test/e2e/lock-command-on-terminal.test.ts'] },
   },

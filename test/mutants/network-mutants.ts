@@ -147,8 +147,8 @@ export const networkMutants: readonly Mutant[] = [
     id: 'bulk-foreign-name',
     guard: 'a member cannot append in the name of another',
     in: 'BulkChannel',
-    find: 'if (stranger !== undefined) notices',
-    plant: "if (stranger === '') notices",
+    find: 'if (misaddressed !== undefined) notices',
+    plant: "if (misaddressed === '') notices",
     killer: bulk,
   },
   {

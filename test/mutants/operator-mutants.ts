@@ -138,7 +138,7 @@ export const operatorMutants: readonly Mutant[] = [
     id: 'operator-orders-weigh-nothing',
     guard: 'operator requests with long reasons stay within the message limit of peers',
     in: 'ownNames',
-    find: 'return 1 + orderNames;',
+    find: 'return 1 + adminNameCount;',
     plant: 'return 1;',
     killer: { tests: ['test/node/forwarder.test.ts'] },
   },

@@ -27,7 +27,7 @@ describe('a refusal for an old run', () => {
       removed: () => {},
       wasMember: () => true,
       now: () => 0,
-      patienceMs: 0,
+      graceMs: 0,
     });
     admission.refused('b', { ...oldRun, by });
     return said;

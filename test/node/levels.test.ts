@@ -129,7 +129,7 @@ describe('a request that needs a new level', () => {
       const found: AdminOutcome[] = [];
       gateway.administer(tokens, (outcome) => found.push(outcome));
       cluster.time.until(() => found.length > 0, 20_000, 'an answer');
-      return { outcome: found[0], isConnected: gateway.trouble === undefined };
+      return { outcome: found[0], isConnected: gateway.outage === undefined };
     });
 
     expect(outcomes).toMatchObject([

@@ -199,7 +199,7 @@ describe('a bulk connection', () => {
   });
 
   it('that a firewall swallows does not delay the start', async () => {
-    const [a, b] = [await start('a', { timing: { hello: 60_000, bulkPatience: 0 } }), await start('b')];
+    const [a, b] = [await start('a', { timing: { hello: 60_000, bulkConnectWait: 0 } }), await start('b')];
     const swallows = (connection: ProxiedConnection): void => {
       if (connection.kind === 'bulk') connection.hold('up', 'down');
     };
@@ -214,7 +214,7 @@ describe('a bulk connection', () => {
   });
 
   it('takes over from gRPC without a break or a loss, also if it is faster', async () => {
-    const [a, b] = [await start('a', { timing: { bulkPatience: 0, closeGrace: 15_000 } }), await start('b')];
+    const [a, b] = [await start('a', { timing: { bulkConnectWait: 0, closeGrace: 15_000 } }), await start('b')];
     const late = (connection: ProxiedConnection): void => {
       if (connection.kind === 'bulk') connection.hold('down');
     };
@@ -275,7 +275,7 @@ describe('a bulk connection', () => {
   });
 
   it('that a firewall lets begin and then cuts interrupts the link only once', async () => {
-    const [a, b] = [await start('a', { timing: { bulkRetryMin: 0, bulkPatience: 60_000 } }), await start('b')];
+    const [a, b] = [await start('a', { timing: { bulkRetryMin: 0, bulkConnectWait: 60_000 } }), await start('b')];
     let attempts = 0;
     const proxy = opened(
       new ConnectionProxy(b.port, ({ kind }) => {

@@ -23,7 +23,7 @@ export class SimulatedPair {
     processAt: (address) => [...this.#processes.values()].find((process) => process.address === address),
     isCut: () => false,
     arrivals: () => (this.#isSilent ? [] : [1]),
-    travelled: (packet) => packet,
+    inTransit: (packet) => packet,
     leaving: () => {},
     linked: () => {},
   });

@@ -35,11 +35,11 @@ export type DemoEvent =
 
 /** Three processes, each with a node and workers, and the resources that the workers protect with locks. */
 export class DemoCluster {
-  readonly ledger: CriticalSectionLog = new CriticalSectionLog();
+  readonly sections: CriticalSectionLog = new CriticalSectionLog();
   readonly counters: ReadonlyMap<string, GuardedCounter>;
   readonly #members: Readonly<Record<string, string>>;
   readonly #folder: string;
-  readonly #report: (happening: DemoEvent) => void;
+  readonly #report: (event: DemoEvent) => void;
   readonly #processes: Map<string, NodeProcess> = new Map();
   readonly #ready: Set<string> = new Set();
   #leader: string | undefined;
@@ -54,7 +54,7 @@ export class DemoCluster {
   }
 
   /** Creates a cluster on free loopback ports, with all files in `folder`. Does not start it. */
-  static async in(folder: string, report: (happening: DemoEvent) => void): Promise<DemoCluster> {
+  static async in(folder: string, report: (event: DemoEvent) => void): Promise<DemoCluster> {
     const ports = await freePorts(nodeIds.length);
     const members = Object.fromEntries(nodeIds.map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
     return new DemoCluster(folder, members, report);
@@ -101,12 +101,12 @@ export class DemoCluster {
     this.#ready.delete(node);
     if (this.#leader === node) this.#leader = undefined;
     await process?.kill();
-    this.ledger.died(node, monotonicNow());
+    this.sections.died(node, monotonicNow());
   }
 
   /** Stops all nodes gracefully. Resolves to whether all of them ended without an error. */
-  async stop(patienceMs: number): Promise<boolean> {
-    const ends = await Promise.all([...this.#processes.values()].map((process) => process.stop(patienceMs)));
+  async stop(timeoutMs: number): Promise<boolean> {
+    const ends = await Promise.all([...this.#processes.values()].map((process) => process.stop(timeoutMs)));
     this.#processes.clear();
     return ends.every(Boolean);
   }
@@ -126,10 +126,10 @@ export class DemoCluster {
         this.#follow(node, report.leader, report.term);
         return;
       case 'entered':
-        this.ledger.entered(node, report);
+        this.sections.entered(node, report);
         return;
       case 'left':
-        this.ledger.left(report.token, report.at);
+        this.sections.left(report.token, report.at);
         if (report.lost) this.#report({ kind: 'lost', node, lock: report.lock, token: report.token });
         return;
       case 'read':

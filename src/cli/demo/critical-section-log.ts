@@ -29,31 +29,31 @@ export interface Overlap {
  * Records all critical sections, from the reports of the processes and from the times at which processes were killed.
  */
 export class CriticalSectionLog {
-  readonly #stays: CriticalSectionVisit[] = [];
+  readonly #visits: CriticalSectionVisit[] = [];
   readonly #inside: Map<number, CriticalSectionVisit> = new Map();
   readonly #grants: Map<string, number> = new Map();
 
-  entered(node: string, stay: Entry): void {
-    const { lock, token, at, requestedAt = at } = stay;
+  entered(node: string, visit: Entry): void {
+    const { lock, token, at, requestedAt = at } = visit;
     const entry: CriticalSectionVisit = { node, lock, token, requestedAt, enteredAt: at, leftAt: undefined };
-    this.#stays.push(entry);
+    this.#visits.push(entry);
     this.#inside.set(token, entry);
     this.#grants.set(node, this.grantsOf(node) + 1);
   }
 
   left(token: number, at: number): void {
-    const stay = this.#inside.get(token);
-    if (stay !== undefined) stay.leftAt = at;
+    const visit = this.#inside.get(token);
+    if (visit !== undefined) visit.leftAt = at;
     this.#inside.delete(token);
   }
 
   /** Ends all critical sections of a killed process. */
   died(node: string, at: number): void {
-    for (const [token, stay] of this.#inside) if (stay.node === node) this.left(token, at);
+    for (const [token, visit] of this.#inside) if (visit.node === node) this.left(token, at);
   }
 
   get grants(): number {
-    return this.#stays.length;
+    return this.#visits.length;
   }
 
   /** Number of critical sections on a node. */
@@ -68,7 +68,7 @@ export class CriticalSectionLog {
 
   /** Number of critical sections that started at or after `at`, on all nodes or only on `node`. */
   grantsSince(at: number, node?: string): number {
-    return this.#stays.filter((stay) => stay.enteredAt >= at && (node === undefined || stay.node === node)).length;
+    return this.#visits.filter((visit) => visit.enteredAt >= at && (node === undefined || visit.node === node)).length;
   }
 
   /**
@@ -80,8 +80,8 @@ export class CriticalSectionLog {
   }
 
   overlaps(): readonly Overlap[] {
-    return this.#locks().flatMap((stays) =>
-      successive(stays).flatMap(([one, next]) =>
+    return this.#locks().flatMap((visits) =>
+      successive(visits).flatMap(([one, next]) =>
         (one.leftAt ?? Number.POSITIVE_INFINITY) > next.enteredAt
           ? [{ lock: one.lock, tokens: [one.token, next.token] as const }]
           : [],
@@ -91,8 +91,8 @@ export class CriticalSectionLog {
 
   /** Whether the tokens of each lock rise from holder to holder, and no token was granted twice. */
   get tokensRise(): boolean {
-    const isRising = this.#locks().every((stays) => successive(stays).every(([one, next]) => one.token < next.token));
-    return isRising && new Set(this.#stays.map(({ token }) => token)).size === this.#stays.length;
+    const isRising = this.#locks().every((visits) => successive(visits).every(([one, next]) => one.token < next.token));
+    return isRising && new Set(this.#visits.map(({ token }) => token)).size === this.#visits.length;
   }
 
   /** The longest time between the starts of two successive critical sections, across all locks. */
@@ -101,24 +101,24 @@ export class CriticalSectionLog {
   }
 
   #inOrder(): readonly CriticalSectionVisit[] {
-    return this.#stays.toSorted((one, other) => one.enteredAt - other.enteredAt);
+    return this.#visits.toSorted((one, other) => one.enteredAt - other.enteredAt);
   }
 
   #locks(): readonly (readonly CriticalSectionVisit[])[] {
     const locks = new Map<string, CriticalSectionVisit[]>();
-    for (const stay of this.#inOrder()) {
-      const stays = locks.get(stay.lock);
-      if (stays === undefined) locks.set(stay.lock, [stay]);
-      else stays.push(stay);
+    for (const visit of this.#inOrder()) {
+      const visits = locks.get(visit.lock);
+      if (visits === undefined) locks.set(visit.lock, [visit]);
+      else visits.push(visit);
     }
     return [...locks.values()];
   }
 }
 
 const successive = (
-  stays: readonly CriticalSectionVisit[],
+  visits: readonly CriticalSectionVisit[],
 ): readonly (readonly [CriticalSectionVisit, CriticalSectionVisit])[] =>
-  stays.slice(1).flatMap((next, at) => {
-    const one = stays[at];
+  visits.slice(1).flatMap((next, at) => {
+    const one = visits[at];
     return one === undefined ? [] : [[one, next] as const];
   });

@@ -19,7 +19,7 @@ export interface DemoOptions {
 }
 
 /** Time limit of each stage, such as the start of three processes or an election. */
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 
 /**
  * Starts three processes with workers, kills the leader, and starts it again. Removes all processes and files in every
@@ -34,8 +34,8 @@ export async function runDemo(options: DemoOptions): Promise<DemoSummary> {
     const cluster = await DemoCluster.in(folder, eventPrinter(say));
     try {
       options.watch?.(cluster);
-      const course = await play(cluster, options, say);
-      return summarize(cluster, course);
+      const history = await play(cluster, options, say);
+      return summarize(cluster, history);
     } finally {
       await cluster.abandon();
     }
@@ -47,7 +47,7 @@ export async function runDemo(options: DemoOptions): Promise<DemoSummary> {
 type Print = (text: string) => void;
 
 async function play(cluster: DemoCluster, { runMs, signal }: DemoOptions, say: Print): Promise<DemoHistory> {
-  const { ledger } = cluster;
+  const { sections } = cluster;
   const come = async (what: string, isReached: () => boolean): Promise<void> =>
     await reached(cluster, { what, isReached }, signal);
   say(`starting three processes, each with a node and two workers: ${addresses(cluster)}`);
@@ -60,26 +60,26 @@ async function play(cluster: DemoCluster, { runMs, signal }: DemoOptions, say: P
   if (killed === undefined) return { killed, ...nothingKilled };
   const termBefore = cluster.term;
   say(
-    `${ledger.grants} critical sections so far; killing the leader ${killed}, process ${cluster.pidOf(killed)}, by SIGKILL`,
+    `${sections.grants} critical sections so far; killing the leader ${killed}, process ${cluster.pidOf(killed)}, by SIGKILL`,
   );
   const killedAt = monotonicNow();
   await cluster.kill(killed);
   await come('a new leader', () => cluster.leader !== undefined && cluster.term > termBefore);
   const newLeader = cluster.leader;
-  await come('a grant after the kill', () => ledger.firstRequestedSince(killedAt) !== undefined);
-  const gapMs = (ledger.firstRequestedSince(killedAt) ?? Number.NaN) - killedAt;
+  await come('a grant after the kill', () => sections.firstRequestedSince(killedAt) !== undefined);
+  const gapMs = (sections.firstRequestedSince(killedAt) ?? Number.NaN) - killedAt;
   say(`the first lock requested after the kill was granted ${Math.round(gapMs)} ms after it`);
   await pause(runMs * 0.25, undefined, { signal });
 
   say(`starting ${killed} again on its data; its earlier session ends at once, and what it still held is free`);
   const restartedAt = monotonicNow();
   cluster.start(killed);
-  await come(`${killed} to work again`, () => ledger.grantsSince(restartedAt, killed) > 0);
+  await come(`${killed} to work again`, () => sections.grantsSince(restartedAt, killed) > 0);
   say(`${killed} is back at work`);
   await pause(runMs * 0.45, undefined, { signal });
 
   say('stopping all three');
-  const closedWell = await cluster.stop(patienceMs);
+  const closedWell = await cluster.stop(timeoutMs);
   return { killed, killedAt, restartedAt, newLeader, closedWell };
 }
 
@@ -97,36 +97,36 @@ interface Stage {
 }
 
 async function reached(cluster: DemoCluster, { what, isReached }: Stage, signal: AbortSignal): Promise<void> {
-  const giveUpAt = monotonicNow() + patienceMs;
+  const giveUpAt = monotonicNow() + timeoutMs;
   while (!isReached()) {
     if (cluster.failure !== undefined) throw new CommandFailure(1, cluster.failure);
-    if (monotonicNow() > giveUpAt) throw new CommandFailure(1, `waited ${patienceMs} ms in vain for ${what}`);
+    if (monotonicNow() > giveUpAt) throw new CommandFailure(1, `waited ${timeoutMs} ms in vain for ${what}`);
     await pause(10, undefined, { signal });
   }
 }
 
 /** Returns a function that prints events. Only the first refused write is printed. */
-function eventPrinter(say: Print): (happening: DemoEvent) => void {
+function eventPrinter(say: Print): (event: DemoEvent) => void {
   let refusals = 0;
-  return (happening) => {
-    switch (happening.kind) {
+  return (event) => {
+    switch (event.kind) {
       case 'ready':
-        return say(`${happening.node} has joined`);
+        return say(`${event.node} has joined`);
       case 'leader':
-        return say(`${happening.leader} leads in term ${happening.term}`);
+        return say(`${event.leader} leads in term ${event.term}`);
       case 'lost':
-        return say(`${happening.node} lost ${happening.lock} (token ${happening.token})`);
+        return say(`${event.node} lost ${event.lock} (token ${event.token})`);
       case 'refused':
         refusals += 1;
         if (refusals === 1) {
-          const { node, lock, token, seen } = happening;
+          const { node, lock, token, seen } = event;
           say(`a late write by ${node} to ${lock} with token ${token} was refused: ${seen} has been seen`);
         }
         return;
       case 'trouble':
-        return say(`${happening.node}: ${happening.text}`);
+        return say(`${event.node}: ${event.text}`);
       default:
-        happening satisfies never;
+        event satisfies never;
     }
   };
 }

@@ -55,24 +55,24 @@ export class LiveView {
 
   #draw(): void {
     if (this.#cluster === undefined) return;
-    const picture = `\n${pictureOf(this.#cluster)}\n`;
-    this.#terminal.write(picture);
-    this.#height = picture.split('\n').length - 1;
+    const frame = `\n${frameOf(this.#cluster)}\n`;
+    this.#terminal.write(frame);
+    this.#height = frame.split('\n').length - 1;
   }
 }
 
 /** All lines are shorter than those of the narrowest usual terminal, so that none is wrapped. */
-function pictureOf(cluster: DemoCluster): string {
-  const { ledger, leader, counters } = cluster;
+function frameOf(cluster: DemoCluster): string {
+  const { sections, leader, counters } = cluster;
   const nodes = nodeIds.map((id) => {
     const state = stateOf(cluster, id);
-    return [id, { text: state, style: styles[state] }, String(cluster.pidOf(id) || ''), String(ledger.grantsOf(id))];
+    return [id, { text: state, style: styles[state] }, String(cluster.pidOf(id) || ''), String(sections.grantsOf(id))];
   });
   const locks = [...counters].map(([lock, counter]) => {
-    const holder = ledger.holderOf(lock);
+    const holder = sections.holderOf(lock);
     return [lock, holder ?? '', String(counter.tokenHighest), String(counter.increments)];
   });
-  const head = `${leader === undefined ? 'electing a leader' : `${leader} leads in term ${cluster.term}`}; ${ledger.grants} critical sections`;
+  const head = `${leader === undefined ? 'electing a leader' : `${leader} leads in term ${cluster.term}`}; ${sections.grants} critical sections`;
   const tables = [
     columns(['NODE', 'STATE', 'PROCESS', 'GRANTS'], nodes),
     columns(['LOCK', 'HOLDER', 'TOKEN', 'WRITES'], locks),

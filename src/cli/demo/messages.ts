@@ -44,7 +44,7 @@ export type NodeReport =
   | { readonly kind: 'failed'; readonly text: string };
 
 /** Messages from the demo to a node. */
-export type NodeOrder =
+export type NodeCommand =
   | { readonly kind: 'value'; readonly request: number; readonly value: number }
   | { readonly kind: 'written'; readonly request: number; readonly accepted: boolean }
   /** Finish the critical sections, close the node and exit. */

@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { programFile } from '../own-package.ts';
-import type { DemoNodeSettings, NodeOrder, NodeReport } from './messages.ts';
+import type { DemoNodeSettings, NodeCommand, NodeReport } from './messages.ts';
 
 /** Controls the process of one demo node. */
 export class NodeProcess {
@@ -24,9 +24,9 @@ export class NodeProcess {
     return this.#child.pid ?? 0;
   }
 
-  tell(order: NodeOrder): void {
+  tell(command: NodeCommand): void {
     // The process may have been killed after it sent its request. The answer is dropped then.
-    if (this.#child.connected) this.#child.send(order, () => undefined);
+    if (this.#child.connected) this.#child.send(command, () => undefined);
   }
 
   /** Sends SIGKILL, and resolves when the process has ended. */
@@ -36,11 +36,11 @@ export class NodeProcess {
   }
 
   /**
-   * Asks the process to finish and close, and kills it after `patienceMs`. Resolves to whether it exited with code 0.
+   * Asks the process to finish and close, and kills it after `timeoutMs`. Resolves to whether it exited with code 0.
    */
-  async stop(patienceMs: number): Promise<boolean> {
+  async stop(timeoutMs: number): Promise<boolean> {
     this.tell({ kind: 'stop' });
-    const timer = setTimeout(() => this.#child.kill('SIGKILL'), patienceMs);
+    const timer = setTimeout(() => this.#child.kill('SIGKILL'), timeoutMs);
     await this.#exited;
     clearTimeout(timer);
     return this.#child.exitCode === 0;

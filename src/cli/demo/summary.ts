@@ -41,32 +41,32 @@ export interface DemoHistory {
   readonly closedWell: boolean;
 }
 
-export function summarize(cluster: DemoCluster, course: DemoHistory): DemoSummary {
-  const { ledger } = cluster;
+export function summarize(cluster: DemoCluster, history: DemoHistory): DemoSummary {
+  const { sections } = cluster;
   const counters = [...cluster.counters.values()];
-  const { killed, killedAt, restartedAt, newLeader } = course;
-  const next = killedAt === undefined ? undefined : ledger.firstRequestedSince(killedAt);
+  const { killed, killedAt, restartedAt, newLeader } = history;
+  const next = killedAt === undefined ? undefined : sections.firstRequestedSince(killedAt);
   const found = {
-    grants: ledger.grants,
-    overlaps: ledger.overlaps().length,
+    grants: sections.grants,
+    overlaps: sections.overlaps().length,
     staleRefused: sum(counters.map(({ refused }) => refused)),
-    longestGapMs: Math.round(ledger.longestGapMs()),
-    tokensMonotonic: ledger.tokensRise,
+    longestGapMs: Math.round(sections.longestGapMs()),
+    tokensMonotonic: sections.tokensRise,
     increments: sum(counters.map(({ increments }) => increments)),
     counted: sum(counters.map(({ value }) => value)),
     killedLeader: killed,
     newLeader,
     failoverMs: killedAt === undefined || next === undefined ? undefined : Math.round(next - killedAt),
-    grantsAfterKill: killedAt === undefined ? 0 : ledger.grantsSince(killedAt),
-    grantsAfterRestart: restartedAt === undefined ? 0 : ledger.grantsSince(restartedAt, killed),
+    grantsAfterKill: killedAt === undefined ? 0 : sections.grantsSince(killedAt),
+    grantsAfterRestart: restartedAt === undefined ? 0 : sections.grantsSince(restartedAt, killed),
   };
-  const broken = claims(found, course).flatMap(([holds, otherwise]) => (holds ? [] : [otherwise]));
+  const broken = claims(found, history).flatMap(([holds, otherwise]) => (holds ? [] : [otherwise]));
   return { ok: broken.length === 0, ...found, broken };
 }
 
 type Found = Omit<DemoSummary, 'ok' | 'broken'>;
 
-const claims = (found: Found, course: DemoHistory): readonly (readonly [holds: boolean, otherwise: string])[] => [
+const claims = (found: Found, history: DemoHistory): readonly (readonly [holds: boolean, otherwise: string])[] => [
   [found.grants > 0, 'nobody ever entered a critical section'],
   [found.overlaps === 0, `${found.overlaps} critical sections overlapped`],
   [found.tokensMonotonic, 'a fencing token did not rise'],
@@ -75,7 +75,7 @@ const claims = (found: Found, course: DemoHistory): readonly (readonly [holds: b
   [found.newLeader !== undefined && found.newLeader !== found.killedLeader, 'no other node took over the leadership'],
   [found.grantsAfterKill > 0, 'nothing went on after the kill'],
   [found.grantsAfterRestart > 0, 'the restarted node did not take part again'],
-  [course.closedWell, 'a node did not close in time'],
+  [history.closedWell, 'a node did not close in time'],
 ];
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);

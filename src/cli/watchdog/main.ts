@@ -1,7 +1,7 @@
 import { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { endProcess } from '../process-end.ts';
-import { forwardedSignals, lineOf, orderIn, ordersPipe, reportsPipe } from './protocol.ts';
+import { commandIn, controlPipe, forwardedSignals, lineOf, reportsPipe } from './protocol.ts';
 import { Watchdog } from './watchdog.ts';
 
 // The watchdog is a separate program, because it must outlive the process that started it.
@@ -9,7 +9,7 @@ import { Watchdog } from './watchdog.ts';
 /** Time limit for printing an error. A blocked reader must not keep a failed watchdog running. */
 const lastWordsMs = 1_000;
 
-const orders = new Socket({ fd: ordersPipe, readable: true, writable: false });
+const control = new Socket({ fd: controlPipe, readable: true, writable: false });
 const reports = new Socket({ fd: reportsPipe, readable: false, writable: true });
 const watchdog = new Watchdog(
   (report) => void reports.write(lineOf(report)),
@@ -17,10 +17,10 @@ const watchdog = new Watchdog(
 );
 
 // The parent may end at any time. The end of its commands shows that.
-orders.on('error', () => orders.destroy());
+control.on('error', () => control.destroy());
 reports.on('error', () => reports.destroy());
-orders.once('close', () => watchdog.orphaned());
-createInterface({ input: orders }).on('line', (line) => watchdog.take(orderIn(line)));
+control.once('close', () => watchdog.orphaned());
+createInterface({ input: control }).on('line', (line) => watchdog.take(commandIn(line)));
 
 // Signals to the whole process group also reach the command and the parent. The watchdog ignores them and stays until
 // both have ended.

@@ -62,7 +62,7 @@ export const forwardedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
  * File descriptors of the watchdog. Each direction has its own pipe, so that the parent can read the last report even
  * after a write to an ended watchdog has failed.
  */
-export const ordersPipe = 3;
+export const controlPipe = 3;
 export const reportsPipe = 4;
 
 /** The uptime has a resolution of 10 ms. This margin prevents that rounding from shortening a deadline. */
@@ -92,7 +92,7 @@ const uptimeNow = (): number => uptime() * 1_000;
 export const lineOf = (message: WatchdogCommand | WatchdogReport): string => `${JSON.stringify(message)}\n`;
 
 /** Decodes a command. It is not validated, because both programs are from the same version of this package. */
-export const orderIn = (line: string): WatchdogCommand => JSON.parse(line) as WatchdogCommand;
+export const commandIn = (line: string): WatchdogCommand => JSON.parse(line) as WatchdogCommand;
 
 /** Decodes a report, without validation as well. */
 export const reportIn = (line: string): WatchdogReport => JSON.parse(line) as WatchdogReport;

@@ -20,7 +20,7 @@ const killLeadMs = 25;
  * Maximum interval between two checks of the deadline. A suspend changes only one of the two clocks and triggers no
  * timer.
  */
-const lookEveryMs = 250;
+const pollIntervalMs = 250;
 
 /** Interval for checking whether a group has ended after SIGTERM. There is no event for that. */
 const sweepEveryMs = 20;
@@ -54,29 +54,29 @@ export class Watchdog {
     this.#over = over;
   }
 
-  take(order: WatchdogCommand): void {
-    switch (order.kind) {
+  take(message: WatchdogCommand): void {
+    switch (message.kind) {
       case 'run':
-        this.#run(order);
+        this.#run(message);
         break;
       case 'guard':
-        this.#guard(order);
+        this.#guard(message);
         break;
       case 'exited':
-        this.#exited({ code: order.code, signal: order.signal });
+        this.#exited({ code: message.code, signal: message.signal });
         break;
       case 'extend':
-        this.#deadline = order.deadline;
+        this.#deadline = message.deadline;
         this.#watch();
         break;
       case 'lost':
         this.#end('lost', 0);
         break;
       case 'signal':
-        this.#forward(order.signal);
+        this.#forward(message.signal);
         break;
       default:
-        order satisfies never;
+        message satisfies never;
     }
   }
 
@@ -92,25 +92,25 @@ export class Watchdog {
   }
 
   /** Returns false if the deadline passed before the watchdog was ready, which can happen on a very busy machine. */
-  #begins(order: WatchdogCommand & { kind: 'run' | 'guard' }): boolean {
-    this.#deadline = order.deadline;
-    this.#graceMs = order.graceMs;
-    if (msUntil(order.deadline) > killLeadMs) return true;
+  #begins(message: WatchdogCommand & { kind: 'run' | 'guard' }): boolean {
+    this.#deadline = message.deadline;
+    this.#graceMs = message.graceMs;
+    if (msUntil(message.deadline) > killLeadMs) return true;
     this.#cause = 'deadline';
     this.#conclude(unknownExit);
     return false;
   }
 
-  #guard(order: WatchdogCommand & { kind: 'guard' }): void {
-    if (!this.#begins(order)) return;
-    this.#group = new ForeignGroup(order);
-    this.#report({ kind: 'started', pid: order.pid });
+  #guard(message: WatchdogCommand & { kind: 'guard' }): void {
+    if (!this.#begins(message)) return;
+    this.#group = new ForeignGroup(message);
+    this.#report({ kind: 'started', pid: message.pid });
     this.#watch();
   }
 
-  #run(order: WatchdogCommand & { kind: 'run' }): void {
-    if (!this.#begins(order)) return;
-    this.#group = new ProcessGroup(order, {
+  #run(message: WatchdogCommand & { kind: 'run' }): void {
+    if (!this.#begins(message)) return;
+    this.#group = new ProcessGroup(message, {
       started: (pid) => this.#report({ kind: 'started', pid }),
       failed: (code, text) => {
         this.#report({ kind: 'failed', code, text });
@@ -170,7 +170,7 @@ export class Watchdog {
       this.#conclude(exit);
       return;
     }
-    const nextMs = this.#killAt === undefined ? Math.min(lookEveryMs, leftMs - this.#graceMs) : sweepEveryMs;
+    const nextMs = this.#killAt === undefined ? Math.min(pollIntervalMs, leftMs - this.#graceMs) : sweepEveryMs;
     this.#timer = setTimeout(() => this.#watch(), nextMs);
   }
 

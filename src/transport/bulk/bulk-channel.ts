@@ -220,8 +220,8 @@ export class BulkChannel {
     const decoded = decodeFrame(body, { streamClass, isReply: isOpener }, limits);
     if (!decoded.ok) return this.#fail(decoded.bad);
     for (const packet of decoded.value) {
-      const stranger = addressingError(packet, ends);
-      if (stranger !== undefined) notices.warn('misaddressed', ends.peer, stranger);
+      const misaddressed = addressingError(packet, ends);
+      if (misaddressed !== undefined) notices.warn('misaddressed', ends.peer, misaddressed);
       else handlers.receive(ends.peer, packet);
     }
   }

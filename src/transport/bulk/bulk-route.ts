@@ -25,7 +25,7 @@ export class BulkRoute {
   readonly #events: BulkRouteEvents;
   #connection: OutboundBulk | undefined;
   #retry: Timer | undefined;
-  #patience: Timer | undefined;
+  #connectTimer: Timer | undefined;
 
   constructor(target: ReachedAddress, context: StreamContext, retries: BulkRetries, events: BulkRouteEvents) {
     this.#target = target;
@@ -60,7 +60,7 @@ export class BulkRoute {
   /** Ends the connection at once. No events are reported from here on. */
   close(): void {
     this.#retry?.cancel();
-    this.#patience?.cancel();
+    this.#connectTimer?.cancel();
     this.#connection?.close();
     this.#connection = undefined;
   }
@@ -77,18 +77,18 @@ export class BulkRoute {
   #dial(control: Hello): void {
     const { clock, timing } = this.#context;
     let openedAt: number | undefined;
-    this.#patience = clock.after(timing.bulkPatience, () => this.#events.unavailable());
+    this.#connectTimer = clock.after(timing.bulkConnectWait, () => this.#events.unavailable());
     this.#connection = new OutboundBulk(this.#target, this.#context, {
       greeted: (hello) => otherProcess(hello, control) ?? this.#events.judge(hello),
       opened: () => {
         openedAt = clock.now();
-        this.#patience?.cancel();
+        this.#connectTimer?.cancel();
         this.#events.opened();
       },
       closed: (why) => {
         const now = clock.now();
         this.#connection = undefined;
-        this.#patience?.cancel();
+        this.#connectTimer?.cancel();
         if (openedAt === undefined) {
           this.#retries.failed(control.boot, now);
           return this.#postpone(control, why);

@@ -34,7 +34,7 @@ const headerBytes = 5;
 
 /**
  * A frame that arrives in parts gets at least this much memory, and at most twice what has arrived. The announced length
- * does not count, because strangers can announce anything.
+ * does not count, because an unidentified peer can announce anything.
  */
 const partBytesMin = 1_024;
 

@@ -81,8 +81,8 @@ export class OutboundBulk {
     socket.setNoDelay(true);
     return socket.once('secureConnect', () => {
       const certificate = socket.getPeerX509Certificate();
-      const doubt = certificate === undefined ? 'it has no certificate' : tls.distrust(certificate);
-      if (doubt !== undefined) this.#fail(doubt);
+      const certificateError = certificate === undefined ? 'it has no certificate' : tls.distrust(certificate);
+      if (certificateError !== undefined) this.#fail(certificateError);
       else if (socket.alpnProtocol !== bulkProtocol) this.#fail('the peer does not accept the application protocol');
       else this.#introduce();
     });

@@ -10,10 +10,10 @@ export interface ConnectionProof {
   /** Only if it was issued by a trusted authority, and is valid. */
   readonly certificate: X509Certificate | undefined;
   /** Why the certificate that the other side has shown is not trusted. */
-  readonly trouble: string | undefined;
+  readonly certificateError: string | undefined;
 }
 
-export const unencrypted: ConnectionProof = { isEncrypted: false, certificate: undefined, trouble: undefined };
+export const unencrypted: ConnectionProof = { isEncrypted: false, certificate: undefined, certificateError: undefined };
 
 /** The application protocol of connections that end after the handshake; see `probeTls`. */
 export const probeProtocol = 'holdfast-probe';
@@ -59,6 +59,7 @@ export class TlsAcceptor {
 
 export function proofOf(socket: TLSSocket): ConnectionProof {
   const certificate = socket.getPeerX509Certificate();
-  if (certificate === undefined || socket.authorized) return { isEncrypted: true, certificate, trouble: undefined };
-  return { isEncrypted: true, certificate: undefined, trouble: String(socket.authorizationError) };
+  if (certificate === undefined || socket.authorized)
+    return { isEncrypted: true, certificate, certificateError: undefined };
+  return { isEncrypted: true, certificate: undefined, certificateError: String(socket.authorizationError) };
 }

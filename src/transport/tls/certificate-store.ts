@@ -13,7 +13,7 @@ export interface CertificateSources {
 }
 
 /** How often the files are read again, in milliseconds. */
-const lookMs = 10_000;
+const pollMs = 10_000;
 
 /** A warning is logged once a day from this time on before a certificate expires. */
 const warningMs = 30 * 24 * 3_600_000;
@@ -43,7 +43,7 @@ export class CertificateStore {
   #files: CertificateFiles;
   #onChange: (() => void) | undefined;
   #timer: Timer | undefined;
-  #trouble = '';
+  #lastError = '';
   #warnedAt = Number.NEGATIVE_INFINITY;
   /** Whether the last warning said that the certificate has expired. */
   #wasExpired = false;
@@ -63,11 +63,11 @@ export class CertificateStore {
   /** Reads the files again from time to time, until `close`. `onChange` is called when others are in force. */
   watch({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }, onChange: () => void): void {
     this.#onChange = onChange;
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       await this.reload({ clock, logger });
-      if (this.#onChange !== undefined) this.#timer = clock.after(lookMs, () => void look());
+      if (this.#onChange !== undefined) this.#timer = clock.after(pollMs, () => void poll());
     };
-    this.#timer = clock.after(lookMs, () => void look());
+    this.#timer = clock.after(pollMs, () => void poll());
     this.#warn(clock.wall(), logger);
   }
 
@@ -90,12 +90,12 @@ export class CertificateStore {
         logger.info({ expires: shownDate(this.#current.expiresAt) }, 'other TLS certificates are in force');
         this.#onChange?.();
       }
-      this.#trouble = '';
+      this.#lastError = '';
     } catch (error) {
       const text = messageOf(error);
-      if (text !== this.#trouble)
+      if (text !== this.#lastError)
         logger.error({ reason: text }, 'the TLS files are wrong: the former ones stay in force');
-      this.#trouble = text;
+      this.#lastError = text;
     }
     this.#warn(clock.wall(), logger);
   }

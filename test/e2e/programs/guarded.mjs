@@ -14,7 +14,7 @@ const lease = {
 };
 
 process.send({ kind: 'held', until: heldUntil });
-const guarded = new SupervisedCommand(lease, { graceMs: 300, lookEveryMs: 20, environment: process.env, ...run });
+const guarded = new SupervisedCommand(lease, { graceMs: 300, pollIntervalMs: 20, environment: process.env, ...run });
 process.on('message', (order) => {
   if (order.kind === 'hold') {
     heldUntil = monotonicNow() + order.heldMs;

@@ -69,7 +69,7 @@ export class FleetProcess {
 
   /** Whether its data belong to a former cluster, so that somebody has to empty its disk. */
   get hasFormerData(): boolean {
-    return this.#joining.trouble?.code === 'WRONG_CLUSTER';
+    return this.#joining.outage?.code === 'WRONG_CLUSTER';
   }
 
   /** The node of this process has stopped by itself. */

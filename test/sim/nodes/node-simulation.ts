@@ -278,7 +278,7 @@ export class NodeSimulation {
     };
     cluster.linked = (one, other) => this.check(() => this.oldCopies.linked(one, other));
     cluster.leaving = (from, to, packet) => this.#leaving(from, to, packet);
-    if (this.conditions.network.isEncoded) cluster.travelled = (packet) => throughCodec(packet);
+    if (this.conditions.network.isEncoded) cluster.inTransit = (packet) => throughCodec(packet);
     cluster.observerOf = (nodeId) => {
       const observer = new NodeObserver(this.checker, this.#tableChecker, {
         isOldCopy: (member) => this.oldCopies.has(member),

@@ -66,7 +66,7 @@ export class RegisterWorker {
     const settle = ask(`write ${register}`);
     const guard = { name: claim.hold.name, token };
     const request = { kind: 'write', register, value, expected } as const;
-    pool.run({ asks: { kind: 'guarded', guard, request }, undone: 'not written' }, (outcome) => {
+    pool.run({ body: { kind: 'guarded', guard, request }, undone: 'not written' }, (outcome) => {
       settle();
       this.#simulation.trace(
         connection.name,

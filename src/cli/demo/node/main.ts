@@ -3,26 +3,26 @@ import { LockError } from '../../../errors.ts';
 import { Holdfast } from '../../../holdfast.ts';
 import type { LockHandle } from '../../../locks/index.ts';
 import { monotonicNow } from '../../watchdog/protocol.ts';
-import type { DemoNodeSettings, NodeOrder, NodeReport } from '../messages.ts';
+import type { DemoNodeSettings, NodeCommand, NodeReport } from '../messages.ts';
 
 // One process of the demo: an application with an embedded Holdfast node, whose workers contend for a few locks.
 
 const settings: DemoNodeSettings = JSON.parse(process.argv[2] ?? '{}');
 const stopping = new AbortController();
-const asked = new Map<number, (order: NodeOrder) => void>();
+const asked = new Map<number, (command: NodeCommand) => void>();
 let requests = 0;
 
 const tell = (report: NodeReport): void => {
   if (process.connected) process.send?.(report);
 };
 
-process.on('message', (order: NodeOrder) => {
-  if (order.kind === 'stop') {
+process.on('message', (command: NodeCommand) => {
+  if (command.kind === 'stop') {
     stopping.abort();
     return;
   }
-  asked.get(order.request)?.(order);
-  asked.delete(order.request);
+  asked.get(command.request)?.(command);
+  asked.delete(command.request);
 });
 // The nodes must end if the demo is killed.
 const orphaned = (): never => process.exit(1);
@@ -43,11 +43,11 @@ async function run(): Promise<void> {
   if (listen === undefined) throw new Error(`${nodeId} is not among the members`);
   await using node = await Holdfast.open({ nodeId, listen, members, dataDir, sessionTtl });
   tell({ kind: 'ready' });
-  let told: string | undefined;
+  let lastReported: string | undefined;
   const watch = setInterval(() => {
     const { leader, term } = node.status();
-    if (`${term} ${leader}` === told) return;
-    told = `${term} ${leader}`;
+    if (`${term} ${leader}` === lastReported) return;
+    lastReported = `${term} ${leader}`;
     tell({ kind: 'leader', leader, term });
   }, 20);
   const names = Array.from({ length: workers }, (_, worker) => rotated(locks, worker));
@@ -118,7 +118,7 @@ async function write(lock: string, token: number, value: number): Promise<boolea
   return answer.kind === 'written' && answer.accepted;
 }
 
-function ask(question: (request: number) => NodeReport): Promise<NodeOrder> {
+function ask(question: (request: number) => NodeReport): Promise<NodeCommand> {
   requests += 1;
   const request = requests;
   return new Promise((resolve) => {

@@ -5,7 +5,7 @@ import type { HoldfastClient } from '../provider/index.ts';
 const answerMsMax = 1_000;
 
 /** Why the cluster grants nothing at the moment, and what to do about it. Undefined if it can, or does not answer. */
-export async function clusterTrouble(client: HoldfastClient): Promise<string | undefined> {
+export async function clusterOutage(client: HoldfastClient): Promise<string | undefined> {
   const status = await Promise.race([client.status().catch(() => undefined), pause(answerMsMax)]);
   if (status?.isSealed === true) {
     return 'the cluster is sealed and grants nothing: run "holdfast restore", or "holdfast unseal"';

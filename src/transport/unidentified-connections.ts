@@ -1,34 +1,34 @@
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '../platform/index.ts';
 
-export interface StrangersOptions {
+export interface UnidentifiedConnectionsOptions {
   readonly clock: Clock;
-  /** The most that a stranger may send. gRPC reads whole messages, which may be much larger. */
+  /** The most that such a connection may send. gRPC reads whole messages, which may be much larger. */
   readonly bytesMax: number;
-  /** A stranger was closed, because it has sent more. */
+  /** A connection was closed, because it has sent more. */
   readonly closed: (socket: Socket) => void;
 }
 
-/** How often the received bytes are looked at, in milliseconds. */
-const lookMs = 25;
+/** How often the received bytes are checked, in milliseconds. */
+const pollMs = 25;
 
 /**
  * Connections on which nobody has introduced himself yet. They cannot fill the memory, and make room for others when there
  * are too many connections.
  */
-export class Strangers {
-  readonly #options: StrangersOptions;
+export class UnidentifiedConnections {
+  readonly #options: UnidentifiedConnectionsOptions;
   /** The oldest first. */
   readonly #sockets = new Set<Socket>();
   #timer: Timer | undefined;
 
-  constructor(options: StrangersOptions) {
+  constructor(options: UnidentifiedConnectionsOptions) {
     this.#options = options;
   }
 
   add(socket: Socket): void {
     this.#sockets.add(socket);
-    this.#timer ??= this.#options.clock.after(lookMs, () => this.#look());
+    this.#timer ??= this.#options.clock.after(pollMs, () => this.#poll());
   }
 
   /** The connection has ended, or its other side is known. */
@@ -48,7 +48,7 @@ export class Strangers {
     this.#sockets.clear();
   }
 
-  #look(): void {
+  #poll(): void {
     this.#timer = undefined;
     for (const socket of this.#sockets) {
       if (socket.bytesRead <= this.#options.bytesMax) continue;
@@ -56,6 +56,6 @@ export class Strangers {
       socket.destroy();
       this.#options.closed(socket);
     }
-    if (this.#sockets.size > 0) this.#timer = this.#options.clock.after(lookMs, () => this.#look());
+    if (this.#sockets.size > 0) this.#timer = this.#options.clock.after(pollMs, () => this.#poll());
   }
 }
