@@ -11,17 +11,17 @@ export async function sleepUntil(atMs: number): Promise<void> {
   if (leftMs > 0) await pause(leftMs);
 }
 
-/** The first answer of `look` that is neither undefined nor false; an error after `patienceMs`. */
+/** The first answer of `check` that is neither undefined nor false; an error after `timeoutMs`. */
 export async function until<T>(
   what: string,
-  look: () => T | undefined | false | Promise<T | undefined | false>,
-  patienceMs = 30_000,
+  check: () => T | undefined | false | Promise<T | undefined | false>,
+  timeoutMs = 30_000,
 ): Promise<T> {
-  const giveUpAt = nowMs() + patienceMs;
+  const giveUpAt = nowMs() + timeoutMs;
   for (;;) {
-    const found = await look();
+    const found = await check();
     if (found !== undefined && found !== false) return found;
-    if (nowMs() > giveUpAt) throw new Error(`waited ${patienceMs} ms in vain for ${what}`);
+    if (nowMs() > giveUpAt) throw new Error(`waited ${timeoutMs} ms in vain for ${what}`);
     await pause(5);
   }
 }

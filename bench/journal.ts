@@ -6,13 +6,13 @@ import type { BenchSettings } from './settings.ts';
 
 /** One line of a file of results. */
 export type JournalLine =
-  | ({ readonly line: 'run' } & Circumstances)
+  | ({ readonly line: 'run' } & RunEnvironment)
   | ({ readonly line: 'sample'; readonly load1m: number } & Sample)
   | ({ readonly line: 'figure' } & Figure)
   | { readonly line: 'skipped'; readonly subject: string; readonly reason: string };
 
 /** Under which circumstances a run was made. */
-export interface Circumstances {
+export interface RunEnvironment {
   readonly startedAt: string;
   readonly subjects: readonly string[];
   readonly settings: BenchSettings;
@@ -25,7 +25,7 @@ export interface Circumstances {
   readonly load1m: number;
 }
 
-export const circumstances = (subjects: readonly string[], settings: BenchSettings): Circumstances => ({
+export const runEnvironment = (subjects: readonly string[], settings: BenchSettings): RunEnvironment => ({
   startedAt: new Date().toISOString(),
   subjects,
   settings,

@@ -3,8 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { againstTable } from './against.ts';
 import { alternate } from './alternation/run.ts';
+import { comparisonTable } from './comparison-table.ts';
 import type { Figures } from './figures.ts';
 import { Journal } from './journal.ts';
 import { peersOf } from './peers.ts';
@@ -13,7 +13,7 @@ import { figuresTable, ratiosTable } from './report.ts';
 import { Revision } from './revisions/worktree.ts';
 import { runRounds } from './run.ts';
 import { type BenchSettings, defaultSettings } from './settings.ts';
-import type { Place } from './subjects/arena.ts';
+import type { Place } from './subjects/deployment.ts';
 import { features } from './subjects/feature.ts';
 import { holdfast } from './subjects/holdfast.ts';
 import type { Subject } from './subjects/subject.ts';
@@ -150,7 +150,7 @@ const namesOf = (subjects: readonly Subject[]): readonly string[] => subjects.ma
 async function measureAll(folder: string, subjects: readonly Subject[]): Promise<void> {
   const figures = await measure(folder, subjects);
   const [ours] = namesOf(subjects);
-  if (values.peers && ours !== undefined) console.log(`\n${againstTable(figures, ours, subjects)}`);
+  if (values.peers && ours !== undefined) console.log(`\n${comparisonTable(figures, ours, subjects)}`);
 }
 
 async function compare(folder: string, name: string): Promise<void> {

@@ -1,9 +1,9 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Figures } from './figures.ts';
-import { circumstances, type Journal, load1m } from './journal.ts';
+import { type Journal, load1m, runEnvironment } from './journal.ts';
 import type { BenchSettings } from './settings.ts';
-import type { Arena } from './subjects/arena.ts';
+import type { Deployment } from './subjects/deployment.ts';
 import type { Subject } from './subjects/subject.ts';
 import { warmUp } from './warm-up.ts';
 import type { Workload } from './workloads/round.ts';
@@ -27,7 +27,7 @@ export interface RunOutcome {
 
 interface Contender {
   readonly subject: Subject;
-  readonly arena: Arena;
+  readonly deployment: Deployment;
 }
 
 /**
@@ -38,7 +38,7 @@ export async function runRounds(run: Run): Promise<RunOutcome> {
   const { journal, settings, subjects } = run;
   const figures = new Figures((sample) => journal.write({ line: 'sample', load1m: load1m(), ...sample }));
   const names = subjects.map(({ name }) => name);
-  journal.write({ line: 'run', ...circumstances(names, settings) });
+  journal.write({ line: 'run', ...runEnvironment(names, settings) });
   const contenders: Contender[] = [];
   try {
     for (const subject of subjects) await enter(run, subject, contenders);
@@ -46,7 +46,7 @@ export async function runRounds(run: Run): Promise<RunOutcome> {
   } catch (failure) {
     return { figures, failure };
   } finally {
-    for (const { arena } of contenders) await arena.close();
+    for (const { deployment } of contenders) await deployment.close();
     for (const figure of figures.all(names)) journal.write({ line: 'figure', ...figure });
   }
   return { figures, failure: undefined };
@@ -59,10 +59,10 @@ async function enter(run: Run, subject: Subject, contenders: Contender[]): Promi
     const reason = subject.missing?.();
     if (reason !== undefined) throw new Error(reason);
     run.say(`starting ${subject.name}`);
-    const arena = await subject.start(place);
-    contenders.push({ subject, arena });
+    const deployment = await subject.start(place);
+    contenders.push({ subject, deployment });
     run.say(`warming up ${subject.name}`);
-    await warmUp(arena, run.settings.warmPairs);
+    await warmUp(deployment, run.settings.warmPairs);
   });
 }
 
@@ -84,9 +84,11 @@ async function runRound(
 ): Promise<void> {
   const { workloads, settings, folder, say } = run;
   for (const workload of workloads) {
-    for (const { subject, arena } of rotated(contenders, round)) {
+    for (const { subject, deployment } of rotated(contenders, round)) {
       say(`round ${round + 1} of ${settings.rounds}: ${workload.name}, ${subject.name} (load ${load1m()})`);
-      await unlessOther(run, subject, () => workload.run({ subject, arena, settings, figures, round, folder, say }));
+      await unlessOther(run, subject, () =>
+        workload.run({ subject, deployment, settings, figures, round, folder, say }),
+      );
     }
   }
 }

@@ -7,7 +7,7 @@ const programs = [
   ...['test/chaos/main', 'test/chaos/scenario', 'test/chaos/child/main'],
   ...[
     'bench/main',
-    'bench/station/main',
+    'bench/load-generator/main',
     'bench/guard/main',
     'bench/micro/main',
     'bench/chart/main',

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Held, LockPort } from '../station/port.ts';
+import type { Held, LockClient } from '../load-generator/lock-client.ts';
 import type { Etcd3, Etcd3Package } from './etcd3-package.ts';
 import { packageAt } from './package-at.ts';
 import type { EtcdSettings } from './settings.ts';
@@ -8,7 +8,7 @@ import type { EtcdSettings } from './settings.ts';
 const retryMs = 5;
 
 /** One lease for the whole process, or with the package's lock one for each acquire. */
-export async function openEtcd(settings: EtcdSettings): Promise<LockPort> {
+export async function openEtcd(settings: EtcdSettings): Promise<LockClient> {
   const { Etcd3, EtcdLockFailedError } = packageAt<Etcd3Package>(settings.packages, 'etcd3');
   const client = new Etcd3({ hosts: `http://127.0.0.1:${settings.port}` });
   const ttlS = settings.ttlMs / 1_000;
@@ -24,7 +24,7 @@ export async function openEtcd(settings: EtcdSettings): Promise<LockPort> {
   };
 }
 
-type Acquire = LockPort['acquire'];
+type Acquire = LockClient['acquire'];
 
 /** `lock(name).acquire()`: grants a lease, then a transaction; a release revokes the lease. */
 function packageLock(client: Etcd3, ttlS: number, Taken: Etcd3Package['EtcdLockFailedError']): Acquire {

@@ -36,7 +36,7 @@ interface EtcdPut {
 
 interface EtcdRange {
   prefix(prefix: string): EtcdRange;
-  sort(by: 'Create', order: 'Ascend' | 'Descend'): EtcdRange;
+  sort(by: 'Create', command: 'Ascend' | 'Descend'): EtcdRange;
   limit(count: number): EtcdRange;
   maxCreateRevision(revision: string): EtcdRange;
   exec(): Promise<{ readonly kvs: readonly EtcdKey[]; readonly header: { readonly revision: string } }>;

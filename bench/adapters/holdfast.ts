@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { HoldfastClient } from 'holdfast';
-import type { LockPort } from '../station/port.ts';
+import type { LockClient } from '../load-generator/lock-client.ts';
 import type { HoldfastClientSettings, HoldfastNodeSettings } from './settings.ts';
 
 /** The library of whichever revision stands at `root`: comparing two is why it is not imported by name. */
@@ -10,7 +10,7 @@ async function libraryAt(root: string): Promise<typeof import('holdfast')> {
 }
 
 /** An embedded node with the default options: every write synced, gRPC on loopback. */
-export async function openHoldfastNode(settings: HoldfastNodeSettings): Promise<LockPort> {
+export async function openHoldfastNode(settings: HoldfastNodeSettings): Promise<LockClient> {
   const { root, nodeId, members, dataDir, limits, options } = settings;
   const { Holdfast } = await libraryAt(root);
   const node = await Holdfast.open({ nodeId, members, listen: members[nodeId], dataDir, limits, ...options });
@@ -26,7 +26,7 @@ export async function openHoldfastNode(settings: HoldfastNodeSettings): Promise<
 }
 
 /** Clients over the network, following the leader wherever it is. */
-export async function openHoldfastClient(settings: HoldfastClientSettings): Promise<LockPort> {
+export async function openHoldfastClient(settings: HoldfastClientSettings): Promise<LockClient> {
   const { root, endpoints, sessionTtlMs, sessions, options } = settings;
   const { Holdfast } = await libraryAt(root);
   const connect = (): Promise<HoldfastClient> => Holdfast.connect({ endpoints, sessionTtl: sessionTtlMs, ...options });

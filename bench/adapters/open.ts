@@ -1,4 +1,4 @@
-import type { LockPort } from '../station/port.ts';
+import type { LockClient } from '../load-generator/lock-client.ts';
 import { openEtcd } from './etcd.ts';
 import { openHoldfastClient, openHoldfastNode } from './holdfast.ts';
 import { openPostgres } from './postgres.ts';
@@ -7,7 +7,7 @@ import type { AdapterSettings } from './settings.ts';
 import { openZooKeeper } from './zookeeper.ts';
 
 /** Opens whichever service the settings name. */
-export async function openPort(settings: AdapterSettings): Promise<LockPort> {
+export async function openClient(settings: AdapterSettings): Promise<LockClient> {
   switch (settings.kind) {
     case 'holdfast-node':
       return await openHoldfastNode(settings);

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { LockPort } from '../station/port.ts';
+import type { LockClient } from '../load-generator/lock-client.ts';
 import { packageAt } from './package-at.ts';
 import type { PostgresSettings } from './settings.ts';
 
@@ -25,11 +25,11 @@ interface PostgresConnection {
   release(): void;
 }
 
-/** Of one station: a session lock belongs to its connection, so every holder and every waiter needs one. */
+/** Of one load generator: a session lock belongs to its connection, so every holder and every waiter needs one. */
 const connectionsMax = 300;
 
 /** Session-level advisory locks, as prepared statements; the key is a hash of the name. */
-export async function openPostgres({ packages, port, user }: PostgresSettings): Promise<LockPort> {
+export async function openPostgres({ packages, port, user }: PostgresSettings): Promise<LockClient> {
   const { Pool } = packageAt<PostgresPackage>(packages, 'pg');
   const pool = new Pool({ host: '127.0.0.1', port, user, database: 'postgres', max: connectionsMax });
   pool.on('error', () => undefined);

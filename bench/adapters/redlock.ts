@@ -1,4 +1,4 @@
-import type { LockPort } from '../station/port.ts';
+import type { LockClient } from '../load-generator/lock-client.ts';
 import { packageAt } from './package-at.ts';
 import type { RedlockSettings } from './settings.ts';
 
@@ -25,7 +25,7 @@ type RedlockPackage = new (
 const retry = { retryCount: -1, retryDelay: 5, retryJitter: 5 } as const;
 
 /** One lock over all servers; a majority of them decides. */
-export async function openRedlock({ packages, ports, ttlMs }: RedlockSettings): Promise<LockPort> {
+export async function openRedlock({ packages, ports, ttlMs }: RedlockSettings): Promise<LockClient> {
   const Redis = packageAt<RedisPackage>(packages, 'ioredis');
   const Redlock = packageAt<RedlockPackage>(packages, 'redlock');
   // The package waits for an answer of every server: one that is gone must say no at once, not when it is back.

@@ -1,6 +1,6 @@
 import type { ConnectOptions, HoldfastOptions } from 'holdfast';
 
-/** What a station opens. */
+/** What a load generator opens. */
 export type AdapterSettings =
   | HoldfastNodeSettings
   | HoldfastClientSettings

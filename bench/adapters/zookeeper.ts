@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import type { LockPort } from '../station/port.ts';
+import type { LockClient } from '../load-generator/lock-client.ts';
 import { packageAt } from './package-at.ts';
 import type { ZooKeeperSettings } from './settings.ts';
 
@@ -27,9 +27,9 @@ interface ZooKeeperClient {
 
 /**
  * The standard recipe: a sequential ephemeral node of one's own, the lowest one holds, the others each watch the one
- * before them. Uncontended, an acquire is a create and a look at the children, a release one removal.
+ * before them. Uncontended, an acquire is a create and a read of the children, a release one removal.
  */
-export async function openZooKeeper({ packages, port, ttlMs }: ZooKeeperSettings): Promise<LockPort> {
+export async function openZooKeeper({ packages, port, ttlMs }: ZooKeeperSettings): Promise<LockClient> {
   const zookeeper = packageAt<ZooKeeperPackage>(packages, 'node-zookeeper-client');
   const client = zookeeper.createClient(`127.0.0.1:${port}`, { sessionTimeout: ttlMs });
   const connected = new Promise<void>((resolve) => client.once('connected', resolve));

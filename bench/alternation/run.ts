@@ -1,10 +1,10 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nowMs } from '../clock.ts';
-import type { Station } from '../processes/station.ts';
+import type { AlternationReport, Commands } from '../load-generator/messages.ts';
+import type { LoadProcess } from '../processes/load-process.ts';
 import type { BenchSettings } from '../settings.ts';
-import type { AlternationReport, Orders } from '../station/messages.ts';
-import type { Arena, Place } from '../subjects/arena.ts';
+import type { Deployment, Place } from '../subjects/deployment.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { figureText, textTable } from '../text-table.ts';
 import { warmUp } from '../warm-up.ts';
@@ -25,14 +25,14 @@ export interface Alternation {
 }
 
 interface Side {
-  readonly arena: Arena;
-  readonly serves: Orders['alternate']['serves'];
+  readonly deployment: Deployment;
+  readonly serves: Commands['alternate']['serves'];
 }
 
 interface Point {
   readonly name: string;
-  readonly naming: Orders['load']['naming'];
-  readonly workersOf: (arena: Arena) => Promise<ReadonlyMap<Station, number>>;
+  readonly naming: Commands['load']['naming'];
+  readonly workersOf: (deployment: Deployment) => Promise<ReadonlyMap<LoadProcess, number>>;
   readonly figures: Readonly<Record<string, SlotFigure>>;
 }
 
@@ -46,9 +46,9 @@ export async function alternate(alternation: Alternation): Promise<string> {
       say(`starting and warming up ${subject.name}`);
       const place = join(folder, subject.name);
       await mkdir(place, { recursive: true });
-      const arena = await subject.start(place);
-      sides.push({ arena, serves: subjects.length === 1 ? 'both' : at === 0 ? 'on' : 'off' });
-      await warmUp(arena, settings.warmPairs);
+      const deployment = await subject.start(place);
+      sides.push({ deployment, serves: subjects.length === 1 ? 'both' : at === 0 ? 'on' : 'off' });
+      await warmUp(deployment, settings.warmPairs);
     }
     for (const point of pointsOf(alternation)) {
       say(`measuring ${point.name}`);
@@ -57,7 +57,7 @@ export async function alternate(alternation: Alternation): Promise<string> {
         rows.push(row(`${point.name}: ${name}`, slots, figure));
     }
   } finally {
-    for (const { arena } of sides) await arena.close();
+    for (const { deployment } of sides) await deployment.close();
   }
   return textTable(['', 'on', 'off', 'on / off', 'standard error'], rows);
 }
@@ -72,14 +72,15 @@ function pointsOf({ loads, places, settings }: Alternation): readonly Point[] {
     places.map((place) => ({
       name: `${place} x ${width}`,
       naming: 'distinct' as const,
-      workersOf: async (arena: Arena) => new Map([[await arena.at(place), width]]),
+      workersOf: async (deployment: Deployment) => new Map([[await deployment.at(place), width]]),
       figures: { 'pair p50 [ms]': pairMedian, 'pairs in 100 ms': grantsPerSlot, 'CPU/pair [us]': cpuPerPair },
     })),
   );
-  const contended = settings.crowds.map((crowd) => ({
-    name: `${crowd} waiters`,
+  const contended = settings.crowds.map((waiters) => ({
+    name: `${waiters} waiters`,
     naming: 'shared' as const,
-    workersOf: async ({ three }: Arena) => new Map(three.map((each, at) => [each, share(crowd, three.length, at)])),
+    workersOf: async ({ three }: Deployment) =>
+      new Map(three.map((each, at) => [each, share(waiters, three.length, at)])),
     figures: { 'hand-offs in 100 ms': grantsPerSlot, 'CPU/hand-off [us]': cpuPerPair },
   }));
   return [...(loads.includes('pairs') ? pairs : []), ...(loads.includes('contended') ? contended : [])];
@@ -90,22 +91,22 @@ async function measure(
   sides: readonly Side[],
   { warmMs, windowMs }: BenchSettings,
 ): Promise<readonly SlotReport[]> {
-  const loads = await Promise.all(sides.map(async (side) => ({ ...side, workers: await workersOf(side.arena) })));
+  const loads = await Promise.all(sides.map(async (side) => ({ ...side, workers: await workersOf(side.deployment) })));
   const fromMs = nowMs() + warmMs;
   const window = { fromMs, untilMs: fromMs + windowMs, naming, name: `alternate/${name}` };
   const reports = await Promise.all(
-    loads.flatMap(({ arena, serves, workers }) =>
-      arena.stations.map((station) =>
-        station.ask('alternate', { ...window, serves, workers: workers.get(station) ?? 0 }),
+    loads.flatMap(({ deployment, serves, workers }) =>
+      deployment.generators.map((generator) =>
+        generator.ask('alternate', { ...window, serves, workers: workers.get(generator) ?? 0 }),
       ),
     ),
   );
-  checkTroubles(reports);
+  checkFailures(reports);
   return reports.flatMap(({ slots }) => slots);
 }
 
-function checkTroubles(reports: readonly AlternationReport[]): void {
-  const found = reports.find(({ trouble }) => trouble !== undefined);
+function checkFailures(reports: readonly AlternationReport[]): void {
+  const found = reports.find(({ firstFailure }) => firstFailure !== undefined);
   if (found !== undefined)
-    throw new Error(`${found.troubles} requests of a process failed; the first: ${found.trouble}`);
+    throw new Error(`${found.failures} requests of a process failed; the first: ${found.firstFailure}`);
 }

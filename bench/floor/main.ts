@@ -40,13 +40,13 @@ const commit = (write: SyncedWrite, followers: readonly Follower[]): Promise<voi
   new Promise((resolve) => {
     let safe = 0;
     let isOwnSafe = false;
-    const look = (): void => {
+    const check = (): void => {
       if (isOwnSafe && safe === 1) resolve();
     };
     for (const follower of followers) {
       follower.onAnswer = () => {
         safe += 1;
-        look();
+        check();
       };
       follower.send();
     }

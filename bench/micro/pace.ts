@@ -5,7 +5,7 @@ export function turnsPerSecond(windowMs: number, turn: () => void): number {
   return turns / seconds;
 }
 
-/** Turns between two looks at the clock. */
+/** Turns between two reads of the clock. */
 const chunk = 16;
 
 function runFor(ms: number, turn: () => void): { readonly turns: number; readonly seconds: number } {

@@ -15,7 +15,7 @@ export const costOf = (pids: readonly number[], folder: string): Cost => ({
   flushes: flushesOf(folder),
 });
 
-/** What came to be between two looks. */
+/** The cost between two samples. */
 export const costBetween = (before: Cost, after: Cost): Cost => ({
   cpuUs: difference(before.cpuUs, after.cpuUs),
   flushes: difference(before.flushes, after.flushes),

@@ -21,7 +21,7 @@ export type GuardReport =
   | { readonly kind: 'started'; readonly pid: number }
   | { readonly kind: 'failed'; readonly text: string };
 
-const stopPatienceMs = 10_000;
+const stopTimeoutMs = 10_000;
 
 /** A server process, under a guard that takes it along when the bench ends. */
 export class Server {
@@ -76,7 +76,7 @@ export class Server {
   async #end(signal: NodeJS.Signals): Promise<void> {
     if (!this.isAlive) return;
     const gone = once(this.#guard, 'exit');
-    const timer = setTimeout(() => this.#guard.disconnect(), stopPatienceMs);
+    const timer = setTimeout(() => this.#guard.disconnect(), stopTimeoutMs);
     if (this.#pid === 0) this.#guard.disconnect();
     else process.kill(this.#pid, signal);
     await gone;

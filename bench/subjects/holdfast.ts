@@ -1,5 +1,5 @@
 import type { Feature } from './feature.ts';
-import { HoldfastArena } from './holdfast-arena.ts';
+import { HoldfastDeployment } from './holdfast-deployment.ts';
 import type { Subject } from './subject.ts';
 
 /** Three processes, each with an embedded node of the revision built at `root`, and one with a remote client. */
@@ -8,6 +8,6 @@ export const holdfast = (name: string, root: string, feature?: Feature): Subject
   root,
   isReplicated: true,
   places: ['leader', 'follower', 'remote'],
-  start: (folder) => HoldfastArena.start(root, folder, { feature }),
-  startWith: (folder, choice) => HoldfastArena.start(root, folder, { ...choice, feature }),
+  start: (folder) => HoldfastDeployment.start(root, folder, { feature }),
+  startWith: (folder, choice) => HoldfastDeployment.start(root, folder, { ...choice, feature }),
 });

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import type { AdapterSettings } from '../adapters/settings.ts';
 import { nowMs, until } from '../clock.ts';
 import { freePorts } from '../processes/free-ports.ts';
+import { LoadProcess } from '../processes/load-process.ts';
 import { Server, type ServerCommand } from '../processes/server.ts';
-import { Station } from '../processes/station.ts';
-import { type Arena, holderTtlMs, type Place } from './arena.ts';
+import { type Deployment, holderTtlMs, type Place } from './deployment.ts';
 import type { Subject } from './subject.ts';
 
 /** Of clients that nobody kills: the default of Holdfast. */
@@ -39,66 +39,67 @@ export const peerSubject = (peer: Peer): Subject => ({
   places: peer.places,
   widthMax: peer.widthMax,
   missing: () => peer.missing(),
-  start: (folder) => PeerArena.start(peer, folder),
+  start: (folder) => PeerDeployment.start(peer, folder),
 });
 
-class PeerArena implements Arena {
+class PeerDeployment implements Deployment {
   readonly #peer: Peer;
   readonly #clientPorts: readonly number[];
   readonly #servers: Server[] = [];
-  readonly #stations: Station[] = [];
-  readonly #holders: Station[] = [];
+  readonly #generators: LoadProcess[] = [];
+  readonly #holders: LoadProcess[] = [];
 
   private constructor(peer: Peer, clientPorts: readonly number[]) {
     this.#peer = peer;
     this.#clientPorts = clientPorts;
   }
 
-  static async start(peer: Peer, folder: string): Promise<PeerArena> {
+  static async start(peer: Peer, folder: string): Promise<PeerDeployment> {
     const all = await freePorts(peer.servers * peer.portsEach);
     const ports = Array.from({ length: peer.servers }, (_, at) =>
       all.slice(at * peer.portsEach, (at + 1) * peer.portsEach),
     );
     const folders = ports.map((_, at) => join(folder, `${at}`));
     for (const each of folders) await mkdir(each, { recursive: true });
-    const arena = new PeerArena(
+    const deployment = new PeerDeployment(
       peer,
       ports.map(([first = 0]) => first),
     );
     try {
-      for (const command of await peer.commands(folders, ports)) arena.#servers.push(new Server(command));
-      await Promise.all(arena.#servers.map((server, at) => server.listening(arena.#portOf(at))));
-      for (let at = 0; at < clients; at += 1) arena.#stations.push(arena.#client(`${peer.name} client ${at}`, at));
-      await Promise.all(arena.#stations.map((station) => station.ready()));
+      for (const command of await peer.commands(folders, ports)) deployment.#servers.push(new Server(command));
+      await Promise.all(deployment.#servers.map((server, at) => server.listening(deployment.#portOf(at))));
+      for (let at = 0; at < clients; at += 1)
+        deployment.#generators.push(deployment.#client(`${peer.name} client ${at}`, at));
+      await Promise.all(deployment.#generators.map((generator) => generator.ready()));
     } catch (error) {
-      await arena.close();
+      await deployment.close();
       throw error;
     }
-    return arena;
+    return deployment;
   }
 
-  get stations(): readonly Station[] {
-    return this.#stations.filter(({ isAlive }) => isAlive);
+  get generators(): readonly LoadProcess[] {
+    return this.#generators.filter(({ isAlive }) => isAlive);
   }
 
-  get three(): readonly Station[] {
-    return this.#stations;
+  get three(): readonly LoadProcess[] {
+    return this.#generators;
   }
 
   get pids(): readonly number[] {
-    return [...this.#servers.map(({ pid }) => pid), ...this.#stations.map(({ pid }) => pid)];
+    return [...this.#servers.map(({ pid }) => pid), ...this.#generators.map(({ pid }) => pid)];
   }
 
-  async at(place: Place): Promise<Station> {
+  async at(place: Place): Promise<LoadProcess> {
     const leader = await this.#leader();
-    const found = this.#stations[place === 'leader' ? leader : (leader + 1) % clients];
+    const found = this.#generators[place === 'leader' ? leader : (leader + 1) % clients];
     if (found === undefined) throw new Error(`${this.#peer.name} has no ${place}`);
     return found;
   }
 
-  async holder(): Promise<Station> {
+  async holder(): Promise<LoadProcess> {
     const leader = await this.#leader();
-    const holder = new Station('holder', this.#adapter(leader, holderTtlMs));
+    const holder = new LoadProcess('holder', this.#adapter(leader, holderTtlMs));
     this.#holders.push(holder);
     await holder.ready();
     return holder;
@@ -110,25 +111,25 @@ class PeerArena implements Arena {
     const killedAt = nowMs();
     await this.#servers[leader]?.kill();
     // Its own client may go on only by luck; whoever asks elsewhere is what is measured.
-    await this.#stations[leader]?.kill();
+    await this.#generators[leader]?.kill();
     return killedAt;
   }
 
-  async mend(): Promise<void> {
+  async restartKilled(): Promise<void> {
     for (const [at, server] of [...this.#servers.entries()]) {
       if (server.isAlive) continue;
       const again = new Server(server.command);
       this.#servers[at] = again;
       await again.listening(this.#portOf(at));
     }
-    for (const [at, station] of [...this.#stations.entries()]) {
-      if (!station.isAlive) this.#stations[at] = this.#client(station.name, at);
+    for (const [at, generator] of [...this.#generators.entries()]) {
+      if (!generator.isAlive) this.#generators[at] = this.#client(generator.name, at);
     }
-    await Promise.all(this.#stations.map((station) => station.ready()));
+    await Promise.all(this.#generators.map((generator) => generator.ready()));
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#holders, ...this.#stations].map((station) => station.kill()));
+    await Promise.all([...this.#holders, ...this.#generators].map((generator) => generator.kill()));
     await Promise.all(this.#servers.map((server) => server.stop()));
   }
 
@@ -136,14 +137,14 @@ class PeerArena implements Arena {
   #leader(): Promise<number> {
     return until(`${this.#peer.name} to have a leader`, async () => {
       // A client that has just lost its server fails for a while, by a breaker of its own.
-      const views = await Promise.allSettled(this.#stations.map((station) => station.ask('status', {})));
+      const views = await Promise.allSettled(this.#generators.map((generator) => generator.ask('status', {})));
       const found = views.findIndex((view) => view.status === 'fulfilled' && view.value.isLeader);
       return found >= 0 && { found };
     }).then(({ found }) => found);
   }
 
-  #client(name: string, at: number): Station {
-    return new Station(name, this.#adapter(at, ttlMs));
+  #client(name: string, at: number): LoadProcess {
+    return new LoadProcess(name, this.#adapter(at, ttlMs));
   }
 
   #adapter(at: number, ttl: number): AdapterSettings {

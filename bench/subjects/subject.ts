@@ -1,5 +1,5 @@
-import type { Arena, Place } from './arena.ts';
-import type { HoldfastArena, HoldfastChoice } from './holdfast-arena.ts';
+import type { Deployment, Place } from './deployment.ts';
+import type { HoldfastChoice, HoldfastDeployment } from './holdfast-deployment.ts';
 
 /** A lock service that is measured. */
 export interface Subject {
@@ -13,9 +13,9 @@ export interface Subject {
   /** Why it cannot be started here, and what to install; absent, or undefined, if it can. */
   missing?(): string | undefined;
   /** Starts it on loopback with everything it writes below `folder`. Rejects with the reason if it cannot be. */
-  start(folder: string): Promise<Arena>;
+  start(folder: string): Promise<Deployment>;
   /** Of Holdfast: where it is built. */
   readonly root?: string | undefined;
   /** Of Holdfast: a cluster with other options than the default ones. */
-  startWith?(folder: string, choice: HoldfastChoice): Promise<HoldfastArena>;
+  startWith?(folder: string, choice: HoldfastChoice): Promise<HoldfastDeployment>;
 }

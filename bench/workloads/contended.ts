@@ -8,7 +8,7 @@ export const contended: Workload = {
   name: 'contended',
   about: 'one lock, 16 and 64 waiters spread over three processes: hand-offs, fairness, longest wait',
   run: async (round) => {
-    for (const crowd of round.settings.crowds) await measure(round, crowd, 'contended');
+    for (const waiters of round.settings.crowds) await measure(round, waiters, 'contended');
   },
 };
 
@@ -17,20 +17,20 @@ export const handOff: Workload = {
   name: 'hand-off',
   about: 'the same, and the waiters of one process hand the lock to each other, if the service can do that',
   run: async (round) => {
-    for (const crowd of round.settings.crowds) await measure(round, crowd, 'hand-off');
+    for (const waiters of round.settings.crowds) await measure(round, waiters, 'hand-off');
   },
 };
 
-async function measure(round: Round, crowd: number, workload: 'contended' | 'hand-off'): Promise<void> {
-  const { three } = round.arena;
-  const workers = new Map(three.map((station, at) => [station, share(crowd, three.length, at)]));
+async function measure(round: Round, waiters: number, workload: 'contended' | 'hand-off'): Promise<void> {
+  const { three } = round.deployment;
+  const workers = new Map(three.map((generator, at) => [generator, share(waiters, three.length, at)]));
   const load = { workers, naming: 'shared', name: `bench/${workload}`, isLocal: workload === 'hand-off' } as const;
   const { reports, seconds } = await runLoad(round, load);
   const grants = reports.flatMap((report) => report.grants);
   const metric = (figure: string, unit: string, better: Metric['better']): Metric => ({
     ...{
       workload,
-      point: `${crowd} waiters${workload === 'hand-off' ? ', local hand-off' : ''}`,
+      point: `${waiters} waiters${workload === 'hand-off' ? ', local hand-off' : ''}`,
       figure,
       unit,
       better,

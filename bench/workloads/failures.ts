@@ -1,14 +1,14 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { nowMs, until } from '../clock.ts';
 import type { Metric } from '../figures.ts';
-import type { Station } from '../processes/station.ts';
-import type { Arena } from '../subjects/arena.ts';
-import { HoldfastArena } from '../subjects/holdfast-arena.ts';
+import type { LoadProcess } from '../processes/load-process.ts';
+import type { Deployment } from '../subjects/deployment.ts';
+import { HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
 import { share } from './contended.ts';
 import { note, type Round, type Workload } from './round.ts';
 
 /** Enough for a load that a kill interrupts, and no more than survivors of two cores can carry. */
-const watchersPerStation = 8;
+const watchersPerGenerator = 8;
 
 /** How long a load runs before the kill, so that it has settled. */
 const settledMs = 500;
@@ -32,9 +32,9 @@ export const holder: Workload = {
   name: 'holder',
   about: 'SIGKILL of a process that holds a lock, with a session time of 2 s, until a waiter has it',
   run: async (round) => {
-    const { arena } = round;
+    const { deployment } = round;
     const name = `bench/holder/${round.round}`;
-    const [victim, waiter] = await Promise.all([arena.holder(), arena.at('follower')]);
+    const [victim, waiter] = await Promise.all([deployment.holder(), deployment.at('follower')]);
     await victim.ask('take', { name });
     const taken = waiter.ask('take', { name });
     // The waiter stands in the queue, and the holder's session has been heard a few times.
@@ -52,48 +52,48 @@ export const restart: Workload = {
   name: 'restart',
   about: 'SIGKILL of a node that holds a lock, started again at once, until a waiter has the lock',
   run: async (round) => {
-    const { arena } = round;
+    const { deployment } = round;
     // Other services have no node in the process of a holder.
-    if (!(arena instanceof HoldfastArena)) return;
+    if (!(deployment instanceof HoldfastDeployment)) return;
     const name = `bench/restart/${round.round}`;
-    const [victim, waiter] = await Promise.all([arena.at('follower'), arena.at('leader')]);
+    const [victim, waiter] = await Promise.all([deployment.at('follower'), deployment.at('leader')]);
     await victim.ask('take', { name });
     const taken = waiter.ask('take', { name });
     await pause(500);
     await victim.kill();
     const startedAt = nowMs();
-    const readyAt = await arena.startNode(victim.name).ready();
+    const readyAt = await deployment.startNode(victim.name).ready();
     const { grantedAtMs } = await taken;
     await waiter.ask('drop', { name });
-    await arena.caughtUp(victim.name);
+    await deployment.caughtUp(victim.name);
     note(round, metric('restart', 'start -> node is up'), readyAt - startedAt);
     note(round, metric('restart', 'start -> waiter has it'), grantedAtMs - startedAt);
   },
 };
 
 async function killLeader(round: Round): Promise<void> {
-  const { arena } = round;
-  for (const station of arena.three) {
-    await station.ask('watch', { workers: watchersPerStation, name: `bench/watch/${station.name}` });
+  const { deployment } = round;
+  for (const generator of deployment.three) {
+    await generator.ask('watch', { workers: watchersPerGenerator, name: `bench/watch/${generator.name}` });
   }
   const startedAt = nowMs();
-  await Promise.all(arena.three.map((station) => firstSince(station, startedAt)));
+  await Promise.all(deployment.three.map((generator) => firstSince(generator, startedAt)));
   // At any phase of the heartbeat, under a load that has settled.
   await pause(settledMs * (1 + Math.random()));
-  const killedAt = await arena.killLeader();
-  if (killedAt === undefined) return await mended(arena, arena.three);
-  const survivors = arena.three.filter(({ isAlive }) => isAlive);
-  const grantedAt = await Promise.any(survivors.map((station) => firstSince(station, killedAt)));
+  const killedAt = await deployment.killLeader();
+  if (killedAt === undefined) return await recover(deployment, deployment.three);
+  const survivors = deployment.three.filter(({ isAlive }) => isAlive);
+  const grantedAt = await Promise.any(survivors.map((generator) => firstSince(generator, killedAt)));
   const gapMs = grantedAt - killedAt;
   note(round, metric('failover', 'kill -> next acquire'), gapMs);
   round.say(`${round.subject.name}: leader killed, next acquire after ${Math.round(gapMs)} ms`);
-  await mended(arena, survivors);
+  await recover(deployment, survivors);
 }
 
-async function mended(arena: Arena, survivors: readonly Station[]): Promise<void> {
-  await Promise.all(survivors.map((station) => station.ask('unwatch', {})));
-  await arena.mend();
+async function recover(deployment: Deployment, survivors: readonly LoadProcess[]): Promise<void> {
+  await Promise.all(survivors.map((generator) => generator.ask('unwatch', {})));
+  await deployment.restartKilled();
 }
 
-const firstSince = (station: Station, atMs: number): Promise<number> =>
-  until(`a grant at ${station.name}`, async () => (await station.ask('since', { atMs })).grantedAtMs);
+const firstSince = (generator: LoadProcess, atMs: number): Promise<number> =>
+  until(`a grant at ${generator.name}`, async () => (await generator.ask('since', { atMs })).grantedAtMs);

@@ -3,15 +3,15 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { nowMs } from '../clock.ts';
 import type { Metric } from '../figures.ts';
 import { bytesBelow, foldersIn } from '../processes/disk.ts';
-import type { Station } from '../processes/station.ts';
-import type { HoldfastArena } from '../subjects/holdfast-arena.ts';
+import type { LoadProcess } from '../processes/load-process.ts';
+import type { HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
 import { runLoad } from './load.ts';
 import { note, type Round, type Workload } from './round.ts';
 
 /** What the cluster allows one session. */
 const holdsPerSession = 10_000;
 
-/** Gathered by one order, so that each has its own patience. */
+/** Gathered by one command, so that each has its own timeout. */
 const gatheredAtOnce = 20_000;
 
 /** A short log, so that memory shows the table and a node that was away needs a snapshot. */
@@ -24,19 +24,19 @@ export const held: Workload = {
   run: async (round) => {
     const { subject, settings, folder } = round;
     const remoteSessions = Math.ceil(settings.locks / holdsPerSession);
-    const arena = await subject.startWith?.(join(folder, `${subject.name}-held-${round.round}`), {
+    const deployment = await subject.startWith?.(join(folder, `${subject.name}-held-${round.round}`), {
       limits,
       remoteSessions,
     });
-    if (arena === undefined) return;
+    if (deployment === undefined) return;
     try {
-      await measurePairs(round, arena, 'with none held');
-      await measureMemory(round, arena);
-      await measurePairs(round, arena, 'with all held');
-      await measureRestart(round, arena);
-      await measureCatchUp(round, arena);
+      await measurePairs(round, deployment, 'with none held');
+      await measureMemory(round, deployment);
+      await measurePairs(round, deployment, 'with all held');
+      await measureRestart(round, deployment);
+      await measureCatchUp(round, deployment);
     } finally {
-      await arena.close();
+      await deployment.close();
     }
   },
 };
@@ -48,10 +48,10 @@ const metricOf =
   });
 
 /** Does one pair cost more because others are held? */
-async function measurePairs(round: Round, arena: HoldfastArena, when: string): Promise<void> {
-  const workers = new Map([[await arena.leader(), 1]]);
+async function measurePairs(round: Round, deployment: HoldfastDeployment, when: string): Promise<void> {
+  const workers = new Map([[await deployment.leader(), 1]]);
   const { reports, loopDelayMs } = await runLoad(
-    { ...round, arena },
+    { ...round, deployment },
     { workers, naming: 'distinct', name: 'bench/beside' },
   );
   const metric = metricOf(round);
@@ -59,11 +59,11 @@ async function measurePairs(round: Round, arena: HoldfastArena, when: string): P
   note(round, metric(`loop delay p99 ${when}`, 'ms'), loopDelayMs);
 }
 
-async function measureMemory(round: Round, arena: HoldfastArena): Promise<void> {
+async function measureMemory(round: Round, deployment: HoldfastDeployment): Promise<void> {
   const { locks } = round.settings;
   const metric = metricOf(round);
-  const before = await memoryOf(arena.three);
-  const remote = await arena.at('remote');
+  const before = await memoryOf(deployment.three);
+  const remote = await deployment.at('remote');
   let seconds = 0;
   for (let from = 0; from < locks; from += gatheredAtOnce) {
     const count = Math.min(gatheredAtOnce, locks - from);
@@ -71,7 +71,7 @@ async function measureMemory(round: Round, arena: HoldfastArena): Promise<void> 
   }
   // The last checkpoint and what it leaves behind.
   await pause(2_000);
-  const after = await memoryOf(arena.three);
+  const after = await memoryOf(deployment.three);
   const perLock = (part: 'usedBytes' | 'residentBytes'): number =>
     Math.max(...after.map((memory, at) => memory[part] - (before[at]?.[part] ?? 0))) / locks;
   note(round, metric('memory used/lock, worst node', 'B'), perLock('usedBytes'));
@@ -79,24 +79,24 @@ async function measureMemory(round: Round, arena: HoldfastArena): Promise<void> 
   note(round, metric('acquired', '/s', 'higher'), locks / seconds);
 }
 
-const memoryOf = (nodes: readonly Station[]): Promise<readonly { usedBytes: number; residentBytes: number }[]> =>
+const memoryOf = (nodes: readonly LoadProcess[]): Promise<readonly { usedBytes: number; residentBytes: number }[]> =>
   Promise.all(nodes.map((node) => node.ask('memory', {})));
 
-async function measureRestart(round: Round, arena: HoldfastArena): Promise<void> {
-  const victim = await arena.at('follower');
+async function measureRestart(round: Round, deployment: HoldfastDeployment): Promise<void> {
+  const victim = await deployment.at('follower');
   await victim.kill();
   const startedAt = nowMs();
-  const readyAt = await arena.startNode(victim.name).ready();
-  await arena.caughtUp(victim.name, await committed(arena));
+  const readyAt = await deployment.startNode(victim.name).ready();
+  await deployment.caughtUp(victim.name, await committed(deployment));
   note(round, metricOf(round)('SIGKILL, start -> node is up', 'ms'), readyAt - startedAt);
 }
 
-async function measureCatchUp(round: Round, arena: HoldfastArena): Promise<void> {
+async function measureCatchUp(round: Round, deployment: HoldfastDeployment): Promise<void> {
   const metric = metricOf(round);
-  const { name, ...victim } = await away(round, arena);
+  const { name, ...victim } = await away(round, deployment);
   const startedAt = nowMs();
-  await arena.startNode(name).ready();
-  await arena.caughtUp(name, await committed(arena));
+  await deployment.startNode(name).ready();
+  await deployment.caughtUp(name, await committed(deployment));
   const seconds = (nowMs() - startedAt) / 1_000;
   const tables = await tablesIn(victim.dataDir);
   if (tables.every((table) => victim.tables.includes(table))) throw new Error('the node caught up without a snapshot');
@@ -109,23 +109,23 @@ async function measureCatchUp(round: Round, arena: HoldfastArena): Promise<void>
 /** Kills a follower and lets the log run past what it has. */
 async function away(
   round: Round,
-  arena: HoldfastArena,
+  deployment: HoldfastDeployment,
 ): Promise<{ readonly name: string; readonly dataDir: string; readonly tables: readonly string[] }> {
-  const victim = await arena.at('follower');
-  const dataDir = arena.dataDirOf(victim.name);
+  const victim = await deployment.at('follower');
+  const dataDir = deployment.dataDirOf(victim.name);
   await victim.kill();
   const tables = await tablesIn(dataDir);
-  const leader = await arena.leader();
-  const until = (await committed(arena)) + 4 * (limits.checkpointEntries + limits.keptEntries);
-  while ((await committed(arena)) < until) {
+  const leader = await deployment.leader();
+  const until = (await committed(deployment)) + 4 * (limits.checkpointEntries + limits.keptEntries);
+  while ((await committed(deployment)) < until) {
     const workers = new Map([[leader, 1]]);
-    await runLoad({ ...round, arena: arena.living }, { workers, naming: 'distinct', name: 'bench/past' });
+    await runLoad({ ...round, deployment: deployment.living }, { workers, naming: 'distinct', name: 'bench/past' });
   }
   return { name: victim.name, dataDir, tables };
 }
 
-const committed = async (arena: HoldfastArena): Promise<number> =>
-  (await (await arena.leader()).ask('status', {})).commitIndex ?? 0;
+const committed = async (deployment: HoldfastDeployment): Promise<number> =>
+  (await (await deployment.leader()).ask('status', {})).commitIndex ?? 0;
 
 const tablesIn = async (dataDir: string): Promise<readonly string[]> =>
   (await foldersIn(dataDir)).filter((name) => name.startsWith('table-'));

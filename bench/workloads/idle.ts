@@ -11,9 +11,9 @@ export const idle: Workload = {
   name: 'idle',
   about: 'processor time and log growth of a cluster with three sessions that nobody uses',
   run: async (round) => {
-    const { arena, settings, subject, folder } = round;
+    const { deployment, settings, subject, folder } = round;
     if (subject.startWith === undefined) return;
-    const pids = arena.three.map(({ pid }) => pid);
+    const pids = deployment.three.map(({ pid }) => pid);
     const seconds = (settings.windowMs * windowsIdle) / 1_000;
     const [before, logBefore] = [costOf(pids, folder), await committed(round)];
     await pause(seconds * 1_000);
@@ -26,7 +26,7 @@ export const idle: Workload = {
   },
 };
 
-const committed = async ({ arena }: Round): Promise<number> => {
-  const leader = await arena.at('leader');
+const committed = async ({ deployment }: Round): Promise<number> => {
+  const leader = await deployment.at('leader');
   return (await leader.ask('status', {})).commitIndex ?? 0;
 };

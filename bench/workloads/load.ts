@@ -1,45 +1,45 @@
 import { nowMs, sleepUntil } from '../clock.ts';
+import type { Commands, LoadReport, Window } from '../load-generator/messages.ts';
 import { type Cost, costBetween, costOf } from '../processes/cost.ts';
-import type { Station } from '../processes/station.ts';
-import type { LoadReport, Orders, Window } from '../station/messages.ts';
+import type { LoadProcess } from '../processes/load-process.ts';
 import type { Round } from './round.ts';
 
-/** Workers at some stations. */
+/** Workers at some load generators. */
 export interface Load {
-  readonly workers: ReadonlyMap<Station, number>;
-  readonly naming: Orders['load']['naming'];
+  readonly workers: ReadonlyMap<LoadProcess, number>;
+  readonly naming: Commands['load']['naming'];
   readonly name: string;
-  readonly isLocal?: Orders['load']['isLocal'];
+  readonly isLocal?: Commands['load']['isLocal'];
 }
 
 /** What a load came to. */
 export interface LoadOutcome {
   readonly seconds: number;
-  /** Of the stations with workers. */
+  /** Of the load generators with workers. */
   readonly reports: readonly LoadReport[];
-  /** The slowest event loop of all stations. */
+  /** The slowest event loop of all load generators. */
   readonly loopDelayMs: number;
   /** All processes together; `flushes` are those of the whole disk. */
   readonly cost: Cost;
 }
 
 /** More failures than this part of all requests, and the figures would be about something else. */
-const troublePartMax = 0.01;
+const failureRatioMax = 0.01;
 
 /** Runs a load over one window, with the cost of everything that takes part. */
 export async function runLoad(round: Round, load: Load): Promise<LoadOutcome> {
-  const { arena, folder } = round;
+  const { deployment, folder } = round;
   const window = windowOf(round);
-  const { stations } = arena;
+  const { generators } = deployment;
   const asked = Promise.all(
-    stations.map((station) =>
-      station.ask('load', { ...window, ...load, workers: load.workers.get(station) ?? 0, name: load.name }),
+    generators.map((generator) =>
+      generator.ask('load', { ...window, ...load, workers: load.workers.get(generator) ?? 0, name: load.name }),
     ),
   );
-  const cost = costDuring(window, () => costOf(arena.pids, folder));
+  const cost = costDuring(window, () => costOf(deployment.pids, folder));
   const [reports, spent] = await Promise.all([asked, cost]);
   const working = reports.filter(({ grants }) => grants.length > 0);
-  checkTroubles(working);
+  checkFailures(working);
   return {
     seconds: (window.untilMs - window.fromMs) / 1_000,
     reports: working,
@@ -48,23 +48,23 @@ export async function runLoad(round: Round, load: Load): Promise<LoadOutcome> {
   };
 }
 
-/** The window of a load that is ordered now. */
+/** The window of a load that starts now. */
 export function windowOf({ settings }: Round): Window {
   const fromMs = nowMs() + settings.warmMs;
   return { fromMs, untilMs: fromMs + settings.windowMs };
 }
 
-async function costDuring({ fromMs, untilMs }: Window, look: () => Cost): Promise<Cost> {
+async function costDuring({ fromMs, untilMs }: Window, readCost: () => Cost): Promise<Cost> {
   await sleepUntil(fromMs);
-  const before = look();
+  const before = readCost();
   await sleepUntil(untilMs);
-  return costBetween(before, look());
+  return costBetween(before, readCost());
 }
 
-function checkTroubles(reports: readonly LoadReport[]): void {
-  const troubles = reports.reduce((sum, report) => sum + report.troubles, 0);
+function checkFailures(reports: readonly LoadReport[]): void {
+  const failures = reports.reduce((sum, report) => sum + report.failures, 0);
   const pairs = reports.reduce((sum, report) => sum + report.pairs, 0);
-  if (troubles <= pairs * troublePartMax) return;
-  const first = reports.find(({ trouble }) => trouble !== undefined)?.trouble;
-  throw new Error(`${troubles} requests failed while ${pairs} pairs were done; the first: ${first}`);
+  if (failures <= pairs * failureRatioMax) return;
+  const first = reports.find(({ firstFailure }) => firstFailure !== undefined)?.firstFailure;
+  throw new Error(`${failures} requests failed while ${pairs} pairs were done; the first: ${first}`);
 }

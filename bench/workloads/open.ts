@@ -20,7 +20,7 @@ export const open: Workload = {
 
 /** Pairs/s at the leader, many at once. */
 export async function capacityOf(round: Round): Promise<number> {
-  const leader = await round.arena.at('leader');
+  const leader = await round.deployment.at('leader');
   const workers = new Map([[leader, capacityWidth]]);
   const { reports, seconds } = await runLoad(round, { workers, naming: 'distinct', name: 'bench/capacity' });
   const pairs = reports.reduce((sum, report) => sum + report.pairs, 0);
@@ -29,13 +29,13 @@ export async function capacityOf(round: Round): Promise<number> {
 }
 
 async function measure(round: Round, part: number, ratePerS: number): Promise<void> {
-  const leader = await round.arena.at('leader');
+  const leader = await round.deployment.at('leader');
   const window = windowOf(round);
-  const { pair, late, due, dropped, troubles, trouble } = await leader.ask('open', {
+  const { pair, late, due, dropped, failures, firstFailure } = await leader.ask('open', {
     ...window,
     ...{ ratePerS, name: 'bench/open' },
   });
-  if (troubles > 0) throw new Error(`${troubles} of ${due} requests failed; the first: ${trouble}`);
+  if (failures > 0) throw new Error(`${failures} of ${due} requests failed; the first: ${firstFailure}`);
   const metric = (figure: string, unit: string): Metric => ({
     ...{ workload: 'open', point: `leader at ${part * 100} %`, figure, unit, better: 'lower' },
   });

@@ -1,6 +1,6 @@
 import type { Metric } from '../figures.ts';
-import type { LoadReport } from '../station/messages.ts';
-import type { Place } from '../subjects/arena.ts';
+import type { LoadReport } from '../load-generator/messages.ts';
+import type { Place } from '../subjects/deployment.ts';
 import { type LoadOutcome, runLoad } from './load.ts';
 import { note, type Round, type Workload } from './round.ts';
 
@@ -37,8 +37,8 @@ async function measure(round: Round, place: Place, width: number): Promise<void>
 
 /** The same names in every round: what a service keeps of a name that it saw must not grow from round to round. */
 async function load(round: Round, place: Place, width: number): Promise<LoadOutcome> {
-  const station = await round.arena.at(place);
-  return await runLoad(round, { workers: new Map([[station, width]]), naming: 'distinct', name: `bench/${place}` });
+  const generator = await round.deployment.at(place);
+  return await runLoad(round, { workers: new Map([[generator, width]]), naming: 'distinct', name: `bench/${place}` });
 }
 
 const metricAt =

@@ -1,6 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Place } from '../subjects/arena.ts';
+import type { Place } from '../subjects/deployment.ts';
 import { textTable } from '../text-table.ts';
 import { runLoad } from './load.ts';
 import type { Round, Workload } from './round.ts';
@@ -25,18 +25,18 @@ export const profile: Workload = {
 };
 
 async function profileAt(round: Round, place: Place, width: number): Promise<void> {
-  const { arena, subject, say } = round;
-  const station = await arena.at(place);
-  const workers = new Map([[station, width]]);
-  const leader = await arena.at('leader');
+  const { deployment, subject, say } = round;
+  const generator = await deployment.at(place);
+  const workers = new Map([[generator, width]]);
+  const leader = await deployment.at('leader');
   // Warm: what is compiled by then stays so.
   await runLoad(round, { workers, naming: 'distinct', name: 'bench/profile' });
-  await Promise.all(arena.three.map((each) => each.ask('profile', {})));
+  await Promise.all(deployment.three.map((each) => each.ask('profile', {})));
   await runLoad(round, { workers, naming: 'distinct', name: 'bench/profile' });
   const folder = join(subject.root ?? '.', '.bench/profiles');
   await mkdir(folder, { recursive: true });
-  for (const each of arena.three) {
-    const roles = [each === leader ? 'leader' : 'follower', ...(each === station ? ['with the load'] : [])].join(' ');
+  for (const each of deployment.three) {
+    const roles = [each === leader ? 'leader' : 'follower', ...(each === generator ? ['with the load'] : [])].join(' ');
     const path = join(folder, `${place}-x${width}-${each.name}-${roles.replaceAll(' ', '-')}.cpuprofile`);
     const { hotSpots } = await each.ask('profiled', { path });
     const rows = hotSpots.slice(0, hotSpotsShown).map(({ where, part }) => [where, `${(part * 100).toFixed(1)} %`]);

@@ -1,12 +1,12 @@
 import type { Figures, Metric } from '../figures.ts';
 import type { BenchSettings } from '../settings.ts';
-import type { Arena } from '../subjects/arena.ts';
+import type { Deployment } from '../subjects/deployment.ts';
 import type { Subject } from '../subjects/subject.ts';
 
 /** One subject in one round: what a workload works on, and where its figures go. */
 export interface Round {
   readonly subject: Subject;
-  readonly arena: Arena;
+  readonly deployment: Deployment;
   readonly settings: BenchSettings;
   readonly figures: Figures;
   readonly round: number;

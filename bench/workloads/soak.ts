@@ -10,7 +10,7 @@ import { note, type Round, type Workload } from './round.ts';
 const intervalMs = 10_000;
 
 /** What one interval of a soak shows. */
-interface Look {
+interface SoakSample {
   readonly p50: number;
   readonly p99: number;
   /** Of the node with the most. */
@@ -26,24 +26,24 @@ export const soak: Workload = {
     const { subject, settings, folder } = round;
     if (round.round > 0 || subject.startWith === undefined) return;
     const ratePerS = (await capacityOf(round)) / 2;
-    const looks: Look[] = [];
+    const samples: SoakSample[] = [];
     const endsAt = nowMs() + settings.minutes * 60_000;
     while (nowMs() < endsAt) {
-      const look = await lookAt(round, ratePerS, folder);
-      looks.push(look);
-      round.say(lineOf(looks.length, look));
+      const sample = await takeSample(round, ratePerS, folder);
+      samples.push(sample);
+      round.say(lineOf(samples.length, sample));
     }
-    tell(round, looks);
+    tell(round, samples);
   },
 };
 
-async function lookAt({ arena }: Round, ratePerS: number, folder: string): Promise<Look> {
-  const leader = await arena.at('leader');
+async function takeSample({ deployment }: Round, ratePerS: number, folder: string): Promise<SoakSample> {
+  const leader = await deployment.at('leader');
   const fromMs = nowMs() + 50;
   const window = { fromMs, untilMs: fromMs + intervalMs };
-  const { pair, troubles, trouble } = await leader.ask('open', { ...window, ratePerS, name: 'bench/soak' });
-  if (troubles > 0) throw new Error(`${troubles} requests of the soak failed; the first: ${trouble}`);
-  const memories = await Promise.all(arena.three.map((node) => node.ask('memory', {})));
+  const { pair, failures, firstFailure } = await leader.ask('open', { ...window, ratePerS, name: 'bench/soak' });
+  if (failures > 0) throw new Error(`${failures} requests of the soak failed; the first: ${firstFailure}`);
+  const memories = await Promise.all(deployment.three.map((node) => node.ask('memory', {})));
   return {
     p50: pair.p50,
     p99: pair.p99,
@@ -52,19 +52,19 @@ async function lookAt({ arena }: Round, ratePerS: number, folder: string): Promi
   };
 }
 
-const lineOf = (at: number, { p50, p99, usedBytes, diskBytes }: Look): string =>
+const lineOf = (at: number, { p50, p99, usedBytes, diskBytes }: SoakSample): string =>
   `soak ${((at * intervalMs) / 60_000).toFixed(1)} min: pair p50 ${figureText(p50)} ms, p99 ${figureText(p99)} ms, ` +
   `memory ${figureText(usedBytes / 1e6)} MB, disk ${figureText(diskBytes / 1e6)} MB`;
 
 /** The last third over the first: the beginning of a process is no growth. */
-function tell(round: Round, looks: readonly Look[]): void {
+function tell(round: Round, samples: readonly SoakSample[]): void {
   const metric = (figure: string, unit = ''): Metric => ({
     ...{ workload: 'soak', point: 'last third / first third', figure, unit, better: 'lower' },
   });
-  note(round, metric('pair p50'), growth(looks.map(({ p50 }) => p50)));
-  note(round, metric('pair p99'), growth(looks.map(({ p99 }) => p99)));
-  note(round, metric('memory'), growth(looks.map(({ usedBytes }) => usedBytes)));
-  note(round, metric('disk'), growth(looks.map(({ diskBytes }) => diskBytes)));
+  note(round, metric('pair p50'), growth(samples.map(({ p50 }) => p50)));
+  note(round, metric('pair p99'), growth(samples.map(({ p99 }) => p99)));
+  note(round, metric('memory'), growth(samples.map(({ usedBytes }) => usedBytes)));
+  note(round, metric('disk'), growth(samples.map(({ diskBytes }) => diskBytes)));
   const largest = { ...metric('disk of all nodes', 'MB'), point: 'largest' };
-  note(round, largest, Math.max(...looks.map(({ diskBytes }) => diskBytes)) / 1e6);
+  note(round, largest, Math.max(...samples.map(({ diskBytes }) => diskBytes)) / 1e6);
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { againstTable } from '../../bench/against.ts';
+import { comparisonTable } from '../../bench/comparison-table.ts';
 import { Figures, type Sample } from '../../bench/figures.ts';
 import { figuresTable, ratiosTable } from '../../bench/report.ts';
 import type { Subject } from '../../bench/subjects/subject.ts';
@@ -91,7 +91,7 @@ describe('ours against others', () => {
   it('is held against the best that is replicated, whichever that is in this figure', () => {
     const figures = figuresOf({ ours: [300, 330], slow: [50, 50], fast: [100, 110], alone: [1_000, 1_100] });
 
-    const text = againstTable(figures, 'ours', [other('slow', true), other('fast', true), other('alone', false)]);
+    const text = comparisonTable(figures, 'ours', [other('slow', true), other('fast', true), other('alone', false)]);
 
     expect(text).toContain('3.00 (3.00..3.00) fast');
     expect(text).toContain('0.300 (0.300..0.300) alone');
@@ -102,6 +102,6 @@ describe('ours against others', () => {
     figures.add({ ...sample('ours', 0, 20), point: 'remote x 1' });
     figures.add({ ...sample('theirs', 0, 10), point: 'follower x 1' });
 
-    expect(againstTable(figures, 'ours', [other('theirs', true)])).toMatch(/remote x 1: pairs\/s +2.00 .* theirs/);
+    expect(comparisonTable(figures, 'ours', [other('theirs', true)])).toMatch(/remote x 1: pairs\/s +2.00 .* theirs/);
   });
 });

@@ -71,7 +71,7 @@ describe('growth', () => {
   });
 });
 
-describe('a crowd', () => {
+describe('a number of waiters', () => {
   it('is spread evenly, and nobody is lost', () => {
     expect([0, 1, 2].map((at) => share(16, 3, at))).toEqual([6, 5, 5]);
   });

@@ -1,24 +1,24 @@
-import type { Station } from '../processes/station.ts';
+import type { LoadProcess } from '../processes/load-process.ts';
 
 /** From where load comes: a process beside the leader, one beside another server, one beside none. */
 export type Place = 'leader' | 'follower' | 'remote';
 
 /** A lock service that runs, with the processes that use it. */
-export interface Arena {
+export interface Deployment {
   /** All places that load can come from. */
-  readonly stations: readonly Station[];
+  readonly generators: readonly LoadProcess[];
   /** The three processes over which contenders are spread. */
-  readonly three: readonly Station[];
+  readonly three: readonly LoadProcess[];
   /** All processes of the service and of its users, but for their children. */
   readonly pids: readonly number[];
-  /** The station at a place as of now. */
-  at(place: Place): Promise<Station>;
+  /** The load generator at a place as of now. */
+  at(place: Place): Promise<LoadProcess>;
   /** A process that can hold locks and be killed; its session lives two seconds after it is heard last. */
-  holder(): Promise<Station>;
+  holder(): Promise<LoadProcess>;
   /** SIGKILL of the process that leads; answers when that was. Undefined if it has none that could be spared. */
   killLeader(): Promise<number | undefined>;
   /** Starts what was killed; resolves when it is up to date. */
-  mend(): Promise<void>;
+  restartKilled(): Promise<void>;
   /** Ends everything; also what is broken. */
   close(): Promise<void>;
 }

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import type { HoldfastNodeSettings } from '../adapters/settings.ts';
 import { nowMs, until } from '../clock.ts';
 import { freePorts } from '../processes/free-ports.ts';
-import { Station } from '../processes/station.ts';
-import { type Arena, holderTtlMs, type Place } from './arena.ts';
+import { LoadProcess } from '../processes/load-process.ts';
+import { type Deployment, holderTtlMs, type Place } from './deployment.ts';
 import { type Feature, type FeatureOptions, featureOptions } from './feature.ts';
 
 const nodeIds = ['a', 'b', 'c'] as const;
@@ -22,15 +22,15 @@ export interface HoldfastChoice {
   readonly feature?: Feature | undefined;
 }
 
-export class HoldfastArena implements Arena {
+export class HoldfastDeployment implements Deployment {
   readonly #root: string;
   readonly #folder: string;
   readonly #members: Readonly<Record<string, string>>;
   readonly #choice: HoldfastChoice;
   readonly #feature: FeatureOptions;
-  readonly #nodes: Map<string, Station> = new Map();
-  readonly #holders: Station[] = [];
-  #remote: Station | undefined;
+  readonly #nodes: Map<string, LoadProcess> = new Map();
+  readonly #holders: LoadProcess[] = [];
+  #remote: LoadProcess | undefined;
 
   private constructor(
     parts: { readonly root: string; readonly folder: string; readonly members: Readonly<Record<string, string>> },
@@ -44,53 +44,55 @@ export class HoldfastArena implements Arena {
     this.#feature = feature;
   }
 
-  static async start(root: string, folder: string, choice: HoldfastChoice = {}): Promise<HoldfastArena> {
+  static async start(root: string, folder: string, choice: HoldfastChoice = {}): Promise<HoldfastDeployment> {
     const ports = await freePorts(nodeIds.length);
     const members = Object.fromEntries(nodeIds.map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
     const feature = await featureOptions(choice.feature, { nodeIds, root, folder });
-    const arena = new HoldfastArena({ root, folder, members }, choice, feature);
+    const deployment = new HoldfastDeployment({ root, folder, members }, choice, feature);
     try {
-      for (const id of nodeIds) arena.startNode(id);
-      await Promise.all(arena.three.map((station) => station.ready()));
-      arena.#remote = arena.#client('remote', { ttlMs: 10_000, sessions: choice.remoteSessions ?? 1 });
-      await arena.#remote.ready();
+      for (const id of nodeIds) deployment.startNode(id);
+      await Promise.all(deployment.three.map((generator) => generator.ready()));
+      deployment.#remote = deployment.#client('remote', { ttlMs: 10_000, sessions: choice.remoteSessions ?? 1 });
+      await deployment.#remote.ready();
     } catch (error) {
-      await arena.close();
+      await deployment.close();
       throw error;
     }
-    return arena;
+    return deployment;
   }
 
-  get three(): readonly Station[] {
+  get three(): readonly LoadProcess[] {
     return [...this.#nodes.values()];
   }
 
-  get stations(): readonly Station[] {
+  get generators(): readonly LoadProcess[] {
     return [...this.three, ...(this.#remote === undefined ? [] : [this.#remote])];
   }
 
   get pids(): readonly number[] {
-    return this.stations.map(({ pid }) => pid);
+    return this.generators.map(({ pid }) => pid);
   }
 
-  async at(place: Place): Promise<Station> {
+  async at(place: Place): Promise<LoadProcess> {
     if (place === 'remote') return known(this.#remote);
     const leader = await this.leader();
-    return place === 'leader' ? leader : known(this.three.find((station) => station !== leader && station.isAlive));
+    return place === 'leader'
+      ? leader
+      : known(this.three.find((generator) => generator !== leader && generator.isAlive));
   }
 
   /** The node that leads, once another one follows it. */
-  async leader(): Promise<Station> {
+  async leader(): Promise<LoadProcess> {
     return await until('a leader', async () => {
       const living = this.three.filter(({ isAlive }) => isAlive);
-      const views = await Promise.all(living.map((station) => station.ask('status', {})));
+      const views = await Promise.all(living.map((generator) => generator.ask('status', {})));
       const leads = living.find((_, at) => views[at]?.isLeader === true);
       const followers = views.filter(({ isLeader, leader }) => !isLeader && leader === leads?.name);
       return followers.length > 0 && leads;
     });
   }
 
-  async holder(): Promise<Station> {
+  async holder(): Promise<LoadProcess> {
     const holder = this.#client('holder', { ttlMs: holderTtlMs, sessions: 1 });
     this.#holders.push(holder);
     await holder.ready();
@@ -104,16 +106,16 @@ export class HoldfastArena implements Arena {
     return killedAt;
   }
 
-  async mend(): Promise<void> {
-    for (const [id, station] of [...this.#nodes]) {
-      if (station.isAlive) continue;
+  async restartKilled(): Promise<void> {
+    for (const [id, generator] of [...this.#nodes]) {
+      if (generator.isAlive) continue;
       await this.startNode(id).ready();
       await this.caughtUp(id);
     }
   }
 
   /** Starts a node, again if it was there before. */
-  startNode(id: string): Station {
+  startNode(id: string): LoadProcess {
     const settings: HoldfastNodeSettings = {
       kind: 'holdfast-node',
       root: this.#root,
@@ -123,9 +125,9 @@ export class HoldfastArena implements Arena {
       limits: this.#choice.limits,
       options: this.#feature.nodes[id],
     };
-    const station = new Station(id, settings);
-    this.#nodes.set(id, station);
-    return station;
+    const generator = new LoadProcess(id, settings);
+    this.#nodes.set(id, generator);
+    return generator;
   }
 
   dataDirOf(id: string): string {
@@ -134,9 +136,9 @@ export class HoldfastArena implements Arena {
 
   /** Waits until `id` has applied the log up to `index`, or is close to the leader's end. */
   async caughtUp(id: string, index?: number): Promise<void> {
-    const station = known(this.#nodes.get(id));
+    const generator = known(this.#nodes.get(id));
     const hasCaughtUp = async (): Promise<boolean> => {
-      const { appliedIndex = 0 } = await station.ask('status', {});
+      const { appliedIndex = 0 } = await generator.ask('status', {});
       if (index !== undefined) return appliedIndex >= index;
       const leader = await (await this.leader()).ask('status', {});
       return appliedIndex + lagMax > (leader.commitIndex ?? Number.POSITIVE_INFINITY);
@@ -144,15 +146,15 @@ export class HoldfastArena implements Arena {
     await until(`${id} to catch up`, hasCaughtUp, catchUpPatienceMs);
   }
 
-  /** The same cluster without what was killed: load can only be ordered from the living. */
-  get living(): Arena {
-    const alive = this.stations.filter(({ isAlive }) => isAlive);
+  /** The same cluster without what was killed: only running processes can generate load. */
+  get living(): Deployment {
+    const alive = this.generators.filter(({ isAlive }) => isAlive);
     return {
-      ...{ stations: alive, three: this.three.filter(({ isAlive }) => isAlive), pids: alive.map(({ pid }) => pid) },
+      ...{ generators: alive, three: this.three.filter(({ isAlive }) => isAlive), pids: alive.map(({ pid }) => pid) },
       at: (place) => this.at(place),
       holder: () => this.holder(),
       killLeader: () => this.killLeader(),
-      mend: () => this.mend(),
+      restartKilled: () => this.restartKilled(),
       close: () => this.close(),
     };
   }
@@ -161,18 +163,18 @@ export class HoldfastArena implements Arena {
     this.#feature.stop();
     await Promise.all(this.#holders.map((holder) => holder.kill()));
     await this.#remote?.stop();
-    await Promise.all(this.three.map((station) => station.stop()));
+    await Promise.all(this.three.map((generator) => generator.stop()));
   }
 
-  #client(name: string, { ttlMs, sessions }: { readonly ttlMs: number; readonly sessions: number }): Station {
+  #client(name: string, { ttlMs, sessions }: { readonly ttlMs: number; readonly sessions: number }): LoadProcess {
     const endpoints = Object.values(this.#members);
     const options = this.#feature.client;
     const settings = { kind: 'holdfast-client', root: this.#root, endpoints, sessionTtlMs: ttlMs, sessions } as const;
-    return new Station(name, { ...settings, options });
+    return new LoadProcess(name, { ...settings, options });
   }
 }
 
-function known(station: Station | undefined): Station {
-  if (station === undefined) throw new Error('this station was not started');
-  return station;
+function known(generator: LoadProcess | undefined): LoadProcess {
+  if (generator === undefined) throw new Error('this load generator was not started');
+  return generator;
 }

@@ -2,21 +2,21 @@ import type { AdapterSettings } from '../adapters/settings.ts';
 import type { SlotReport } from '../alternation/slots.ts';
 import type { Latency } from '../statistics.ts';
 import type { HotSpot } from './hot-spots.ts';
-import type { PortStatus } from './port.ts';
+import type { ClientStatus } from './lock-client.ts';
 
-/** What a station is started with. */
-export interface StationSettings {
+/** What a load generator is started with. */
+export interface LoadProcessSettings {
   readonly adapter: AdapterSettings;
 }
 
-/** When to measure, on the host's monotonic clock; load runs from the order on, so what comes before is warm-up. */
+/** When to measure, on the host's monotonic clock; load runs from the command on, so what comes before is warm-up. */
 export interface Window {
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
-/** What a station can be asked. */
-export interface Orders {
+/** What a load generator can be asked. */
+export interface Commands {
   /** Workers that acquire and release, each as soon as it can. No workers: only the event loop is watched. */
   readonly load: Window & {
     readonly workers: number;
@@ -29,7 +29,7 @@ export interface Orders {
   /** Acquires and releases so many pairs, which let V8 and the service's runtime compile the code. */
   readonly warm: { readonly pairs: number; readonly workers: number; readonly name: string };
   /** The same load as `load`, while a change is turned on and off. A process can serve only one of the two. */
-  readonly alternate: Orders['load'] & { readonly serves: 'both' | 'on' | 'off' };
+  readonly alternate: Commands['load'] & { readonly serves: 'both' | 'on' | 'off' };
   /** Pairs that begin when they are due, whatever became of the earlier ones. */
   readonly open: Window & { readonly ratePerS: number; readonly name: string };
   /** Acquires so many locks below `name` and keeps them. */
@@ -53,7 +53,7 @@ export interface Orders {
   readonly stop: Record<never, never>;
 }
 
-export type OrderKind = keyof Orders;
+export type CommandKind = keyof Commands;
 
 /** What it answers. */
 export interface Answers {
@@ -66,8 +66,8 @@ export interface Answers {
   readonly drop: Record<never, never>;
   readonly watch: Record<never, never>;
   readonly since: { readonly grantedAtMs: number | undefined };
-  readonly unwatch: { readonly grants: number; readonly troubles: number };
-  readonly status: PortStatus;
+  readonly unwatch: { readonly grants: number; readonly failures: number };
+  readonly status: ClientStatus;
   readonly memory: { readonly usedBytes: number; readonly residentBytes: number };
   readonly profile: Record<never, never>;
   readonly profiled: { readonly hotSpots: readonly HotSpot[] };
@@ -83,9 +83,9 @@ export interface LoadReport {
   readonly pair: Latency;
   /** The longest wait that touches the window; one that had not ended counts up to its end. */
   readonly longestWaitMs: number;
-  readonly troubles: number;
-  /** Of the troubles, the first. */
-  readonly trouble?: string | undefined;
+  readonly failures: number;
+  /** The message of the first failure. */
+  readonly firstFailure?: string | undefined;
   /** How much later than due the event loop turned, 99th percentile. */
   readonly loopDelayMs: number;
 }
@@ -93,8 +93,8 @@ export interface LoadReport {
 /** What happened in each slot within the window. */
 export interface AlternationReport {
   readonly slots: readonly SlotReport[];
-  readonly troubles: number;
-  readonly trouble?: string | undefined;
+  readonly failures: number;
+  readonly firstFailure?: string | undefined;
 }
 
 /** What an open loop came to. `pair` counts from the time at which each was due. */
@@ -105,17 +105,17 @@ export interface OpenReport {
   readonly late: Latency;
   /** Not begun because too many were under way: the service does not keep up with this rate. */
   readonly dropped: number;
-  readonly troubles: number;
-  readonly trouble?: string | undefined;
+  readonly failures: number;
+  readonly firstFailure?: string | undefined;
 }
 
-/** One question to a station. */
-export type Message<K extends OrderKind = OrderKind> = {
-  readonly [P in K]: { readonly id: number; readonly kind: P; readonly order: Orders[P] };
+/** One command to a load generator. */
+export type Message<K extends CommandKind = CommandKind> = {
+  readonly [P in K]: { readonly id: number; readonly kind: P; readonly command: Commands[P] };
 }[K];
 
 /** What comes back: first `ready`, then one reply for each message. */
 export type Reply =
   | { readonly kind: 'ready'; readonly atMs: number }
-  | { readonly kind: 'answer'; readonly id: number; readonly answer: Answers[OrderKind] }
+  | { readonly kind: 'answer'; readonly id: number; readonly answer: Answers[CommandKind] }
   | { readonly kind: 'failed'; readonly id: number; readonly text: string };

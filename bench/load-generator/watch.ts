@@ -1,26 +1,26 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { nowMs } from '../clock.ts';
-import type { Answers, Orders } from './messages.ts';
-import type { Held, LockPort } from './port.ts';
-import { Troubles } from './troubles.ts';
+import { FailureCounter } from './failure-counter.ts';
+import type { Held, LockClient } from './lock-client.ts';
+import type { Answers, Commands } from './messages.ts';
 
 /** Given up and asked again soon: a request that was under way at a kill must not hide the next one. */
-const patienceMs = 250;
+const timeoutMs = 250;
 
-const troublePauseMs = 2;
+const failurePauseMs = 2;
 const rememberedMax = 10_000;
 
 /** Workers that acquire and release for as long as it takes, each its own lock, so that a dead holder hides nothing. */
 export class Watch {
-  readonly #port: LockPort;
+  readonly #client: LockClient;
   readonly #work: readonly Promise<void>[];
-  readonly #troubles: Troubles = new Troubles();
+  readonly #failures: FailureCounter = new FailureCounter();
   readonly #recent: { readonly askedAt: number; readonly grantedAt: number }[] = [];
   #grants = 0;
   #isStopping = false;
 
-  constructor(port: LockPort, { workers, name }: Orders['watch']) {
-    this.#port = port;
+  constructor(client: LockClient, { workers, name }: Commands['watch']) {
+    this.#client = client;
     this.#work = Array.from({ length: workers }, (_, worker) => this.#loop(`${name}/${worker}`));
   }
 
@@ -31,7 +31,7 @@ export class Watch {
   async stop(): Promise<Answers['unwatch']> {
     this.#isStopping = true;
     await Promise.all(this.#work);
-    return { grants: this.#grants, troubles: this.#troubles.count };
+    return { grants: this.#grants, failures: this.#failures.count };
   }
 
   async #loop(name: string): Promise<void> {
@@ -42,17 +42,17 @@ export class Watch {
         this.#remember(askedAt);
         await withinPatience(held.release());
       } catch (error) {
-        this.#troubles.add(error);
+        this.#failures.add(error);
         // Nobody knows what became of a request that a kill interrupted; its lock may be held by nobody alive.
         turn += 1;
-        await pause(troublePauseMs);
+        await pause(failurePauseMs);
       }
     }
   }
 
   /** What comes too late is released again. */
   async #acquired(name: string): Promise<Held> {
-    const acquiring = this.#port.acquire(name, patienceMs);
+    const acquiring = this.#client.acquire(name, timeoutMs);
     try {
       return await withinPatience(acquiring);
     } catch (error) {
@@ -71,8 +71,8 @@ export class Watch {
 /** Not every service has a limit of its own for a call. */
 async function withinPatience<T>(work: Promise<T>): Promise<T> {
   const over = new AbortController();
-  const late = pause(2 * patienceMs, undefined, { signal: over.signal }).then(() => {
-    throw new Error(`no answer within ${2 * patienceMs} ms`);
+  const late = pause(2 * timeoutMs, undefined, { signal: over.signal }).then(() => {
+    throw new Error(`no answer within ${2 * timeoutMs} ms`);
   });
   // Once the work is done, nobody listens to the timer any more.
   late.catch(() => undefined);

@@ -1,17 +1,17 @@
 import { setImmediate as turn } from 'node:timers/promises';
-import { openPort } from '../adapters/open.ts';
+import { openClient } from '../adapters/open.ts';
 import { nowMs } from '../clock.ts';
 import { alternatingLoop } from './alternating-loop.ts';
 import { closedLoop } from './closed-loop.ts';
-import type { Answers, Message, OrderKind, Orders, Reply, StationSettings } from './messages.ts';
+import type { Held } from './lock-client.ts';
+import type { Answers, CommandKind, Commands, LoadProcessSettings, Message, Reply } from './messages.ts';
 import { openLoop } from './open-loop.ts';
-import type { Held } from './port.ts';
 import { Profiler } from './profiler.ts';
 import { Watch } from './watch.ts';
 
-// One process that load comes from: it opens one lock service, and does what the bench orders.
+// One process that load comes from: it opens one lock service, and executes the commands of the benchmark.
 
-const settings: StationSettings = JSON.parse(process.argv[2] ?? '{}');
+const settings: LoadProcessSettings = JSON.parse(process.argv[2] ?? '{}');
 
 /** How many locks are asked for at once while many are gathered. */
 const gatherWidth = 500;
@@ -20,26 +20,26 @@ const tell = (reply: Reply): void => {
   if (process.connected) process.send?.(reply);
 };
 
-// A bench that was killed must not leave its stations behind.
+// A bench that was killed must not leave its load generators behind.
 const orphaned = (): never => process.exit(1);
 process.once('disconnect', orphaned);
 
-const port = await openPort(settings.adapter);
+const client = await openClient(settings.adapter);
 const taken = new Map<string, Held>();
 const kept: Held[] = [];
 const profiler = new Profiler();
 let watch: Watch | undefined;
 
-type Handlers = { readonly [K in OrderKind]: (order: Orders[K]) => Promise<Answers[K]> };
+type Handlers = { readonly [K in CommandKind]: (command: Commands[K]) => Promise<Answers[K]> };
 
 const handlers: Handlers = {
-  load: (order) => closedLoop(port, order),
+  load: (command) => closedLoop(client, command),
   warm,
-  alternate: (order) => alternatingLoop(port, order),
-  open: (order) => openLoop(port, order),
+  alternate: (command) => alternatingLoop(client, command),
+  open: (command) => openLoop(client, command),
   hold: gather,
   take: async ({ name }) => {
-    taken.set(name, await port.acquire(name));
+    taken.set(name, await client.acquire(name));
     return { grantedAtMs: nowMs() };
   },
   drop: async ({ name }) => {
@@ -47,13 +47,13 @@ const handlers: Handlers = {
     taken.delete(name);
     return {};
   },
-  watch: async (order) => {
-    watch = new Watch(port, order);
+  watch: async (command) => {
+    watch = new Watch(client, command);
     return {};
   },
   since: async ({ atMs }) => ({ grantedAtMs: watch?.since(atMs) }),
-  unwatch: async () => (await watch?.stop()) ?? { grants: 0, troubles: 0 },
-  status: () => port.status(),
+  unwatch: async () => (await watch?.stop()) ?? { grants: 0, failures: 0 },
+  status: () => client.status(),
   memory: measureMemory,
   profile: async () => {
     await profiler.start();
@@ -61,7 +61,7 @@ const handlers: Handlers = {
   },
   profiled: async ({ path }) => ({ hotSpots: await profiler.stop(path) }),
   stop: async () => {
-    await port.close();
+    await client.close();
     return {};
   },
 };
@@ -74,32 +74,32 @@ process.on('message', (message: Message) => {
 });
 tell({ kind: 'ready', atMs: nowMs() });
 
-async function answer<K extends OrderKind>({ id, kind, order }: Message<K>): Promise<void> {
-  const answered = await handlers[kind](order);
+async function answer<K extends CommandKind>({ id, kind, command }: Message<K>): Promise<void> {
+  const answered = await handlers[kind](command);
   tell({ kind: 'answer', id, answer: answered });
   if (kind !== 'stop') return;
   process.off('disconnect', orphaned);
   process.disconnect();
 }
 
-async function warm({ pairs, workers, name }: Orders['warm']): Promise<Answers['warm']> {
+async function warm({ pairs, workers, name }: Commands['warm']): Promise<Answers['warm']> {
   let left = pairs;
   const work = async (worker: number): Promise<void> => {
     while (left > 0) {
       left -= 1;
-      await (await port.acquire(`${name}/${worker}`)).release();
+      await (await client.acquire(`${name}/${worker}`)).release();
     }
   };
   await Promise.all(Array.from({ length: workers }, (_, worker) => work(worker)));
   return {};
 }
 
-async function gather({ name, count }: Orders['hold']): Promise<Answers['hold']> {
+async function gather({ name, count }: Commands['hold']): Promise<Answers['hold']> {
   const startedAt = nowMs();
   for (let from = 0; from < count; from += gatherWidth) {
     const width = Math.min(gatherWidth, count - from);
     const names = Array.from({ length: width }, (_, at) => `${name}/${String(from + at).padStart(7, '0')}`);
-    kept.push(...(await Promise.all(names.map((each) => port.acquire(each)))));
+    kept.push(...(await Promise.all(names.map((each) => client.acquire(each)))));
   }
   return { seconds: (nowMs() - startedAt) / 1_000 };
 }

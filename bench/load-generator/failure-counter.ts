@@ -1,8 +1,8 @@
 /** More than this of one load means that there is nothing to measure. */
-const troublesMax = 10_000;
+const failuresMax = 10_000;
 
 /** Failed requests of one load: counted, and the first kept, for it tells most. */
-export class Troubles {
+export class FailureCounter {
   #count = 0;
   #first: string | undefined;
 
@@ -17,6 +17,6 @@ export class Troubles {
   add(error: unknown): void {
     this.#count += 1;
     this.#first ??= error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-    if (this.#count > troublesMax) throw new Error(`${this.#count} requests failed, the first: ${this.#first}`);
+    if (this.#count > failuresMax) throw new Error(`${this.#count} requests failed, the first: ${this.#first}`);
   }
 }

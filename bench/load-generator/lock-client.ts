@@ -5,7 +5,7 @@ export interface Held {
 }
 
 /** How a place sees itself and its cluster; what a service does not have is absent. */
-export interface PortStatus {
+export interface ClientStatus {
   readonly isLeader: boolean;
   readonly leader?: string | undefined;
   readonly commitIndex?: number | undefined;
@@ -13,12 +13,12 @@ export interface PortStatus {
 }
 
 /** One lock service as a load sees it: the only thing that an adapter has to give. */
-export interface LockPort {
+export interface LockClient {
   /** Waits for its turn, for ever or for `timeoutMs`; rejects if it did not come. */
   acquire(name: string, timeoutMs?: number): Promise<Held>;
   /** Also gets the lock from other callers in this process. Absent if the service has nothing like that. */
   acquireLocally?(name: string): Promise<Held>;
-  status(): Promise<PortStatus>;
+  status(): Promise<ClientStatus>;
   /** Frees everything. */
   close(): Promise<unknown>;
 }

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { Session } from 'node:inspector/promises';
 import { type HotSpot, summaryOfProfile } from './hot-spots.ts';
 
-/** How often the profiler looks, in microseconds. */
+/** How often the profiler takes a sample, in microseconds. */
 const intervalUs = 250;
 
 /** Samples this process's stacks. One at a time. */

@@ -2,12 +2,12 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { nowMs, sleepUntil } from '../clock.ts';
 import { latencyOf } from '../statistics.ts';
-import type { LoadReport, Orders, Window } from './messages.ts';
-import type { Held, LockPort } from './port.ts';
-import { Troubles } from './troubles.ts';
+import { FailureCounter } from './failure-counter.ts';
+import type { Held, LockClient } from './lock-client.ts';
+import type { Commands, LoadReport, Window } from './messages.ts';
 
 /** So that a service that is away is not asked as fast as the processor allows. */
-const troublePauseMs = 20;
+const failurePauseMs = 20;
 
 /**
  * How often the monitor looks at the event loop. What it counts contains this gap, so it is taken off again. A shorter
@@ -16,14 +16,16 @@ const troublePauseMs = 20;
 const watchGapMs = 10;
 
 /** Workers that acquire and release until the window ends; what lies within the window counts. */
-export async function closedLoop(port: LockPort, order: Orders['load']): Promise<LoadReport> {
-  const tally = new Tally(order, order.workers);
-  const delay = loopDelay(order);
-  const names = Array.from({ length: order.workers }, (_, worker) =>
-    order.naming === 'shared' ? order.name : `${order.name}/${worker}`,
+export async function closedLoop(client: LockClient, command: Commands['load']): Promise<LoadReport> {
+  const tally = new Tally(command, command.workers);
+  const delay = loopDelay(command);
+  const names = Array.from({ length: command.workers }, (_, worker) =>
+    command.naming === 'shared' ? command.name : `${command.name}/${worker}`,
   );
   const acquire = (name: string): Promise<Held> =>
-    order.isLocal === true && port.acquireLocally !== undefined ? port.acquireLocally(name) : port.acquire(name);
+    command.isLocal === true && client.acquireLocally !== undefined
+      ? client.acquireLocally(name)
+      : client.acquire(name);
   await Promise.all(names.map((name, worker) => work(acquire, { name, worker, tally })));
   return { ...tally.report(), loopDelayMs: await delay };
 }
@@ -40,8 +42,8 @@ async function work(
       await held.release();
       tally.released(askedAt, nowMs());
     } catch (error) {
-      tally.troubles.add(error);
-      await pause(troublePauseMs);
+      tally.failures.add(error);
+      await pause(failurePauseMs);
     }
   }
 }
@@ -58,7 +60,7 @@ async function loopDelay({ fromMs, untilMs }: Window): Promise<number> {
 /** Counts what lies within the window. */
 class Tally {
   readonly window: Window;
-  readonly troubles: Troubles = new Troubles();
+  readonly failures: FailureCounter = new FailureCounter();
   readonly #grants: number[];
   readonly #acquires: number[] = [];
   readonly #pairs: number[] = [];
@@ -90,8 +92,8 @@ class Tally {
       acquire: latencyOf(this.#acquires),
       pair: latencyOf(this.#pairs),
       longestWaitMs: this.#longestWaitMs,
-      troubles: this.troubles.count,
-      trouble: this.troubles.first,
+      failures: this.failures.count,
+      firstFailure: this.failures.first,
     };
   }
 }

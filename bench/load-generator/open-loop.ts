@@ -2,9 +2,9 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { nowMs, sleepUntil } from '../clock.ts';
 import { Schedule } from '../schedule.ts';
 import { latencyOf } from '../statistics.ts';
-import type { OpenReport, Orders } from './messages.ts';
-import type { LockPort } from './port.ts';
-import { Troubles } from './troubles.ts';
+import { FailureCounter } from './failure-counter.ts';
+import type { LockClient } from './lock-client.ts';
+import type { Commands, OpenReport } from './messages.ts';
 
 /** Pairs under way at most: far beyond what a service that keeps up ever has, and far below what memory allows. */
 const underWayMax = 9_000;
@@ -13,10 +13,10 @@ const underWayMax = 9_000;
 const namesMax = 10_000;
 
 /** Pairs that begin when they are due; latency counts from then. */
-export async function openLoop(port: LockPort, order: Orders['open']): Promise<OpenReport> {
-  const pairs = new OpenPairs(port, order.name);
-  const schedule = new Schedule(order, order.ratePerS);
-  await sleepUntil(order.fromMs);
+export async function openLoop(client: LockClient, command: Commands['open']): Promise<OpenReport> {
+  const pairs = new OpenPairs(client, command.name);
+  const schedule = new Schedule(command, command.ratePerS);
+  await sleepUntil(command.fromMs);
   while (!schedule.isOver) {
     for (const dueAt of schedule.take(nowMs())) pairs.begin(dueAt);
     // One timer a millisecond, and all that came due in it at once; `late` tells what that costs.
@@ -26,17 +26,17 @@ export async function openLoop(port: LockPort, order: Orders['open']): Promise<O
 }
 
 class OpenPairs {
-  readonly #port: LockPort;
+  readonly #client: LockClient;
   readonly #name: string;
   readonly #latencies: number[] = [];
   readonly #late: number[] = [];
-  readonly #troubles: Troubles = new Troubles();
+  readonly #failures: FailureCounter = new FailureCounter();
   readonly #underWay: Set<Promise<void>> = new Set();
   #due = 0;
   #dropped = 0;
 
-  constructor(port: LockPort, name: string) {
-    this.#port = port;
+  constructor(client: LockClient, name: string) {
+    this.#client = client;
     this.#name = name;
   }
 
@@ -58,18 +58,18 @@ class OpenPairs {
       pair: latencyOf(this.#latencies),
       late: latencyOf(this.#late),
       dropped: this.#dropped,
-      troubles: this.#troubles.count,
-      trouble: this.#troubles.first,
+      failures: this.#failures.count,
+      firstFailure: this.#failures.first,
     };
   }
 
   async #pair(name: string, dueAt: number): Promise<void> {
     try {
-      const held = await this.#port.acquire(name);
+      const held = await this.#client.acquire(name);
       await held.release();
       this.#latencies.push(nowMs() - dueAt);
     } catch (error) {
-      this.#troubles.add(error);
+      this.#failures.add(error);
     }
   }
 }

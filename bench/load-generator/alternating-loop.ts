@@ -1,47 +1,47 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { isOnIn, type SlotReport, slotAt, slotMs } from '../alternation/slots.ts';
 import { nowMs, sleepUntil } from '../clock.ts';
-import type { AlternationReport, Orders } from './messages.ts';
-import type { LockPort } from './port.ts';
-import { Troubles } from './troubles.ts';
+import { FailureCounter } from './failure-counter.ts';
+import type { LockClient } from './lock-client.ts';
+import type { AlternationReport, Commands } from './messages.ts';
 
 declare global {
   /** Whether the change under test is on. Only the benchmark sets it, and only code under test reads it. */
   var experiment: boolean | undefined;
 }
 
-const troublePauseMs = 20;
+const failurePauseMs = 20;
 
 /**
  * Turns the change on and off in this process, at the same time as in all others, and acquires and releases meanwhile.
  * If the process serves only one of the two, its workers pause in the slots of the other.
  */
-export async function alternatingLoop(port: LockPort, order: Orders['alternate']): Promise<AlternationReport> {
-  const loop = new AlternatingLoop(port, order);
-  const workers = Array.from({ length: order.workers }, (_, worker) =>
-    loop.work(order.naming === 'shared' ? order.name : `${order.name}/${worker}`),
+export async function alternatingLoop(client: LockClient, command: Commands['alternate']): Promise<AlternationReport> {
+  const loop = new AlternatingLoop(client, command);
+  const workers = Array.from({ length: command.workers }, (_, worker) =>
+    loop.work(command.naming === 'shared' ? command.name : `${command.name}/${worker}`),
   );
   await Promise.all([loop.turn(), ...workers]);
   return loop.report();
 }
 
 class AlternatingLoop {
-  readonly #port: LockPort;
-  readonly #order: Orders['alternate'];
+  readonly #client: LockClient;
+  readonly #command: Commands['alternate'];
   readonly #slots: SlotReport[] = [];
-  readonly #troubles = new Troubles();
+  readonly #failures = new FailureCounter();
   #pairs: number[] = [];
   #grants = 0;
   #slot = -1;
 
-  constructor(port: LockPort, order: Orders['alternate']) {
-    this.#port = port;
-    this.#order = order;
+  constructor(client: LockClient, command: Commands['alternate']) {
+    this.#client = client;
+    this.#command = command;
   }
 
   /** Begins each slot on time, and counts the processor time of the last one. */
   async turn(): Promise<void> {
-    const { fromMs, untilMs, serves } = this.#order;
+    const { fromMs, untilMs, serves } = this.#command;
     let before = process.cpuUsage();
     while (nowMs() < untilMs) {
       const slot = slotAt(nowMs());
@@ -61,7 +61,7 @@ class AlternatingLoop {
   }
 
   async work(name: string): Promise<void> {
-    const { untilMs, serves } = this.#order;
+    const { untilMs, serves } = this.#command;
     while (nowMs() < untilMs) {
       const slot = slotAt(nowMs());
       if (!isServed(serves, slot)) await sleepUntil((slot + 1) * slotMs);
@@ -70,23 +70,23 @@ class AlternatingLoop {
   }
 
   report(): AlternationReport {
-    return { slots: this.#slots, troubles: this.#troubles.count, trouble: this.#troubles.first };
+    return { slots: this.#slots, failures: this.#failures.count, firstFailure: this.#failures.first };
   }
 
   async #pair(name: string): Promise<void> {
     const slot = this.#slot;
     const askedAt = nowMs();
     try {
-      const held = await this.#port.acquire(name);
+      const held = await this.#client.acquire(name);
       this.#grants += 1;
       await held.release();
       if (slot === this.#slot) this.#pairs.push(nowMs() - askedAt);
     } catch (error) {
-      this.#troubles.add(error);
-      await pause(troublePauseMs);
+      this.#failures.add(error);
+      await pause(failurePauseMs);
     }
   }
 }
 
-const isServed = (serves: Orders['alternate']['serves'], slot: number): boolean =>
+const isServed = (serves: Commands['alternate']['serves'], slot: number): boolean =>
   serves === 'both' || isOnIn(slot) === (serves === 'on');
