@@ -2,7 +2,7 @@ import type { Attribution, HoldName, HoldOptions, Part } from '../src/commands/i
 import type { AcquireParams, AcquireRequest } from '../src/session/acquisition.ts';
 
 /** An acquire in few words; without `parts` of the exclusive lock `name`. */
-export interface Wanted extends Omit<AcquireParams, 'request'> {
+export interface AcquireSpec extends Omit<AcquireParams, 'request'> {
   readonly name: string;
   readonly guard?: HoldName | undefined;
   readonly parts?: readonly Part[] | undefined;
@@ -14,12 +14,12 @@ export interface Wanted extends Omit<AcquireParams, 'request'> {
   readonly waits: boolean;
 }
 
-export const acquireParams = (wanted: Wanted): AcquireParams => {
+export const acquireParams = (wanted: AcquireSpec): AcquireParams => {
   const { guard, onQueued, limitMs } = wanted;
   return { request: requestOf(wanted), guard, onQueued, limitMs };
 };
 
-export function requestOf(wanted: Omit<Wanted, 'limitMs'>): AcquireRequest {
+export function requestOf(wanted: Omit<AcquireSpec, 'limitMs'>): AcquireRequest {
   const { name, parts, waits, owner, reenters = false, options, steals, takesOver } = wanted;
   if (takesOver !== undefined) return { kind: 'take-over', name, ...takesOver };
   if (steals !== undefined) return { kind: 'steal', name, mode: parts === undefined ? 'X' : 'W', ...steals };

@@ -23,11 +23,11 @@ describe('a route with a lock', () => {
     const app = await application();
     const config = { lock: 'orders/:id' };
     const seen: unknown[] = [];
-    const look = async (): Promise<void> => {
+    const check = async (): Promise<void> => {
       seen.push((await app.holdfast.inspect('orders/7')).holders.length);
     };
     app.get('/later/:id', { config }, (_request, reply) => {
-      look().then(() => reply.send('sent'), reply.send);
+      check().then(() => reply.send('sent'), reply.send);
     });
     app.get('/now/:id', { config }, async (request) => request.lock?.name);
     app.get('/error/:id', { config }, async () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HoldOptions } from '../../src/commands/index.ts';
 import type { ReleaseOutcome } from '../../src/session/reply-handler.ts';
-import type { Wanted } from '../acquire-params.ts';
+import type { AcquireSpec } from '../acquire-params.ts';
 import type { LocalCluster } from './local-gateway.ts';
 import { PendingAcquire, type Process, simulatedProcesses, ttlMs } from './process.ts';
 
@@ -14,7 +14,7 @@ const acquireWith = (process: Process, name: string, options: HoldOptions): Pend
   });
 
 const takeOver = (process: Process, name: string, limitMs?: number): PendingAcquire => {
-  const request: Wanted = { name, waits: true, limitMs, takesOver: { secret, token: undefined } };
+  const request: AcquireSpec = { name, waits: true, limitMs, takesOver: { secret, token: undefined } };
   return new PendingAcquire(process, request);
 };
 

@@ -36,7 +36,7 @@ afterAll(async () => {
   await directory[Symbol.asyncDispose]();
 });
 
-const eventually = <T>(look: () => T) => expect.poll(look, { timeout: 5_000, interval: 10 });
+const eventually = <T>(check: () => T) => expect.poll(check, { timeout: 5_000, interval: 10 });
 
 /** A client that can send any message. */
 class RawClient {

@@ -4,7 +4,7 @@ import type { Clock } from '../../src/platform/index.ts';
 import type { AcquireOutcome, Acquisition } from '../../src/session/acquisition.ts';
 import type { Hold } from '../../src/session/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
-import { acquireParams, type Wanted } from '../acquire-params.ts';
+import { type AcquireSpec, acquireParams } from '../acquire-params.ts';
 import { LocalCluster, LocalGateway } from './local-gateway.ts';
 import { countingRandom, VirtualClock } from './virtual-clock.ts';
 
@@ -45,7 +45,7 @@ export class PendingAcquire {
   outcome: AcquireOutcome | undefined;
   readonly acquisition: Acquisition;
 
-  constructor(process: Process, request: Wanted) {
+  constructor(process: Process, request: AcquireSpec) {
     this.acquisition = process.pool.acquire(acquireParams(request), (outcome) => {
       this.outcome = outcome;
       if (outcome.kind !== 'granted') return;

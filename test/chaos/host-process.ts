@@ -92,7 +92,7 @@ export class HostProcess {
   /** Stops the process with SIGSTOP. Returns true when the system reports it as stopped. */
   async freeze(): Promise<boolean> {
     this.#child.kill('SIGSTOP');
-    for (let looks = 0; looks < 50 && this.isRunning; looks += 1) {
+    for (let polls = 0; polls < 50 && this.isRunning; polls += 1) {
       if (stateOf(this.#child.pid ?? 0) === 'T') return true;
       await pause(10);
     }

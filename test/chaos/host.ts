@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { HostProcess, type LaunchOptions } from './host-process.ts';
 import type { Answer, Question } from './messages.ts';
 import type { Problems } from './problems.ts';
-import type { FaultOrders } from './shim.ts';
+import type { FaultControl } from './shim.ts';
 
 /** The options that stay the same when the process is restarted. */
 export interface HostParts extends LaunchOptions {
@@ -11,7 +11,7 @@ export interface HostParts extends LaunchOptions {
   /** The number of its workers. */
   readonly seats: number;
   /** Undefined if the shim could not be compiled. */
-  readonly orders: FaultOrders | undefined;
+  readonly orders: FaultControl | undefined;
 }
 
 /** A node or client process that can be killed and restarted under the same name. */
@@ -19,7 +19,7 @@ export class Host {
   readonly name: string;
   readonly isNode: boolean;
   readonly seats: number;
-  readonly orders: FaultOrders | undefined;
+  readonly orders: FaultControl | undefined;
   /** True while its disk fails, because its node has to stop then. */
   mayFail = false;
   readonly #launch: LaunchOptions;

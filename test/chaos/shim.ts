@@ -40,9 +40,9 @@ export class Shim {
   }
 
   /** Creates the control file for a process and its restarts. `dataFolder` has its data. */
-  ordersFor(host: string, dataFolder: string): FaultOrders {
+  ordersFor(host: string, dataFolder: string): FaultControl {
     const path = join(this.#folder, `${host}.orders`);
-    return new FaultOrders(path, {
+    return new FaultControl(path, {
       LD_PRELOAD: this.#library,
       HOLDFAST_CHAOS_ORDERS: path,
       HOLDFAST_CHAOS_FOLDER: dataFolder,
@@ -55,7 +55,7 @@ export class Shim {
 }
 
 /** Controls the faults of one process while it runs. */
-export class FaultOrders {
+export class FaultControl {
   /** The environment variables for the process. */
   readonly environment: Readonly<Record<string, string>>;
   readonly #file: number;

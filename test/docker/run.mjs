@@ -170,10 +170,10 @@ async function check(what, holds) {
   if (!held) failures.push(what);
 }
 
-async function until(what, look) {
+async function until(what, probe) {
   const giveUpAt = performance.now() + patienceMs;
   for (;;) {
-    const found = await look();
+    const found = await probe();
     if (found !== undefined && found !== false) return found;
     if (performance.now() > giveUpAt) throw new Error(`waited ${patienceMs} ms in vain for ${what}`);
     await pause(50);

@@ -13,7 +13,7 @@ interface Tick {
   readonly got?: string;
 }
 
-interface Told {
+interface ProgramReport {
   readonly kind: 'held' | 'losing' | 'ended';
   readonly until?: number;
   readonly at?: number;
@@ -38,7 +38,7 @@ export const ticking = (...words: readonly string[]): Pick<Run, 'command' | 'arg
 export class Guarded {
   readonly ticks: Tick[] = [];
   readonly lines: string[] = [];
-  readonly told: Told[] = [];
+  readonly told: ProgramReport[] = [];
   readonly parent: ChildProcess;
   #outputOver = false;
 
@@ -46,7 +46,7 @@ export class Guarded {
     this.parent = spawn(process.execPath, [program('guarded'), JSON.stringify(run)], {
       stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
     });
-    this.parent.on('message', (message: Told) => this.told.push(message));
+    this.parent.on('message', (message: ProgramReport) => this.told.push(message));
     const output = this.parent.stdout;
     if (output === null) throw new Error('no output');
     createInterface({ input: output })

@@ -132,14 +132,14 @@ class Stage {
     const terminal = this.#terminals.get(name);
     if (terminal === undefined) throw new Error(`nothing was typed in the terminal ${name}`);
     const count = documented === '' ? 0 : documented.split('\n').length;
-    const look = (): { readonly text: string; readonly isOver: boolean } => {
+    const read = (): { readonly text: string; readonly isOver: boolean } => {
       const raw = stripVTControlCharacters(terminal.shell.text.slice(terminal.seen)).replaceAll('\r', '');
       const [text = '', rest] = raw.split(prompt);
       return { text: this.#movedBack(text).trimEnd(), isOver: rest !== undefined };
     };
     let last = { text: '', at: performance.now() };
     return await until(`line ${documented} in the terminal ${name}`, () => {
-      const { text, isOver } = look();
+      const { text, isOver } = read();
       if (isOver || !isLast) return isOver && { text };
       if (text !== last.text) last = { text, at: performance.now() };
       const isQuiet = performance.now() - last.at > quietMs;
@@ -151,7 +151,7 @@ class Stage {
       return comparable(first) === comparable(documented) && { text: first };
     }).then(
       ({ text }) => text,
-      () => look().text,
+      () => read().text,
     );
   }
 }

@@ -2,17 +2,17 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 
 /**
- * Waits until `look` answers something, and returns it. Fails after `withinMs` with `what` was awaited. For what
+ * Waits until `check` answers something, and returns it. Fails after `withinMs` with `what` was awaited. For what
  * announces itself to nobody, such as the end of a process that is not our child.
  */
 export async function until<T>(
   what: string,
-  look: () => T | undefined | false | Promise<T | undefined | false>,
+  check: () => T | undefined | false | Promise<T | undefined | false>,
   withinMs = 20_000,
 ): Promise<T> {
   const giveUpAt = performance.now() + withinMs;
   for (;;) {
-    const found = await look();
+    const found = await check();
     if (found !== undefined && found !== false) return found;
     if (performance.now() > giveUpAt) throw new Error(`waited ${withinMs} ms in vain: ${what}`);
     await pause(40);

@@ -98,7 +98,7 @@ interface Hold {
 
 /** Generates a history that is valid by construction. */
 export function generateHistory(kind: Kind, all: readonly GeneratedStep[]): GeneratedHistory {
-  const generator = new Teller(kind);
+  const generator = new HistoryGenerator(kind);
   for (const [at, act] of all.entries()) generator.take(act, startMs + at * stepMs);
   const settings = kind === 'semaphore' ? { kind, permits: permitsMax, fair: false } : { kind, fair: false };
   return {
@@ -110,7 +110,7 @@ export function generateHistory(kind: Kind, all: readonly GeneratedStep[]): Gene
   };
 }
 
-class Teller {
+class HistoryGenerator {
   readonly events: Event[] = [];
   readonly knownHolds: KnownHold[] = [];
   readonly #kind: Kind;

@@ -1,5 +1,5 @@
 import type { LockSettings } from './history.ts';
-import { granted, type LockState, unheld, type Want, withoutClient } from './model.ts';
+import { granted, type LockRequest, type LockState, unheld, withoutClient } from './model.ts';
 
 /** The state of locks that are requested together. */
 export interface GroupState {
@@ -35,7 +35,7 @@ export function withLock(
 export function grantedAll(
   settings: GroupSettings,
   group: GroupState,
-  grant: { readonly wants: readonly Want[]; readonly token: number | undefined; readonly isLoose: boolean },
+  grant: { readonly wants: readonly LockRequest[]; readonly token: number | undefined; readonly isLoose: boolean },
 ): GroupState | undefined {
   let state: GroupState | undefined = group;
   for (const [at, want] of grant.wants.entries()) {

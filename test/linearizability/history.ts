@@ -75,7 +75,7 @@ export interface Part {
   readonly limit?: number | undefined;
 }
 
-interface Asker {
+interface Requester {
   readonly client: string;
   /** The owner for deadlock detection. Without it, each request is independent. */
   readonly owner?: string | undefined;
@@ -83,10 +83,10 @@ interface Asker {
 }
 
 /** With `reenters`, a lock that the owner already holds in this session is granted again with the same token. */
-type Wanted = Part & Asker & { readonly reenters?: boolean | undefined };
+type AcquireFields = Part & Requester & { readonly reenters?: boolean | undefined };
 
 /** All locks are granted at once, or none. */
-interface WantedTogether extends Asker {
+interface AcquireAllFields extends Requester {
   readonly parts: readonly Part[];
 }
 
@@ -101,10 +101,10 @@ export interface Calls {
   readonly open: { readonly client: string; readonly ttl_ms?: number | undefined };
   readonly keepalive: { readonly client: string };
   readonly close: { readonly client: string };
-  readonly acquire: Wanted;
-  readonly tryAcquire: Wanted;
-  readonly acquireAll: WantedTogether;
-  readonly tryAcquireAll: WantedTogether;
+  readonly acquire: AcquireFields;
+  readonly tryAcquire: AcquireFields;
+  readonly acquireAll: AcquireAllFields;
+  readonly tryAcquireAll: AcquireAllFields;
   /** Upgrades an upgradeable read to a write, which gets a new token. */
   readonly upgrade: OfHold & { readonly wait_ms?: number | undefined };
   /** The token stays the same. */

@@ -11,13 +11,13 @@ import {
 } from './events.ts';
 import { checkHistory, describeVerdict, type MetaToWrite, type Rule } from './index.ts';
 
-type Unlawful = readonly [claim: string, rule: Rule, meta: Partial<MetaToWrite>, events: readonly Event[]];
+type InvalidCase = readonly [claim: string, rule: Rule, meta: Partial<MetaToWrite>, events: readonly Event[]];
 
 const changing = { ...endlessHolds, default: { kind: 'semaphore', permits: 2 } } as const;
 const two = { permits: 1, limit: 2 };
 const three = { permits: 1, limit: 3 };
 
-const limits: readonly Unlawful[] = [
+const limits: readonly InvalidCase[] = [
   [
     'more permits than the changed limit',
     'grant',

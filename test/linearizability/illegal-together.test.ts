@@ -25,7 +25,7 @@ import {
 } from './events.ts';
 import { checkHistory, describeVerdict, type MetaToWrite, type Rule } from './index.ts';
 
-type Unlawful = readonly [claim: string, rule: Rule, meta: Partial<MetaToWrite>, events: readonly Event[]];
+type InvalidCase = readonly [claim: string, rule: Rule, meta: Partial<MetaToWrite>, events: readonly Event[]];
 
 const pair = [{ name: 'l' }, { name: 'm' }];
 const one = { ...endlessHolds, tokens: 'global' } as const;
@@ -33,7 +33,7 @@ const ann = { owner: 'ann' };
 const again = { owner: 'ann', reenters: true };
 const atM = { name: 'm' };
 
-const conversions: readonly Unlawful[] = [
+const conversions: readonly InvalidCase[] = [
   [
     'two upgradeable reads',
     'two-holders',
@@ -133,7 +133,7 @@ const conversions: readonly Unlawful[] = [
   ['a downgrade of a read', 'conversion', rw, [acquired('A', [0, 1], 1, read), downgraded('A', [2, 3], 1, 'u')]],
 ];
 
-const together: readonly Unlawful[] = [
+const together: readonly InvalidCase[] = [
   [
     'several granted although one of them is held',
     'two-holders',
@@ -194,7 +194,7 @@ const together: readonly Unlawful[] = [
   ],
 ];
 
-const owners: readonly Unlawful[] = [
+const owners: readonly InvalidCase[] = [
   [
     'a re-entry under a new token',
     'two-holders',

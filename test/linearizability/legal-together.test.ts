@@ -25,7 +25,7 @@ import {
 } from './events.ts';
 import { checkHistory, describeVerdict, type MetaToWrite } from './index.ts';
 
-type Lawful = readonly [claim: string, meta: Partial<MetaToWrite>, events: readonly Event[]];
+type ValidCase = readonly [claim: string, meta: Partial<MetaToWrite>, events: readonly Event[]];
 
 const pair = [{ name: 'l' }, { name: 'm' }];
 const one = { ...endlessHolds, tokens: 'global' } as const;
@@ -36,7 +36,7 @@ const ann = { owner: 'ann' };
 const again = { owner: 'ann', reenters: true };
 const atM = { name: 'm' };
 
-const valid: readonly Lawful[] = [
+const valid: readonly ValidCase[] = [
   [
     'an upgradeable read beside reads, a write under a new token once they have left',
     rw,

@@ -47,7 +47,7 @@ export function lifetimesOf(history: History): Lifetimes {
     if (client === undefined) continue;
     const signs = signsOf(history, client, groups.get(client) ?? []);
     lifetimes.set(client, lifetimeOf(signs));
-    violations.push(...troubles(client, signs));
+    violations.push(...lifetimeViolations(client, signs));
   }
   return { of: (client) => lifetimes.get(client) ?? { from: 0n, until: undefined }, violations };
 }
@@ -60,7 +60,7 @@ function lifetimeOf({ life, safeUntil, closedAt, death }: Signs): Lifetime {
   return { from: death !== undefined && death.at < from ? death.at : from, until: death?.at };
 }
 
-function troubles(client: string, { life, safeUntil, closedAt, death }: Signs): readonly Violation[] {
+function lifetimeViolations(client: string, { life, safeUntil, closedAt, death }: Signs): readonly Violation[] {
   if (death === undefined) return [];
   const violations: Violation[] = [];
   const early = safeUntil.find(({ at, invokedAt }) => invokedAt <= death.at && death.at < at);

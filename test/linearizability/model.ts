@@ -28,7 +28,7 @@ export interface LockState {
 }
 
 /** A request for a lock. */
-export interface Want {
+export interface LockRequest {
   readonly name: string;
   readonly client: string;
   readonly owner: string | undefined;
@@ -49,7 +49,7 @@ interface GrantOf {
 export const unheld: LockState = { holds: [], last: -1, lastWrite: -1, limit: undefined };
 
 /** Whether a request is compatible with the current holds. */
-export function fits(settings: LockSettings, state: LockState, want: Want): boolean {
+export function fits(settings: LockSettings, state: LockState, want: LockRequest): boolean {
   const { holds } = state;
   switch (settings.kind) {
     case 'mutex':
@@ -67,14 +67,14 @@ export function fits(settings: LockSettings, state: LockState, want: Want): bool
 export const areCompatible = (one: Mode, other: Mode): boolean =>
   one !== 'w' && other !== 'w' && (one === 'r' || other === 'r');
 
-const permitsOf = (settings: LockSettings, { limit, holds }: LockState, want: Want): number =>
+const permitsOf = (settings: LockSettings, { limit, holds }: LockState, want: LockRequest): number =>
   limit?.permits ?? holds[0]?.limit ?? want.limit ?? settings.permits;
 
 /**
  * The state after a grant, or undefined if the rules do not allow it. An undefined token is higher than all earlier
  * ones.
  */
-export function granted(settings: LockSettings, state: LockState, grant: Want & GrantOf): LockState | undefined {
+export function granted(settings: LockSettings, state: LockState, grant: LockRequest & GrantOf): LockState | undefined {
   const { client, owner, token, mode, permits, limit, isLoose } = grant;
   const own = ownHold(settings, state, grant);
   if (own !== undefined) return reentered(settings, state, grant, own);
@@ -91,14 +91,14 @@ export function granted(settings: LockSettings, state: LockState, grant: Want & 
 }
 
 /** A request with an old limit can only be granted if it was sent before the limit changed. */
-function mayAskSo({ limit, holds }: LockState, want: Want): boolean {
+function mayAskSo({ limit, holds }: LockState, want: LockRequest): boolean {
   if (want.limit === undefined) return true;
   if (limit !== undefined) return want.limit === limit.permits || (want.waits && want.from < limit.doneBy);
   return holds.every((hold) => hold.limit === undefined || hold.limit === want.limit);
 }
 
 /** The hold that a reentrant request uses again. */
-export function ownHold(settings: LockSettings, { holds }: LockState, want: Want): Hold | undefined {
+export function ownHold(settings: LockSettings, { holds }: LockState, want: LockRequest): Hold | undefined {
   if (settings.kind === 'semaphore' || (settings.reentrant === 'no' && !want.reenters)) return undefined;
   return holds.find(
     ({ client, mode, owner }) =>
@@ -106,7 +106,12 @@ export function ownHold(settings: LockSettings, { holds }: LockState, want: Want
   );
 }
 
-function reentered(settings: LockSettings, state: LockState, grant: Want & GrantOf, own: Hold): LockState | undefined {
+function reentered(
+  settings: LockSettings,
+  state: LockState,
+  grant: LockRequest & GrantOf,
+  own: Hold,
+): LockState | undefined {
   // The client has not received the token of such a hold, so it may be the one that it receives now.
   if (grant.token !== undefined && own.token !== undefined && own.token !== grant.token) return undefined;
   if (grant.token === undefined && settings.reentrant === 'idempotent') return undefined;

@@ -1,4 +1,4 @@
-import type { Want } from './model.ts';
+import type { LockRequest } from './model.ts';
 import type { Plan } from './plan.ts';
 
 /** If all locks share one sequence of tokens: the steps that create a new token. Reentrant acquires do not. */
@@ -7,7 +7,7 @@ export function newTokensIn({ required, settings }: Plan): readonly number[] {
     ({ step }) => step.kind === 'grant' && step.wants.some(({ name }) => settings.of(name).readTokens === 'shared'),
   );
   if (!settings.isGlobal || isShared) return [];
-  const mayEnter = (want: Want): boolean => want.reenters || settings.of(want.name).reentrant !== 'no';
+  const mayEnter = (want: LockRequest): boolean => want.reenters || settings.of(want.name).reentrant !== 'no';
   const minting = required.flatMap(({ step }, at) => {
     if (step.kind === 'grant' && step.wants.some(mayEnter)) return [];
     const token = step.kind === 'grant' ? step.token : step.kind === 'convert' ? step.becomes : undefined;

@@ -1,5 +1,5 @@
 import { type GroupSettings, type GroupState, isAnyHeld, lockIn } from './group.ts';
-import { fits, holdOf, isLimitedTo, ownHold, shows, type Want } from './model.ts';
+import { fits, holdOf, isLimitedTo, type LockRequest, ownHold, shows } from './model.ts';
 import type { Step } from './plan.ts';
 import type { QueueState } from './queue-states.ts';
 
@@ -32,7 +32,11 @@ export function isTrue(settings: GroupSettings, state: GroupState, step: Step | 
   }
 }
 
-function isRefused(settings: GroupSettings, state: GroupState, want: Want & { readonly queue: QueueState }): boolean {
+function isRefused(
+  settings: GroupSettings,
+  state: GroupState,
+  want: LockRequest & { readonly queue: QueueState },
+): boolean {
   const own = settings.of(want.name);
   const lock = lockIn(state, want.name);
   if (ownHold(own, lock, want) !== undefined) return false;
@@ -43,7 +47,7 @@ function isRefused(settings: GroupSettings, state: GroupState, want: Want & { re
 
 function isMisled(
   state: GroupState,
-  want: Want,
+  want: LockRequest,
   { limit, isCrowded }: { readonly limit: number; readonly isCrowded: boolean },
 ): boolean {
   const lock = lockIn(state, want.name);

@@ -21,7 +21,7 @@ export class HistoryFormatError extends Error {
  * `HistoryFormatError` with the line.
  */
 export function parseHistory(source: string | Iterable<string>): History {
-  const reading = new Reading();
+  const reading = new HistoryParser();
   const lines = typeof source === 'string' ? source.split('\n') : source;
   let number = 0;
   for (const line of lines) {
@@ -37,7 +37,7 @@ interface Open {
   readonly line: number;
 }
 
-class Reading {
+class HistoryParser {
   #meta: Meta | undefined;
   readonly #open = new Map<number, Open>();
   readonly #lastAt = new Map<number, bigint>();

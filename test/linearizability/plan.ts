@@ -2,7 +2,7 @@ import type { Binding } from './bindings.ts';
 import type { GroupSettings } from './group.ts';
 import { type Holder, type Operation, only } from './history.ts';
 import type { Lifetimes } from './lifetimes.ts';
-import type { Want } from './model.ts';
+import type { LockRequest } from './model.ts';
 import { type QueueState, queueStateAt, waitersIn } from './queue-states.ts';
 import { type Acquire, acquiresIn, ownerOf, partsOf, type Request, reenters, waits } from './requests.ts';
 import { cyclesOf, type WaitCycle } from './wait-cycles.ts';
@@ -26,8 +26,13 @@ export type LockChange =
 
 /** An event or an observation at one moment. */
 export type Step =
-  | { readonly kind: 'grant'; readonly wants: readonly Want[]; readonly token: number; readonly isLoose: boolean }
-  | { readonly kind: 'refused'; readonly wants: readonly (Want & { readonly queue: QueueState })[] }
+  | {
+      readonly kind: 'grant';
+      readonly wants: readonly LockRequest[];
+      readonly token: number;
+      readonly isLoose: boolean;
+    }
+  | { readonly kind: 'refused'; readonly wants: readonly (LockRequest & { readonly queue: QueueState })[] }
   | Change
   | LockChange
   | (OfHold & { readonly kind: 'absent'; readonly permits: number | undefined })
@@ -42,7 +47,7 @@ export type Step =
     }
   | {
       readonly kind: 'wrongLimit';
-      readonly wants: readonly Want[];
+      readonly wants: readonly LockRequest[];
       readonly limit: number;
       readonly isCrowded: boolean;
     }
@@ -61,7 +66,7 @@ export interface Placed<S = Step> {
 /** A grant that no answer and no read shows. */
 export interface HiddenGrant {
   readonly kind: 'hidden-grant';
-  readonly wants: readonly Want[];
+  readonly wants: readonly LockRequest[];
   readonly client: string;
 }
 
@@ -256,7 +261,7 @@ function grantStep(request: Request, token: number, frame: Frame): Step {
   return { kind: 'grant', wants: wantsOf(request, frame), token, isLoose: request.outcome.kind !== 'ok' };
 }
 
-const wantsOf = (request: Acquire, { ns }: Pick<Frame, 'ns'>): readonly Want[] =>
+const wantsOf = (request: Acquire, { ns }: Pick<Frame, 'ns'>): readonly LockRequest[] =>
   partsOf(request).map(({ name, mode, permits, limit }) => ({
     ...{ name, mode, permits, limit, client: request.call.client },
     ...{ owner: ownerOf(request), reenters: reenters(request), from: ns(request.invokedAt), waits: waits(request) },

@@ -1,6 +1,6 @@
 import type { GroupSettings } from './group.ts';
 import type { Operation } from './history.ts';
-import type { Want } from './model.ts';
+import type { LockRequest } from './model.ts';
 import { mayHaveWaited, partsOf, type Request, requestsIn, waits } from './requests.ts';
 
 /**
@@ -16,7 +16,7 @@ interface Lines {
 
 /** Whether a fair lock may have refused a request because of another waiter. */
 export function queueStateAt(
-  { name }: Want,
+  { name }: LockRequest,
   { request, at }: { readonly request: Request; readonly at: bigint },
   { waiters, settings }: Lines,
 ): QueueState {

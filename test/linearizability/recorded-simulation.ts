@@ -2,14 +2,14 @@ import type { Part } from '../../src/commands/index.ts';
 import type { Hold } from '../../src/session/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import { SimulatedCluster } from '../../src/testing/index.ts';
-import { acquireParams, type Wanted } from '../acquire-params.ts';
+import { type AcquireSpec, acquireParams } from '../acquire-params.ts';
 import type { Command, Scenario } from './commands.ts';
 import { Recorder } from './index.ts';
 import { noBug, type PlantedBug } from './planted-bugs.ts';
 import { clientOf, RecordingGateway, SharedHistory } from './recording-gateway.ts';
 import * as simulationLocks from './simulation-locks.ts';
 
-interface Seat {
+interface SimulatedClient {
   readonly nodeId: string;
   readonly gateway: RecordingGateway;
   pool: SessionPool;
@@ -25,8 +25,8 @@ export class RecordedSimulation {
   readonly #cluster: SimulatedCluster;
   readonly #nodeIds: readonly string[];
   readonly #history: SharedHistory;
-  readonly #seats = new Map<string, Seat>();
-  readonly #held: { readonly hold: Hold; readonly seat: Seat }[] = [];
+  readonly #seats = new Map<string, SimulatedClient>();
+  readonly #held: { readonly hold: Hold; readonly seat: SimulatedClient }[] = [];
   readonly #paused = new Set<string>();
   /** After the faults, each granted lock is released at once. */
   #isCalm = false;
@@ -87,7 +87,7 @@ export class RecordedSimulation {
       soon: (run) => clock.soon(run),
       bug: this.#bug,
     });
-    const seat: Seat = { nodeId, gateway, pool: this.#poolOf(nodeId, gateway), isOpen: false };
+    const seat: SimulatedClient = { nodeId, gateway, pool: this.#poolOf(nodeId, gateway), isOpen: false };
     this.#seats.set(nodeId, seat);
     runtime.whenReady((outcome) => {
       seat.isOpen = outcome.ok;
@@ -182,7 +182,7 @@ export class RecordedSimulation {
     });
   }
 
-  #ask(nodeId: string, request: Wanted): void {
+  #ask(nodeId: string, request: AcquireSpec): void {
     const seat = this.#seats.get(nodeId);
     if (seat === undefined || !this.#runs(seat)) return;
     seat.pool.acquire(acquireParams(request), (outcome) => {
@@ -276,7 +276,7 @@ export class RecordedSimulation {
   }
 
   /** A process that is dead or stopped does not run. */
-  #runs({ nodeId, gateway, isOpen }: Seat): boolean {
+  #runs({ nodeId, gateway, isOpen }: SimulatedClient): boolean {
     const isCurrent = this.#seats.get(nodeId)?.gateway === gateway;
     return isOpen && isCurrent && this.#cluster.isAlive(nodeId) && !this.#paused.has(nodeId);
   }
@@ -311,7 +311,7 @@ export class RecordedSimulation {
   }
 
   /** Repeated until it succeeds, because the faults may have ended the session. */
-  #serve(seat: Seat, done: () => void): void {
+  #serve(seat: SimulatedClient, done: () => void): void {
     const parts = this.#scenario.isMixed === true ? this.#partsOf([0, 1, 3], 2) : undefined;
     seat.pool.acquire(acquireParams({ name: 'lock-0', parts, waits: true, limitMs: undefined }), (outcome) => {
       if (outcome.kind === 'granted') {

@@ -39,7 +39,7 @@ export interface PartToWrite extends Named {
   readonly limit?: number;
 }
 
-interface Asking {
+interface RequestFields {
   readonly owner?: string;
   readonly wait_ms?: number;
 }
@@ -48,8 +48,8 @@ interface Asking {
 export type CallToWrite =
   | (ClientCall<'open'> & { readonly ttl_ms?: number })
   | ClientCall<'keepalive' | 'close'>
-  | (ClientCall<'acquire' | 'tryAcquire'> & PartToWrite & Asking & { readonly reenters?: boolean })
-  | (ClientCall<'acquireAll' | 'tryAcquireAll'> & Asking & { readonly parts: readonly PartToWrite[] })
+  | (ClientCall<'acquire' | 'tryAcquire'> & PartToWrite & RequestFields & { readonly reenters?: boolean })
+  | (ClientCall<'acquireAll' | 'tryAcquireAll'> & RequestFields & { readonly parts: readonly PartToWrite[] })
   | (ClientCall<'upgrade'> & Named & { readonly token: number; readonly wait_ms?: number })
   | (ClientCall<'downgrade'> & Named & { readonly token: number; readonly to: 'u' | 'r' })
   | (ClientCall<'setLimit'> & Named & { readonly permits: number })

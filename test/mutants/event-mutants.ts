@@ -1,7 +1,7 @@
 import type { Mutant } from './mutant.ts';
 
 const history = { tests: ['test/node/event-buffer.test.ts'] };
-const narrator = { tests: ['test/node/event-recorder.test.ts'] };
+const recorder = { tests: ['test/node/event-recorder.test.ts'] };
 const reading = { tests: ['test/node/events.test.ts', 'test/testing/events.test.ts', 'test/api/events.test.ts'] };
 
 /** Bugs of cluster events. */
@@ -68,7 +68,7 @@ export const eventMutants: readonly Mutant[] = [
     in: 'EventBuffer',
     find: '    this.#index = index;\n    this.#place = 0;\n',
     plant: '    this.#index = index;\n',
-    killer: { ...narrator, seeds: 20 },
+    killer: { ...recorder, seeds: 20 },
   },
   {
     id: 'event-queued-twice',
@@ -76,7 +76,7 @@ export const eventMutants: readonly Mutant[] = [
     in: 'EventRecorder',
     find: 'command.waits && views.waitsAt(command.session, command.sequence).length > 0',
     plant: 'false',
-    killer: narrator,
+    killer: recorder,
   },
   {
     id: 'event-opened-twice',
@@ -84,7 +84,7 @@ export const eventMutants: readonly Mutant[] = [
     in: 'EventRecorder',
     find: 'views.sessionOf(command.nonce) !== undefined',
     plant: 'false',
-    killer: narrator,
+    killer: recorder,
   },
   {
     id: 'event-nonce',
@@ -92,7 +92,7 @@ export const eventMutants: readonly Mutant[] = [
     in: 'EventRecorder',
     find: 'label, node: home?.node ?? null, ttlMs });',
     plant: 'label: this.#command.nonce, node: home?.node ?? null, ttlMs });',
-    killer: narrator,
+    killer: recorder,
   },
   {
     id: 'event-session-waits',
@@ -100,7 +100,7 @@ export const eventMutants: readonly Mutant[] = [
     in: 'EventRecorder',
     find: 'if (waits.length > 0) this.#waits.set(session, waits);',
     plant: '',
-    killer: narrator,
+    killer: recorder,
   },
   {
     id: 'event-unknown-end',
@@ -108,7 +108,7 @@ export const eventMutants: readonly Mutant[] = [
     in: 'EventRecorder',
     find: "if (end === 'unknown') return;",
     plant: '',
-    killer: narrator,
+    killer: recorder,
   },
   {
     id: 'event-cancelled-by-name',
@@ -116,7 +116,7 @@ export const eventMutants: readonly Mutant[] = [
     in: 'EventRecorder',
     find: 'if (wait.sequence === sequence) this.#cancelled(session, wait)',
     plant: 'if (wait.sequence > 0) this.#cancelled(session, wait)',
-    killer: narrator,
+    killer: recorder,
   },
   {
     id: 'event-patience',

@@ -64,7 +64,7 @@ export const founderMutants: readonly Mutant[] = [
     killer: node,
   },
   {
-    id: 'stranger-joined',
+    id: 'foreign-cluster-joined',
     guard: 'a process joins only the cluster of its founders',
     in: 'ClusterSearch',
     find: 'related.find((each) => each.hasLeader && isOfFleet(each, founders))',
@@ -120,7 +120,7 @@ export const founderMutants: readonly Mutant[] = [
     killer: two,
   },
   {
-    id: 'stranger-as-rival',
+    id: 'foreign-cluster-as-rival',
     guard: 'nodes do not stop for a cluster of another fleet',
     in: 'ClusterSearch',
     find: 'done(found.filter(isRival))',

@@ -12,7 +12,7 @@ import type { OpenOutcome, SessionListener } from '../../src/gateway/index.ts';
 import type { Runtime } from '../../src/node/index.ts';
 import { SimulatedCluster, type SimulatedClusterOptions } from '../../src/testing/index.ts';
 
-type WithoutTurn<T> = T extends unknown ? Omit<T, 'session' | 'sequence' | 'mark'> : never;
+type WithoutHeader<T> = T extends unknown ? Omit<T, 'session' | 'sequence' | 'mark'> : never;
 
 /** A minimal client for one session. It has no deadlines of its own. */
 export class TestClient implements SessionListener {
@@ -54,7 +54,7 @@ export class TestClient implements SessionListener {
   }
 
   /** Sends a request as an operator: a forced release, a revocation, the end of a session, or another limit. */
-  order(order: WithoutTurn<OperatorRequest | ChangeLimit>): number {
+  order(order: WithoutHeader<OperatorRequest | ChangeLimit>): number {
     const sequence = ++this.#sequence;
     this.#runtime.submit({ ...order, session: this.session, sequence, mark: 0 });
     return sequence;

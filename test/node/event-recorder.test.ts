@@ -11,7 +11,7 @@ const nonceOf = (n: number): string => n.toString(16).padStart(32, '0');
 class RecordedTable {
   readonly #table = new Table(defaultTableLimits);
   readonly #history = new EventBuffer(0, { eventsMax: 1_000, bytesMax: 1_000_000 });
-  readonly #narrator = new EventRecorder(this.#history, this.#table);
+  readonly #recorder = new EventRecorder(this.#history, this.#table);
   #index = 0;
 
   /** The events of these commands. */
@@ -19,9 +19,9 @@ class RecordedTable {
     const from = this.#index;
     for (const command of commands) {
       this.#index += 1;
-      this.#narrator.begins(this.#index, command);
-      this.#table.apply(this.#index, 1_000 * this.#index, command, (event) => this.#narrator.heard(event));
-      this.#narrator.ended();
+      this.#recorder.begins(this.#index, command);
+      this.#table.apply(this.#index, 1_000 * this.#index, command, (event) => this.#recorder.heard(event));
+      this.#recorder.ended();
     }
     this.#history.reached(this.#index);
     const answer = this.#history.read({ index: from, place: wholeEntry }, '');

@@ -3,7 +3,7 @@ import type { OpenOutcome, SessionListener } from '../../src/gateway/index.ts';
 import { readyCluster } from './client.ts';
 
 /** The listener of a session, as the server has it. */
-class Ear implements SessionListener {
+class RecordingListener implements SessionListener {
   readonly heard: string[] = [];
 
   answered(sequence: number): void {
@@ -39,8 +39,8 @@ describe('a client that gave a stream up and took another, when the first is rea
     const runtime = cluster.runtime(leader);
     const outcomes: OpenOutcome[] = [];
 
-    runtime.open(request, new Ear(), (outcome) => outcomes.push(outcome));
-    runtime.open(request, new Ear(), (outcome) => outcomes.push(outcome));
+    runtime.open(request, new RecordingListener(), (outcome) => outcomes.push(outcome));
+    runtime.open(request, new RecordingListener(), (outcome) => outcomes.push(outcome));
     cluster.time.advance(1_000);
 
     expect(outcomes).toMatchObject([{ ok: true }, { ok: true }]);
@@ -50,10 +50,10 @@ describe('a client that gave a stream up and took another, when the first is rea
   it('loses no answer to its opening when the late stream ends before it', () => {
     const { cluster, leader } = readyCluster();
     const runtime = cluster.runtime(leader);
-    const late = new Ear();
+    const late = new RecordingListener();
     const outcomes: OpenOutcome[] = [];
 
-    runtime.open(request, new Ear(), (outcome) => outcomes.push(outcome));
+    runtime.open(request, new RecordingListener(), (outcome) => outcomes.push(outcome));
     runtime.open(request, late, () => {});
     runtime.forgetOpening(request.nonce, late);
     cluster.time.advance(1_000);
@@ -64,7 +64,7 @@ describe('a client that gave a stream up and took another, when the first is rea
   it('hears that its session was taken over, so that it attaches anew, and is not left without answers for ever', () => {
     const { cluster, leader } = readyCluster();
     const runtime = cluster.runtime(leader);
-    const [present, late] = [new Ear(), new Ear()];
+    const [present, late] = [new RecordingListener(), new RecordingListener()];
     let session = 0;
     runtime.open(request, present, (outcome) => {
       if (outcome.ok) session = outcome.session;
@@ -85,7 +85,7 @@ describe('a client that took another stream', () => {
   it('is answered on that one, also after the end of the former is noticed late', () => {
     const { cluster, leader } = readyCluster();
     const runtime = cluster.runtime(leader);
-    const [former, present] = [new Ear(), new Ear()];
+    const [former, present] = [new RecordingListener(), new RecordingListener()];
     let session = 0;
     runtime.open(request, former, (outcome) => {
       if (outcome.ok) session = outcome.session;

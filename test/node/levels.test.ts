@@ -257,7 +257,7 @@ describe('after the level was raised, a node of an earlier version', () => {
 /** Writes down what is written to the disk while `identity` does not know the level of the rows. */
 function tooEarly(cluster: SimulatedCluster, found: string[]): void {
   cluster.wrapStore = (nodeId, store): Store => {
-    const look = (what: string): void => {
+    const check = (what: string): void => {
       const level = cluster.disks.get(nodeId)?.image.identity?.level ?? 1;
       if (level < 2) found.push(`${what} at ${nodeId}`);
     };
@@ -265,13 +265,13 @@ function tooEarly(cluster: SimulatedCluster, found: string[]): void {
       get: (_, name) => {
         if (name === 'checkpoint') {
           return (...args: Parameters<Store['checkpoint']>) => {
-            if (args[0].rows.some(({ key }) => key[0] === 'l'.charCodeAt(0))) look('a row');
+            if (args[0].rows.some(({ key }) => key[0] === 'l'.charCodeAt(0))) check('a row');
             store.checkpoint(...args);
           };
         }
         if (name === 'write') {
           return (...args: Parameters<Store['write']>) => {
-            if (args[0].install !== undefined) look('a snapshot');
+            if (args[0].install !== undefined) check('a snapshot');
             store.write(...args);
           };
         }

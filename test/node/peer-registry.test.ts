@@ -106,7 +106,7 @@ describe('a peer is looked for', () => {
     expect(members.peers()).toMatchObject([{ nodeId: 'b', address: 'b:7' }]);
   });
 
-  it('not where an older report says, nor where one about a stranger does', () => {
+  it('not where an older report says, nor where one about a non-member does', () => {
     const members = nodeA();
     members.reported({ member: b, run: 7, address: 'b:7' });
 

@@ -87,7 +87,7 @@ describe('before an election', () => {
       'a learner',
       { voters: [{ id: 'b', address: '' }], outgoing: [], learners: [{ id: 'a', address: '', replaces: 'b' }] },
     ],
-    ['a stranger', votersOf('b', 'c')],
+    ['a non-member', votersOf('b', 'c')],
     ['a node without a configuration', votersOf()],
   ])('%s never stands for election', (_who, configuration) => {
     const node = new Node('a', { configuration });
@@ -100,7 +100,7 @@ describe('before an election', () => {
 });
 
 describe('counting votes', () => {
-  test('votes of another term, another question, a stranger, or a second time do not count (S07)', () => {
+  test('votes of another term, another question, a non-member, or a second time do not count (S07)', () => {
     const five = votersOf('a', 'b', 'c', 'd', 'e');
     const node = new Node('a', { configuration: five, term: 2 });
     node.step({ kind: 'campaign' }).receive(preVoteReply({ term: 3 }), preVoteReply({ term: 3, from: 'c' }));
@@ -169,7 +169,7 @@ describe('counting votes', () => {
     expect(node.sent('vote-reply')).toMatchObject([{ granted: true }]);
   });
 
-  test('a stranger is judged only if it knows a newer configuration, and otherwise moves no term (S55)', () => {
+  test('a non-member is judged only if it knows a newer configuration, and otherwise moves no term (S55)', () => {
     const node = new Node('a').receive(vote({ term: 9, from: 'x' }), preVote({ term: 9, from: 'x' }));
     const before = node.status.term;
 

@@ -108,8 +108,8 @@ describe('what the world can do to a node does not stop it', () => {
     ['an append far ahead', message(append({ term: 3, prevIndex: 500, prevTerm: 3 }))],
     ['the end of a transfer that was never begun', { kind: 'snapshot-sent', to: 'x', delivered: true }],
     ['an installation that was never begun', { kind: 'snapshot-installed', index: 70 }],
-    ['a broken link to a stranger', { kind: 'unreachable', peer: 'x', refused: true }],
-    ['a transfer to a stranger', { kind: 'transfer', to: 'x' }],
+    ['a broken link to a non-member', { kind: 'unreachable', peer: 'x', refused: true }],
+    ['a transfer to a non-member', { kind: 'transfer', to: 'x' }],
   ])('%s', (_what, input) => {
     const node = follower().step(input);
 

@@ -5,7 +5,7 @@ import { logAfter, logOf, textOf } from './entries.ts';
 import { accepted, append, appendOf, heartbeat, rejected } from './messages.ts';
 import { electionTimeout, heartbeatInterval, leaderOver, Node } from './node.ts';
 
-/** The appends to `b` that left since the last look. */
+/** The appends to `b` that left since the last call. */
 const appendsToB = (node: Node) => node.sent('append').filter(({ to }) => to === 'b');
 
 describe('5.3: a leader', () => {

@@ -84,7 +84,7 @@ describe('a transfer', () => {
     expect(leader.proposals).toMatchObject([{ kind: 'accepted' }]);
   });
 
-  test('asked for by a stranger moves no term', () => {
+  test('asked for by a non-member moves no term', () => {
     const node = new Node('a', { term: 1 }).receive({ kind: 'timeout-now', from: 'x', to: 'a', term: 9 });
 
     expect(node.status).toMatchObject({ role: 'follower', term: 1 });

@@ -1,18 +1,18 @@
 import { builtinModules } from 'node:module';
 import ts from 'typescript';
 import { type Folder, folderOf, folders } from './folders.ts';
-import { type Complaint, type Import, lineOf, type Parsed, parse, type Source, visit } from './source.ts';
+import { type Import, lineOf, type Parsed, parse, type Source, type Violation, visit } from './source.ts';
 
 const fileLinesMax = 400;
 const functionLinesMax = 60;
 
 /** Every rule of the repository that neither compiler nor linter sees, over `sources`. Returns the violations. */
-export function violationsIn(sources: readonly Source[]): readonly Complaint[] {
+export function violationsIn(sources: readonly Source[]): readonly Violation[] {
   const files = sources.map(parse);
   return [...files.flatMap(complaintsOf), ...deadFiles(files), ...cycles(files)];
 }
 
-const complaintsOf = (file: Parsed): readonly Complaint[] => [
+const complaintsOf = (file: Parsed): readonly Violation[] => [
   ...imports(file),
   ...purity(file),
   ...foreignClasses(file),
@@ -22,12 +22,12 @@ const complaintsOf = (file: Parsed): readonly Complaint[] => [
   ...unfinishedWords(file),
 ];
 
-function imports(file: Parsed): readonly Complaint[] {
+function imports(file: Parsed): readonly Violation[] {
   const folder = folderOf(file.path);
   if (folder === undefined) return [];
   return file.imports.flatMap((one) => {
-    const trouble = one.target === undefined ? outsideImport(folder, one) : insideImport(folder, one.target, one);
-    return trouble === undefined ? [] : [`${file.path}:${one.line}: ${trouble}`];
+    const problem = one.target === undefined ? outsideImport(folder, one) : insideImport(folder, one.target, one);
+    return problem === undefined ? [] : [`${file.path}:${one.line}: ${problem}`];
   });
 }
 
@@ -58,9 +58,9 @@ const impureGlobals = new Set([
 
 const impureProperty = /^(random|localeCompare|toLocale\w*)$/;
 
-function purity(file: Parsed): readonly Complaint[] {
+function purity(file: Parsed): readonly Violation[] {
   if (folderOf(file.path)?.isPure !== true) return [];
-  const complaints: Complaint[] = [];
+  const complaints: Violation[] = [];
   file.nodes.forEach((node) => {
     const name = impurity(node);
     if (name !== undefined) complaints.push(`${file.path}:${lineOf(file.tree, node)}: a pure folder uses ${name}`);
@@ -94,9 +94,9 @@ const classesOfEveryContext = new Set([
  * `instanceof` of a built-in class is false for a value of another VM context, such as what Node itself throws under Jest.
  * Programs of the command line always have the main context. With a check that holds everywhere beside it, it is fine.
  */
-function foreignClasses(file: Parsed): readonly Complaint[] {
+function foreignClasses(file: Parsed): readonly Violation[] {
   if (!/^(raft|storage|src(?!\/cli))\//.test(file.path)) return [];
-  const complaints: Complaint[] = [];
+  const complaints: Violation[] = [];
   file.nodes.forEach((node) => {
     if (!ts.isBinaryExpression(node) || node.operatorToken.kind !== ts.SyntaxKind.InstanceOfKeyword) return;
     const name = node.right.getText(file.tree);
@@ -110,9 +110,9 @@ function foreignClasses(file: Parsed): readonly Complaint[] {
  * Jest runs programs in a VM context, where `import()` fails unless Node was started with a special flag. `loadPart` has
  * another way then.
  */
-function dynamicImports(file: Parsed): readonly Complaint[] {
+function dynamicImports(file: Parsed): readonly Violation[] {
   if (!/^(raft|storage|src(?!\/cli))\//.test(file.path)) return [];
-  const complaints: Complaint[] = [];
+  const complaints: Violation[] = [];
   file.nodes.forEach((node) => {
     if (!ts.isCallExpression(node) || node.expression.kind !== ts.SyntaxKind.ImportKeyword) return;
     const { parent: caller } = node.parent;
@@ -130,9 +130,9 @@ const isReference = ({ parent, text }: ts.Identifier): boolean =>
     parent.name.text === text
   );
 
-function lengths(file: Parsed): readonly Complaint[] {
+function lengths(file: Parsed): readonly Violation[] {
   const lines = file.text.trimEnd().split('\n').length;
-  const complaints: Complaint[] = [];
+  const complaints: Violation[] = [];
   if (lines > fileLinesMax) complaints.push(`${file.path}: ${lines} lines, at most ${fileLinesMax}`);
   file.nodes.forEach((node) => {
     if (!isFunction(node)) return;
@@ -164,10 +164,10 @@ function isSuite(node: ts.Node): boolean {
   return registers;
 }
 
-function defaultExports(file: Parsed): readonly Complaint[] {
+function defaultExports(file: Parsed): readonly Violation[] {
   // A tool's configuration file has no say in how it is read.
   if (/(^|\/)[\w-]+\.config\.ts$/.test(file.path)) return [];
-  const complaints: Complaint[] = [];
+  const complaints: Violation[] = [];
   file.nodes.forEach((node) => {
     const isDefault =
       ts.isExportAssignment(node) ||
@@ -183,7 +183,7 @@ function defaultExports(file: Parsed): readonly Complaint[] {
 // Put together so that this file does not complain about itself.
 const unfinished = new RegExp(`\\b(${['TO', 'FIX', 'XX', 'HA'].join('|')})(DO|ME|X|CK)\\b`);
 
-const unfinishedWords = (file: Parsed): readonly Complaint[] =>
+const unfinishedWords = (file: Parsed): readonly Violation[] =>
   file.text.split('\n').flatMap((line, at) => {
     const word = unfinished.exec(line)?.[0];
     return word === undefined ? [] : [`${file.path}:${at + 1}: ${word}; finish it, or write a decision record`];
@@ -194,7 +194,7 @@ const isEntry = (path: string): boolean =>
   folders.some(({ doors }) => doors.includes(path)) ||
   /\.test\.ts$|\.test-d\.ts$|(^|\/)[\w-]+\.config\.ts$|(^|\/)main\.ts$|^(bench|examples)\//.test(path);
 
-function deadFiles(files: readonly Parsed[]): readonly Complaint[] {
+function deadFiles(files: readonly Parsed[]): readonly Violation[] {
   const imported = new Set(files.flatMap((file) => importsFor(file)));
   return files
     .filter((file) => !isEntry(file.path) && !imported.has(file.path))
@@ -209,7 +209,7 @@ const importsFor = (file: Parsed): readonly string[] =>
   });
 
 /** Sources that import each other, also by types alone: none of them can be read, moved or tested without the others. */
-function cycles(files: readonly Parsed[]): readonly Complaint[] {
+function cycles(files: readonly Parsed[]): readonly Violation[] {
   const sources = files.filter(({ path }) => folderOf(path) !== undefined);
   const importsOf = new Map(sources.map(({ path, imports }) => [path, imports.flatMap(({ target }) => target ?? [])]));
   const isDone = new Set<string>();

@@ -25,7 +25,7 @@ export interface Import {
 }
 
 /** A broken rule, in the words of its reader: `path:line: what was expected and what came`. */
-export type Complaint = string;
+export type Violation = string;
 
 export function parse(source: Source): Parsed {
   const tree = ts.createSourceFile(source.path, source.text, ts.ScriptTarget.Latest, true);
@@ -42,10 +42,10 @@ export function parse(source: Source): Parsed {
 export const lineOf = (tree: ts.SourceFile, node: ts.Node): number =>
   tree.getLineAndCharacterOfPosition(node.getStart(tree)).line + 1;
 
-/** Calls `look` for `node` and everything below it. */
-export function visit(node: ts.Node, look: (node: ts.Node) => void): void {
-  look(node);
-  ts.forEachChild(node, (child) => visit(child, look));
+/** Calls `visitor` for `node` and everything below it. */
+export function visit(node: ts.Node, visitor: (node: ts.Node) => void): void {
+  visitor(node);
+  ts.forEachChild(node, (child) => visit(child, visitor));
 }
 
 function importOf(node: ts.Node, path: string): Omit<Import, 'line'> | undefined {

@@ -10,11 +10,11 @@ import { CertificateStore, connectClient, sourcesIn } from '../../src/transport/
 import { probeProtocol } from '../../src/transport/tls/acceptor.ts';
 import { RealCluster, temporaryDirectory } from '../api/real-cluster.ts';
 import { ConnectionProxy } from '../transport/connection-proxy.ts';
-import { append, Happenings, TestNode } from '../transport/node.ts';
+import { append, TestNode, Waitable } from '../transport/node.ts';
 import { Authority } from './authority.ts';
 
 const authority = new Authority();
-const stranger = new Authority('Other authority');
+const otherAuthority = new Authority('Other authority');
 const local = ['DNS:localhost', 'IP:127.0.0.1'];
 const ids = ['a', 'b', 'c'];
 const directoryOf = (id: string): string => join(authority.directory, `node-${id}`);
@@ -27,7 +27,7 @@ afterEach(async () => {
 });
 afterAll(() => {
   authority.remove();
-  stranger.remove();
+  otherAuthority.remove();
 });
 
 const startCluster = async (overrides = {}) => {
@@ -44,8 +44,8 @@ describe('A cluster with TLS', () => {
     await using lock = await client.acquireLock('invoices/1');
     expect(lock.fencingToken).toBeGreaterThan(0);
 
-    const foreign = stranger.issue('x');
-    // The answer to a stranger does not say which cluster this is.
+    const foreign = otherAuthority.issue('x');
+    // The answer to an untrusted client does not say which cluster this is.
     const refused = (tls: ConnectOptions['tls'], message: string, clusterId?: string) =>
       expect(cluster.connect(cluster.endpoints.slice(0, 1), { tls, clusterId })).rejects.toMatchObject({
         code: 'PERMISSION_DENIED',
@@ -55,7 +55,7 @@ describe('A cluster with TLS', () => {
       refused(undefined, 'this node accepts only encrypted connections: set the option tls'),
       refused({ ca: authority.ca }, 'neither a certificate of a trusted authority nor a token', 'another'),
       refused({ ca: authority.ca }, 'neither a certificate of a trusted authority nor a token'),
-      refused({ ca: stranger.ca }, 'not from an authority in ca, or not valid: '),
+      refused({ ca: otherAuthority.ca }, 'not from an authority in ca, or not valid: '),
       refused({ cert: foreign.cert, key: foreign.key, ca: authority.ca }, 'its certificate is not trusted'),
     ]);
   });
@@ -170,7 +170,7 @@ const isCheck = (first: Buffer): boolean => first.includes(probeProtocol);
 
 /** Somebody between two machines, who passes on some connections, and answers all others. */
 async function interceptor(port: number, impostor: number, isPassedOn = isCheck) {
-  const answered = new Happenings();
+  const answered = new Waitable();
   let count = 0;
   const server = createServer((near) => {
     near.once('data', (first) => {
@@ -195,7 +195,7 @@ it('A certificate of another authority gets no log entries, even if the process 
   open.push(async () => vi.unstubAllEnvs());
   const a = await new TestNode('a', { tls: tlsOf({ directory: directoryOf('a') }) }).start();
   const b = await new TestNode('b', { tls: tlsOf({ directory: directoryOf('b') }) }).start();
-  const foreign = tlsOf(stranger.issue('a', { names: ['URI:holdfast:node:a', ...local] }));
+  const foreign = tlsOf(otherAuthority.issue('a', { names: ['URI:holdfast:node:a', ...local] }));
   const impostor = await new TestNode('a', { tls: foreign }).start();
   for (const { transport } of [a, b, impostor]) open.push(() => transport.close());
   const { address } = await interceptor(a.port, impostor.port, (first) => !first.includes(bulkProtocol));

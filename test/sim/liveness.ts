@@ -57,9 +57,9 @@ export class Liveness {
     }
   }
 
-  #untilDone(trouble: string, ask: (settle: (isDone: boolean) => void) => void): void {
+  #untilDone(problem: string, ask: (settle: (isDone: boolean) => void) => void): void {
     let state: 'idle' | 'asked' | 'done' = 'idle';
-    this.#await('L3', serviceAllowed, trouble, () => {
+    this.#await('L3', serviceAllowed, problem, () => {
       if (state === 'idle') {
         state = 'asked';
         ask((isDone) => {
@@ -71,12 +71,12 @@ export class Liveness {
   }
 
   /** Runs until `holds` returns true. */
-  #await(rule: string, timeouts: number, trouble: string, holds: () => boolean): void {
+  #await(rule: string, timeouts: number, problem: string, holds: () => boolean): void {
     const { time, conditions } = this.#simulation;
     const slowest = conditions.electionTimeout / 0.8;
     const deadline = time.now + slowest * timeouts;
     while (!holds()) {
-      if (time.now > deadline) throw new Violation(rule, `${trouble} within ${timeouts.toFixed(0)} election timeouts`);
+      if (time.now > deadline) throw new Violation(rule, `${problem} within ${timeouts.toFixed(0)} election timeouts`);
       this.#simulation.runUntil(time.now + slowest / 20);
     }
   }

@@ -205,7 +205,7 @@ describe('the end of a session by another', () => {
   });
 });
 
-describe('a wish that holders let go', () => {
+describe('a request that holders release', () => {
   it('is told of each of them, or of one, and changes nothing', () => {
     const harness = withThreeSessions();
     const tokens = [1, 3].map((session) => tokenOf(harness.ask(acquireAll([session, 1], read('r')))));

@@ -11,7 +11,7 @@ import type { Packet } from '../../src/transport/index.ts';
 import { defaultTransportLimits, defaultTransportTiming } from '../../src/transport/limits.ts';
 import { RateLimitedLog, silentLogger } from '../../src/transport/rate-limited-log.ts';
 import { ReceiveWindows } from '../../src/transport/receive-windows.ts';
-import { append, Happenings, TestNode } from './node.ts';
+import { append, TestNode, Waitable } from './node.ts';
 
 /** Timers fire when the test says so, so that pings meet blocked connections. */
 class TestTimers implements Clock {
@@ -38,7 +38,7 @@ const liveness = { busy: 1, idle: 1, reply: 1 };
 const [a, b] = [new TestNode('a'), new TestNode('b')];
 
 /** One end of a bulk connection after its handshake. */
-class End extends Happenings {
+class End extends Waitable {
   received = 0;
   accepted = 0;
   /** Two timers without an answer in between end the connection. */

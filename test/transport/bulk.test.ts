@@ -4,10 +4,10 @@ import { frameOf } from '../../src/transport/bulk/frames.ts';
 import { encodeValue } from '../../src/transport/codec.ts';
 import { encodeFrames } from '../../src/transport/frame-codec.ts';
 import type { Packet } from '../../src/transport/index.ts';
-import { BulkStranger } from './bulk-stranger.ts';
 import { ConnectionProxy, type ProxiedConnection } from './connection-proxy.ts';
 import { append, linked, TestNode, type TestNodeOptions } from './node.ts';
-import { helloTuple, peerPath, Stranger } from './stranger.ts';
+import { RawBulkConnection } from './raw-bulk-connection.ts';
+import { helloTuple, peerPath, RawStream } from './raw-stream.ts';
 
 const open: { close(): unknown }[] = [];
 const opened = <T extends { close(): unknown }>(one: T): T => {
@@ -33,16 +33,16 @@ const replyOf = (from: TestNode, to: TestNode): Packet => ({
 });
 
 /** A gRPC stream of the node `c` that `node` has accepted. */
-async function stream(node: TestNode, c: TestNode, name: 'Control' | 'Append'): Promise<Stranger> {
-  const call = opened(new Stranger(node.address, peerPath(name))).say(helloTuple(c.hello()));
+async function stream(node: TestNode, c: TestNode, name: 'Control' | 'Append'): Promise<RawStream> {
+  const call = opened(new RawStream(node.address, peerPath(name))).say(helloTuple(c.hello()));
   await call.until(() => call.answers.length > 0);
   return call;
 }
 
 /** A bulk connection of the node `c`, which has a control stream to `node`. */
-async function accepted(node: TestNode, c: TestNode): Promise<BulkStranger> {
+async function accepted(node: TestNode, c: TestNode): Promise<RawBulkConnection> {
   await stream(node, c, 'Control');
-  const bulk = opened(new BulkStranger(node)).introduce(c.hello());
+  const bulk = opened(new RawBulkConnection(node)).introduce(c.hello());
   await bulk.until(() => bulk.frames.some(({ kind }) => kind === 'greeting'));
   return bulk;
 }
@@ -64,7 +64,7 @@ describe('a bulk connection', () => {
     const [a, b] = [await start('a'), await start('b')];
     await linked(a, b);
 
-    await opened(new BulkStranger(a)).sayBytes(bytes).ended();
+    await opened(new RawBulkConnection(a)).sayBytes(bytes).ended();
     await a.until(() => a.warnings.length > 0);
 
     expect(a.warnings).toMatchObject([{ kind: 'stranger', peer: '127.0.0.1' }]);
@@ -74,7 +74,7 @@ describe('a bulk connection', () => {
   it('that says nothing after its first byte is closed in time', async () => {
     const a = await start('a', { timing: { hello: 200 } });
 
-    await opened(new BulkStranger(a)).sayBytes(Buffer.alloc(1)).ended();
+    await opened(new RawBulkConnection(a)).sayBytes(Buffer.alloc(1)).ended();
     await a.until(() => a.warnings.length > 0);
 
     expect(a.warnings).toMatchObject([{ kind: 'stranger' }]);
@@ -89,7 +89,7 @@ describe('a bulk connection', () => {
     const c = new TestNode('c');
     if (Object.keys(change).length > 0) await accepted(a, c);
 
-    const bulk = opened(new BulkStranger(a)).introduce({ ...c.hello(), ...change });
+    const bulk = opened(new RawBulkConnection(a)).introduce({ ...c.hello(), ...change });
     await bulk.ended();
 
     expect(bulk.frames[0]?.body).toEqual(
@@ -102,7 +102,7 @@ describe('a bulk connection', () => {
     await stream(a, c, 'Control');
     a.judging = () => ({ code: 'UNKNOWN_MEMBER', text: 'who is that?' });
 
-    const bulk = opened(new BulkStranger(a)).introduce(c.hello());
+    const bulk = opened(new RawBulkConnection(a)).introduce(c.hello());
     await bulk.ended();
 
     expect(bulk.frames.map(({ body }) => body)).toEqual([encodeValue(['refused', 'UNKNOWN_MEMBER', 'who is that?'])]);
@@ -116,7 +116,7 @@ describe('a bulk connection', () => {
     const hellos = [{ ...c.hello(), boot: 'b2' }, c.hello()];
     const frames = hellos.map((hello) => frameOf('greeting', encodeValue(helloTuple(hello))));
 
-    await opened(new BulkStranger(a)).sayBytes(Buffer.concat(frames)).ended();
+    await opened(new RawBulkConnection(a)).sayBytes(Buffer.concat(frames)).ended();
 
     expect(judged).toEqual([]);
   });
@@ -143,7 +143,7 @@ describe('a bulk connection', () => {
     const a = await start('a');
     const c = new TestNode('c');
     const control = await stream(a, c, 'Control');
-    const bulk = opened(new BulkStranger(a)).introduce(c.hello());
+    const bulk = opened(new RawBulkConnection(a)).introduce(c.hello());
 
     await bulk.say(kind, body).ended();
     control.say([[6, c.member, a.member, 3, 7, 9]]);

@@ -12,9 +12,9 @@ import {
   TransportError,
   type Value,
 } from '../../src/transport/index.ts';
-import { Happenings, TestNode, type TestNodeOptions } from './node.ts';
+import { TestNode, type TestNodeOptions, Waitable } from './node.ts';
 import { TcpProxy } from './proxy.ts';
-import { clientPath, Stranger } from './stranger.ts';
+import { clientPath, RawStream } from './raw-stream.ts';
 
 const open: { close(): unknown }[] = [];
 
@@ -23,7 +23,7 @@ afterEach(async () => {
 });
 
 /** One end of a client's stream, which writes down what it is told. */
-class End extends Happenings implements ClientChannelHandlers {
+class End extends Waitable implements ClientChannelHandlers {
   readonly received: Value[] = [];
   readonly ends: { readonly text: string; readonly refused: Refused | undefined }[] = [];
   drains = 0;
@@ -45,21 +45,21 @@ class End extends Happenings implements ClientChannelHandlers {
 }
 
 /** Lets every client in and keeps its end. */
-class Lobby extends Happenings implements ClientAcceptor {
+class RecordingAcceptor extends Waitable implements ClientAcceptor {
   readonly hellos: ClientHello[] = [];
-  readonly guests: { readonly end: End; readonly channel: ClientChannel }[] = [];
+  readonly accepted: { readonly end: End; readonly channel: ClientChannel }[] = [];
   readonly answer: ServerHello = { clusterId: 'c1', nodeId: 'a' };
 
   accept(hello: ClientHello, channel: ClientChannel): { hello: ServerHello; handlers: End } {
     const end = new End();
     this.hellos.push(hello);
-    this.guests.push({ end, channel });
+    this.accepted.push({ end, channel });
     queueMicrotask(() => this.happened());
     return { hello: this.answer, handlers: end };
   }
 
   guest(place = 0): Promise<{ readonly end: End; readonly channel: ClientChannel }> {
-    return this.until(() => this.guests[place]);
+    return this.until(() => this.accepted[place]);
   }
 }
 
@@ -79,30 +79,30 @@ const dialled = (endpoint: string, options?: Partial<ConnectOptions>): { end: En
 
 describe('a client stream', () => {
   it('introduces both sides and carries bodies both ways, in order', async () => {
-    const lobby = new Lobby();
-    const node = await start(lobby);
+    const acceptor = new RecordingAcceptor();
+    const node = await start(acceptor);
     const hellos: ServerHello[] = [];
 
     const { end, channel } = dialled(node.address, { opened: (hello) => hellos.push(hello) });
     for (let i = 0; i < 100; i += 1) channel.send([i, new Uint8Array(3)]);
-    const guest = await lobby.guest();
+    const guest = await acceptor.guest();
     await guest.end.until(() => guest.end.received.length === 100);
     guest.channel.send('well');
     guest.channel.send('done');
     await end.until(() => end.received.length === 2);
 
-    expect(lobby.hellos).toEqual([expect.objectContaining({ label: 'worker 1', requireLeader: true })]);
-    expect(hellos).toEqual([lobby.answer]);
+    expect(acceptor.hellos).toEqual([expect.objectContaining({ label: 'worker 1', requireLeader: true })]);
+    expect(hellos).toEqual([acceptor.answer]);
     expect(guest.end.received).toEqual(Array.from({ length: 100 }, (_, i) => [i, new Uint8Array(3)]));
     expect(end.received).toEqual(['well', 'done']);
   });
 
   it('delivers what was sent before a close, then tells both sides once', async () => {
-    const lobby = new Lobby();
-    const node = await start(lobby);
+    const acceptor = new RecordingAcceptor();
+    const node = await start(acceptor);
     const { end, channel } = dialled(node.address);
     channel.send('hello');
-    const guest = await lobby.guest();
+    const guest = await acceptor.guest();
     await guest.end.until(() => guest.end.received.length > 0);
 
     channel.send('goodbye');
@@ -116,10 +116,10 @@ describe('a client stream', () => {
   });
 
   it('delivers what the node sent before it closed the stream', async () => {
-    const lobby = new Lobby();
-    const node = await start(lobby);
+    const acceptor = new RecordingAcceptor();
+    const node = await start(acceptor);
     const { end } = dialled(node.address);
-    const guest = await lobby.guest();
+    const guest = await acceptor.guest();
 
     guest.channel.send('moved');
     guest.channel.close();
@@ -132,10 +132,10 @@ describe('a client stream', () => {
   });
 
   it('tells the client that the node is gone', async () => {
-    const lobby = new Lobby();
-    const node = await start(lobby);
+    const acceptor = new RecordingAcceptor();
+    const node = await start(acceptor);
     const { end } = dialled(node.address);
-    await lobby.guest();
+    await acceptor.guest();
 
     await node.transport.close();
     await end.until(() => end.ends.length > 0);
@@ -144,11 +144,11 @@ describe('a client stream', () => {
   });
 
   it('tells the node that the client is gone without a word', async () => {
-    const lobby = new Lobby();
-    const node = await start(lobby);
+    const acceptor = new RecordingAcceptor();
+    const node = await start(acceptor);
     const proxy = new TcpProxy(node.port);
     dialled(await proxy.listen());
-    const guest = await lobby.guest();
+    const guest = await acceptor.guest();
 
     proxy.close();
     await guest.end.until(() => guest.end.ends.length > 0);
@@ -157,12 +157,12 @@ describe('a client stream', () => {
   });
 
   it('is noticed to be dead on both sides when the network goes silent', async () => {
-    const lobby = new Lobby();
-    const node = await start(lobby, { timing: { inboundKeepalive: 50 } });
+    const acceptor = new RecordingAcceptor();
+    const node = await start(acceptor, { timing: { inboundKeepalive: 50 } });
     const proxy = new TcpProxy(node.port);
     open.push(proxy);
     const { end } = dialled(await proxy.listen(), { keepalive: 50 });
-    const guest = await lobby.guest();
+    const guest = await acceptor.guest();
 
     proxy.freeze();
     await end.until(() => end.ends.length > 0);
@@ -172,10 +172,10 @@ describe('a client stream', () => {
   });
 
   it('makes a fast sender wait for a slow reader, and tells when to go on', async () => {
-    const lobby = new Lobby();
-    const node = await start(lobby);
+    const acceptor = new RecordingAcceptor();
+    const node = await start(acceptor);
     const { end } = dialled(node.address);
-    const guest = await lobby.guest();
+    const guest = await acceptor.guest();
 
     let sent = 0;
     while (guest.channel.send(new Uint8Array(200_000))) sent += 1;
@@ -187,10 +187,10 @@ describe('a client stream', () => {
   });
 
   it('is cut off, not starved silently, when its reader stays behind the limit', async () => {
-    const lobby = new Lobby();
-    const node = await start(lobby, { limits: { clientQueueBytesMax: 500_000 } });
+    const acceptor = new RecordingAcceptor();
+    const node = await start(acceptor, { limits: { clientQueueBytesMax: 500_000 } });
     const { end } = dialled(node.address);
-    const guest = await lobby.guest();
+    const guest = await acceptor.guest();
 
     for (let i = 0; i < 40; i += 1) guest.channel.send(new Uint8Array(200_000));
     await guest.end.until(() => guest.end.ends.length > 0);
@@ -200,10 +200,10 @@ describe('a client stream', () => {
   });
 
   it('ends when a frame from the node is bad', async () => {
-    const lobby = new Lobby();
-    const node = await start(lobby);
+    const acceptor = new RecordingAcceptor();
+    const node = await start(acceptor);
     const { end } = dialled(node.address, { limits: { messageBytesMax: 1_000 } });
-    const guest = await lobby.guest();
+    const guest = await acceptor.guest();
 
     guest.channel.send(new Uint8Array(1_001));
     await end.until(() => end.ends.length > 0);
@@ -213,17 +213,17 @@ describe('a client stream', () => {
   });
 
   it('ends when a frame from the client is bad, and the node goes on', async () => {
-    const lobby = new Lobby();
-    const node = await start(lobby);
-    const stranger = new Stranger(node.address, clientPath);
-    open.push(stranger);
-    stranger.say(['hello', 1, 'client', null, 'x', true]);
-    const guest = await lobby.guest();
+    const acceptor = new RecordingAcceptor();
+    const node = await start(acceptor);
+    const rawStream = new RawStream(node.address, clientPath);
+    open.push(rawStream);
+    rawStream.say(['hello', 1, 'client', null, 'x', true]);
+    const guest = await acceptor.guest();
 
-    stranger.sayBytes(Uint8Array.from([0x81, 0x01, 0x01]));
+    rawStream.sayBytes(Uint8Array.from([0x81, 0x01, 0x01]));
     await guest.end.until(() => guest.end.ends.length > 0);
     dialled(node.address).channel.send('hello');
-    const other = await lobby.guest(1);
+    const other = await acceptor.guest(1);
     await other.end.until(() => other.end.received.length > 0);
 
     expect(guest.end.received).toEqual([]);
@@ -242,23 +242,23 @@ describe('connecting', () => {
   });
 
   it('is refused as overloaded beyond the limit of clients, and possible again when one has left', async () => {
-    const lobby = new Lobby();
-    const node = await start(lobby, { limits: { clientStreamsMax: 1 } });
+    const acceptor = new RecordingAcceptor();
+    const node = await start(acceptor, { limits: { clientStreamsMax: 1 } });
     const first = dialled(node.address);
-    const guest = await lobby.guest();
+    const guest = await acceptor.guest();
 
     const second = dialled(node.address);
     await second.end.until(() => second.end.ends.length > 0);
     first.channel.close();
     await guest.end.until(() => guest.end.ends.length > 0);
     dialled(node.address);
-    await lobby.guest(1);
+    await acceptor.guest(1);
 
     expect(second.end.ends).toMatchObject([{ refused: { code: 'OVERLOADED' } }]);
   });
 
   it('to a port where nobody listens fails with a text that says so', async () => {
-    const node = await start(new Lobby());
+    const node = await start(new RecordingAcceptor());
     await node.transport.close();
 
     const { end, channel } = dialled(node.address);
@@ -269,7 +269,7 @@ describe('connecting', () => {
   });
 
   it('to somebody who accepts and says nothing fails in time', async () => {
-    const node = await start(new Lobby());
+    const node = await start(new RecordingAcceptor());
     const proxy = new TcpProxy(node.port);
     open.push(proxy);
     const endpoint = await proxy.listen();
@@ -293,8 +293,8 @@ describe('connecting', () => {
   });
 
   it('can be given up before it has succeeded, and says so later, not during the call', async () => {
-    const lobby = new Lobby();
-    const node = await start(lobby);
+    const acceptor = new RecordingAcceptor();
+    const node = await start(acceptor);
 
     const { end, channel } = dialled(node.address);
     channel.close();

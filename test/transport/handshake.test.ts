@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { RefusalCode } from '../../src/transport/index.ts';
 import { heartbeat, TestNode, type TestNodeOptions } from './node.ts';
 import { TcpProxy } from './proxy.ts';
-import { helloTuple, peerPath, Stranger } from './stranger.ts';
+import { helloTuple, peerPath, RawStream } from './raw-stream.ts';
 
 const open: { close(): unknown }[] = [];
 const start = async (nodeId: string, options?: TestNodeOptions): Promise<TestNode> => {
@@ -10,8 +10,8 @@ const start = async (nodeId: string, options?: TestNodeOptions): Promise<TestNod
   open.push(node.transport);
   return node.start();
 };
-const stranger = (node: TestNode, path: string = peerPath('Control')): Stranger => {
-  const made = new Stranger(node.address, path);
+const rawStream = (node: TestNode, path: string = peerPath('Control')): RawStream => {
+  const made = new RawStream(node.address, path);
   open.push(made);
   return made;
 };
@@ -138,17 +138,17 @@ describe('the handshake', () => {
   it('refuses another protocol before reading anything after the number', async () => {
     const node = await start('a', { judge: () => ({ code: 'WRONG_CLUSTER', text: 'must not be asked' }) });
 
-    const visitor = stranger(node).say(['hello', 2, [['another', 'shape']]]);
-    await visitor.ended();
+    const caller = rawStream(node).say(['hello', 2, [['another', 'shape']]]);
+    await caller.ended();
 
-    expect(visitor.answers).toEqual([['refused', 'PROTOCOL', 'this node speaks protocol 1, the other one 2']]);
+    expect(caller.answers).toEqual([['refused', 'PROTOCOL', 'this node speaks protocol 1, the other one 2']]);
   });
 
   it('reads nothing before the introduction', async () => {
     const [a, b] = [await start('a'), await start('b')];
 
-    const visitor = stranger(a).say([[6, b.member, a.member, 3, 7, 1]]);
-    const status = await visitor.ended();
+    const caller = rawStream(a).say([[6, b.member, a.member, 3, 7, 1]]);
+    const status = await caller.ended();
 
     expect(status).toBe(3);
     expect(a.received).toEqual([]);
@@ -158,10 +158,10 @@ describe('the handshake', () => {
   it('ends a stream that does not introduce itself in time', async () => {
     const node = await start('a', { timing: { hello: 50 } });
 
-    const visitor = stranger(node);
-    await visitor.ended();
+    const caller = rawStream(node);
+    await caller.ended();
 
-    expect(visitor.answers).toEqual([]);
+    expect(caller.answers).toEqual([]);
   });
 
   it.each([
@@ -185,10 +185,10 @@ describe('the handshake', () => {
     });
     const hello = new TestNode('b').hello();
 
-    const visitor = stranger(node).say(helloTuple(hello, replaced));
-    await visitor.ended();
+    const caller = rawStream(node).say(helloTuple(hello, replaced));
+    await caller.ended();
 
-    expect(visitor.answers).toEqual([]);
+    expect(caller.answers).toEqual([]);
     expect(judged).toBe(0);
   });
 });
@@ -197,10 +197,10 @@ describe('a message', () => {
   it('counts only when it names its stream’s peer as sender and this node as addressee (S58)', async () => {
     const node = await start('a');
     const [b, c] = [new TestNode('b'), new TestNode('c')];
-    const visitor = stranger(node).say(helloTuple(b.hello()));
+    const caller = rawStream(node).say(helloTuple(b.hello()));
     const beat = (from: string, to: string, round: number) => [[6, from, to, 3, 7, round]];
 
-    visitor
+    caller
       .say(beat(c.member, node.member, 1))
       .say(beat(b.member, c.member, 2))
       .say(beat(b.member, node.member, 3));

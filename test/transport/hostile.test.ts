@@ -5,7 +5,7 @@ import { encodeValue } from '../../src/transport/codec.ts';
 import { CertificateStore, sourcesIn } from '../../src/transport/index.ts';
 import { Authority } from '../security/authority.ts';
 import { heartbeat, linked, TestNode, type TestNodeOptions } from './node.ts';
-import { clientPath, helloTuple, peerPath, Stranger } from './stranger.ts';
+import { clientPath, helloTuple, peerPath, RawStream } from './raw-stream.ts';
 
 const open: { close(): unknown }[] = [];
 const start = async (nodeId: string, options?: TestNodeOptions): Promise<TestNode> => {
@@ -13,8 +13,8 @@ const start = async (nodeId: string, options?: TestNodeOptions): Promise<TestNod
   open.push(node.transport);
   return node.start();
 };
-const stranger = (node: TestNode, path: string): Stranger => {
-  const made = new Stranger(node.address, path);
+const rawStream = (node: TestNode, path: string): RawStream => {
+  const made = new RawStream(node.address, path);
   open.push(made);
   return made;
 };
@@ -62,10 +62,10 @@ describe.each([
   it.each(texts)('drops a stream that begins with %s, and nothing else suffers', async (_what, bytes) => {
     const { a, stillLinked } = await pair();
 
-    const visitor = stranger(a, path).sayBytes(bytes);
-    await visitor.ended();
+    const caller = rawStream(a, path).sayBytes(bytes);
+    await caller.ended();
 
-    expect(visitor.answers).toEqual([]);
+    expect(caller.answers).toEqual([]);
     expect(a.received).toEqual([]);
     await stillLinked();
   });
@@ -75,10 +75,10 @@ describe('a peer that is let in', () => {
   it.each(texts)('loses the stream on which it sends %s, and only that', async (_what, bytes) => {
     const { a, stillLinked } = await pair();
     const c = new TestNode('c');
-    const good = stranger(a, peerPath('Control')).say(helloTuple(c.hello()));
+    const good = rawStream(a, peerPath('Control')).say(helloTuple(c.hello()));
     await good.until(() => good.answers.length > 0);
 
-    const bad = stranger(a, peerPath('Append')).say(helloTuple(c.hello()));
+    const bad = rawStream(a, peerPath('Append')).say(helloTuple(c.hello()));
     await bad.until(() => bad.answers.length > 0);
     bad.sayBytes(bytes);
     await bad.ended();
@@ -99,10 +99,10 @@ describe('a peer that is let in', () => {
   ])('never gets %s through to the core', async (_, [kind, ...fields]) => {
     const a = await start('a');
     const c = new TestNode('c');
-    const visitor = stranger(a, peerPath('Control')).say(helloTuple(c.hello()));
+    const caller = rawStream(a, peerPath('Control')).say(helloTuple(c.hello()));
 
-    visitor.say([[kind, c.member, a.member, ...fields]]);
-    await visitor.ended();
+    caller.say([[kind, c.member, a.member, ...fields]]);
+    await caller.ended();
 
     expect(a.received).toEqual([]);
     expect(a.warnings).toMatchObject([{ kind: 'bad-input', peer: c.member }]);
@@ -113,9 +113,9 @@ describe('a peer that is let in', () => {
     const c = new TestNode('c');
 
     for (let i = 0; i < 100; i += 1) {
-      const visitor = stranger(a, peerPath('Control')).say(helloTuple(c.hello())).say('bad');
-      await visitor.ended();
-      visitor.close();
+      const caller = rawStream(a, peerPath('Control')).say(helloTuple(c.hello())).say('bad');
+      await caller.ended();
+      caller.close();
     }
 
     expect(a.warnings).toHaveLength(1);
@@ -171,8 +171,8 @@ describe('a raw connection', () => {
 
   it('beyond the cap is closed at once', async () => {
     const a = await start('a', { limits: { connectionsMax: 1 } });
-    const visitor = stranger(a, peerPath('Control')).say(helloTuple(new TestNode('c').hello()));
-    await visitor.until(() => visitor.answers.length > 0);
+    const caller = rawStream(a, peerPath('Control')).say(helloTuple(new TestNode('c').hello()));
+    await caller.until(() => caller.answers.length > 0);
 
     await raw(a, 'x');
 
@@ -182,9 +182,9 @@ describe('a raw connection', () => {
   it('without an introduction makes room for a peer', async () => {
     const a = await start('a', { limits: { connectionsMax: 2 } });
     const closed = [raw(a, ''), raw(a, '')];
-    const visitor = stranger(a, peerPath('Control')).say(helloTuple(new TestNode('c').hello()));
+    const caller = rawStream(a, peerPath('Control')).say(helloTuple(new TestNode('c').hello()));
 
-    await visitor.until(() => visitor.answers.length > 0);
+    await caller.until(() => caller.answers.length > 0);
 
     await Promise.race(closed);
     expect(a.warnings).toMatchObject([{ kind: 'overloaded' }]);
@@ -238,12 +238,12 @@ describe('a raw connection', () => {
   it('with a message that unpacks to far more than is allowed is turned away', async () => {
     const { a, stillLinked } = await pair();
     const c = new TestNode('c');
-    const visitor = new Stranger(a.address, peerPath('Append'), { 'grpc.default_compression_algorithm': 2 });
-    open.push(visitor);
-    visitor.say(helloTuple(c.hello()));
-    await visitor.until(() => visitor.answers.length > 0);
-    visitor.sayBytes(Buffer.alloc(64 * 1024 * 1024));
-    const status = await visitor.ended();
+    const caller = new RawStream(a.address, peerPath('Append'), { 'grpc.default_compression_algorithm': 2 });
+    open.push(caller);
+    caller.say(helloTuple(c.hello()));
+    await caller.until(() => caller.answers.length > 0);
+    caller.sayBytes(Buffer.alloc(64 * 1024 * 1024));
+    const status = await caller.ended();
 
     expect(status).toBe(8);
     await stillLinked();
@@ -254,7 +254,7 @@ describe('a raw connection', () => {
 
     const statuses = [];
     for (const path of ['/holdfast.v1.Peer/Nothing', '/__proto__/x', '/holdfast.v1.Peer/__proto__', '/']) {
-      statuses.push(await stranger(a, path).say([]).ended());
+      statuses.push(await rawStream(a, path).say([]).ended());
     }
 
     expect(statuses).toEqual([12, 12, 12, 12]);

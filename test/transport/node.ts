@@ -13,25 +13,25 @@ import {
 } from '../../src/transport/index.ts';
 import type { TransportLimits, TransportTiming } from '../../src/transport/limits.ts';
 
-/** Things that happen, and waiting for them: a condition is looked at again after each thing. */
-export class Happenings {
+/** Lets a test wait for a condition, which is checked again after each event. */
+export class Waitable {
   readonly #waiting = new Set<() => void>();
 
   happened(): void {
-    for (const look of [...this.#waiting]) look();
+    for (const check of [...this.#waiting]) check();
   }
 
   /** Resolves once `read` gives something; the test's own time limit is the only one. */
   until<T>(read: () => T | undefined | false): Promise<T> {
     return new Promise((resolve) => {
-      const look = (): void => {
+      const check = (): void => {
         const found = read();
         if (found === undefined || found === false) return;
-        this.#waiting.delete(look);
+        this.#waiting.delete(check);
         resolve(found);
       };
-      this.#waiting.add(look);
-      look();
+      this.#waiting.add(check);
+      check();
     });
   }
 }
@@ -57,7 +57,7 @@ export interface TestNodeOptions {
 }
 
 /** A transport on loopback with a node around it that only writes down what it is told. */
-export class TestNode extends Happenings implements PeerHandlers {
+export class TestNode extends Waitable implements PeerHandlers {
   readonly nodeId: string;
   readonly member: string;
   readonly received: { readonly from: string; readonly packet: Packet; readonly at: number }[] = [];

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { append, heartbeat, linked, TestNode, type TestNodeOptions } from './node.ts';
-import { StrangePeer } from './stranger.ts';
+import { RawPeer } from './raw-stream.ts';
 
 const open: { close(): unknown }[] = [];
 const start = async (nodeId: string, options?: TestNodeOptions): Promise<TestNode> => {
@@ -27,7 +27,7 @@ describe('a heartbeat', () => {
 
   it('is not held up by snapshot, forward and append streams that the peer does not read', async () => {
     const deaf = new TestNode('b');
-    const peer = new StrangePeer(deaf.hello(), ['Snapshot', 'Forward', 'Append']);
+    const peer = new RawPeer(deaf.hello(), ['Snapshot', 'Forward', 'Append']);
     open.push(peer);
     const a = await start('a', { limits: { queueBytesMax: 2 * 1024 * 1024 } });
     a.transport.setPeers([{ nodeId: 'b', address: await peer.start() }]);
@@ -51,7 +51,7 @@ describe('a heartbeat', () => {
 describe('a peer that does not read (S118)', () => {
   it('costs a bounded queue: what exceeds it is dropped, with one log line', async () => {
     const deaf = new TestNode('b');
-    const peer = new StrangePeer(deaf.hello(), ['Snapshot']);
+    const peer = new RawPeer(deaf.hello(), ['Snapshot']);
     open.push(peer);
     const a = await start('a', { limits: { queueBytesMax: 1024 * 1024 } });
     a.transport.setPeers([{ nodeId: 'b', address: await peer.start() }]);

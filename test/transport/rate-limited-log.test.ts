@@ -9,7 +9,7 @@ const world = () => {
   return { lines, clock, notices: new RateLimitedLog(logger, clock) };
 };
 
-describe('what strangers do', () => {
+describe('what unidentified peers do', () => {
   it('is told once a minute per source and kind, and how often it was not told', () => {
     const { lines, clock, notices } = world();
 

@@ -1,5 +1,5 @@
 import type { Host } from '../host.ts';
-import type { FaultOrders } from '../shim.ts';
+import type { FaultControl } from '../shim.ts';
 import type { FaultContext, FaultResult } from './fault.ts';
 
 const failures = ['slow', 'hang', 'fail-once', 'full'] as const;
@@ -7,7 +7,7 @@ const failures = ['slow', 'hang', 'fail-once', 'full'] as const;
 /** The time in which a node must notice that its disk fails. */
 const noticeMs = 3_000;
 
-const lookMs = 50;
+const pollMs = 50;
 
 /** Makes the disk of a node slow, hanging, failing or full. A node that had to stop is restarted on a working disk. */
 export async function disk(context: FaultContext): Promise<FaultResult> {
@@ -28,7 +28,7 @@ export async function disk(context: FaultContext): Promise<FaultResult> {
 async function inject(
   failure: (typeof failures)[number],
   context: FaultContext,
-  { host, orders }: { readonly host: Host; readonly orders: FaultOrders },
+  { host, orders }: { readonly host: Host; readonly orders: FaultControl },
 ): Promise<void> {
   const { random, rest } = context;
   switch (failure) {
@@ -50,11 +50,11 @@ async function inject(
 async function untilItStops({ rest }: FaultContext, host: Host, order: () => void): Promise<void> {
   host.mayFail = true;
   order();
-  for (let waited = 0; waited < noticeMs && !host.hasFailed; waited += lookMs) await rest(lookMs);
+  for (let waited = 0; waited < noticeMs && !host.hasFailed; waited += pollMs) await rest(pollMs);
 }
 
 /** A node whose disk failed gets a new process, even if it has not stopped yet. */
-async function recover({ random, rest }: FaultContext, host: Host, orders: FaultOrders): Promise<void> {
+async function recover({ random, rest }: FaultContext, host: Host, orders: FaultControl): Promise<void> {
   if (!host.mayFail) return orders.healDisk();
   await rest(random.int(0, 1_000));
   await host.kill();

@@ -73,7 +73,7 @@ __attribute__((constructor)) static void start(void) {
   if (mapped != MAP_FAILED) orders = mapped;
 }
 
-static int64_t look(int64_t *field) { return __atomic_load_n(field, __ATOMIC_RELAXED); }
+static int64_t load(int64_t *field) { return __atomic_load_n(field, __ATOMIC_RELAXED); }
 
 static void count(int64_t *field) { __atomic_fetch_add(field, 1, __ATOMIC_RELAXED); }
 
@@ -94,7 +94,7 @@ static void nap(int64_t ms) {
 
 /* Takes one of the calls that are still to be hit. */
 static int take_one(void) {
-  int64_t left = look(&orders->sync_left);
+  int64_t left = load(&orders->sync_left);
   while (left > 0) {
     if (__atomic_compare_exchange_n(&orders->sync_left, &left, left - 1, 0, __ATOMIC_RELAXED, __ATOMIC_RELAXED)) return 1;
   }
@@ -103,18 +103,18 @@ static int take_one(void) {
 
 /* 0: go on and sync; otherwise the errno that the caller gets. */
 static int before_sync(int file) {
-  int64_t action = look(&orders->sync_action);
+  int64_t action = load(&orders->sync_action);
   if (action == NOTHING || !is_ours(file) || !take_one()) return 0;
-  int64_t value = look(&orders->sync_value);
+  int64_t value = load(&orders->sync_value);
   count(&orders->sync_hits);
   if (action == DELAY) nap(value);
   /* A disk that hangs answers once it is well again. */
-  while (action == HANG && look(&orders->sync_action) == HANG) nap(10);
+  while (action == HANG && load(&orders->sync_action) == HANG) nap(10);
   return action == FAIL ? (int)value : 0;
 }
 
 static int before_write(int file) {
-  int64_t error = look(&orders->write_error);
+  int64_t error = load(&orders->write_error);
   if (error == 0 || !is_ours(file)) return 0;
   count(&orders->write_hits);
   return (int)error;
@@ -155,7 +155,7 @@ ssize_t pwrite64(int file, const void *bytes, size_t length, off64_t at) {
   REFUSE_IF(before_write(file));
   ssize_t written = real_pwrite64(file, bytes, length, at);
   /* The segments of the log are open with O_DSYNC, so each write to them ends with a sync. */
-  if (written > 0 && look(&orders->sync_action) != NOTHING && (fcntl(file, F_GETFL) & O_DSYNC)) REFUSE_IF(before_sync(file));
+  if (written > 0 && load(&orders->sync_action) != NOTHING && (fcntl(file, F_GETFL) & O_DSYNC)) REFUSE_IF(before_sync(file));
   return written;
 }
 
@@ -175,7 +175,7 @@ int clock_gettime(clockid_t which, struct timespec *time) {
   READY();
   int failed = real_clock_gettime(which, time);
   if (failed != 0 || (which != CLOCK_REALTIME && which != CLOCK_REALTIME_COARSE)) return failed;
-  int64_t offset = look(&orders->wall_offset_ns);
+  int64_t offset = load(&orders->wall_offset_ns);
   if (offset == 0) return 0;
   count(&orders->wall_reads);
   int64_t shifted = (int64_t)time->tv_sec * 1000000000 + time->tv_nsec + offset;

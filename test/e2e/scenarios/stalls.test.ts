@@ -9,7 +9,7 @@ const program = fileURLToPath(new URL('../programs/blocking.mjs', import.meta.ur
 
 const blockMs = 5_000;
 
-interface Told {
+interface ProgramReport {
   readonly kind: 'holding' | 'awake' | 'released';
   readonly token?: number;
 }
@@ -17,14 +17,14 @@ interface Told {
 /** A process that holds a lock and blocks its event loop once it is told to. */
 class Blocking implements AsyncDisposable {
   readonly #child: ChildProcess;
-  readonly #told: Told[] = [];
+  readonly #told: ProgramReport[] = [];
 
   constructor(door: 'open' | 'connect', options: object, name: string) {
     this.#child = fork(program, [door, JSON.stringify(options), name, String(blockMs)]);
-    this.#child.on('message', (message: Told) => this.#told.push(message));
+    this.#child.on('message', (message: ProgramReport) => this.#told.push(message));
   }
 
-  async heard(kind: Told['kind']): Promise<Told> {
+  async heard(kind: ProgramReport['kind']): Promise<ProgramReport> {
     return await until(`"${kind}" from the process`, () => this.#told.find((told) => told.kind === kind), 60_000);
   }
 

@@ -15,7 +15,7 @@ export interface FleetOptions {
 }
 
 /** A process that is no founder, belongs to another fleet, and answers where discovery may find it. */
-const stranger = 'stranger';
+const foreignNode = 'stranger';
 
 /** A fleet of processes with `join: 'auto'`, which acquire and release locks all the time. */
 export class FleetSimulation {
@@ -40,7 +40,7 @@ export class FleetSimulation {
     this.founders = { ...this.cluster.members };
     this.cluster.hasTimedTokens = true;
     this.cluster.failed = (nodeId, failure) => this.processes.get(nodeId)?.nodeFailed(failure);
-    this.#startStranger();
+    this.#startForeignCluster();
     this.cluster.founders = { nodeIds, ttlMax: ttlMs };
     this.cluster.observerOf = (nodeId) =>
       this.oracle.observer(() => this.cluster.processes.get(nodeId)?.runtime.status().clusterId);
@@ -119,13 +119,13 @@ export class FleetSimulation {
     return left.length * 2 > voters.length;
   }
 
-  get strangerAddress(): string {
-    return `${stranger}:7400`;
+  get foreignAddress(): string {
+    return `${foreignNode}:7400`;
   }
 
-  #startStranger(): void {
-    this.cluster.membersFor = () => ({ [stranger]: this.strangerAddress });
-    this.cluster.start(stranger);
+  #startForeignCluster(): void {
+    this.cluster.membersFor = () => ({ [foreignNode]: this.foreignAddress });
+    this.cluster.start(foreignNode);
   }
 
   #work(process: FleetProcess): void {

@@ -10,7 +10,7 @@ export interface SharingProcess {
 }
 
 /** How often a process looks whether the data directory is free, in milliseconds. */
-const lookMs = 100;
+const pollMs = 100;
 
 /** Processes that share a node. `#host` stands for the lock of the data directory, which ends only with its process. */
 export class SharedMachine {
@@ -57,7 +57,7 @@ export class SharedMachine {
   }
 
   #seek(process: SharingProcess): void {
-    if (this.#host !== undefined) return void process.clock.after(lookMs, () => this.#seek(process));
+    if (this.#host !== undefined) return void process.clock.after(pollMs, () => this.#seek(process));
     this.#host = process;
     this.hosts += 1;
     const runtime = this.#cluster.start(this.nodeId);

@@ -253,6 +253,6 @@ class FleetRun {
     if (this.#isOver || !this.#faults.includes('lies') || this.#stream.chance(0.4)) return addresses;
     this.#count('false discoveries');
     const some = addresses.filter(() => this.#stream.chance(0.3));
-    return this.#stream.pick([[], some, ['nobody:7400'], [this.fleet.strangerAddress, ...some]]);
+    return this.#stream.pick([[], some, ['nobody:7400'], [this.fleet.foreignAddress, ...some]]);
   }
 }

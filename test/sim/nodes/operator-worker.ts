@@ -2,7 +2,7 @@ import { decodeSessions } from '../../../src/queries/views.ts';
 import { type OperatorRequestBody, operatorRequestOf } from '../../../src/session/immediate-request.ts';
 import type { SessionPool } from '../../../src/session/session-pool.ts';
 import type { RandomStream } from '../../../src/testing/index.ts';
-import type { Wanted } from '../../acquire-params.ts';
+import type { AcquireSpec } from '../../acquire-params.ts';
 import type { NodeSimulation } from './node-simulation.ts';
 import { type DrawnRequest, nameAt } from './request-generator.ts';
 import type { WorkerConnection } from './worker.ts';
@@ -36,7 +36,7 @@ export class OperatorWorker {
   }
 
   /** Draws whether a request steals the lock instead of waiting for it. */
-  stealing({ parts, owner, options }: DrawnRequest): Wanted['steals'] {
+  stealing({ parts, owner, options }: DrawnRequest): AcquireSpec['steals'] {
     const isPlain = owner === undefined && options === undefined;
     const isApt = isPlain && (parts === undefined || (parts.length === 1 && parts[0]?.mode === 'W'));
     if (!this.#simulation.conditions.hasOperators || !isApt || !this.#access.stream.chance(0.1)) return undefined;

@@ -145,17 +145,17 @@ export class Recovery {
     return Math.max(...nodeIds.map((id) => cluster.runtime(id).status().term));
   }
 
-  #await(rule: string, timeouts: number, trouble: string, holds: () => boolean): void {
+  #await(rule: string, timeouts: number, problem: string, holds: () => boolean): void {
     this.#awaitMs(
       rule,
       Math.max(answerMs, this.#simulation.conditions.timings.electionTimeout * timeouts),
-      trouble,
+      problem,
       holds,
     );
   }
 
-  #awaitMs(rule: string, ms: number, trouble: string, holds: () => boolean): void {
+  #awaitMs(rule: string, ms: number, problem: string, holds: () => boolean): void {
     const isThere = this.#simulation.run(ms, holds);
-    this.#simulation.checker.assert(isThere, rule, () => `${trouble} within ${ms.toFixed(0)} ms`);
+    this.#simulation.checker.assert(isThere, rule, () => `${problem} within ${ms.toFixed(0)} ms`);
   }
 }

@@ -1,12 +1,12 @@
 import type { HoldOptions, LockKind, Mode, Part } from '../../../src/commands/index.ts';
 import type { RandomStream } from '../../../src/testing/index.ts';
-import type { Wanted } from '../../acquire-params.ts';
+import type { AcquireSpec } from '../../acquire-params.ts';
 
 /** The number of permits of each semaphore. */
 export const permitsMax = 3;
 
 /** The lock request that a worker will send. */
-export type DrawnRequest = Pick<Wanted, 'name' | 'parts' | 'owner' | 'reenters' | 'options'>;
+export type DrawnRequest = Pick<AcquireSpec, 'name' | 'parts' | 'owner' | 'reenters' | 'options'>;
 
 export const nameAt = (at: number): string => `lock-${at}`;
 

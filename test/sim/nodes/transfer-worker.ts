@@ -5,7 +5,7 @@ import type { Hold } from '../../../src/session/hold.ts';
 import { operatorRequestOf } from '../../../src/session/immediate-request.ts';
 import type { SessionPool } from '../../../src/session/session-pool.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
-import type { Wanted } from '../../acquire-params.ts';
+import type { AcquireSpec } from '../../acquire-params.ts';
 import type { Claim } from './lock-checker.ts';
 import type { NodeSimulation } from './node-simulation.ts';
 import { type DrawnRequest, nameAt } from './request-generator.ts';
@@ -27,7 +27,7 @@ interface WorkerAccess {
   readonly ask: (what: string) => () => void;
   /** Calls `heard` with the outcome, and then `done` with the holds. */
   readonly acquire: (
-    request: Wanted,
+    request: AcquireSpec,
     done: (claims: readonly Claim[] | undefined) => void,
     heard: (outcome: AcquireOutcome) => void,
   ) => Pick<Acquisition, 'giveUp'>;
@@ -113,7 +113,7 @@ export class TransferWorker {
   ): void {
     const { name, secret, token } = ticket;
     const takesOver = { secret, token: isPinned ? token : undefined };
-    const request: Wanted = { name, waits: true, limitMs, takesOver };
+    const request: AcquireSpec = { name, waits: true, limitMs, takesOver };
     this.#access.acquire(request, done, (outcome) => {
       if (outcome.kind === 'granted') this.#simulation.count('hand-overs');
       // The token may have changed. But if no hold has this secret, the ticket is no longer valid.

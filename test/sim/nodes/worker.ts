@@ -6,7 +6,7 @@ import type { Hold } from '../../../src/session/hold.ts';
 import type { AskPosition } from '../../../src/session/reply-handler.ts';
 import { SessionPool } from '../../../src/session/session-pool.ts';
 import { type NodeClock, RandomStream } from '../../../src/testing/index.ts';
-import { acquireParams, type Wanted } from '../../acquire-params.ts';
+import { type AcquireSpec, acquireParams } from '../../acquire-params.ts';
 import { ElectionWorker } from './election-worker.ts';
 import type { Claim, HolderProcess } from './lock-checker.ts';
 import type { NodeSimulation } from './node-simulation.ts';
@@ -182,7 +182,7 @@ export class Worker implements HolderProcess {
   }
 
   #acquire(
-    request: Wanted,
+    request: AcquireSpec,
     settled: (claims: readonly Claim[] | undefined) => void,
     heard: (outcome: AcquireOutcome) => void = () => {},
   ): Pick<Acquisition, 'giveUp'> {
@@ -218,7 +218,7 @@ export class Worker implements HolderProcess {
   }
 
   /** Whether `acquire` with `localHandOff` would share the hold. */
-  #mayShare({ parts, owner, options, steals, takesOver, waits }: Wanted): boolean {
+  #mayShare({ parts, owner, options, steals, takesOver, waits }: AcquireSpec): boolean {
     const isExclusive = parts === undefined || (parts.length === 1 && parts[0]?.mode === 'X');
     const isOwn = [owner, options?.queueLengthMax, options?.secret, steals, takesOver].some((one) => one !== undefined);
     return this.#simulation.conditions.sharesHolds && isExclusive && waits && !isOwn;

@@ -10,7 +10,7 @@ import {
 } from '@grpc/grpc-js';
 import { decodeValue, encodeValue } from '../../src/transport/codec.ts';
 import type { Hello, Value } from '../../src/transport/index.ts';
-import { Happenings } from './node.ts';
+import { Waitable } from './node.ts';
 
 export const peerPath = (streamClass: Class): string => `/holdfast.v1.Peer/${streamClass}`;
 export const clientPath = '/holdfast.v1.Client/Session';
@@ -18,7 +18,7 @@ export const clientPath = '/holdfast.v1.Client/Session';
 const asIs = (bytes: Buffer): Buffer => bytes;
 
 /** A gRPC stream of somebody who keeps to no rule. */
-export class Stranger extends Happenings {
+export class RawStream extends Waitable {
   readonly answers: Value[] = [];
   status: number | undefined;
   readonly #client: Client;
@@ -98,7 +98,7 @@ const method = (path: string): ServiceDefinition[string] => ({
 });
 
 /** A gRPC server that answers peers' greetings with `hello`, and reads no further on the streams in `deaf`. */
-export class StrangePeer extends Happenings {
+export class RawPeer extends Waitable {
   /** Messages after the greeting, by class of stream. */
   readonly heard = new Map<Class, number>();
   readonly #server = new Server();

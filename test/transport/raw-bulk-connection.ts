@@ -2,11 +2,11 @@ import { connect, type Socket } from 'node:net';
 import { type FrameKind, FrameReader, frameOf } from '../../src/transport/bulk/frames.ts';
 import { encodeValue } from '../../src/transport/codec.ts';
 import type { Hello } from '../../src/transport/index.ts';
-import { Happenings, type TestNode } from './node.ts';
-import { helloTuple } from './stranger.ts';
+import { type TestNode, Waitable } from './node.ts';
+import { helloTuple } from './raw-stream.ts';
 
 /** A bulk connection of somebody who keeps to no rule. */
-export class BulkStranger extends Happenings {
+export class RawBulkConnection extends Waitable {
   readonly frames: { readonly kind: FrameKind; readonly body: Buffer }[] = [];
   hasEnded = false;
   readonly #socket: Socket;
