@@ -19,19 +19,29 @@ import type {
   SessionListener,
 } from '../../src/gateway/index.ts';
 import { ContentionWatches } from '../../src/node/contention-watches.ts';
+import { SessionDeadlines } from '../../src/node/session-deadlines.ts';
 import type { Clock } from '../../src/platform/index.ts';
 import { Table } from '../../src/table/index.ts';
 
-/** A simulated cluster that never fails. It has a real lock table, and ends sessions after their TTL. */
+/** The lock table and the session deadlines of a leader, without Raft. It applies commands at once and never fails. */
 export class LocalCluster {
   readonly table: Table = new Table(defaultTableLimits);
   readonly #clock: Clock;
-  readonly #heardAt = new Map<SessionId, number>();
+  readonly #deadlines: SessionDeadlines;
   readonly #gateways = new Set<LocalGateway>();
   #index = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.#deadlines = new SessionDeadlines({
+      clock,
+      table: () => this.table,
+      reads: { confirm: (_now, done) => done(true) },
+      // Tests pause holders, never this leader.
+      stallMs: Number.POSITIVE_INFINITY,
+      expire: (session, version) => this.apply({ kind: 'expire', session, version }),
+    });
+    this.#deadlines.lead(true, clock.now());
   }
 
   join(gateway: LocalGateway): void {
@@ -43,7 +53,11 @@ export class LocalCluster {
     this.#index += 1;
     this.table.apply(this.#index, Math.floor(this.#clock.wall()), command, (event) => events.push(event));
     for (const event of events) {
-      if (event.kind === 'session-opened') this.heard(event.session, event.ttlMs);
+      if (event.kind === 'session-opened') {
+        this.#deadlines.opened(event.session, event.ttlMs, this.#clock.now());
+        this.#sweepAfterTtl(event.session);
+      }
+      if (event.kind === 'session-ended') this.#deadlines.ended(event.session);
       this.tell(event);
     }
   }
@@ -53,22 +67,24 @@ export class LocalCluster {
     for (const gateway of this.#gateways) gateway.hear(event);
   }
 
-  /** A heartbeat or a new session starts the TTL at its arrival. */
-  heard(session: SessionId, ttlMs: number): void {
-    this.#heardAt.set(session, this.#clock.now());
-    this.#clock.after(ttlMs, () => this.#consider(session, ttlMs));
+  /** A heartbeat starts the TTL at its arrival. It is acknowledged at once, unless the session has ended. */
+  beat(session: SessionId, counter: number, acknowledge: () => void): void {
+    this.#deadlines.beat([{ session, counter }], acknowledge);
+    this.#deadlines.flush(this.#clock.now());
+    this.#sweepAfterTtl(session);
   }
 
   /** The new leader has received no heartbeats, so each session gets a whole TTL. */
   changeLeader(): void {
-    for (const { session, ttlMs } of this.table.views.sessions()) this.heard(session, ttlMs);
+    this.#deadlines.lead(false, this.#clock.now());
+    this.#deadlines.lead(true, this.#clock.now());
+    for (const { session } of this.table.views.sessions()) this.#sweepAfterTtl(session);
   }
 
-  #consider(session: SessionId, ttlMs: number): void {
-    const heardAt = this.#heardAt.get(session);
+  /** A node sweeps at intervals. Here a session ends at the earliest moment, which is the worst case for its holder. */
+  #sweepAfterTtl(session: SessionId): void {
     const record = this.table.views.session(session);
-    if (record === undefined || heardAt === undefined || this.#clock.now() - heardAt < ttlMs) return;
-    this.apply({ kind: 'expire', session, version: record.version });
+    if (record !== undefined) this.#clock.after(record.ttlMs, () => this.#deadlines.sweep(this.#clock.now()));
   }
 }
 
@@ -140,11 +156,11 @@ export class LocalGateway implements Gateway {
 
   beat(session: SessionId, counter: number): void {
     this.#clock.after(this.latencyMs, () => {
-      const record = this.#cluster.table.views.session(session);
-      if (this.#isCut || this.losesBeats || record === undefined) return;
-      this.#cluster.heard(session, record.ttlMs);
-      this.#clock.after(this.latencyMs + this.ackDelayMs, () => {
-        if (!this.#isCut) this.#attached.get(session)?.listener.beatAcknowledged(counter);
+      if (this.#isCut || this.losesBeats) return;
+      this.#cluster.beat(session, counter, () => {
+        this.#clock.after(this.latencyMs + this.ackDelayMs, () => {
+          if (!this.#isCut) this.#attached.get(session)?.listener.beatAcknowledged(counter);
+        });
       });
     });
   }
