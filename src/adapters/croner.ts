@@ -1,3 +1,5 @@
+/** Runs a job of croner in one process for each scheduled time: `holdfast/croner`. */
+
 import type { Cron } from 'croner';
 import { wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';

@@ -1,3 +1,5 @@
+/** A plugin for Fastify that runs routes under locks: `holdfast/fastify`. */
+
 import type { FastifyInstance, FastifyPluginCallback, FastifyRequest, RouteOptions } from 'fastify';
 import { InvalidNameError, LockError, wrongType } from '../errors.ts';
 import { Holdfast, type HoldfastNode } from '../holdfast.ts';

@@ -1,3 +1,5 @@
+/** Runs a job of node-cron in one process for each scheduled time: `holdfast/node-cron`. */
+
 import type { TaskContext } from 'node-cron';
 import type { HoldfastNode } from '../holdfast.ts';
 import type { LockHandle, TickOptions, TickResult } from '../locks/index.ts';

@@ -1,4 +1,9 @@
 #!/usr/bin/env node
+/**
+ * The command `holdfast`. This folder turns flags, variables and files into calls of the library, prints the results, and
+ * supervises the programs that run under a lock.
+ */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import { exitCodes } from './exit-codes.ts';
 import { outputFailure, outputFlushed, printError, superviseOutput } from './output.ts';

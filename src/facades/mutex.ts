@@ -1,3 +1,5 @@
+/** A distributed lock with the interface of an in-process mutex: `holdfast/mutex`. */
+
 import { wrongType } from '../errors.ts';
 import {
   type AcquireOptions,

@@ -1,3 +1,5 @@
+/** Distributed locks with the interface of the Web Locks API: `holdfast/web-locks`. */
+
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
 import type { AcquireOptions, LockHandle } from '../locks/index.ts';
 import { isAbortOf, reasonOf, report, silentLogger } from '../platform/index.ts';
