@@ -33,7 +33,7 @@ let overview: Overview | undefined;
 const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 function fail(error: unknown): void {
-  update(part('trouble'), `${messageOf(error)}.`);
+  update(part('last-error'), `${messageOf(error)}.`);
 }
 
 /** The parts of the first page that come from one answer, each in its own place. */
@@ -104,7 +104,7 @@ async function loadOverview(): Promise<void> {
     return update(places.health, unknownView(messageOf(error), overview));
   }
   const { now, index } = overview.asOf;
-  update(part('trouble'));
+  update(part('last-error'));
   const entry = element('span', { class: 'entry' }, `, log entry ${index}`);
   update(part('as-of'), `Node ${overview.node}, ${clockTime(now, now)}`, entry);
   update(places.health, healthView(overview));
