@@ -115,9 +115,8 @@ function possibleOf(operation: Operation, frame: Frame): readonly Possible[] {
         .sort();
       return one((state) => {
         const held = state.held.filter(({ name }) => name === operation.call.name);
-        return `${held.map(({ client, token, mode }) => `${client} ${token} ${mode}`).sort()}` === `${shown}`
-          ? [state]
-          : [];
+        const actual = held.map(({ client, token, mode }) => `${client} ${token} ${mode}`).sort();
+        return `${actual}` === `${shown}` ? [state] : [];
       });
     }
     default:
