@@ -1,3 +1,5 @@
+/** Distributed locks with the interface of the Web Locks API: `holdfast/web-locks`. */
+
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
 import type { AcquireOptions, LockHandle } from '../locks/index.ts';
 import { isAbortOf, reasonOf, report, silentLogger } from '../platform/index.ts';
@@ -56,7 +58,7 @@ interface ModeOperations {
 }
 
 /** Both modes use a reader-writer lock, because a name can only have one kind. */
-const ways: Readonly<Record<WebLockMode, ModeOperations>> = {
+const operationsByMode: Readonly<Record<WebLockMode, ModeOperations>> = {
   exclusive: {
     wait: (provider, name, options) => provider.acquireWriteLock(name, options),
     attempt: (provider, name) => provider.tryAcquireWriteLock(name),
@@ -141,10 +143,10 @@ export class WebLocks {
 
   async #ask(name: string, { mode, ifAvailable, steal, signal }: ResolvedWebLockOptions): Promise<LockHandle | null> {
     if (steal) return this.#provider.stealWriteLock(name, stealing);
-    const way = ways[mode];
-    if (ifAvailable) return way.attempt(this.#provider, name);
+    const operations = operationsByMode[mode];
+    if (ifAvailable) return operations.attempt(this.#provider, name);
     try {
-      return await way.wait(this.#provider, name, { signal });
+      return await operations.wait(this.#provider, name, { signal });
     } catch (error) {
       if (error instanceof CancelledError && signal?.aborted === true) throw reasonOf(signal);
       throw error;
