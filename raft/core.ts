@@ -235,8 +235,8 @@ export class Core {
     const leads = message.kind === 'append' || message.kind === 'heartbeat';
     // A leader may be missing here because this configuration is old, or because it hands over while it leaves the
     // cluster. Any other unknown sender has been removed.
-    const mayBeStranger = leads || message.kind === 'timeout-now';
-    if (!mayBeStranger && !server.membership.knows(message.from)) return undefined;
+    const mayBeUnknown = leads || message.kind === 'timeout-now';
+    if (!mayBeUnknown && !server.membership.knows(message.from)) return undefined;
     // The target of a transfer has acknowledged the leader's whole log, so it already has the leader's term.
     if (message.kind === 'timeout-now' && message.term !== server.term) return undefined;
     const isAnswerAhead = message.kind === 'pre-vote-reply' && message.granted;

@@ -157,7 +157,7 @@ export class Leader implements RoleState {
 
   changeMembers(id: number, change: MemberChange): void {
     const { configuration } = this.#server.membership;
-    // A member that does not know of its admission could take itself for a stranger.
+    // A member that does not know of its admission could conclude that it is no member.
     const { index } = this.#server.membership.effective;
     const isReady = (learner: MemberId): boolean =>
       this.#hasCaughtUp(learner) && (this.#replication.peers.get(learner)?.match ?? 0) >= index;

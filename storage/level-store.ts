@@ -200,10 +200,10 @@ export class LevelStore implements Store {
     return this.#space.free();
   }
 
-  condemn(reason: string, done: Callback): void {
+  quarantine(reason: string, done: Callback): void {
     if (!this.#answers(done)) return;
     this.#failure = new StorageError('CORRUPT_STORAGE', reason);
-    toCallback(this.#tracked('condemn', writeQuarantineReason(this.#layout, reason)), this.#layout.root, done);
+    toCallback(this.#tracked('quarantine', writeQuarantineReason(this.#layout, reason)), this.#layout.root, done);
   }
 
   close(done: Callback): void {

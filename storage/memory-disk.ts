@@ -26,7 +26,7 @@ export interface MemoryTable {
   readonly rows: MemoryRows;
 }
 
-export type MemoryWriteKind = 'open' | 'form' | 'write' | 'checkpoint' | 'level' | 'condemn';
+export type MemoryWriteKind = 'open' | 'form' | 'write' | 'checkpoint' | 'level' | 'quarantine';
 
 /** A write that is not yet durable. */
 export interface MemoryWrite {

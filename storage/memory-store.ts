@@ -163,11 +163,11 @@ export class MemoryStore implements Store {
     return this.#disk.bytesFree;
   }
 
-  condemn(reason: string, done: Callback): void {
+  quarantine(reason: string, done: Callback): void {
     if (!this.#answers(done)) return;
     this.#failure = corrupt(reason);
     const change = (image: MemoryImage): MemoryImage => ({ ...image, damage: reason });
-    this.#submit({ kind: 'condemn', bytes: 256, change }, () => undefined, done);
+    this.#submit({ kind: 'quarantine', bytes: 256, change }, () => undefined, done);
   }
 
   close(done: Callback): void {

@@ -147,6 +147,6 @@ export interface Store {
    * Marks the data as unusable, even if its checksums are correct: every later `open` reports a quarantine with
    * `reason`. Durable when `done` reports success. From the call on, the store refuses everything except `close`.
    */
-  condemn(reason: string, done: Callback): void;
+  quarantine(reason: string, done: Callback): void;
   close(done: Callback): void;
 }

@@ -30,7 +30,7 @@ export interface TickParts {
 }
 
 /** How often a call that waits for the lock looks whether its slot is done, in milliseconds. */
-const lookMs = 1_000;
+const pollMs = 1_000;
 
 /** How long to rest after an error, in milliseconds: some come at once. */
 const restMs = 200;
@@ -131,14 +131,14 @@ function waitUnless(
   const stop = new AbortController();
   const forget = signal?.aborted === false ? whenAborted(signal, () => stop.abort(reasonOf(signal))) : undefined;
   let isEnded = false;
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     // The read is repeated under the lock, where its error counts.
     const done = await isDone().catch(() => false);
     if (isEnded) return;
     if (done) stop.abort();
-    else timer = clock.after(lookMs, () => void look());
+    else timer = clock.after(pollMs, () => void poll());
   };
-  let timer = clock.after(lookMs, () => void look());
+  let timer = clock.after(pollMs, () => void poll());
   const end = (): void => {
     isEnded = true;
     timer.cancel();

@@ -101,7 +101,7 @@ export class ContentionWatches {
   }
 
   /** The table was replaced by a snapshot, so requests may have joined the queues without an event. */
-  lookAtAll(): void {
+  checkAll(): void {
     for (const name of [...this.#byName.keys()]) this.#checkLock(name);
   }
 

@@ -26,7 +26,7 @@ export class DiskWatch {
   }
 
   /** Call it once per heartbeat interval. */
-  look(): void {
+  check(): void {
     const { options, handOver } = this.#deps;
     const isLow = isDiskLow(options);
     if (isLow === this.#isLow) return;

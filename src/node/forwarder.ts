@@ -119,7 +119,7 @@ export class Forwarder {
   }
 
   /** Fails all admin requests, because the leader has changed or this node stops. */
-  failOrders(text: string): void {
+  failAdminRequests(text: string): void {
     this.#adminRequests.failAll(text);
   }
 

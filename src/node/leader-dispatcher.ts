@@ -28,7 +28,7 @@ export class LeaderDispatcher {
   }
 
   /** Call it once per turn. Requests that find no leader are repeated by `PendingRequests`. */
-  carry({ role, leader }: Pick<CoreStatus, 'role' | 'leader'>): void {
+  dispatch({ role, leader }: Pick<CoreStatus, 'role' | 'leader'>): void {
     const outbox = this.#pendingRequests.takeOutbox();
     const beats = this.#beats;
     this.#beats = [];

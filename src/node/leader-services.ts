@@ -243,7 +243,7 @@ export class LeaderServices {
     this.#automatic.sweep(now);
     this.#silent.sweep(this.#deps.core.status, now);
     this.#addresses.sweep(this.#deps.core.status, now);
-    this.#loopWatch.look(this.#deps.core.status, now);
+    this.#loopWatch.check(this.#deps.core.status, now);
   }
 
   /** Fails the requests of administrators that are under way. */

@@ -15,7 +15,7 @@ const electionTimeoutsBetween = 300;
 export class LoopWatch {
   readonly #options: Pick<RuntimeOptions, 'logger' | 'timings'>;
   readonly #driver: Pick<Driver, 'feed' | 'lateMs'>;
-  #lookedAt = 0;
+  #checkedAt = 0;
   #lateMs = 0;
   /** By how much the process was late beyond the allowed part, since it began to lead or was last on time. */
   #excessMs = 0;
@@ -27,12 +27,12 @@ export class LoopWatch {
   }
 
   /** Call it once per heartbeat interval. */
-  look({ role, configuration }: CoreStatus, now: number): void {
+  check({ role, configuration }: CoreStatus, now: number): void {
     const { logger, timings } = this.#options;
     const { electionTimeout } = timings;
     const late = this.#driver.lateMs - this.#lateMs;
-    const excess = this.#excessMs + late - allowedPart * (now - this.#lookedAt);
-    this.#lookedAt = now;
+    const excess = this.#excessMs + late - allowedPart * (now - this.#checkedAt);
+    this.#checkedAt = now;
     this.#lateMs += late;
     this.#excessMs = role === 'leader' && configuration.voters.length > 1 ? Math.max(0, excess) : 0;
     // A single pause of this length has caused an election already.

@@ -295,7 +295,7 @@ export class NodeLifecycle {
   #quarantineAndFail(reason: string): void {
     if (this.#phase !== 'member') return;
     const { nodeId, store } = this.#options;
-    store.condemn(reason, () => {});
+    store.quarantine(reason, () => {});
     const remedy = `node ${nodeId} is quarantined from now on; its cure: "holdfast replace ${nodeId}"`;
     this.#fail({ code: 'CORRUPT_STORAGE', text: `${reason}; ${remedy}` });
   }

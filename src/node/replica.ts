@@ -247,7 +247,7 @@ export class Replica {
   stop(): void {
     this.#driver.stop();
     this.roles.stopped(this.#status.term);
-    this.#forward.failOrders('this node has stopped');
+    this.#forward.failAdminRequests('this node has stopped');
     this.#leadership.stop();
     this.#checkpoints.close();
     this.#snapshots.close();
@@ -304,7 +304,7 @@ export class Replica {
   }
 
   #turnBegins(now: number): void {
-    this.#dispatcher.carry(this.#core);
+    this.#dispatcher.dispatch(this.#core);
     this.#leadership.flushBeats(now);
     this.#deps.queries.flush(now, this.#reads, this.#applier);
     this.#leadership.flushCommands(now);
@@ -329,7 +329,7 @@ export class Replica {
     this.#leadership.sweep(now);
     this.#reportAddresses(this.#core.status, now);
     this.#forward.sendReceipts();
-    this.#diskWatch.look();
+    this.#diskWatch.check();
     this.#deps.pendingRequests.retry(now);
     if (this.#deps.pendingRequests.hasOutbox || this.#leadership.hasWork) this.#driver.wake();
   }
@@ -341,7 +341,7 @@ export class Replica {
   }
 
   #leaderChanged(status: CoreStatus): void {
-    this.#forward.failOrders('the leader changed: see "holdfast status" for what became of it');
+    this.#forward.failAdminRequests('the leader changed: see "holdfast status" for what became of it');
     this.roles.changed(status);
     if (status.leader !== undefined) {
       this.#deps.pendingRequests.resendAll();
@@ -380,7 +380,7 @@ export class Replica {
     this.#checkpoints.forget();
     this.#applier.replaceBy({ head, table });
     pendingRequests.settleBy(this.#applier.table, { ...members.identity, boot: members.boot });
-    watches.lookAtAll();
+    watches.checkAll();
     this.#reads.applied(index);
     this.#driver.feed({ kind: 'snapshot-installed', index });
     options.logger.info({ index }, 'a snapshot was installed');

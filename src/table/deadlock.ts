@@ -28,12 +28,12 @@ export function cycleThrough(request: readonly LockEntry[], owners: OwnerIndex):
   const search = new Search(owners);
   const visits: Visit[] = request.map((entry) => ({ entry: entry, from: undefined }));
   search.seen(request);
-  let looks = 0;
+  let steps = 0;
   // The list grows during the loop.
   for (const visit of visits) {
     for (const blocker of search.blockersOf(visit.entry)) {
-      looks += 1;
-      if (looks > searchStepsMax) return undefined;
+      steps += 1;
+      if (steps > searchStepsMax) return undefined;
       if (isSameParty(blocker, first)) return stepsTo(visit);
       for (const entry of search.waitsOf(blocker)) visits.push({ entry: entry, from: visit });
     }

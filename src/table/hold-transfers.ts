@@ -21,7 +21,7 @@ export class HoldTransfers {
 
   /** The previous holder loses the hold at the same moment, and no other request can get the lock in between. */
   execute(session: Session, command: TakeOver, emit: Emit): Answer {
-    const hold = this.#holdMeant(command);
+    const hold = this.#targetHold(command);
     if (hold === undefined) return answers.notHeld;
     // A later request of the same session already has the hold. A delayed request must not take it away.
     if (hold.session === session && hold.sequence > command.sequence) return answers.notHeld;
@@ -60,7 +60,7 @@ export class HoldTransfers {
   }
 
   /** Finds the hold by secret. Several holds may have the same secret, but only one for each lock name. */
-  #holdMeant({ name, secret, token }: TakeOver): LockEntry | undefined {
+  #targetHold({ name, secret, token }: TakeOver): LockEntry | undefined {
     for (const hold of this.#state.locks.get(name)?.holders ?? []) {
       if (hold.terms?.options?.secret !== secret) continue;
       return token === undefined || hold.token === token ? hold : undefined;

@@ -37,7 +37,7 @@ export class Operators {
 
   #forceRelease(command: ForceRelease, emit: Emit): Answer {
     const { name, token: meant } = command;
-    const holds = this.#holdsMeant(command);
+    const holds = this.#targetHolds(command);
     const lock = this.#state.locks.get(name);
     const delay = meant === undefined || lock?.delay?.token === meant ? lock?.delay : undefined;
     if (lock === undefined || (holds.length === 0 && delay === undefined)) return answers.notHeld;
@@ -54,7 +54,7 @@ export class Operators {
   }
 
   #requestRevoke(command: RequestRevoke, emit: Emit): Answer {
-    const holds = this.#holdsMeant(command);
+    const holds = this.#targetHolds(command);
     if (holds.length === 0) return answers.notHeld;
     const by = byWhom(command);
     for (const { lock, session, token } of holds) {
@@ -85,7 +85,7 @@ export class Operators {
   }
 
   /** In order of their tokens. */
-  #holdsMeant({ name, token }: ForceRelease | RequestRevoke): readonly LockEntry[] {
+  #targetHolds({ name, token }: ForceRelease | RequestRevoke): readonly LockEntry[] {
     const holders = this.#state.locks.get(name)?.holders;
     if (holders === undefined) return [];
     return token === undefined ? [...holders] : [...holders].filter((hold) => hold.token === token);

@@ -75,7 +75,7 @@ export const contendedMutants: readonly Mutant[] = [
     id: 'contended-snapshot-is-not-looked-at',
     guard: 'a waiter that arrives inside a snapshot is reported',
     in: 'Replica',
-    find: '    watches.lookAtAll();\n',
+    find: '    watches.checkAll();\n',
     plant: '',
     killer: nodes,
   },

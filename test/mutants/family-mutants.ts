@@ -213,7 +213,7 @@ const owners: readonly Mutant[] = [
     id: 'deadlock-without-end',
     guard: 'one command does not walk over all waiters there are',
     in: 'cycleThrough',
-    find: '      if (looks > searchStepsMax) return undefined;\n',
+    find: '      if (steps > searchStepsMax) return undefined;\n',
     plant: '',
     killer: table,
   },

@@ -42,7 +42,7 @@ export const tickMutants: readonly Mutant[] = [
     guard: 'a call that waits keeps its place in the queue',
     in: 'SlotRecord',
     find: 'timeout: waitMs,',
-    plant: 'timeout: Math.min(lookMs, leftMs),',
+    plant: 'timeout: Math.min(pollMs, leftMs),',
     killer: ticks,
   },
   {

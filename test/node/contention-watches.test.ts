@@ -216,8 +216,8 @@ describe('a hold that is watched', () => {
     watched.table = Table.restore(defaultTableLimits, watched.table.canonicalRows());
     watched.table.apply(99, 0, { ...watched.turn(2), kind: 'acquire', name: 'x', mode: 'X', waits: true }, () => {});
 
-    watched.watches.lookAtAll();
-    watched.watches.lookAtAll();
+    watched.watches.checkAll();
+    watched.watches.checkAll();
 
     expect(watched.told).toEqual(['1:x:1']);
   });

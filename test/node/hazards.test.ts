@@ -96,7 +96,7 @@ function slowly(store: Store, cluster: SimulatedCluster, held: (() => void)[]): 
     receiveSnapshot: (head) => store.receiveSnapshot(head),
     rows,
     bytesFree: () => store.bytesFree(),
-    condemn: (reason, done) => store.condemn(reason, done),
+    quarantine: (reason, done) => store.quarantine(reason, done),
     close: (done) => store.close(done),
   };
 }

@@ -77,8 +77,8 @@ export class WatchedStore implements Store {
     return this.#store.bytesFree();
   }
 
-  condemn(reason: string, done: Callback): void {
-    this.#store.condemn(reason, done);
+  quarantine(reason: string, done: Callback): void {
+    this.#store.quarantine(reason, done);
   }
 
   close(done: Callback): void {
