@@ -167,7 +167,7 @@ export interface LimitOptions {
    * MiB.
    */
   readonly freeDiskBytes?: number | undefined;
-  /** Number of log entries after which the lock table is written to disk, 16 to 1,000,000. Default 8,192. */
+  /** Number of log entries after which the lock table is written to disk, 16 to 1,000,000. Default 8,192; 512 if `shared`. */
   readonly checkpointEntries?: number | undefined;
   /**
    * Log entries kept for followers that lag behind, 0 to 1,000,000. A follower that needs older entries gets a

@@ -94,7 +94,7 @@ export class NodeHost implements NodeEnvironment {
   private constructor(settings: NodeSettings, parts: HostParts) {
     const { clock } = this;
     const { listen, journal } = parts;
-    const { nodeId, dataDir, members, join, timings, limits, logger } = settings;
+    const { nodeId, dataDir, members, join, timings, logger } = settings;
     this.#settings = settings;
     this.#listen = listen;
     this.#journal = journal;
@@ -105,7 +105,7 @@ export class NodeHost implements NodeEnvironment {
       store: new LevelStore({
         ...{ dataDir, nodeId, levelMax: knownLevels.max, lock: { close: () => this.#unlock(parts.lock) } },
         after: (ms, fire) => clock.after(ms, fire),
-        reserveBytes: nodeLimits(limits).diskFreeBytesMin,
+        reserveBytes: nodeLimits(settings).diskFreeBytesMin,
         postponed: (reason) => logger.warn({}, reason),
       }),
       chainOf,
@@ -122,7 +122,7 @@ export class NodeHost implements NodeEnvironment {
       foundsAfterMs: settings.listen === undefined || settings.listen.port === 0 ? 0 : foundsAfterMs,
       address: this.#address,
       timings,
-      limits: nodeLimits(limits),
+      limits: nodeLimits(settings),
       logger,
       onFailed: (failure) => this.#onFailed(failure),
       observer: journal,
@@ -372,11 +372,15 @@ const withPort = async (listen: Address | undefined): Promise<Address | undefine
   });
 };
 
-const nodeLimits = (asked: NodeSettings['limits']): NodeLimits => ({
+/** The next host of a shared node executes the entries after the last checkpoint, while all processes wait. */
+const sharedCheckpointEntries = 512;
+
+const nodeLimits = ({ limits: asked, shared }: NodeSettings): NodeLimits => ({
   ...defaultNodeLimits,
   openRequestsMax: asked.openRequests ?? defaultNodeLimits.openRequestsMax,
   diskFreeBytesMin: asked.freeDiskBytes ?? defaultNodeLimits.diskFreeBytesMin,
-  checkpointEntries: asked.checkpointEntries ?? defaultNodeLimits.checkpointEntries,
+  checkpointEntries:
+    asked.checkpointEntries ?? (shared ? sharedCheckpointEntries : defaultNodeLimits.checkpointEntries),
   keptEntries: asked.keptEntries ?? defaultNodeLimits.keptEntries,
   keptEvents: asked.keptEvents ?? defaultNodeLimits.keptEvents,
 });

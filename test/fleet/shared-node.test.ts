@@ -2,11 +2,11 @@ import { cp, mkdir, readdir, rmdir, stat, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { readHostRecord, writeHostRecord } from '../../src/host/index.ts';
 import { type FleetProvider, Holdfast, type SharedNodeOptions } from '../../src/index.ts';
 import { HostTerm } from '../../src/sharing/host-term.ts';
-import { lockDataDir } from '../../storage/index.ts';
+import { LevelStore, lockDataDir } from '../../storage/index.ts';
 import { quick, temporaryDirectory } from '../api/real-cluster.ts';
 
 let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
@@ -50,6 +50,16 @@ it('one of several hosts the node, and when it closes another does, without the 
     new Set(['leader']),
   );
   expect(others.map((each) => each.metrics().includes('holdfast_node_info')).sort()).toEqual([false, true]);
+});
+
+it('the table is written early, so that the next host has few entries to execute', async () => {
+  const checkpoint = vi.spyOn(LevelStore.prototype, 'checkpoint');
+  onTestFinished(() => checkpoint.mockRestore());
+  const lock = (await share()).createLock('job');
+
+  for (let pair = 0; pair < 270; pair += 1) await lock.use(() => undefined);
+
+  expect(checkpoint).toHaveBeenCalledOnce();
 });
 
 it('the socket is for one user, lies in the directory or where its path is short enough, and goes with its node', async () => {
