@@ -317,7 +317,8 @@ export class NodeHost implements NodeEnvironment {
   /** The error for a caller who has waited for so long. */
   notReady(readyTimeout: number): LockError {
     const { nodeId, role, leader } = this.runtime.status();
-    const seen = leader === undefined ? 'knows no leader' : `follows ${leader} and has not caught up`;
+    const behind = role === 'leader' ? 'has not caught up with its log' : `follows ${leader} and has not caught up`;
+    const seen = leader === undefined ? 'knows no leader' : behind;
     const own = this.#settings.members?.[nodeId];
     const isElsewhere = role === 'blank' && own !== undefined && own !== this.#address;
     const where = isElsewhere ? `, and others look for it at ${own} but it is at ${this.#address}` : '';

@@ -57,7 +57,7 @@ class SlotRecord {
     if (this.#done.length >= slotsMax && slot < Math.min(...this.#done)) {
       throw outOfRange(
         `slot ${new Date(slot).toISOString()} is before the newest ${slotsMax} that job ${JSON.stringify(this.#name)} ` +
-          'remembers, so it may or may not have run: check the clock of this process, and use another name to run old slots',
+          'remembers, so it may or may not have run: check whether this process was paused or its clock is behind',
       );
     }
     return this.#done.includes(slot);

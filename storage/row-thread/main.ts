@@ -21,6 +21,6 @@ async function read(): Promise<RowTally> {
 try {
   post({ kind: 'done', tally: await read() });
 } catch (error) {
-  const { code, message } = toStorageError(error, path);
-  post({ kind: 'failed', code, message });
+  const { code, message, cause } = toStorageError(error, path);
+  post({ kind: 'failed', code, message, cause });
 }

@@ -21,7 +21,7 @@ export interface RowThreadTask {
 export type RowThreadMessage =
   | { readonly kind: 'rows'; readonly chunk: Chunk }
   | { readonly kind: 'done'; readonly tally: RowTally }
-  | { readonly kind: 'failed'; readonly code: StorageErrorCode; readonly message: string };
+  | { readonly kind: 'failed'; readonly code: StorageErrorCode; readonly message: string; readonly cause: unknown };
 
 /**
  * Runs `readVerifiedRows` for a closed database in a worker thread, so that this thread has only the work of `take`. Resolves
@@ -37,7 +37,7 @@ export async function readRowsInThread(task: RowThreadTask, take: RowConsumer): 
       const message: RowThreadMessage = event[0];
       hasStarted = true;
       if (message.kind === 'done') return message.tally;
-      if (message.kind === 'failed') throw new StorageError(message.code, message.message);
+      if (message.kind === 'failed') throw new StorageError(message.code, message.message, message.cause);
       take(decodeChunk(message.chunk));
       await yieldToEventLoop();
     }
