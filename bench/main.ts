@@ -32,7 +32,7 @@ and largest of all rounds, marks with ~ what differs by more than 30 %, and writ
 --compare builds the revision BASE in a worktree of its own, runs both in turn, and prints the ratios of each round.
 BASE can also be a folder in which another revision is built.
 --alternate turns a change on and off every 100 ms while it measures pairs or contended, at --places; see
-bench/README.md. With --compare, the load alternates between the clusters of both revisions.
+bench/README.md. With --compare or two --subjects, the load alternates between both clusters.
 --only takes some of the workloads:
 ${[...workloads, ...onlyByName].map(({ name, about }) => `  ${name.padEnd(10)} ${about}`).join('\n')}`;
 
@@ -176,12 +176,19 @@ async function measureAlternately(
   console.log(await alternate({ subjects, settings: settingsOf(), loads, places, folder, say }));
 }
 
+function alternatedSubjects(): Parameters<typeof alternate>[0]['subjects'] {
+  const [on, off, ...more] = chosenSubjects();
+  if (on === undefined || more.length > 0)
+    throw new RangeError('--alternate takes two subjects at most; use --subjects');
+  return off === undefined ? [on] : [on, off];
+}
+
 async function run(): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-bench-'));
   dieTogether(() => rmSync(folder, { recursive: true, force: true }));
   try {
     if (values.compare !== undefined) await compare(folder, values.compare);
-    else if (values.alternate) await measureAlternately(folder, [holdfast('holdfast', root)]);
+    else if (values.alternate) await measureAlternately(folder, alternatedSubjects());
     else await measureAll(folder, chosenSubjects());
   } finally {
     await rm(folder, { recursive: true, force: true });
