@@ -122,8 +122,9 @@ describe('a bounded hold', () => {
     expect(harness.table.views.sessions()).toHaveLength(2);
   });
 
-  it('has begun also after a restart', () => {
+  it.each(['new', 'stored'])('has begun also after a restart, if its row was %s', (row) => {
     const { harness, token } = bounded();
+    if (row === 'stored') harness.checkpoint();
     harness.ask(begun([1, 2], { name: 'x', token }));
     const before = [...harness.table.views.bounds()];
 
