@@ -39,7 +39,7 @@ export class LoadProcess {
         this.#failPending(`${name} ended (${code ?? signal})`);
       });
     });
-    // Whoever does not wait for a load generator that is killed need not hear of it.
+    // Prevents an unhandled rejection if the process is killed before it is ready.
     this.#ready.catch(() => undefined);
   }
 

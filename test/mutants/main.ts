@@ -56,7 +56,7 @@ async function runMutant(mutant: Mutant, copy: Copy): Promise<MutantResult> {
   return result;
 }
 
-/** In its JSON report, Vitest has a placeholder as the message of a test that ran out of time. */
+/** Vitest's JSON report gives `STACK_TRACE_ERROR` as the message of a test that ran out of time. */
 const isTimeout = (message: string): boolean => /timed out|STACK_TRACE_ERROR/.test(message);
 
 /** The first test that fails, if any does. */

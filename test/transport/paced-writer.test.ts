@@ -1,4 +1,3 @@
-import type { Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { expect, it, vi } from 'vitest';
 import { systemClock } from '../../src/platform/index.ts';
@@ -9,7 +8,7 @@ it('a writer that waits for its window goes on after a confirmation, although it
   const window = new FlowWindow(1);
   const socket = new PassThrough({ highWaterMark: 4 * window.bytes });
   const unblocked = vi.fn();
-  const writer = new PacedWriter(socket as unknown as Socket, systemClock, window, unblocked);
+  const writer = new PacedWriter(socket, systemClock, window, unblocked);
   const bytes = window.bytes;
 
   writer.write(Buffer.alloc(bytes + confirmedBytes));

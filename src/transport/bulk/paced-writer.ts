@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net';
+import type { Writable } from 'node:stream';
 import type { Clock } from '../../platform/index.ts';
 import type { FlowWindow } from '../flow-window.ts';
 
@@ -24,7 +24,7 @@ interface Batch {
  * buffers of a slow link, where heartbeats on other connections would have to wait.
  */
 export class PacedWriter {
-  readonly #socket: Socket;
+  readonly #socket: Writable;
   readonly #clock: Clock;
   readonly #window: FlowWindow | undefined;
   readonly #unblocked: () => void;
@@ -40,7 +40,7 @@ export class PacedWriter {
    * Without a window, everything is written at once. `unblocked` is called after each time that `isBlocked` was true, and
    * never within `write`.
    */
-  constructor(socket: Socket, clock: Clock, window: FlowWindow | undefined, unblocked: () => void) {
+  constructor(socket: Writable, clock: Clock, window: FlowWindow | undefined, unblocked: () => void) {
     this.#socket = socket;
     this.#clock = clock;
     this.#window = window;
