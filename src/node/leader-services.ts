@@ -4,6 +4,7 @@ import {
   type CoreStatus,
   type Input,
   incarnationOf,
+  type MemberId,
   nodeIdOf,
   type ProposalAnswer,
   type Term,
@@ -157,9 +158,10 @@ export class LeaderServices {
       return done({ ok: false, failure: { code: 'CONNECTION', text: 'the leader changed: try again' } });
     }
     const id = this.#proposals.takeId();
+    const isConnected = (member: MemberId): boolean => members.provenProcess(member) !== undefined;
     const change = this.#replacements.start(
       nodeId,
-      { configuration, joinRequest: members.joinRequestOf(nodeId), id },
+      { configuration, joinRequest: members.joinRequestOf(nodeId), isConnected, id, now: this.#clock.now() },
       done,
     );
     if (change !== undefined) driver.feed({ kind: 'replace', id, ...change });
@@ -225,7 +227,7 @@ export class LeaderServices {
     this.#deadlines.lead(status.leads, now);
     this.#holdTimers.lead(status.leads, now);
     this.#delayTimers.lead(status.leads, now);
-    this.#replacements.settle(applied, status.role === 'leader');
+    this.#replacements.settle(applied, status.role === 'leader', now);
     this.#memberChanges.turnEnded(status.leads, now);
     this.#raises.turnEnded(status);
     if (status.leads) this.#beginnings.lead();

@@ -1,6 +1,7 @@
 import {
   type Configuration,
   isJoint,
+  type Member,
   type MemberId,
   memberId,
   nodeIdOf,
@@ -18,6 +19,21 @@ interface Replacement {
   /** The new node is, or was, in the configuration. */
   hasJoined: boolean;
 }
+
+/** What the leader knows when a replacement is requested. */
+interface ReplacementContext {
+  /** The newest configuration, committed or not. */
+  readonly configuration: Configuration;
+  /** The blank node with the same id that has tried to connect. */
+  readonly joinRequest: JoinRequest | undefined;
+  readonly isConnected: (member: MemberId) => boolean;
+  /** The id under which the change is proposed. */
+  readonly id: number;
+  readonly now: number;
+}
+
+/** For this long after a replacement, a request for it counts as repeated by a caller that did not get the answer. */
+const repeatMsMax = 60_000;
 
 const refused = (text: string): AdminOutcome => ({ ok: false, failure: { code: 'INVALID_ARGUMENT', text } });
 
@@ -37,17 +53,21 @@ const refusalTexts: Readonly<Record<Refusal, string>> = {
 export class Replacements {
   readonly #asked = new Map<number, Replacement>();
   #underWay: Replacement[] = [];
+  /** The voters of the last applied configuration that was not joint. */
+  #voters: readonly Member[] = [];
+  /** When voters took the place of a former incarnation. Every node records it, because any can be the next leader. */
+  readonly #completedAt = new Map<MemberId, number>();
 
   /**
    * Returns the change to propose, or undefined if none is needed: the request is invalid, or the same replacement is
-   * under way already. `joinRequest`: the blank node with the same id that has tried to connect.
+   * under way or has just been completed.
    */
   start(
     nodeId: string,
-    deps: { readonly configuration: Configuration; readonly joinRequest: JoinRequest | undefined; readonly id: number },
+    context: ReplacementContext,
     done: Done,
   ): { readonly member: { id: MemberId; address: string }; readonly replaces: MemberId } | undefined {
-    const { configuration, joinRequest } = deps;
+    const { configuration, joinRequest } = context;
     const current = configuration.voters.find((voter) => nodeIdOf(voter.id) === nodeId);
     if (current === undefined) {
       const isLearner = configuration.learners.some((learner) => nodeIdOf(learner.id) === nodeId);
@@ -56,7 +76,7 @@ export class Replacements {
       return undefined;
     }
     if (joinRequest === undefined || memberId(nodeId, joinRequest.incarnation) === current.id) {
-      done(refused(`no blank node called ${nodeId} has asked to join: start it with an empty data directory first`));
+      this.#repeat(current.id, context, done);
       return undefined;
     }
     const replacement = { member: memberId(nodeId, joinRequest.incarnation), done, hasJoined: false };
@@ -64,8 +84,33 @@ export class Replacements {
       this.#underWay.push(replacement);
       return undefined;
     }
-    this.#asked.set(deps.id, replacement);
+    this.#asked.set(context.id, replacement);
     return { member: { id: replacement.member, address: joinRequest.address }, replaces: current.id };
+  }
+
+  /** No blank node waits, so the request is valid only if it repeats an earlier one. */
+  #repeat(voter: MemberId, { configuration, isConnected, now }: ReplacementContext, done: Done): void {
+    const learner = configuration.learners.find(({ replaces }) => replaces === voter);
+    const completedAt = this.#completedAt.get(voter) ?? Number.NEGATIVE_INFINITY;
+    if (learner !== undefined || this.#isSuccessor(voter)) {
+      this.#underWay.push({ member: learner?.id ?? voter, done, hasJoined: false });
+    } else if (now - completedAt < repeatMsMax && isConnected(voter)) {
+      done({ ok: true });
+    } else {
+      const nodeId = nodeIdOf(voter);
+      done(refused(`no blank node called ${nodeId} has asked to join: start it with an empty data directory first`));
+    }
+  }
+
+  /** Whether another incarnation of this member is among the applied voters. */
+  #isSuccessor(member: MemberId): boolean {
+    return this.#voters.some(({ id }) => id !== member && nodeIdOf(id) === nodeIdOf(member));
+  }
+
+  #recordVoters(voters: readonly Member[], now: number): void {
+    for (const [member, at] of this.#completedAt) if (now - at >= repeatMsMax) this.#completedAt.delete(member);
+    for (const { id } of voters) if (this.#isSuccessor(id)) this.#completedAt.set(id, now);
+    this.#voters = voters;
   }
 
   answered(answer: ProposalAnswer): void {
@@ -100,7 +145,8 @@ export class Replacements {
    * Answers the replacements that are complete. If this node does not lead any more, the others fail, and the next
    * leader continues them.
    */
-  settle(configuration: Configuration, leads: boolean): void {
+  settle(configuration: Configuration, leads: boolean, now: number): void {
+    if (configuration.voters !== this.#voters && !isJoint(configuration)) this.#recordVoters(configuration.voters, now);
     if (this.#underWay.length === 0) return;
     const isIn = (member: MemberId): boolean =>
       !isJoint(configuration) && configuration.voters.some((voter) => voter.id === member);

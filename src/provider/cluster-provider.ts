@@ -104,7 +104,8 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
   /**
    * Replaces a lost or quarantined node by a new one with the same node id. The new node must be running with an empty
    * data directory. Resolves when it is a voting member. Rejects with a RangeError if there is no such member, no new
-   * node, or another change in progress, and with a `LockError` of outcome `unknown` otherwise.
+   * node, or another change in progress, and with a `LockError` of outcome `unknown` otherwise. The call can then be
+   * repeated: it also succeeds if the replacement was completed within the last minute.
    */
   replace(nodeId: string): Promise<void> {
     return this.administer((requests) => requests.replace(nodeId));
