@@ -5,7 +5,7 @@ import { EventSource, ListenerList } from '../listeners/index.ts';
 import { inspected, type Logger, withCallerStack } from '../platform/index.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import type { Hold, HoldListener, ReleaseOutcome } from '../session/index.ts';
-import type { Verify } from './acquire.ts';
+import type { AcquireTarget, LockContext, Verify } from './acquire.ts';
 
 /** The events of a handle, with the arguments of their listeners. */
 export interface HandleEvents {
@@ -326,3 +326,10 @@ export interface HoldTicket {
    */
   readonly token?: number | undefined;
 }
+
+/** The exclusive lock with this name, which the caller has checked. */
+export const exclusiveTarget = (name: string, { logger, pool, verify }: LockContext): AcquireTarget<LockHandle> => ({
+  name,
+  shown: () => `lock ${JSON.stringify(name)}`,
+  handleOf: (hold) => new LockHandle(hold, { logger, verify, ttlMs: pool.ttlMs, pool }),
+});

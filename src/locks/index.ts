@@ -23,6 +23,7 @@ export {
 export { type AttachOptions, attachHold } from './attach-lock.ts';
 export { CompositeHandle, multiLockTarget, type PartHandle } from './composite.ts';
 export {
+  exclusiveTarget,
   type HandleContext,
   type HandleEvent,
   type HandleEvents,
@@ -36,7 +37,6 @@ export type { LockRequest } from './lock-requests.ts';
 export { oncePerTick, type TickOptions, type TickResult } from './once-per-tick.ts';
 export {
   closeSession,
-  exclusiveTarget,
   forceRelease,
   type HoldersMeant,
   type HoldersOptions,

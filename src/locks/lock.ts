@@ -8,7 +8,7 @@ import {
   tryAcquireHandle,
 } from './acquire.ts';
 import type { ReentrantOptions } from './acquire-options.ts';
-import { type HandleContext, LockHandle } from './handle.ts';
+import { exclusiveTarget, type LockHandle } from './handle.ts';
 
 /**
  * An exclusive lock with a name. Creating this object sends nothing to the cluster. Only one session holds the lock at
@@ -24,13 +24,7 @@ export class DistributedLock {
   constructor(name: string, context: LockContext) {
     this.name = name;
     this.#context = context;
-    const { logger, verify, pool } = context;
-    const handles: HandleContext = { logger, verify, ttlMs: pool.ttlMs, pool };
-    this.#target = {
-      name,
-      shown: () => `lock ${JSON.stringify(name)}`,
-      handleOf: (hold) => new LockHandle(hold, handles),
-    };
+    this.#target = exclusiveTarget(name, context);
   }
 
   /**

@@ -11,7 +11,7 @@ import {
   type SessionPool,
 } from '../session/index.ts';
 import { type AcquireTarget, awaitGrant, type LockContext } from './acquire.ts';
-import { LockHandle } from './handle.ts';
+import type { LockHandle } from './handle.ts';
 import { ReaderWriterHandle } from './reader-writer-handle.ts';
 
 /**
@@ -101,33 +101,23 @@ export async function closeSession(pool: SessionPool, session: number, options: 
   throw outOfRange(`session ${target} is the one of this node or client: close() ends it`);
 }
 
-/** The target of `stealLock`. Throws an `InvalidNameError`. */
-export const exclusiveTarget =
-  (name: string) =>
-  ({ logger, pool, verify }: LockContext): AcquireTarget<LockHandle> => ({
-    name: checkName(name),
-    shown: () => `lock ${JSON.stringify(name)}`,
-    handleOf: (hold) => new LockHandle(hold, { logger, ttlMs: pool.ttlMs, verify, pool }),
-  });
-
-/** The target of `stealWriteLock`. Throws an `InvalidNameError`. */
-export const writeTarget =
-  (name: string) =>
-  (context: LockContext): AcquireTarget<ReaderWriterHandle> => ({
-    name: checkName(name),
-    parts: [{ name, mode: 'W', permits: 1, limit: 0 }],
-    shown: () => `lock ${JSON.stringify(name)}`,
-    handleOf: (hold) => new ReaderWriterHandle(hold, context),
-  });
+/** The target of `stealWriteLock`. */
+export const writeTarget = (name: string, context: LockContext): AcquireTarget<ReaderWriterHandle> => ({
+  name,
+  parts: [{ name, mode: 'W', permits: 1, limit: 0 }],
+  shown: () => `lock ${JSON.stringify(name)}`,
+  handleOf: (hold) => new ReaderWriterHandle(hold, context),
+});
 
 /** See `LockOperations.stealLock` and `LockOperations.stealWriteLock`. */
 export async function stealHold<H>(
   context: LockContext,
-  targetOf: (context: LockContext) => AcquireTarget<H>,
+  given: string,
+  targetOf: (name: string, context: LockContext) => AcquireTarget<H>,
   options: OperatorOptions,
 ): Promise<H> {
   const { pool, now } = context;
-  const { name, parts, shown, handleOf } = targetOf(context);
+  const { name, parts, shown, handleOf } = targetOf(checkName(given), context);
   const mode = parts === undefined ? 'X' : 'W';
   const request = { kind: 'steal', name, mode, ...checkOperator(options, []) } as const;
   const params = { request, limitMs: pool.ttlMs };

@@ -91,11 +91,11 @@ export class Provider extends ClusterProvider implements LockProvider {
   }
 
   acquireLock(name: string, options?: ReentrantOptions): Promise<LockHandle> {
-    return this.createLock(name).acquire(options);
+    return acquireHandle(this.#context, exclusiveTarget(checkName(name), this.#context), options);
   }
 
   tryAcquireLock(name: string, options?: ReentrantOptions): Promise<LockHandle | null> {
-    return this.createLock(name).tryAcquire(options);
+    return tryAcquireHandle(this.#context, exclusiveTarget(checkName(name), this.#context), options);
   }
 
   createReaderWriterLock(name: string): DistributedReaderWriterLock {
@@ -224,11 +224,11 @@ export class Provider extends ClusterProvider implements LockProvider {
   }
 
   stealLock(name: string, options: OperatorOptions): Promise<LockHandle> {
-    return stealHold(this.#context, exclusiveTarget(name), options);
+    return stealHold(this.#context, name, exclusiveTarget, options);
   }
 
   stealWriteLock(name: string, options: OperatorOptions): Promise<ReaderWriterHandle> {
-    return stealHold(this.#context, writeTarget(name), options);
+    return stealHold(this.#context, name, writeTarget, options);
   }
 
   requestRevoke(name: string, options: HoldersOptions): Promise<HoldersMeant> {
