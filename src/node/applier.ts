@@ -15,9 +15,12 @@ import { NewerFormatError } from './failure.ts';
 import type { Observer } from './observer.ts';
 import { rowChangeOf } from './row-codec.ts';
 
-export interface ApplierHandlers {
+export interface TableListener {
   /** Called in the order of the log. `table` then shows the state after the command that caused the event. */
-  event(event: TableEvent): void;
+  heard(event: TableEvent): void;
+}
+
+export interface ApplierHandlers {
   /** A command was executed, whatever its answer. */
   executed(command: Command): void;
   readonly observer: Observer | undefined;
@@ -36,6 +39,7 @@ export interface AppliedState {
 /** Executes committed entries on the lock table. Nothing else knows both the log and the table. */
 export class Applier {
   readonly #handlers: ApplierHandlers;
+  readonly #listeners: TableListener[] = [];
   #table: Table;
   #position: Position;
   #configuration: ConfigurationAt;
@@ -75,6 +79,11 @@ export class Applier {
     return this.#bytesSinceCheckpoint;
   }
 
+  /** Listeners get each event in the order in which they were added. */
+  subscribe(...listeners: readonly TableListener[]): void {
+    this.#listeners.push(...listeners);
+  }
+
   apply(entries: readonly Entry[]): void {
     for (const entry of entries) {
       this.#applyOne(entry);
@@ -107,7 +116,7 @@ export class Applier {
   readonly #emit = (event: TableEvent): void => {
     if (this.#handlers.observer !== undefined) this.#events.push(event);
     this.#recorder.heard(event);
-    this.#handlers.event(event);
+    for (const listener of this.#listeners) listener.heard(event);
   };
 
   #observed(observer: Observer, entry: Entry): void {

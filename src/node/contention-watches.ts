@@ -70,8 +70,9 @@ export class ContentionWatches {
     for (const token of [...(this.#bySession.get(session)?.keys() ?? [])]) this.drop(session, token);
   }
 
-  /** Handles an event of the table. Needed only while `areSome` is true. */
+  /** Handles an event of the table. */
   heard(event: TableEvent): void {
+    if (!this.areSome) return;
     switch (event.kind) {
       case 'answered':
         if (event.answer.kind === 'queued') this.#queued(event.session, event.sequence);

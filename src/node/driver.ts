@@ -1,39 +1,29 @@
-import type {
-  Core,
-  Effects,
-  Entry,
-  Input,
-  LogWrite,
-  MemberId,
-  Message,
-  ProposalAnswer,
-  ReadAnswer,
-} from '../../raft/index.ts';
+import type { Core, Effects, Input, LogWrite, MemberId, Message, ProposalAnswer } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
 import type { Histogram } from '../metrics/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import type { PeerTransport } from '../transport/index.ts';
+import type { Applier } from './applier.ts';
 import { CommitNotices } from './commit-notices.ts';
 import { asError } from './failure.ts';
 import { LogWriter } from './log-writer.ts';
 import type { Observer } from './observer.ts';
 import type { Timings } from './options.ts';
+import type { ReadBarriers } from './read-barriers.ts';
+
+/** A part of the node that gathers requests between turns, so that they share log entries and messages. */
+export interface RequestSource {
+  /** Passes the gathered requests on. The core has got all waiting inputs before. `now`: time of the turn. */
+  flush(now: number, core: Core): void;
+}
 
 /** The work that the driver leaves to others. All methods are called within a turn, and must be synchronous. */
 export interface DriverHandlers {
-  /**
-   * All waiting inputs have been given to the core. Requests gathered since the last turn can be added. `now`: time of
-   * the turn.
-   */
-  turnBegins(now: number): void;
-  /** Execute these committed entries at once. */
-  apply(entries: readonly Entry[]): void;
   /** A write that installs a snapshot was passed to the disk. */
   installing(write: LogWrite): void;
   /** The write that installs a snapshot is durable. Load its table, then feed `snapshot-installed`. */
   installed(write: LogWrite): void;
   proposalAnswered(answer: ProposalAnswer): void;
-  readAnswered(answer: ReadAnswer): void;
   sendSnapshot(to: MemberId): void;
   /** Whether a session of another node may wait for the entries that were applied since the last call. */
   isAwaitedElsewhere(): boolean;
@@ -46,6 +36,8 @@ export interface DriverHandlers {
 
 export interface DriverDeps {
   readonly core: Core;
+  readonly applier: Applier;
+  readonly reads: ReadBarriers;
   readonly store: Store;
   readonly transport: PeerTransport;
   readonly clock: Clock;
@@ -75,6 +67,7 @@ export class Driver {
   readonly #deps: DriverDeps;
   readonly #disk: LogWriter;
   readonly #announcements: CommitNotices;
+  #sources: readonly RequestSource[] = [];
   #mailbox: Input[] = [];
   #isScheduled = false;
   #isTickDue = false;
@@ -100,7 +93,9 @@ export class Driver {
     });
   }
 
-  start(): void {
+  /** Each turn flushes the `sources`, in this order. */
+  start(sources: readonly RequestSource[]): void {
+    this.#sources = sources;
     this.#tickedAt = this.#deps.clock.now();
     // A cluster of one node elects it at once.
     this.#isTickDue = true;
@@ -142,7 +137,7 @@ export class Driver {
     this.#schedule();
   }
 
-  /** Requests a turn, because there is something to do in `turnBegins`. */
+  /** Requests a turn, because a source has gathered something. */
   wake(): void {
     this.#schedule();
   }
@@ -194,7 +189,7 @@ export class Driver {
     const inputs = this.#mailbox;
     this.#mailbox = [];
     for (const input of inputs) this.#step(input, now);
-    handlers.turnBegins(now);
+    for (const source of this.#sources) source.flush(now, core);
     // Last: a process that was paused must handle the messages of its peers before it concludes from silence that they
     // are gone.
     if (this.#isTickDue || this.#savesWakeUp(now)) this.#tick(now);
@@ -232,20 +227,21 @@ export class Driver {
   }
 
   #perform(effects: Effects, now: number): void {
-    const { core, handlers, observer } = this.#deps;
+    const { core, applier, reads, handlers, observer } = this.#deps;
     observer?.asked(effects, core.status);
     this.#send(effects.send);
     if (effects.persist !== undefined) {
       if (effects.persist.write.install !== undefined) handlers.installing(effects.persist.write);
       this.#disk.ask(effects.persist);
     }
-    if (effects.apply.length > 0) {
-      handlers.apply(effects.apply);
-      const last = effects.apply.at(-1);
-      if (last !== undefined) this.#step({ kind: 'applied', index: last.index }, now);
+    const last = effects.apply.at(-1);
+    if (last !== undefined) {
+      applier.apply(effects.apply);
+      reads.applied(last.index);
+      this.#step({ kind: 'applied', index: last.index }, now);
     }
     for (const answer of effects.proposals) handlers.proposalAnswered(answer);
-    for (const answer of effects.reads) handlers.readAnswered(answer);
+    for (const answer of effects.reads) reads.answered(answer);
     for (const member of effects.snapshots) handlers.sendSnapshot(member);
   }
 

@@ -1,4 +1,4 @@
-import type { MemberId } from '../../raft/index.ts';
+import type { CoreStatus, MemberId } from '../../raft/index.ts';
 import {
   type Command,
   commandTuple,
@@ -20,20 +20,22 @@ import type { Clock } from '../platform/index.ts';
 import type { PeerTransport, Value } from '../transport/index.ts';
 import { PendingAdminRequests } from './admin-requests.ts';
 import type { ProcessAddress } from './peer-addresses.ts';
-import type { PendingRequest, Receipt } from './pending-requests.ts';
+import type { PendingRequest, PendingRequests, Receipt } from './pending-requests.ts';
+import type { ProposalBatcher } from './proposal-batcher.ts';
+import type { SessionDeadlines } from './session-deadlines.ts';
 
 /** Handles messages between nodes other than Raft: requests from followers, and answers from the leader. */
 export interface ForwardHandlers {
-  /** Commands to be proposed. `receipt` is called at least once; the last call counts. */
-  commands(commands: readonly Command[], receipt: (receipt: Receipt) => void): void;
-  beats(beats: readonly SessionHeartbeat[], acknowledge: (beats: readonly SessionHeartbeat[]) => void): void;
+  /** Has what this node forwards, and gets the leader's answers. */
+  readonly requests: Pick<PendingRequests, 'takeOutbox' | 'takeBeats' | 'receipt' | 'beatsAcknowledged'>;
+  /** Get what other nodes have forwarded. `wake` is called afterwards. */
+  readonly proposals: Pick<ProposalBatcher, 'take'>;
+  readonly deadlines: Pick<SessionDeadlines, 'beat'>;
+  wake(): void;
   replace(nodeId: string, done: (outcome: AdminOutcome) => void): void;
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void;
   /** A follower has met a member at another address than that in the configuration. */
   address(process: ProcessAddress): void;
-  /** The leader's answer to commands that this node forwarded. */
-  receipt(pendingRequests: readonly PendingRequest[], receipt: Receipt): void;
-  beatsAcknowledged(beats: readonly SessionHeartbeat[]): void;
   /** A peer sent a message that no version of Holdfast sends. */
   malformed(from: MemberId, reason: string): void;
 }
@@ -71,6 +73,19 @@ export class Forwarder {
     this.#transport = transport;
     this.#adminRequests = new PendingAdminRequests(clock);
     this.#handlers = handlers;
+  }
+
+  /**
+   * Forwards the new requests and heartbeats of this node, unless it leads. Without a leader they are dropped, and
+   * `PendingRequests` repeats the requests.
+   */
+  flush(_now: number, { role, leader }: Pick<CoreStatus, 'role' | 'leader'>): void {
+    if (role === 'leader') return;
+    const outbox = this.#handlers.requests.takeOutbox();
+    const beats = this.#handlers.requests.takeBeats();
+    if (leader === undefined) return;
+    if (outbox.length > 0) this.sendCommands(leader, outbox);
+    if (beats.length > 0) this.sendBeats(leader, beats);
   }
 
   sendCommands(to: MemberId, pendingRequests: readonly PendingRequest[]): void {
@@ -141,10 +156,11 @@ export class Forwarder {
         return this.#receiveCommands(from, second, third);
       case 'beats':
         return this.#receiveBeats(second, (beats) => {
-          this.#handlers.beats(beats, (acked) => this.#send(from, true, ['beat-acks', acked.map(beatTuple)]));
+          this.#handlers.deadlines.beat(beats, (acked) => this.#send(from, true, ['beat-acks', acked.map(beatTuple)]));
+          this.#handlers.wake();
         });
       case 'beat-acks':
-        return this.#receiveBeats(second, (beats) => this.#handlers.beatsAcknowledged(beats));
+        return this.#receiveBeats(second, (beats) => this.#handlers.requests.beatsAcknowledged(beats));
       case 'receipt':
         return this.#receiveReceipt(second, third);
       case 'replace':
@@ -171,10 +187,11 @@ export class Forwarder {
       if (command.kind === 'raise-level') return 'it raises the level';
       commands.push(command);
     }
-    this.#handlers.commands(commands, (receipt) => {
+    this.#handlers.proposals.take(commands, (receipt) => {
       if (receipt === 'accepted') this.#acceptedFrom(from, id);
       else this.#send(from, true, receiptOf(id, receipt));
     });
+    this.#handlers.wake();
     return undefined;
   }
 
@@ -196,7 +213,7 @@ export class Forwarder {
     if (!isCounter(id) || receipt === undefined) return 'it is no receipt';
     const pendingRequests = this.#batches.get(id);
     this.#batches.delete(id);
-    if (pendingRequests !== undefined) this.#handlers.receipt(pendingRequests, receipt);
+    if (pendingRequests !== undefined) this.#handlers.requests.receipt(pendingRequests, receipt);
     else this.#adminRequests.accepted(id);
     return undefined;
   }

@@ -10,7 +10,7 @@ import {
   type Term,
 } from '../../raft/index.ts';
 import { type Command, knownLevels, type TableEvent, tokenFloor } from '../commands/index.ts';
-import type { AdminOutcome, AdminRequest, BeatHandler, SessionHeartbeat } from '../gateway/index.ts';
+import type { AdminOutcome, AdminRequest } from '../gateway/index.ts';
 import type { Clock } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
 import { AddressWriter } from './address-writer.ts';
@@ -26,7 +26,8 @@ import { MaxHoldTimers } from './max-hold-timers.ts';
 import { MemberChanges } from './member-changes.ts';
 import type { RuntimeOptions } from './options.ts';
 import type { PeerRegistry } from './peer-registry.ts';
-import { ProposalBatcher, type ReceiptHandler } from './proposal-batcher.ts';
+import type { PendingRequests } from './pending-requests.ts';
+import { type CommandFilter, ProposalBatcher } from './proposal-batcher.ts';
 import { RaiseRequests } from './raise-requests.ts';
 import type { ReadBarriers } from './read-barriers.ts';
 import { Replacements } from './replacements.ts';
@@ -39,6 +40,7 @@ export interface LeaderServicesDeps {
   readonly core: Core;
   readonly driver: Driver;
   readonly reads: ReadBarriers;
+  readonly requests: PendingRequests;
   readonly members: PeerRegistry;
   readonly isFounder: boolean;
   readonly table: () => Table;
@@ -49,10 +51,10 @@ export interface LeaderServicesDeps {
  * members, and updates their addresses.
  */
 export class LeaderServices {
+  readonly proposals: ProposalBatcher;
+  readonly deadlines: SessionDeadlines;
   readonly #deps: LeaderServicesDeps;
   readonly #clock: Clock;
-  readonly #proposals: ProposalBatcher;
-  readonly #deadlines: SessionDeadlines;
   readonly #holdTimers: MaxHoldTimers;
   readonly #delayTimers: LockDelayTimers;
   readonly #replacements = new Replacements();
@@ -66,12 +68,12 @@ export class LeaderServices {
   readonly #loopWatch: LoopWatch;
 
   constructor(deps: LeaderServicesDeps) {
-    const { core, options, table } = deps;
+    const { core, options, table, reads, requests } = deps;
     this.#deps = deps;
     this.#clock = options.clock;
-    this.#proposals = new ProposalBatcher(core, options, () => table().level);
-    this.#deadlines = new SessionDeadlines({
-      ...{ table, clock: options.clock, reads: deps.reads, stallMs: options.timings.electionTimeout / 2 },
+    this.proposals = this.#newBatcher();
+    this.deadlines = new SessionDeadlines({
+      ...{ table, clock: options.clock, reads, requests, stallMs: options.timings.electionTimeout / 2 },
       expire: (session, version, refused) => this.#propose({ kind: 'expire', session, version }, refused),
     });
     this.#holdTimers = new MaxHoldTimers(table, (command, refused) => this.#propose(command, refused));
@@ -126,38 +128,13 @@ export class LeaderServices {
     });
   }
 
-  /** Whether commands wait for the next turn. */
-  get hasWork(): boolean {
-    return !this.#proposals.isEmpty;
-  }
-
-  /** Proposes commands in the next turn. If this node is not the leader, the receipt says so at once. */
-  take(commands: readonly Command[], receipt: ReceiptHandler): void {
-    if (this.#deps.core.role !== 'leader') return receipt('try-there');
-    const isLow = isDiskLow(this.#deps.options);
-    const isSealed = this.#deps.table().isSealed || this.#beginnings.opensNoSession;
-    const mustWait = (command: Command): boolean =>
-      (isLow && makesTableGrow(command)) || (isSealed && command.kind === 'open');
-    const isRefused = (isLow || isSealed) && commands.some(mustWait);
-    this.#proposals.add(isRefused ? commands.filter((command) => !mustWait(command)) : commands, receipt);
-    // This may come before or after the receipt for the accepted commands. In both cases the refused ones are sent
-    // again later.
-    if (isRefused) receipt('slow-down');
-    this.#deps.driver.wake();
-  }
-
-  beat(beats: readonly SessionHeartbeat[], acknowledge: BeatHandler): void {
-    this.#deadlines.beat(beats, acknowledge);
-    this.#deps.driver.wake();
-  }
-
   replace(nodeId: string, done: (outcome: AdminOutcome) => void): void {
     const { core, members, driver } = this.#deps;
     const { configuration, role } = core.status;
     if (role !== 'leader') {
       return done({ ok: false, failure: { code: 'CONNECTION', text: 'the leader changed: try again' } });
     }
-    const id = this.#proposals.takeId();
+    const id = this.proposals.takeId();
     const isConnected = (member: MemberId): boolean => members.provenProcess(member) !== undefined;
     const change = this.#replacements.start(
       nodeId,
@@ -187,19 +164,13 @@ export class LeaderServices {
     }
   }
 
-  /** Within a turn: confirms the gathered heartbeats with a quorum. */
-  flushBeats(now: number): void {
-    this.#deadlines.flush(now);
-  }
-
-  /** Within a turn, after everything else was gathered: proposes all commands, in one entry if they fit. */
-  flushCommands(now: number): void {
+  /** Adds the commands of administrators to the proposals of this turn. */
+  flush(now: number): void {
     this.#raises.propose(this.#deps.core, now);
-    this.#proposals.flush(now, this.#beginnings.awaitsTokens ? ({ kind }) => kind === 'open' : undefined);
   }
 
   answered(answer: ProposalAnswer): void {
-    if (this.#proposals.answered(answer)) return;
+    if (this.proposals.answered(answer)) return;
     this.#replacements.answered(answer);
     this.#memberChanges.answered(answer, this.#clock.now());
     this.#voters.answered(answer);
@@ -207,8 +178,8 @@ export class LeaderServices {
   }
 
   heard(event: TableEvent): void {
-    if (event.kind === 'session-opened') this.#deadlines.opened(event.session, event.ttlMs, this.#clock.now());
-    if (event.kind === 'session-ended') this.#deadlines.ended(event.session);
+    if (event.kind === 'session-opened') this.deadlines.opened(event.session, event.ttlMs, this.#clock.now());
+    if (event.kind === 'session-ended') this.deadlines.ended(event.session);
     this.#holdTimers.heard(event);
     this.#beginnings.heard(event);
     if (event.kind === 'delayed') this.#delayTimers.heard(event, this.#clock.now());
@@ -217,14 +188,14 @@ export class LeaderServices {
 
   executed(command: Command): void {
     this.#beginnings.executed(command);
-    if (command.kind === 'expire') this.#deadlines.expiryExecuted(command.session, this.#clock.now());
+    if (command.kind === 'expire') this.deadlines.expiryExecuted(command.session, this.#clock.now());
     if (command.kind === 'begun') this.#holdTimers.begun(command, this.#clock.now());
     if (command.kind === 'unseal') this.#holdTimers.restored(this.#clock.now());
   }
 
   /** Call it at the end of each turn, with the resulting state. */
   turnEnded(status: Pick<CoreStatus, 'role' | 'term' | 'leads'>, applied: Configuration, now: number): void {
-    this.#deadlines.lead(status.leads, now);
+    this.deadlines.lead(status.leads, now);
     this.#holdTimers.lead(status.leads, now);
     this.#delayTimers.lead(status.leads, now);
     this.#replacements.settle(applied, status.role === 'leader', now);
@@ -235,7 +206,7 @@ export class LeaderServices {
 
   /** Call it once per heartbeat interval. */
   sweep(now: number): void {
-    this.#deadlines.sweep(now);
+    this.deadlines.sweep(now);
     this.#holdTimers.sweep(now);
     this.#delayTimers.sweep(now);
     this.#raises.sweep();
@@ -255,19 +226,35 @@ export class LeaderServices {
     this.#raises.close();
   }
 
+  #newBatcher(): ProposalBatcher {
+    const { core, options, requests, table } = this.#deps;
+    return new ProposalBatcher({
+      ...{ core, options, requests, level: () => table().level },
+      refused: () => this.#refusedCommands(),
+      delayed: () => (this.#beginnings.awaitsTokens ? ({ kind }) => kind === 'open' : undefined),
+    });
+  }
+
+  #refusedCommands(): CommandFilter | undefined {
+    const isLow = isDiskLow(this.#deps.options);
+    const isSealed = this.#deps.table().isSealed || this.#beginnings.opensNoSession;
+    if (!isLow && !isSealed) return undefined;
+    return (command) => (isLow && makesTableGrow(command)) || (isSealed && command.kind === 'open');
+  }
+
   get #present(): { readonly term: Term; readonly now: number } {
     return { term: this.#deps.core.term, now: this.#clock.now() };
   }
 
   /** Passes a request to the core. Returns the id of its answer. */
   #feed(input: (id: number) => Input): number {
-    const id = this.#proposals.takeId();
+    const id = this.proposals.takeId();
     this.#deps.driver.feed(input(id));
     return id;
   }
 
   #propose(command: Command, refused: () => void): void {
-    this.#proposals.add([command], (receipt) => {
+    this.proposals.add([command], (receipt) => {
       if (receipt !== 'accepted') refused();
     });
   }

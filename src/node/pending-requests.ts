@@ -1,4 +1,3 @@
-import type { Identity } from '../../storage/index.ts';
 import type {
   Answer,
   Command,
@@ -11,7 +10,13 @@ import type {
   Started,
   TableEvent,
 } from '../commands/index.ts';
-import { type OpenOutcome, openFailures, revokedHoldOf, type SessionListener } from '../gateway/index.ts';
+import {
+  type OpenOutcome,
+  openFailures,
+  revokedHoldOf,
+  type SessionHeartbeat,
+  type SessionListener,
+} from '../gateway/index.ts';
 import type { Clock } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
 
@@ -61,6 +66,7 @@ export class PendingRequests {
   readonly #openings = new Map<string, Opening>();
   #started: { readonly pending: PendingRequest; readonly done: (isCurrent: boolean) => void } | undefined;
   #outbox: PendingRequest[] = [];
+  #beats: SessionHeartbeat[] = [];
   #openCount = 0;
   #isAwaitedElsewhere = false;
 
@@ -128,6 +134,21 @@ export class PendingRequests {
     attachment.open.set(request.sequence, this.#issue(request));
   }
 
+  /** Heartbeats are sent once, in the next turn. */
+  beat(beat: SessionHeartbeat): void {
+    this.#beats.push(beat);
+  }
+
+  takeBeats(): readonly SessionHeartbeat[] {
+    const beats = this.#beats;
+    this.#beats = [];
+    return beats;
+  }
+
+  beatsAcknowledged(beats: readonly SessionHeartbeat[]): void {
+    for (const { session, counter } of beats) this.listenerOf(session)?.beatAcknowledged(counter);
+  }
+
   forget(session: SessionId, sequence: Sequence): void {
     if (this.#attached.get(session)?.open.delete(sequence) === true) this.#openCount -= 1;
   }
@@ -189,7 +210,7 @@ export class PendingRequests {
   }
 
   /** Handles an event of the local table. */
-  heard(event: TableEvent, self: { readonly identity: Pick<Identity, 'incarnation'>; readonly boot: string }): void {
+  heard(event: TableEvent): void {
     // Grants and releases come with an answer. Other events are rare, so it does not pay to find out whom they concern.
     this.#isAwaitedElsewhere ||= event.kind !== 'answered' && event.kind !== 'granted' && event.kind !== 'released';
     switch (event.kind) {
@@ -202,7 +223,7 @@ export class PendingRequests {
       case 'session-ended':
         return this.#ended(event.session, event.end, event.by);
       case 'started':
-        if (event.incarnation === self.identity.incarnation && event.boot === self.boot) this.#begun(event.isCurrent);
+        if (this.#isOwnStart(event)) this.#begun(event.isCurrent);
         return;
       case 'lost':
         return this.#holdRevoked(event);
@@ -221,7 +242,7 @@ export class PendingRequests {
   }
 
   /** The table was replaced by a snapshot. Outcomes that had no event are read from the new table. */
-  settleBy(table: Table, self: { readonly nodeId: string; readonly incarnation: string; readonly boot: string }): void {
+  settleBy(table: Table, nodeId: string): void {
     for (const nonce of [...this.#openings.keys()]) {
       const opened = table.views.sessionOf(nonce);
       if (opened !== undefined) this.#opened(nonce, opened.session);
@@ -237,8 +258,8 @@ export class PendingRequests {
       }
       for (const revoked of table.views.takenFrom(session)) attachment.listener.holdRevoked(revoked);
     }
-    const run = table.views.runOf(self.nodeId);
-    if (run !== undefined && run.incarnation === self.incarnation && run.boot === self.boot) this.#begun(true);
+    const run = table.views.runOf(nodeId);
+    if (run !== undefined && this.#isOwnStart(run)) this.#begun(true);
   }
 
   /** The node stops. All sessions are told synchronously, before anything else happens to their locks. */
@@ -319,6 +340,11 @@ export class PendingRequests {
     this.#openCount -= attachment.open.size;
     this.#attached.delete(session);
     attachment.listener.ended(end, by);
+  }
+
+  #isOwnStart({ incarnation, boot }: Pick<Started, 'incarnation' | 'boot'>): boolean {
+    const own = this.#started?.pending.command;
+    return own?.kind === 'started' && own.incarnation === incarnation && own.boot === boot;
   }
 
   #begun(isCurrent: boolean): void {

@@ -1,9 +1,8 @@
 import type { Core, ProposalAnswer } from '../../raft/index.ts';
 import { type Command, commandTuple, levelOfTuple, parseCommand } from '../commands/index.ts';
-import type { Clock, Logger } from '../platform/index.ts';
 import { encodeBatch } from './batch-codec.ts';
 import type { RuntimeOptions } from './options.ts';
-import type { Receipt } from './pending-requests.ts';
+import type { PendingRequests, Receipt } from './pending-requests.ts';
 
 /** Receives the leader's answer to commands. */
 export type ReceiptHandler = (receipt: Receipt) => void;
@@ -22,28 +21,42 @@ interface GatheredCommand {
   readonly handler: ReceiptHandler;
 }
 
+/** Selects commands. */
+export type CommandFilter = (command: Command) => boolean;
+
+export interface ProposalBatcherDeps {
+  readonly core: Core;
+  readonly options: Pick<RuntimeOptions, 'clock' | 'logger' | 'limits'>;
+  /** Has the requests of the sessions that are attached to this node. */
+  readonly requests: Pick<PendingRequests, 'takeOutbox' | 'receipt'>;
+  /** The feature level of the cluster. */
+  readonly level: () => number;
+  /** The commands that their senders must repeat later; undefined if all are accepted at the moment. */
+  readonly refused: () => CommandFilter | undefined;
+  /** The commands that wait here for a later turn; undefined if none does. */
+  readonly delayed: () => CommandFilter | undefined;
+}
+
 /** Gathers the commands of a turn, and proposes them together in as few log entries as possible. */
 export class ProposalBatcher {
-  readonly #core: Core;
-  readonly #clock: Clock;
-  readonly #batchBytesMax: number;
-  readonly #level: () => number;
-  readonly #logger: Pick<Logger, 'error'>;
+  readonly #deps: ProposalBatcherDeps;
   readonly #answered = new Map<number, ReceiptHandler[]>();
   #waiting: GatheredCommand[] = [];
   #nextId = 1;
 
-  /** `level`: the feature level of the cluster. */
-  constructor(
-    core: Core,
-    { clock, logger, limits }: Pick<RuntimeOptions, 'clock' | 'logger' | 'limits'>,
-    level: () => number,
-  ) {
-    this.#core = core;
-    this.#clock = clock;
-    this.#logger = logger;
-    this.#batchBytesMax = limits.batchBytesMax;
-    this.#level = level;
+  constructor(deps: ProposalBatcherDeps) {
+    this.#deps = deps;
+  }
+
+  /** Adds the commands of sessions, if this node leads and accepts them. Of the calls of `handler`, the last one counts. */
+  take(commands: readonly Command[], handler: ReceiptHandler): void {
+    if (this.#deps.core.role !== 'leader') return handler('try-there');
+    const isRefused = this.#deps.refused();
+    const accepted = isRefused === undefined ? commands : commands.filter((command) => !isRefused(command));
+    this.add(accepted, handler);
+    // This may come before or after the receipt for the accepted commands. In both cases the refused ones are sent
+    // again later.
+    if (accepted.length < commands.length) handler('slow-down');
   }
 
   /** Adds commands. `handler` is called once for each log entry that contains some of them. */
@@ -62,10 +75,22 @@ export class ProposalBatcher {
     return id;
   }
 
-  /** Proposes all gathered commands, but for those that `mustWait`. Call it within a turn. */
-  flush(now: number, mustWait: (command: Command) => boolean = () => false): void {
-    const stamp = Math.round(this.#clock.wall());
-    const level = this.#level();
+  /** Proposes the gathered commands, and if this node leads, its own requests. Call it within a turn. */
+  flush(now: number): void {
+    const { core, requests } = this.#deps;
+    const own = core.role === 'leader' ? requests.takeOutbox() : [];
+    if (own.length > 0) {
+      const commands = own.map(({ command }) => command);
+      this.take(commands, (receipt) => requests.receipt(own, receipt));
+    }
+    if (!this.isEmpty) this.#propose(now);
+  }
+
+  #propose(now: number): void {
+    const { clock, logger, limits } = this.#deps.options;
+    const stamp = Math.round(clock.wall());
+    const level = this.#deps.level();
+    const mustWait = this.#deps.delayed();
     let tuples: (readonly unknown[])[] = [];
     let handlers: ReceiptHandler[] = [];
     let bytes = 0;
@@ -73,7 +98,7 @@ export class ProposalBatcher {
       if (tuples.length === 0) return;
       const id = this.takeId();
       this.#answered.set(id, handlers);
-      this.#core.step({ kind: 'propose', id, payload: encodeBatch(stamp, tuples) }, now);
+      this.#deps.core.step({ kind: 'propose', id, payload: encodeBatch(stamp, tuples) }, now);
       tuples = [];
       handlers = [];
       bytes = 0;
@@ -81,7 +106,7 @@ export class ProposalBatcher {
     const later: GatheredCommand[] = [];
     for (const each of this.#waiting) {
       const { command, handler } = each;
-      if (mustWait(command)) {
+      if (mustWait?.(command) === true) {
         later.push(each);
         continue;
       }
@@ -90,7 +115,7 @@ export class ProposalBatcher {
       // Requests are checked where they are made. If one gets here nevertheless, it alone fails: in the log, it would stop
       // every node at each start.
       if (checked.kind === 'malformed') {
-        this.#logger.error({ command: command.kind, reason: checked.reason }, 'a malformed command was not executed');
+        logger.error({ command: command.kind, reason: checked.reason }, 'a malformed command was not executed');
         handler('slow-down');
         continue;
       }
@@ -100,7 +125,7 @@ export class ProposalBatcher {
         continue;
       }
       const size = sizeOf(tuple);
-      if (tuples.length >= batchCommandsMax || bytes + size > this.#batchBytesMax) propose();
+      if (tuples.length >= batchCommandsMax || bytes + size > limits.batchBytesMax) propose();
       tuples.push(tuple);
       if (handlers.at(-1) !== handler) handlers.push(handler);
       bytes += size;

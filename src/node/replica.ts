@@ -8,7 +8,7 @@ import {
 } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
 import { type Command, invariant, knownLevels, levelOfMessage, type TableEvent } from '../commands/index.ts';
-import type { AdminOutcome, AdminRequest, Failure, SessionHeartbeat } from '../gateway/index.ts';
+import type { AdminOutcome, AdminRequest, Failure } from '../gateway/index.ts';
 import type { Table } from '../table/index.ts';
 import type { Packet, PeerTransport } from '../transport/index.ts';
 import { AddressReports } from './address-reports.ts';
@@ -17,11 +17,10 @@ import { Checkpoints } from './checkpoints.ts';
 import type { ContentionWatches } from './contention-watches.ts';
 import { Departures } from './departures.ts';
 import { DiskWatch } from './disk-space.ts';
-import { Driver } from './driver.ts';
+import { Driver, type DriverHandlers, type RequestSource } from './driver.ts';
 import type { EventBufferLimits } from './event-buffer.ts';
 import { asError } from './failure.ts';
 import { Forwarder, type ForwardHandlers } from './forwarder.ts';
-import { LeaderDispatcher } from './leader-dispatcher.ts';
 import { LeaderServices } from './leader-services.ts';
 import { LevelRecord } from './level-record.ts';
 import { levelsOf, membersBelow, upgradePending } from './level-support.ts';
@@ -67,7 +66,6 @@ export class Replica {
   readonly #leadership: LeaderServices;
   readonly #checkpoints: Checkpoints;
   readonly #forward: Forwarder;
-  readonly #dispatcher: LeaderDispatcher;
   readonly #snapshots: SnapshotTransfers;
   readonly #installation: SnapshotInstaller;
   readonly #levelRecord: LevelRecord;
@@ -101,7 +99,6 @@ export class Replica {
     this.#applier = new Applier(
       { head: restored.checkpoint, table },
       {
-        event: (event) => this.#heard(event),
         executed: (command) => this.#executed(command),
         ...{ observer, levelMax: levels.max, history: historyOf(limits) },
       },
@@ -110,11 +107,13 @@ export class Replica {
       ...{ store, recorded: members.identity.level, levelMax: levels.max },
       failed: (error) => this.#fail(error),
     });
-    const handlers = this.#driverHandlers();
-    this.#driver = new Driver({ core: this.#core, store, transport, clock, timings, observer, handlers });
     this.#reads = new ReadBarriers(this.#core, restored.checkpoint.position.index);
+    this.#driver = new Driver({
+      ...{ core: this.#core, applier: this.#applier, reads: this.#reads, handlers: this.#driverHandlers() },
+      ...{ store, transport, clock, timings, observer },
+    });
     this.#leadership = new LeaderServices({
-      ...{ options, members, isFounder: deps.isFounder, core: this.#core },
+      ...{ options, members, requests: pendingRequests, isFounder: deps.isFounder, core: this.#core },
       driver: this.#driver,
       reads: this.#reads,
       table: () => this.#applier.table,
@@ -124,7 +123,6 @@ export class Replica {
       failed: (error) => this.#fail(error),
     });
     this.#forward = new Forwarder(transport, clock, this.#forwardHandlers());
-    this.#dispatcher = new LeaderDispatcher(pendingRequests, this.#leadership, this.#forward);
     this.#installation = new SnapshotInstaller(store, limits.table, {
       loaded: (head, table) => this.#guarded(() => this.#loaded(head, table)),
       failed: (error) => this.#fail(error),
@@ -170,7 +168,13 @@ export class Replica {
 
   start(): void {
     this.#recordLevel();
-    this.#driver.start();
+    const { pendingRequests, watches, queries } = this.#deps;
+    const { deadlines, proposals } = this.#leadership;
+    this.#applier.subscribe(this.#leadership, { heard: (event) => this.#refuseCopy(event) }, pendingRequests, watches);
+    const dueQueries: RequestSource = { flush: (now) => queries.flush(now, this.#reads, this.#applier) };
+    // The forwarder is first, because it leaves requests to the others only at the leader. Proposals are last, so that
+    // one entry has all commands of a turn.
+    this.#driver.start([this.#forward, deadlines, dueQueries, this.#leadership, proposals]);
   }
 
   wake(): void {
@@ -209,11 +213,6 @@ export class Replica {
   /** Hands leadership to the most up-to-date other voter, if this node leads and there is one. */
   transfer(): void {
     this.#driver.feed({ kind: 'transfer', to: undefined });
-  }
-
-  beat(beat: SessionHeartbeat): void {
-    this.#dispatcher.beat(beat);
-    this.#driver.wake();
   }
 
   /** Replaces a member. The request is forwarded if this node is not the leader. */
@@ -273,41 +272,28 @@ export class Replica {
   #forwardHandlers(): ForwardHandlers {
     const { members, pendingRequests, options, changed } = this.#deps;
     return {
-      commands: (commands, receipt) => this.#leadership.take(commands, receipt),
-      beats: (beats, acknowledge) => this.#leadership.beat(beats, acknowledge),
+      requests: pendingRequests,
+      proposals: this.#leadership.proposals,
+      deadlines: this.#leadership.deadlines,
+      wake: () => this.#driver.wake(),
       replace: (nodeId, done) => this.#leadership.replace(nodeId, done),
       administer: (request, done) => this.#leadership.administer(request, done),
       address: (process) => members.reported(process) && changed(),
-      receipt: (batch, receipt) => pendingRequests.receipt(batch, receipt),
-      beatsAcknowledged: (beats) => this.#dispatcher.acknowledged(beats),
       malformed: (from, reason) => options.logger.warn({ from, reason }, 'a forwarded message makes no sense'),
     };
   }
 
-  #driverHandlers(): ConstructorParameters<typeof Driver>[0]['handlers'] {
+  #driverHandlers(): DriverHandlers {
     return {
-      turnBegins: (now) => this.#turnBegins(now),
-      apply: (entries) => {
-        this.#applier.apply(entries);
-        this.#reads.applied(this.#applier.head.position.index);
-      },
       installing: (write) => this.#installation.begin(write),
       installed: (write) => this.#installation.load(write),
       proposalAnswered: (answer) => this.#leadership.answered(answer),
-      readAnswered: (answer) => this.#reads.answered(answer),
       sendSnapshot: (to) => this.#snapshots.send(to, this.#core.term),
       isAwaitedElsewhere: () => this.#deps.pendingRequests.takeAwaitedElsewhere(),
       isIdle: () => this.#core.role === 'follower' && this.#deps.pendingRequests.isEmpty,
       turnEnded: (now) => this.#turnEnded(now),
       failed: (error) => this.#deps.failed(error),
     };
-  }
-
-  #turnBegins(now: number): void {
-    this.#dispatcher.dispatch(this.#core);
-    this.#leadership.flushBeats(now);
-    this.#deps.queries.flush(now, this.#reads, this.#applier);
-    this.#leadership.flushCommands(now);
   }
 
   #turnEnded(now: number): void {
@@ -331,7 +317,7 @@ export class Replica {
     this.#forward.sendReceipts();
     this.#diskWatch.check();
     this.#deps.pendingRequests.retry(now);
-    if (this.#deps.pendingRequests.hasOutbox || this.#leadership.hasWork) this.#driver.wake();
+    if (this.#deps.pendingRequests.hasOutbox || !this.#leadership.proposals.isEmpty) this.#driver.wake();
   }
 
   #reportAddresses(status: CoreStatus, now: number): void {
@@ -350,14 +336,10 @@ export class Replica {
     this.#deps.changed();
   }
 
-  #heard(event: TableEvent): void {
-    const { members, pendingRequests, watches } = this.#deps;
-    this.#leadership.heard(event);
-    if (event.kind === 'started' && event.isCurrent && members.isDouble(event)) {
+  #refuseCopy(event: TableEvent): void {
+    if (event.kind === 'started' && event.isCurrent && this.#deps.members.isDouble(event)) {
       throw new Error(`another process runs as node ${event.node}: its data directory is a copy of this one`);
     }
-    pendingRequests.heard(event, members);
-    if (watches.areSome) watches.heard(event);
   }
 
   /**
@@ -379,7 +361,7 @@ export class Replica {
     this.#snapshots.installed();
     this.#checkpoints.forget();
     this.#applier.replaceBy({ head, table });
-    pendingRequests.settleBy(this.#applier.table, { ...members.identity, boot: members.boot });
+    pendingRequests.settleBy(this.#applier.table, members.identity.nodeId);
     watches.checkAll();
     this.#reads.applied(index);
     this.#driver.feed({ kind: 'snapshot-installed', index });

@@ -214,7 +214,9 @@ export class Runtime implements Gateway {
   }
 
   beat(session: SessionId, counter: number): void {
-    this.#replica?.beat({ session, counter });
+    if (this.#replica === undefined) return;
+    this.#pendingRequests.beat({ session, counter });
+    this.#replica.wake();
   }
 
   end(session: SessionId): void {

@@ -2,12 +2,15 @@ import type { SessionId } from '../commands/index.ts';
 import type { BeatHandler, SessionHeartbeat } from '../gateway/index.ts';
 import type { Clock } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
+import type { PendingRequests } from './pending-requests.ts';
 import type { ReadBarriers } from './read-barriers.ts';
 
 interface SessionDeadlinesDeps {
   readonly table: () => Table;
   readonly clock: Pick<Clock, 'now'>;
   readonly reads: Pick<ReadBarriers, 'confirm'>;
+  /** Has the heartbeats of the sessions that are attached to this node. */
+  readonly requests: Pick<PendingRequests, 'takeBeats' | 'beatsAcknowledged'>;
   /** If two sweeps are further apart than this, the process was paused. */
   readonly stallMs: number;
   /** Proposes the expiry of a session. `refused` is called if the command certainly did not enter the log. */
@@ -82,8 +85,11 @@ export class SessionDeadlines {
     this.#gathering.handlers.push({ handler, beats: mine });
   }
 
-  /** Starts the round for the gathered heartbeats. Call it once per turn. */
+  /** Starts the round for the gathered heartbeats, and for those of this node that were not forwarded. Once per turn. */
   flush(now: number): void {
+    const { requests } = this.#deps;
+    const own = requests.takeBeats();
+    if (own.length > 0) this.beat(own, (beats) => requests.beatsAcknowledged(beats));
     if (this.#gathering.beats.length === 0) return;
     const group = this.#gathering;
     this.#groups.add(group);

@@ -34,6 +34,7 @@ export class LocalCluster {
   constructor(clock: Clock) {
     this.#clock = clock;
     this.#deadlines = new SessionDeadlines({
+      requests: { takeBeats: () => [], beatsAcknowledged: () => {} },
       clock,
       table: () => this.table,
       reads: { confirm: (_now, done) => done(true) },

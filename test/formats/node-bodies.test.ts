@@ -7,6 +7,7 @@ import { systemClock } from '../../src/platform/index.ts';
 import { decodeValue, encodeValue } from '../../src/transport/codec.ts';
 import type { Packet, PeerTransport, Value } from '../../src/transport/index.ts';
 import { chainOf, LevelStore, type Opened } from '../../storage/index.ts';
+import { idleHandlers } from '../node/forward-handlers.ts';
 import { DirectoriesCopy, wireSamples } from './golden.ts';
 import { settled } from './stored-state.ts';
 
@@ -44,19 +45,20 @@ it('takes in what the release forwarded, forwards it alike, and answers in its w
     throw new Error(reason);
   };
   const handlers: ForwardHandlers = {
-    commands: (commands, receipt) => {
-      heard.commands = commands;
-      receipt('try-there');
-      receipt('slow-down');
-      receipt('accepted');
+    ...idleHandlers,
+    proposals: {
+      take: (commands, receipt) => {
+        heard.commands = commands;
+        receipt('try-there');
+        receipt('slow-down');
+        receipt('accepted');
+      },
     },
-    beats: (beats, acknowledge) => acknowledge(beats),
+    deadlines: { beat: (beats, acknowledge) => acknowledge(beats) },
     address: () => refuse('a/1', 'the release forwards no address'),
     administer: () => refuse('a/1', 'the release has no such requests'),
     replace: (nodeId, done) =>
       done(nodeId === 'c' ? { ok: true } : { ok: false, failure: { code: 'INVALID_ARGUMENT', text: 'no such node' } }),
-    receipt: () => undefined,
-    beatsAcknowledged: () => undefined,
     malformed: refuse,
   };
   const answered = new Sent();

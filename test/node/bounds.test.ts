@@ -10,6 +10,7 @@ import { accepted } from '../raft/messages.ts';
 import { leaderOver } from '../raft/node.ts';
 import { acquire } from '../table/table-harness.ts';
 import { encodeMessage } from '../transport/single-message.ts';
+import { idleHandlers } from './forward-handlers.ts';
 
 const dayMs = 86_400_000;
 
@@ -74,7 +75,10 @@ describe('messages of a leader with all it could have to send at once (S114)', (
     const node = leaderOver([], { limits: defaultCoreLimits }).receive(accepted({ term: 1, match: 1 }));
     const clock = new NodeClock(new VirtualTime());
     const options = { clock, logger: silentLogger, limits: defaultNodeLimits };
-    const proposals = new ProposalBatcher(node.core, options, () => 1);
+    const proposals = new ProposalBatcher({
+      ...{ core: node.core, options, requests: idleHandlers.requests },
+      ...{ level: () => 1, refused: () => undefined, delayed: () => undefined },
+    });
     const long = Array.from({ length: 20_000 }, (_, at) => acquire([at + 1, at + 1], 'n'.repeat(512)));
     const short = Array.from({ length: 20_000 }, (_, at) => acquire([at + 1, at + 1], 'n'));
     node.outbox.length = 0;

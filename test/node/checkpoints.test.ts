@@ -34,7 +34,6 @@ function node() {
   );
   const applied = { head: store.readSnapshot().head, table: new Table(defaultNodeLimits.table) };
   const applier = new Applier(applied, {
-    event: () => {},
     executed: () => {},
     observer: undefined,
     history: { eventsMax: 16, bytesMax: 65_536 },

@@ -7,6 +7,7 @@ import type { PendingRequest, Receipt } from '../../src/node/pending-requests.ts
 import { NodeClock } from '../../src/testing/node-clock.ts';
 import { VirtualTime } from '../../src/testing/virtual-time.ts';
 import type { Packet } from '../../src/transport/index.ts';
+import { idleHandlers } from './forward-handlers.ts';
 
 const [asker, leader] = [memberId('a', 'i'), memberId('b', 'i')];
 
@@ -15,8 +16,7 @@ const pair = (outcomes: AdminOutcome[]): { readonly asks: Forwarder; readonly ma
   const clock = new NodeClock(new VirtualTime());
   const malformed: string[] = [];
   const handlers: ForwardHandlers = {
-    ...{ commands: () => {}, beats: () => {}, address: () => {}, receipt: () => {}, beatsAcknowledged: () => {} },
-    administer: () => {},
+    ...idleHandlers,
     replace: (_, done) => {
       const next = outcomes.shift();
       if (next !== undefined) done(next);
@@ -58,10 +58,12 @@ it('what went into the log is told once in a while, all batches together; what d
   const frames: number[] = [];
   const clock = new NodeClock(new VirtualTime());
   const handlers: ForwardHandlers = {
-    ...{ beats: () => {}, address: () => {}, beatsAcknowledged: () => {}, replace: () => {}, malformed: () => {} },
-    administer: () => {},
-    commands: (_, receipt) => receipt(receipts.shift() ?? 'accepted'),
-    receipt: (tickets, receipt) => heard.push([tickets.map(({ command }) => command.kind), receipt]),
+    ...idleHandlers,
+    proposals: { take: (_, receipt) => receipt(receipts.shift() ?? 'accepted') },
+    requests: {
+      ...idleHandlers.requests,
+      receipt: (tickets, receipt) => heard.push([tickets.map(({ command }) => command.kind), receipt]),
+    },
   };
   const asks: Forwarder = new Forwarder({ send: (_, packets) => pass(packets, asker, () => leads) }, clock, handlers);
   const leads: Forwarder = new Forwarder(
@@ -112,16 +114,8 @@ it.each(Object.entries(largeRequests))('%s travel in messages that a peer reads'
   const taken: number[] = [];
   const clock = new NodeClock(new VirtualTime());
   const handlers: ForwardHandlers = {
-    ...{
-      beats: () => {},
-      address: () => {},
-      receipt: () => {},
-      beatsAcknowledged: () => {},
-      replace: () => {},
-      administer: () => {},
-      malformed: () => {},
-    },
-    commands: (commands) => taken.push(commands.length),
+    ...idleHandlers,
+    proposals: { take: (commands) => taken.push(commands.length) },
   };
   const leads: Forwarder = new Forwarder({ send: () => {} }, clock, handlers);
   const asks = new Forwarder(

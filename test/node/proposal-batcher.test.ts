@@ -7,13 +7,17 @@ import { NodeClock, VirtualTime } from '../../src/testing/index.ts';
 import { accepted } from '../raft/messages.ts';
 import { leaderOver } from '../raft/node.ts';
 import { acquire } from '../table/table-harness.ts';
+import { idleHandlers } from './forward-handlers.ts';
 
 it('a malformed command never enters the log, where it would stop every node, and others are not affected', () => {
   const node = leaderOver([]).receive(accepted({ term: 1, match: 1 }));
   const errors: object[] = [];
   const logger = { ...silentLogger, error: (fields: object) => void errors.push(fields) };
   const clock = new NodeClock(new VirtualTime());
-  const proposals = new ProposalBatcher(node.core, { clock, logger, limits: defaultNodeLimits }, () => 1);
+  const proposals = new ProposalBatcher({
+    ...{ core: node.core, options: { clock, logger, limits: defaultNodeLimits }, requests: idleHandlers.requests },
+    ...{ level: () => 1, refused: () => undefined, delayed: () => undefined },
+  });
   const receipts: string[] = [];
   node.outbox.length = 0;
 

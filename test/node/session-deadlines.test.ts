@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { defaultTableLimits } from '../../src/commands/index.ts';
 import { SessionDeadlines } from '../../src/node/session-deadlines.ts';
 import { Table } from '../../src/table/index.ts';
+import { idleHandlers } from './forward-handlers.ts';
 
 const ttlMs = 5_000;
 const beat = { session: 1, counter: 7 };
@@ -14,6 +15,7 @@ function leading() {
   const rounds: ((isLeader: boolean) => void)[] = [];
   let time = 0;
   const deadlines = new SessionDeadlines({
+    requests: idleHandlers.requests,
     table: () => table,
     clock: { now: () => time },
     reads: { confirm: (_now, done) => rounds.push(done) },
@@ -80,6 +82,7 @@ describe('a pile of silent sessions (S86)', () => {
     }
     const proposed: number[] = [];
     const deadlines = new SessionDeadlines({
+      requests: idleHandlers.requests,
       table: () => table,
       clock: { now: () => 0 },
       reads: { confirm: () => {} },

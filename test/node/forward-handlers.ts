@@ -1,0 +1,9 @@
+import type { ForwardHandlers } from '../../src/node/forwarder.ts';
+
+/** Handlers that ignore everything. A test replaces those that it looks at. */
+export const idleHandlers: ForwardHandlers = {
+  requests: { takeOutbox: () => [], takeBeats: () => [], receipt: () => {}, beatsAcknowledged: () => {} },
+  proposals: { take: () => {} },
+  deadlines: { beat: () => {} },
+  ...{ replace: () => {}, administer: () => {}, address: () => {}, malformed: () => {}, wake: () => {} },
+};
