@@ -1,14 +1,11 @@
 #!/usr/bin/env node
-/**
- * The command `holdfast`. This folder turns flags, variables and files into calls of the library, prints the results, and
- * supervises the programs that run under a lock.
- */
+/** The process of the command `holdfast`. */
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { exitCodes } from './exit-codes.ts';
+import { runProgram } from './index.ts';
 import { outputFailure, outputFlushed, printError, superviseOutput } from './output.ts';
 import { endProcess } from './process-end.ts';
-import { runProgram } from './run-program.ts';
 
 /** Time limit for printing the message of an uncaught exception. The program must not continue for long after it. */
 const lastWordsMs = 1_000;

@@ -1,5 +1,5 @@
 import { vi } from 'vitest';
-import { runProgram } from '../../src/cli/run-program.ts';
+import { runProgram } from '../../src/cli/index.ts';
 
 /**
  * Runs `holdfast` in this process, which takes much less time than a process of its own. Only for arguments that it

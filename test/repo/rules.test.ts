@@ -31,6 +31,12 @@ describe('the repository', () => {
     }
   });
 
+  it('says at the top of each index.ts what its folder is responsible for', () => {
+    for (const { name } of folders.filter((folder) => !folder.name.endsWith('.ts'))) {
+      expect(readFileSync(`${root}${name}/index.ts`, 'utf8'), name).toMatch(/^\/\*\*/);
+    }
+  });
+
   it('has at most eight layers', () => {
     expect(Math.max(...folders.map(depthOf))).toBeLessThanOrEqual(8);
   });

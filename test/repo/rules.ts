@@ -189,9 +189,9 @@ const unfinishedWords = (file: Parsed): readonly Violation[] =>
     return word === undefined ? [] : [`${file.path}:${at + 1}: ${word}; finish it, or write a decision record`];
   });
 
-/** Files that are started, not imported, or imported by users. */
+/** Files that are started, not imported, or imported by users, and those that describe a folder. */
 const isEntry = (path: string): boolean =>
-  folders.some(({ doors }) => doors.includes(path)) ||
+  folders.some(({ name, doors }) => doors.includes(path) || path === `${name}/index.ts`) ||
   /\.test\.ts$|\.test-d\.ts$|(^|\/)[\w-]+\.config\.ts$|(^|\/)main\.ts$|^(bench|examples)\//.test(path);
 
 function deadFiles(files: readonly Parsed[]): readonly Violation[] {

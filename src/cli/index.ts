@@ -1,3 +1,8 @@
+/**
+ * The command `holdfast`. This folder turns flags, variables and files into calls of the library, prints the results, and
+ * supervises the programs that run under a lock.
+ */
+
 import { CommanderError } from 'commander';
 import { exitCodeFor, exitCodes, messageFor } from './exit-codes.ts';
 import { printError } from './output.ts';
