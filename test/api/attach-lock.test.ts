@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { HoldOptions } from '../../src/commands/index.ts';
 import type { ReleaseOutcome } from '../../src/session/reply-handler.ts';
 import type { AcquireSpec } from '../acquire-params.ts';
-import type { LocalCluster } from './local-gateway.ts';
+import type { InstantCluster } from './instant-cluster.ts';
 import { PendingAcquire, type Process, simulatedProcesses, ttlMs } from './process.ts';
 
 const secret = 'f'.repeat(32);
@@ -19,7 +19,7 @@ const takeOver = (process: Process, name: string, limitMs?: number): PendingAcqu
 };
 
 /** The session that holds a lock. */
-const sessionOf = ({ table }: LocalCluster, name: string): number | undefined =>
+const sessionOf = ({ table }: InstantCluster, name: string): number | undefined =>
   table.views.inspect(name)?.holders[0]?.session;
 
 describe('a hold that is taken over', () => {

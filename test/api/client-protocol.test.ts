@@ -1,6 +1,5 @@
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { NodeStatus, OpenOutcome, OpenRequest, SessionListener } from '../../src/gateway/index.ts';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast, type HoldfastNode } from '../../src/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
 import {
@@ -11,8 +10,9 @@ import {
   parseServerMessage,
   serverTuple,
 } from '../../src/protocol/index.ts';
-import { ClientStream, type ServingNode } from '../../src/server/client-stream.ts';
 import { LockService } from '../../src/server/index.ts';
+import { SimulatedCluster } from '../../src/testing/index.ts';
+import { RealTimeControl } from '../../src/testing/real-time.ts';
 import {
   type ClientChannel,
   connectClient,
@@ -20,10 +20,8 @@ import {
   type PeerHandlers,
   type Value,
 } from '../../src/transport/index.ts';
-import { LocalCluster, LocalGateway } from './local-gateway.ts';
 import { freePorts, quick, temporaryDirectory } from './real-cluster.ts';
-import { freely } from './stream-harness.ts';
-import { VirtualClock } from './virtual-clock.ts';
+import { StreamHarness } from './stream-harness.ts';
 
 let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
 let node: HoldfastNode;
@@ -86,49 +84,6 @@ class RawClient {
   }
 }
 
-/** A node that never answers queries. */
-class UnresponsiveNode extends LocalGateway implements ServingNode {
-  readonly hasRoom: boolean = true;
-  readonly isReady: boolean = true;
-  readonly isDiskLow: boolean = false;
-
-  override query(): void {}
-
-  readonly isKnown = (): boolean => false;
-  attach(): undefined {}
-  detach(): void {}
-
-  forgetOpening(): void {}
-
-  status(): never {
-    throw new Error('nobody asks for it here');
-  }
-}
-
-/** A node that has failed, and reports that in its status. */
-class FailedNode extends LocalGateway implements ServingNode {
-  readonly hasRoom: boolean = true;
-  readonly isReady: boolean = false;
-  readonly isDiskLow: boolean = false;
-
-  override open(_: OpenRequest, __: SessionListener, done: (outcome: OpenOutcome) => void): void {
-    done({ ok: false, failure: { code: 'BACKEND', text: 'its disk has failed' } });
-  }
-
-  readonly isKnown = (): boolean => false;
-  attach(): undefined {}
-
-  detach(): void {}
-
-  forgetOpening(): void {}
-
-  status(): NodeStatus {
-    const [nodeId, clusterId, reason] = ['f', 'c'.repeat(32), 'its disk has failed'];
-    const position = { term: 1, commitIndex: 1, appliedIndex: 1 };
-    return { nodeId, clusterId, role: 'failed', leader: undefined, members: [], reason, ...position };
-  }
-}
-
 const nonce = (digit: string): string => digit.repeat(32);
 
 const acquire = (session: number, sequence: number, name: string): ClientMessage => ({
@@ -140,8 +95,12 @@ describe('a client that takes any node', () => {
   it('gets the reason from a node that has failed', async () => {
     const [port = 0] = await freePorts(1);
     const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
-    const clock = new VirtualClock();
-    const node = new FailedNode(new LocalCluster(clock), clock);
+    const realTime = new RealTimeControl();
+    onTestFinished(() => realTime.close());
+    const cluster = new SimulatedCluster(['f'], { time: realTime.time });
+    const node = cluster.start('f');
+    cluster.disks.get('f')?.failNext({ kind: 'write', error: new Error('its disk has failed'), reachesDisk: false });
+    await eventually(() => node.status().role).toBe('failed');
     const nobody: PeerHandlers = {
       hello: () => {
         throw new Error('no peer is dialled here');
@@ -311,16 +270,7 @@ describe('the protocol of clients', () => {
   });
 
   it('refuses queries beyond the limit of open queries for one client', () => {
-    const sent: Value[] = [];
-    const clock = new VirtualClock();
-    const stream = new ClientStream({
-      node: new UnresponsiveNode(new LocalCluster(clock), clock),
-      clock,
-      channel: { send: (frame) => sent.push(...(messagesOf(frame) ?? [])) > 0, close: () => undefined },
-      permissions: freely,
-      knowsDenials: true,
-      disconnect: () => undefined,
-    });
+    const { clock, stream, sent } = new StreamHarness();
 
     for (let id = 1; id <= 70; id += 1) {
       stream.receive([clientTuple({ kind: 'query', id, query: { kind: 'sessions', consistency: 'linearizable' } })]);

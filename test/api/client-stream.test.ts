@@ -29,11 +29,11 @@ describe('the queries of one client', () => {
     harness.isRead = false;
 
     harness.say(list(1), list(2), list(3));
-    asked.push(harness.node.questions.length);
-    harness.node.questions[0]?.done(answered);
-    asked.push(harness.node.questions.length);
+    asked.push(harness.questions.length);
+    harness.questions[0]?.done(answered);
+    asked.push(harness.questions.length);
     harness.stream.drained();
-    asked.push(harness.node.questions.length);
+    asked.push(harness.questions.length);
 
     expect(asked).toEqual([1, 1, 2]);
     expect(harness.of('result').map(([, id]) => id)).toEqual([1]);
@@ -44,7 +44,7 @@ describe('the queries of one client', () => {
     harness.say(...Array.from({ length: 50 }, (_, at) => inspect(at + 1)));
     harness.isRead = false;
 
-    for (const { done } of harness.node.questions) done(answered);
+    for (const { done } of harness.questions) done(answered);
     const unread = harness.of('result').length;
     harness.isRead = true;
     harness.stream.drained();
@@ -57,7 +57,7 @@ describe('the queries of one client', () => {
     const harness = new StreamHarness();
     harness.say(list(1), list(2), inspect(3));
 
-    harness.node.questions.find(({ query }) => query.kind === 'inspect')?.done(answered);
+    harness.questions.find(({ query }) => query.kind === 'inspect')?.done(answered);
     harness.clock.pass(0);
 
     expect(harness.of('result').map(([, id]) => id)).toEqual([3]);
@@ -88,7 +88,7 @@ describe('a node that has no room', () => {
     const token = harness.cluster.table.views.inspect('x')?.holders[0]?.token ?? 0;
     const own = { session: 1, mark: 0 } as const;
 
-    harness.node.hasRoom = false;
+    harness.hasRoom = false;
     harness.say(
       acquire(3, 'y'),
       { kind: 'submit', request: { kind: 'cancel', ...own, sequence: 4, target: 2 } },
@@ -112,7 +112,7 @@ describe('a node that has no room', () => {
     };
     const turn = (sequence: number) => ({ session: 1, sequence, mark: 0 });
 
-    harness.node.hasRoom = false;
+    harness.hasRoom = false;
     harness.say(
       behind({ ...turn(2), kind: 'acquire', name: 'y', mode: 'X', waits: true }),
       behind({ ...turn(3), kind: 'write', register: 'k', value: 'v', expected: undefined }),

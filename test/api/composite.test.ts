@@ -88,7 +88,7 @@ describe('useAll', () => {
     const shutDown = async (): Promise<void> => undefined;
     const provider: LockProvider = new Provider({ gateway, pool, clock, logger, closeTimeout: 100, shutDown });
     const endSession = (): void => {
-      cluster.apply({ kind: 'close', session: cluster.table.views.sessions()[0]?.session ?? 0 });
+      cluster.closeSession(cluster.table.views.sessions()[0]?.session ?? 0);
       clock.pass(20);
     };
     const ownerOf = (name: string) => cluster.table.views.inspect(name)?.holders[0]?.owner;

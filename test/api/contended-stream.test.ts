@@ -1,59 +1,60 @@
 import { describe, expect, it } from 'vitest';
 import { clientTuple, parseClientMessage, parseServerMessage, serverTuple } from '../../src/protocol/index.ts';
 import type { Value } from '../../src/transport/index.ts';
+import { grantedTo, openOn, type TestClient } from '../node/client.ts';
 import { StreamHarness } from './stream-harness.ts';
 
 const hold = { name: 'x', token: 1 };
 
 describe('a client stream', () => {
-  /** Session 1 holds a lock, and session 2 belongs to another client. */
-  const withHolder = (): StreamHarness => {
+  const acquire = (harness: StreamHarness, session: number, sequence: number, name = 'x'): void => {
+    harness.cluster.node.submit({ kind: 'acquire', session, sequence, mark: 0, name, mode: 'X', waits: true });
+    harness.clock.pass(10);
+  };
+  /** Session 1 holds `x`. Session 2 belongs to another client, and holds `y`. */
+  const withHolder = (): { readonly harness: StreamHarness; readonly other: TestClient } => {
     const harness = new StreamHarness();
     harness.open(1);
-    harness.cluster.apply({ kind: 'open', nonce: '9'.repeat(32), ttlMs: 3_600_000, home: undefined, label: '' });
-    const [mine, theirs] = [1, 2].map(
-      (session) => ({ session, sequence: 1, mark: 0, mode: 'X', waits: true }) as const,
-    );
-    if (mine !== undefined) harness.cluster.apply({ ...mine, kind: 'acquire', name: 'x' });
-    if (theirs !== undefined) harness.cluster.apply({ ...theirs, kind: 'acquire', name: 'y' });
-    return harness;
-  };
-  const waits = (harness: StreamHarness, sequence: number, name = 'x'): void => {
-    harness.cluster.apply({ kind: 'acquire', session: 2, sequence, mark: 0, name, mode: 'X', waits: true });
-    harness.clock.pass(10);
+    acquire(harness, 1, 1);
+    const other = openOn(harness.cluster, 'a', 2);
+    grantedTo(harness.cluster, other, 'y');
+    return { harness, other };
   };
 
   it('reports contention to a client that watches the hold, until the watch ends', () => {
-    const harness = withHolder();
+    const { harness } = withHolder();
     harness.say({ kind: 'watch-hold', session: 1, hold });
-    waits(harness, 2);
+    acquire(harness, 2, 2);
     const told = harness.of('contended');
-    harness.cluster.apply({ kind: 'cancel', session: 2, sequence: 3, mark: 0, target: 2 });
+    harness.cluster.node.submit({ kind: 'cancel', session: 2, sequence: 3, mark: 0, target: 2 });
 
     harness.say({ kind: 'unwatch-hold', session: 1, hold });
-    waits(harness, 4);
+    acquire(harness, 2, 4);
 
     expect(told).toEqual([['contended', 1, 'x', 1]]);
     expect(harness.of('contended')).toEqual(told);
   });
 
   it('reports no contention without a watch, so that older clients never get the message', () => {
-    const harness = withHolder();
+    const { harness } = withHolder();
 
-    waits(harness, 2);
+    acquire(harness, 2, 2);
 
     expect(harness.of('contended')).toEqual([]);
   });
 
   it('accepts no watches for a session that is not its own', () => {
-    const harness = withHolder();
-    harness.node.watches.add(2, { name: 'y', token: 2 });
+    const { harness, other } = withHolder();
+    const watched = { name: 'y', token: 2 };
+    const unwatched = { name: 'z', token: grantedTo(harness.cluster, other, 'z') };
+    harness.cluster.node.watchHold(2, watched);
 
-    harness.say({ kind: 'watch-hold', session: 2, hold: { name: 'z', token: 9 } });
-    harness.say({ kind: 'unwatch-hold', session: 2, hold: { name: 'y', token: 2 } });
-    harness.node.watches.drop(2, 2);
+    harness.say({ kind: 'watch-hold', session: 2, hold: unwatched });
+    harness.say({ kind: 'unwatch-hold', session: 2, hold: watched });
+    acquire(harness, 1, 2, 'y');
+    acquire(harness, 1, 3, 'z');
 
-    expect(harness.node.watches.areSome).toBe(false);
+    expect(other.contentions).toEqual([watched]);
   });
 });
 

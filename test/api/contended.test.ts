@@ -31,21 +31,22 @@ describe('a handle', () => {
     const { clock, a, b, hold, told, tell, waitsOn } = scene();
     const handle = handleOf(hold);
     const [one, two] = [tell('one'), tell('two')];
+    const isWatching = (): boolean => a.gateway.watched.length > a.gateway.unwatched.length;
     handle.on('lost', () => {});
     clock.pass(10);
-    const unasked = a.gateway.watches.areSome;
+    const unasked = isWatching();
 
     handle.on('contended', one).on('contended', two);
     clock.pass(10);
-    const listening = a.gateway.watches.areSome;
+    const listening = isWatching();
     waitsOn(b);
     handle.off('contended', one);
     clock.pass(10);
-    const halfway = a.gateway.watches.areSome;
+    const halfway = isWatching();
     handle.off('contended', two);
     clock.pass(10);
 
-    expect([unasked, listening, halfway, a.gateway.watches.areSome]).toEqual([false, true, true, false]);
+    expect([unasked, listening, halfway, isWatching()]).toEqual([false, true, true, false]);
     expect(told).toEqual(['one', 'two']);
   });
 
@@ -88,7 +89,7 @@ describe('a handle', () => {
 
     expect(told).toEqual([]);
     expect(a.gateway.unwatched).toEqual([{ name: 'x', token: hold.token }]);
-    expect(a.gateway.watches.areSome).toBe(false);
+    expect(a.gateway.watched).toEqual(a.gateway.unwatched);
   });
 
   it('can be released inside its listener, and the next waiter gets the lock', () => {
@@ -156,7 +157,7 @@ describe('a handle', () => {
     hold.release(() => {});
     clock.pass(10);
     expect(cluster.table.views.inspect('y')?.holders).toHaveLength(1);
-    expect(a.gateway.watches.areSome).toBe(false);
+    expect(a.gateway.watched).toEqual(a.gateway.unwatched);
   });
 
   it('wants nothing any more of a lock that is lost', () => {
@@ -172,6 +173,6 @@ describe('a handle', () => {
 
     expect(hold.loss).toMatchObject({ reason: 'forced' });
     expect(a.gateway.unwatched).toEqual([{ name: 'x', token: hold.token }]);
-    expect(a.gateway.watches.areSome).toBe(false);
+    expect(a.gateway.watched).toEqual(a.gateway.unwatched);
   });
 });

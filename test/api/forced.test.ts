@@ -97,7 +97,7 @@ describe('a hold that is ended by force', () => {
     a.acquire('warm');
     clock.pass(10);
     const session = cluster.table.views.sessions()[0]?.session ?? 0;
-    // The answer arrives last, as if it was requested again at another node.
+    // The answer arrives last, when the request is repeated.
     a.gateway.losesAnswersTo = 2;
     const asked = a.acquire('x');
     clock.pass(10);
@@ -105,8 +105,7 @@ describe('a hold that is ended by force', () => {
     clock.pass(10);
     const [taken] = cluster.table.views.takenFrom(session);
     a.gateway.losesAnswersTo = undefined;
-    const answer = cluster.table.views.answerOf(session, 2);
-    if (answer !== undefined) cluster.tell({ kind: 'answered', session, sequence: 2, answer });
+    for (const request of a.gateway.submitted.filter(({ sequence }) => sequence === 2)) a.gateway.submit(request);
     clock.pass(10);
 
     expect(taken).toMatchObject({ name: 'x', by });

@@ -27,7 +27,7 @@ const scene = () => {
     return acquiring;
   };
   const endSession = (): void => {
-    cluster.apply({ kind: 'close', session: cluster.table.views.sessions()[0]?.session ?? 0 });
+    cluster.closeSession(cluster.table.views.sessions()[0]?.session ?? 0);
     clock.pass(20);
   };
   return { clock, process, lock, logged, acquired, endSession };
@@ -212,7 +212,7 @@ describe('an acquire that is given up by the signal of a lost lock', () => {
     clock.pass(20);
 
     if (how === 'close') owner.pool.close(() => {});
-    else cluster.apply({ kind: 'close', session: cluster.table.views.sessions()[1]?.session ?? 0 });
+    else cluster.closeSession(cluster.table.views.sessions()[1]?.session ?? 0);
     clock.pass(20);
 
     // What an abort listener throws surfaces as an uncaught exception, which fails the run.

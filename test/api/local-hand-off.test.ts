@@ -74,12 +74,12 @@ describe('while another session waits', () => {
     await settle();
     void first.release();
     await settle();
-    const watched = here.gateway.watches.areSome;
+    const watched = [...here.gateway.watched];
 
     await releaseAll(32);
 
     expect(got).toHaveLength(32);
-    expect(watched).toBe(false);
+    expect(watched).toEqual([]);
     expect((await theirs).isHeld).toBe(true);
   });
 
@@ -89,7 +89,7 @@ describe('while another session waits', () => {
     await settle();
     await got[0]?.release();
     await settle();
-    here.gateway.watches.dropAll(1);
+    here.gateway.losesContention = true;
     const theirs = other.acquire();
     await settle(1_000);
 
@@ -131,7 +131,7 @@ describe('a shared hold that is lost', () => {
           },
         ),
     ],
-    ['loses its session', 'session', ({ cluster }) => cluster.apply({ kind: 'close', session: 1 })],
+    ['loses its session', 'session', ({ cluster }) => cluster.closeSession(1)],
     [
       'gets no heartbeat through',
       'deadline',
@@ -176,7 +176,7 @@ describe('a shared hold that is lost', () => {
     await settle();
     // The next turn begins after this release, and its holder would have it in the next turn of the event loop.
     clock.after(1, () => void got[0]?.release());
-    cluster.apply({ kind: 'close', session: 1 });
+    cluster.closeSession(1);
     await settle(20);
 
     expect(pairsOf(got)).toBe('1/1 2/1');

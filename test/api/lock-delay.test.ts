@@ -9,7 +9,7 @@ import { Process, simulatedProcesses, ttlMs } from './process.ts';
 const lockDelay = 60_000;
 const maxHold = 20_000;
 
-/** A lock of one process in virtual time. No leader ends lock delays and maximum hold times there. */
+/** A lock of one process in virtual time. */
 const scene = () => {
   const { clock, cluster } = simulatedProcesses();
   const process = new Process(cluster, clock);
@@ -26,7 +26,7 @@ const scene = () => {
     const view = cluster.table.views.inspect('x');
     return { holders: view?.holders.length ?? 0, delayMs: view?.lockDelay ?? null };
   };
-  return { clock, cluster, gateway, lock, acquired, seen };
+  return { clock, gateway, lock, acquired, seen };
 };
 
 describe('a hold with a lock-delay that its process has lost', () => {
@@ -46,12 +46,12 @@ describe('a hold with a lock-delay that its process has lost', () => {
   });
 
   it('to its maximum is not given back: the leader ends it, and so it leaves the delay', async () => {
-    const { clock, cluster, acquired, seen } = scene();
+    const { clock, acquired, seen } = scene();
     const handle = await acquired({ lockDelay, maxHold });
 
-    clock.pass(maxHold);
+    clock.pass(maxHold - 500);
     const lost = [handle.isHeld, seen().holders];
-    cluster.apply({ kind: 'overdue', name: 'x', token: handle.fencingToken });
+    clock.pass(500);
 
     expect(handle.signal.reason).toMatchObject({ reason: 'overdue' });
     expect(lost).toEqual([false, 1]);
@@ -72,17 +72,11 @@ describe('a hold without a lock-delay', () => {
   });
 
   it('is asked for like any other if it says that the delay is 0', async () => {
-    const { cluster, acquired } = scene();
-    const asked: string[] = [];
-    const apply = cluster.apply.bind(cluster);
-    cluster.apply = (command) => {
-      asked.push(command.kind);
-      apply(command);
-    };
+    const { gateway, acquired } = scene();
 
     await acquired({ lockDelay: 0 });
 
-    expect(asked).toEqual(['open', 'acquire']);
+    expect(gateway.submitted.map(({ kind }) => kind)).toEqual(['acquire']);
   });
 });
 

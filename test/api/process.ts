@@ -4,8 +4,10 @@ import type { Clock } from '../../src/platform/index.ts';
 import type { AcquireOutcome, Acquisition } from '../../src/session/acquisition.ts';
 import type { Hold } from '../../src/session/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
+import { simulatedTimings } from '../../src/testing/simulated-cluster.ts';
 import { type AcquireSpec, acquireParams } from '../acquire-params.ts';
-import { LocalCluster, LocalGateway } from './local-gateway.ts';
+import { FaultyGateway } from './faulty-gateway.ts';
+import { InstantCluster } from './instant-cluster.ts';
 import { countingRandom, VirtualClock } from './virtual-clock.ts';
 
 /** The default session TTL in milliseconds. */
@@ -13,12 +15,12 @@ export const ttlMs = 10_000;
 
 /** A process with its own clock. `events` has the events of its holds in order. */
 export class Process {
-  readonly gateway: LocalGateway;
+  readonly gateway: FaultyGateway;
   readonly pool: SessionPool;
   readonly events: string[] = [];
 
-  constructor(cluster: LocalCluster, clock: Clock, ttl = ttlMs, outage?: () => Failure | undefined) {
-    this.gateway = new LocalGateway(cluster, clock);
+  constructor(cluster: InstantCluster, clock: Clock, ttl = ttlMs, outage?: () => Failure | undefined) {
+    this.gateway = new FaultyGateway(cluster.node, clock);
     const random = countingRandom();
     const nonce = String(processes);
     processes += 1;
@@ -71,10 +73,13 @@ export class PendingAcquire {
   }
 }
 
-/** A simulated cluster that never fails, and a function that adds processes. */
-export const simulatedProcesses = (ttl = ttlMs) => {
+/** A simulated cluster, and a function that adds processes. */
+export const simulatedProcesses = (ttl = ttlMs, nodeIds: readonly string[] = ['a']) => {
   const clock = new VirtualClock();
-  const cluster = new LocalCluster(clock);
+  // A leader notices an expired session up to two heartbeat intervals late. Its clock gains that much in a TTL, so that
+  // the delay cannot hide a holder that gives up too late.
+  const timings = { ...simulatedTimings, heartbeatInterval: ttl / 200 };
+  const cluster = new InstantCluster(nodeIds, { time: clock.time, timings, clockRate: 1.01 });
   const process = () => new Process(cluster, clock, ttl);
   const holders = (name: string) => cluster.table.views.inspect(name)?.holders.map((holder) => holder.token) ?? [];
   return { clock, cluster, process, holders };

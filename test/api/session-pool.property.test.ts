@@ -2,11 +2,11 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Acquisition } from '../../src/session/acquisition.ts';
 import type { Hold } from '../../src/session/hold.ts';
-import { SessionPool } from '../../src/session/session-pool.ts';
 import { acquireParams } from '../acquire-params.ts';
 import { runs } from '../linearizability/runs.ts';
-import { LocalCluster, LocalGateway } from './local-gateway.ts';
-import { countingRandom, drifting, VirtualClock } from './virtual-clock.ts';
+import type { InstantCluster } from './instant-cluster.ts';
+import { Process, simulatedProcesses } from './process.ts';
+import { drifting, type VirtualClock } from './virtual-clock.ts';
 
 const names = ['x', 'y'];
 const ttlMs = 2_000;
@@ -55,29 +55,12 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 /** A process whose clock is slightly faster or slower than that of the cluster. */
-class Actor {
-  readonly gateway: LocalGateway;
-  readonly pool: SessionPool;
+class Actor extends Process {
   readonly acquisitions: Acquisition[] = [];
   readonly holds: Hold[] = [];
   settled = 0;
 
-  constructor(processes: SimulatedProcesses, place: number) {
-    const clock = drifting(processes.clock, [1, 0.93, 1.07][place] ?? 1);
-    this.gateway = new LocalGateway(processes.cluster, clock);
-    const random = countingRandom();
-    const hex = (bytes: number): string => `${place}`.padStart(8, '0') + random.hex(bytes).slice(8);
-    this.pool = new SessionPool({
-      gateway: this.gateway,
-      clock,
-      random: { u32: random.u32, hex },
-      ttlMs,
-      label: `${place}`,
-      isHome: false,
-    });
-  }
-
-  acquire(name: string, limitMs: number | undefined): void {
+  request(name: string, limitMs: number | undefined): void {
     const acquisition = this.pool.acquire(acquireParams({ name, waits: true, limitMs }), (outcome) => {
       this.settled += 1;
       if (outcome.kind === 'granted') {
@@ -91,9 +74,12 @@ class Actor {
 }
 
 class SimulatedProcesses {
-  readonly clock: VirtualClock = new VirtualClock();
-  readonly cluster: LocalCluster = new LocalCluster(this.clock);
-  readonly actors: readonly Actor[] = [0, 1, 2].map((place) => new Actor(this, place));
+  readonly #simulated = simulatedProcesses(ttlMs);
+  readonly clock: VirtualClock = this.#simulated.clock;
+  readonly cluster: InstantCluster = this.#simulated.cluster;
+  readonly actors: readonly Actor[] = [1, 0.93, 1.07].map(
+    (rate) => new Actor(this.cluster, drifting(this.clock, rate), ttlMs),
+  );
 
   take(one: Step): void {
     if (one.kind === 'pass') return this.pass(one.ms);
@@ -102,7 +88,7 @@ class SimulatedProcesses {
     if (actor === undefined) return;
     switch (one.kind) {
       case 'acquire':
-        return actor.acquire(one.name, one.limitMs);
+        return actor.request(one.name, one.limitMs);
       case 'release':
         return actor.holds[one.which]?.release(() => undefined);
       case 'give-up':
@@ -133,7 +119,7 @@ class SimulatedProcesses {
   checkExclusion(): void {
     for (const name of names) {
       const held = this.actors.flatMap(({ holds }) => holds.filter((hold) => hold.name === name && hold.isHeld));
-      expect(held.length).toBeLessThanOrEqual(1);
+      if (held.length > 1) expect.fail(`${name} has ${held.length} holders`);
     }
   }
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { three } from '../node/client.ts';
 import { Process, simulatedProcesses, ttlMs } from './process.ts';
 import { drifting } from './virtual-clock.ts';
 
@@ -147,7 +148,7 @@ describe('a deadline', () => {
   });
 
   it('that passes while nothing is held leaves those who wait in the queue', () => {
-    const { clock, cluster, process } = simulatedProcesses();
+    const { clock, cluster, process } = simulatedProcesses(ttlMs, three);
     const holder = process();
     const held = holder.acquire('x');
     const waiter = process();
@@ -168,7 +169,7 @@ describe('a deadline', () => {
   });
 
   it('that has passed keeps a grant back until a heartbeat is acknowledged', () => {
-    const { clock, cluster, process } = simulatedProcesses();
+    const { clock, cluster, process } = simulatedProcesses(ttlMs, three);
     const held = process().acquire('x');
     const waiter = process();
     clock.pass(10);
@@ -189,7 +190,7 @@ describe('a deadline', () => {
   });
 
   it('that has passed leaves the lock to the next, when the grant that it keeps back is given up', () => {
-    const { clock, cluster, process } = simulatedProcesses();
+    const { clock, cluster, process } = simulatedProcesses(ttlMs, three);
     const held = process().acquire('x');
     const waiter = process();
     clock.pass(10);

@@ -1,6 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import { acquireParams } from '../acquire-params.ts';
-import { simulatedProcesses } from './process.ts';
+import { type Process, simulatedProcesses } from './process.ts';
+import type { VirtualClock } from './virtual-clock.ts';
+
+const busyNames = Array.from({ length: 50 }, (_, at) => `busy/${at}`);
+
+/** Acquires and releases `count` locks. Many at a time share a log entry, which keeps the tests fast. */
+function work(clock: VirtualClock, process: Process, count: number): void {
+  for (let done = 0; done < count; done += busyNames.length) {
+    const asked = busyNames.map((name) => process.acquire(name));
+    clock.pass(5);
+    for (const { hold } of asked) hold.release(() => undefined);
+    clock.pass(5);
+  }
+}
 
 describe('a session with a request that stays open', () => {
   it('keeps its mark below an acquire that waits, whatever is settled after it', () => {
@@ -36,12 +49,7 @@ describe('a session with a request that stays open', () => {
     const a = process();
     clock.pass(10);
     const waiting = a.acquire('long');
-    for (let round = 0; round < 4_200; round += 1) {
-      const asked = a.acquire('busy');
-      clock.pass(5);
-      asked.hold.release(() => undefined);
-      clock.pass(5);
-    }
+    work(clock, a, 4_200);
     const sessionsBefore = cluster.table.views.sessions().length;
 
     holder.hold.release(() => undefined);
@@ -75,12 +83,7 @@ describe('a session with a request that stays open', () => {
         (outcome) => told.push(outcome.kind),
       );
     enter();
-    for (let round = 0; round < 4_200; round += 1) {
-      const asked = a.acquire('busy');
-      clock.pass(5);
-      asked.hold.release(() => undefined);
-      clock.pass(5);
-    }
+    work(clock, a, 4_200);
 
     enter();
     clock.pass(10);
@@ -95,25 +98,17 @@ describe('a session with a request that stays open', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const [first, second, third] = ['first', 'second', 'third'].map((name) => process().acquire(name));
     const a = process();
-    const work = (rounds: number): void => {
-      for (let round = 0; round < rounds; round += 1) {
-        const asked = a.acquire('busy');
-        clock.pass(5);
-        asked.hold.release(() => undefined);
-        clock.pass(5);
-      }
-    };
     clock.pass(10);
     const early = a.acquire('first');
-    work(4_000);
+    work(clock, a, 4_000);
     a.acquire('second');
-    work(200);
+    work(clock, a, 200);
     a.acquire('third');
     const own = cluster.table.views.sessions().length - 3;
 
     first?.hold.release(() => undefined);
     clock.pass(10);
-    work(4_200);
+    work(clock, a, 4_200);
     const later = cluster.table.views.sessions().length - 3;
 
     expect([own, later]).toEqual([2, 2]);

@@ -2,61 +2,37 @@ import { AccessControl } from '../../src/access/index.ts';
 import type { Query, QueryOutcome } from '../../src/gateway/index.ts';
 import { type ClientMessage, clientTuple, messagesOf } from '../../src/protocol/index.ts';
 import { ClientPermissions } from '../../src/server/client-permissions.ts';
-import { ClientStream, type ServingNode } from '../../src/server/client-stream.ts';
-import type { Table } from '../../src/table/index.ts';
+import { ClientStream } from '../../src/server/client-stream.ts';
 import type { Value } from '../../src/transport/index.ts';
-import { LocalCluster, LocalGateway } from './local-gateway.ts';
+import { bound } from '../node/client.ts';
+import { InstantCluster } from './instant-cluster.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 /** Permissions without rules. */
-export const freely = new ClientPermissions({
+const freely = new ClientPermissions({
   access: new AccessControl(undefined),
   credentials: {},
   denied: () => undefined,
 });
 
-/** A node that answers queries only when the test says so. Its cluster never fails. */
-export class ManualNode extends LocalGateway implements ServingNode {
-  readonly questions: { readonly query: Query; readonly done: (outcome: QueryOutcome) => void }[] = [];
-  readonly isReady: boolean = true;
-  readonly isDiskLow: boolean = false;
-  hasRoom = true;
-  readonly table: Table;
-
-  constructor(cluster: LocalCluster, clock: VirtualClock) {
-    super(cluster, clock);
-    this.table = cluster.table;
-  }
-
-  override query(query: Query, done: (outcome: QueryOutcome) => void): void {
-    this.questions.push({ query, done });
-  }
-
-  isKnown(session: number, sequence: number): boolean {
-    return this.table.views.answerOf(session, sequence) !== undefined;
-  }
-
-  attach(): undefined {}
-
-  detach(): void {}
-
-  forgetOpening(): void {}
-
-  status(): never {
-    throw new Error('nobody asks for it here');
-  }
-}
-
-/** The stream of one client at such a node. */
+/** The stream of one client at a simulated node. Its queries are held back in `questions`, for the test to answer. */
 export class StreamHarness {
   readonly clock: VirtualClock = new VirtualClock();
-  readonly cluster: LocalCluster = new LocalCluster(this.clock);
-  readonly node: ManualNode = new ManualNode(this.cluster, this.clock);
+  readonly cluster: InstantCluster = new InstantCluster(['a'], { time: this.clock.time });
+  readonly questions: { readonly query: Query; readonly done: (outcome: QueryOutcome) => void }[] = [];
+  /** False if the node is to report that it has too many requests. */
+  hasRoom = true;
   readonly sent: Value[] = [];
   /** False if the client reads too slowly. */
   isRead = true;
   readonly stream: ClientStream = new ClientStream({
-    node: this.node,
+    node: new Proxy(this.cluster.node, {
+      get: (node, key) => {
+        if (key === 'hasRoom') return this.hasRoom;
+        if (key !== 'query') return bound(node, key);
+        return (query: Query, done: (outcome: QueryOutcome) => void) => this.questions.push({ query, done });
+      },
+    }),
     clock: this.clock,
     channel: {
       send: (frame) => {

@@ -1,26 +1,24 @@
 import { expect, it } from 'vitest';
+import { grantedTo, openOn, type TestClient } from '../node/client.ts';
 import { StreamHarness } from './stream-harness.ts';
 
 const by = { actor: 'ann', reason: 'it hangs' };
-const nonceOf = (n: number): string => n.toString(16).padStart(32, '0');
+const nonce = '1'.padStart(32, '0');
 
-/** Session 1 holds a lock, and session 2 may take it over. */
-function withHolder(): StreamHarness {
+/** Session 1 held a lock, and session 2 has released it by force. */
+function withRevokedHold(): { readonly harness: StreamHarness; readonly holder: TestClient } {
   const harness = new StreamHarness();
-  for (const n of [1, 2]) {
-    harness.cluster.apply({ kind: 'open', nonce: nonceOf(n), ttlMs: 3_600_000, home: undefined, label: '' });
-  }
-  harness.cluster.apply({ kind: 'acquire', session: 1, sequence: 1, mark: 0, name: 'x', mode: 'X', waits: true });
-  return harness;
+  const holder = openOn(harness.cluster, 'a', 1, { isHome: false });
+  const token = grantedTo(harness.cluster, holder, 'x');
+  openOn(harness.cluster, 'a', 2).order({ kind: 'force-release', name: 'x', token, ...by });
+  harness.clock.pass(0);
+  return { harness, holder };
 }
 
-const force = { kind: 'force-release', session: 2, sequence: 1, mark: 0, name: 'x', token: 1, ...by } as const;
-
 it('a client that attaches its session gets the confirmation, and then the holds that were revoked meanwhile', () => {
-  const harness = withHolder();
-  harness.cluster.apply(force);
+  const { harness } = withRevokedHold();
 
-  harness.say({ kind: 'attach', session: 1, nonce: nonceOf(1) });
+  harness.say({ kind: 'attach', session: 1, nonce });
 
   const kinds = harness.sent.flatMap((body) => (Array.isArray(body) ? [body[0]] : []));
   expect(harness.of('taken')).toEqual([['taken', 1, 'x', 1, 2, 'ann', 'it hangs']]);
@@ -28,11 +26,11 @@ it('a client that attaches its session gets the confirmation, and then the holds
 });
 
 it('a revoked hold is not reported after the client has released it', () => {
-  const harness = withHolder();
-  harness.cluster.apply(force);
-  harness.cluster.apply({ kind: 'release', session: 1, sequence: 2, mark: 0, name: 'x', token: 1 });
+  const { harness, holder } = withRevokedHold();
+  holder.release('x', 1);
+  harness.clock.pass(0);
 
-  harness.say({ kind: 'attach', session: 1, nonce: nonceOf(1) });
+  harness.say({ kind: 'attach', session: 1, nonce });
 
   expect(harness.of('attached')).toHaveLength(1);
   expect(harness.of('taken')).toEqual([]);

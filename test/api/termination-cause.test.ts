@@ -17,7 +17,7 @@ describe('loss', () => {
     });
 
     const session = cluster.table.views.sessions()[0]?.session ?? 0;
-    cluster.apply({ kind: 'close', session });
+    cluster.closeSession(session);
     clock.pass(10);
 
     expect(heldDuring).toEqual([false]);
@@ -58,7 +58,7 @@ describe('loss', () => {
       },
     });
 
-    cluster.apply({ kind: 'close', session: cluster.table.views.sessions()[0]?.session ?? 0 });
+    cluster.closeSession(cluster.table.views.sessions()[0]?.session ?? 0);
     clock.pass(20);
 
     expect(again?.summary).toBe('granted');
@@ -201,7 +201,7 @@ describe('a release', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const asked = process().acquire('x');
     clock.pass(10);
-    cluster.apply({ kind: 'close', session: cluster.table.views.sessions()[0]?.session ?? 0 });
+    cluster.closeSession(cluster.table.views.sessions()[0]?.session ?? 0);
     const outcomes: ReleaseOutcome[] = [];
 
     asked.hold.release((outcome) => outcomes.push(outcome));

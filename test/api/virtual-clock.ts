@@ -5,7 +5,7 @@ const startMs = 1_000;
 
 /** A clock that only tests advance. Timers fire in the order of their times, and then of their creation. */
 export class VirtualClock implements Clock {
-  readonly #time = new VirtualTime();
+  readonly time: VirtualTime = new VirtualTime();
   /** The event loop is blocked until this time. The clock advances, but timers do not fire. */
   #blockedTo = 0;
   #wallLead = 1_700_000_000_000;
@@ -25,7 +25,7 @@ export class VirtualClock implements Clock {
   }
 
   after(ms: number, fire: () => void): Timer {
-    return this.#time.at(this.#elapsed + Math.max(0, ms) - this.#time.now, fire);
+    return this.time.at(this.#elapsed + Math.max(0, ms) - this.time.now, fire);
   }
 
   soon(run: () => void): void {
@@ -34,7 +34,7 @@ export class VirtualClock implements Clock {
 
   /** Advances the clock by `ms`, and fires all timers that are due. */
   pass(ms: number): void {
-    this.#time.runTo(this.#elapsed + ms);
+    this.time.runTo(this.#elapsed + ms);
   }
 
   /** Advances the clock while the event loop is blocked. Timers fire at the next `pass`. */
@@ -49,7 +49,7 @@ export class VirtualClock implements Clock {
   }
 
   get #elapsed(): number {
-    return Math.max(this.#time.now, this.#blockedTo);
+    return Math.max(this.time.now, this.#blockedTo);
   }
 }
 
