@@ -182,7 +182,7 @@ describe('a leader', () => {
     const leader = cluster.elect('a').propose('x');
     cluster.settle();
     const lost = cluster.node('b');
-    lost.disk.entries.length = 0;
+    lost.disk.write({ hardState: undefined, install: undefined, base: undefined, truncateFrom: 1, entries: [] });
     lost.restart();
     cluster.isolate('c');
 

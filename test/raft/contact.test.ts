@@ -117,7 +117,7 @@ describe('heartbeats', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     cluster.elect('a');
     cluster.wait(electionTimeout);
-    cluster.cut.add('a>c');
+    cluster.cut('a', 'c');
 
     cluster.node('a').propose('x', 1);
     cluster.settle();
@@ -161,12 +161,12 @@ describe('the quorum check', () => {
   });
 
   test.each([
-    ['send but not hear', ['b>a', 'c>a']],
-    ['hear but not send', ['a>b', 'a>c']],
-  ])('a leader that can %s takes no proposals, gives way, and leaves one leader (S13)', (_what, links) => {
+    ['send but not hear', ['b', 'c'], ['a']],
+    ['hear but not send', ['a'], ['b', 'c']],
+  ])('a leader that can %s takes no proposals, gives way, and leaves one leader (S13)', (_what, senders, receivers) => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const former = cluster.elect('a');
-    for (const link of links) cluster.cut.add(link);
+    for (const from of senders) for (const to of receivers) cluster.cut(from, to);
 
     cluster.wait(electionTimeout / 2 + 50);
     former.propose('x', 1);
@@ -260,7 +260,7 @@ describe('the quorum check', () => {
       new Node('b', { entries, term: 5, seed: 2 }),
       new Node('c', { entries, term: 9, seed: 3 }),
     ]);
-    cluster.cut.add('a>c').add('b>c').add('c>a').add('c>b');
+    cluster.isolate('c');
     cluster.elect('a');
     cluster.heal();
 

@@ -1,18 +1,18 @@
 import type { MemberId, Message } from '../../raft/index.ts';
+import { Links } from '../sim/links.ts';
 import { votersOf } from './entries.ts';
 import { electionTimeout, Node, type NodeOptions } from './node.ts';
 
 /** Nodes and the messages between them, which move only when told to. */
-export class CoreCluster {
+export class CoreCluster extends Links {
   readonly nodes: ReadonlyMap<MemberId, Node>;
-  /** Links that lose everything, as `from>to`. */
-  readonly cut: Set<string> = new Set();
-  /** What else gets lost. */
+  /** What gets lost on links that are not cut. */
   loses: (message: Message) => boolean = () => false;
   /** Every message that was delivered. */
   readonly delivered: Message[] = [];
 
   constructor(nodes: readonly Node[]) {
+    super();
     this.nodes = new Map(nodes.map((node) => [node.id, node]));
   }
 
@@ -30,21 +30,17 @@ export class CoreCluster {
 
   isolate(id: MemberId): void {
     for (const other of this.nodes.keys()) {
-      this.cut.add(`${id}>${other}`);
-      this.cut.add(`${other}>${id}`);
+      this.cut(id, other);
+      this.cut(other, id);
     }
-  }
-
-  heal(): void {
-    this.cut.clear();
   }
 
   /** Only members of one group reach each other; who is in none reaches nobody. */
   connect(...groups: readonly (readonly MemberId[])[]): this {
-    this.cut.clear();
+    this.heal();
     for (const from of this.nodes.keys()) {
       for (const to of this.nodes.keys()) {
-        if (!groups.some((group) => group.includes(from) && group.includes(to))) this.cut.add(`${from}>${to}`);
+        if (!groups.some((group) => group.includes(from) && group.includes(to))) this.cut(from, to);
       }
     }
     return this;
@@ -60,7 +56,7 @@ export class CoreCluster {
   round(): boolean {
     const messages = [...this.nodes.values()].flatMap((node) => node.outbox.splice(0));
     for (const message of messages) {
-      if (this.cut.has(`${message.from}>${message.to}`) || this.loses(message)) continue;
+      if (this.isCut(message.from, message.to) || this.loses(message)) continue;
       this.delivered.push(message);
       this.nodes.get(message.to)?.receive(message);
     }

@@ -3,7 +3,8 @@ import { DurabilityTracker } from '../../raft/durability-tracker.ts';
 import { EffectBuffer } from '../../raft/effect-buffer.ts';
 import { InvariantViolation } from '../../raft/index.ts';
 import { Log } from '../../raft/log.ts';
-import { chainOf, genesis, payloadOf } from './entries.ts';
+import { chainOf } from '../sim/digest.ts';
+import { genesis, payloadOf } from './entries.ts';
 import { heartbeatReply } from './messages.ts';
 
 function grown(length: number): { log: Log; journal: DurabilityTracker; grow: (by: number, term: number) => void } {

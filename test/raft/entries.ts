@@ -1,16 +1,5 @@
-import type { ChainOf, Configuration, Entry, MemberId, Position } from '../../raft/index.ts';
-
-/** FNV-1a over the previous value and the body: enough to tell logs apart. */
-export const chainOf: ChainOf = (previous, { index, term, kind, payload }) => {
-  let hash = (previous ^ 0x811c9dc5) >>> 0;
-  const fold = (byte: number): void => {
-    hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
-  };
-  for (const word of [index, term, kind.length])
-    for (let shift = 0; shift < 32; shift += 8) fold((word >>> shift) & 255);
-  for (const byte of payload) fold(byte);
-  return hash;
-};
+import type { Configuration, Entry, MemberId, Position } from '../../raft/index.ts';
+import { chainOf } from '../sim/digest.ts';
 
 export const genesis: Position = { index: 0, term: 0, chain: 0 };
 

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { Core, defaultCoreLimits, type Input, InvariantViolation, type Restored } from '../../raft/index.ts';
-import { chainOf, genesis, logAfter, logOf, votersOf } from './entries.ts';
+import { chainOf } from '../sim/digest.ts';
+import { genesis, logAfter, logOf, votersOf } from './entries.ts';
 import { append, appendOf, heartbeat } from './messages.ts';
 import { leaderOver, Node } from './node.ts';
 

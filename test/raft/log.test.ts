@@ -2,7 +2,8 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Entry, InvariantViolation } from '../../raft/index.ts';
 import { Log } from '../../raft/log.ts';
-import { chainOf, genesis, logOf, payloadOf } from './entries.ts';
+import { chainOf } from '../sim/digest.ts';
+import { genesis, logOf, payloadOf } from './entries.ts';
 
 const logFrom = (entries: readonly Entry[]): Log => new Log(chainOf, genesis, entries);
 

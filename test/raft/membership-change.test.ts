@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { type Configuration, encodeConfiguration, isJoint } from '../../raft/index.ts';
 import { Membership } from '../../raft/membership.ts';
+import { chainOf } from '../sim/digest.ts';
 import { CoreCluster } from './core-cluster.ts';
-import { chainOf, logOf, member, votersOf } from './entries.ts';
+import { logOf, member, votersOf } from './entries.ts';
 import { accepted, append, preVoteReply, voteReply } from './messages.ts';
 import { electionTimeout, heartbeatInterval, Node } from './node.ts';
 

@@ -6,57 +6,18 @@ import {
   defaultCoreLimits,
   type Effects,
   type Entry,
-  type HardState,
   type Input,
-  type LogWrite,
   type MemberId,
   type Message,
   type Persist,
-  type Position,
   type ProposalAnswer,
   type ReadAnswer,
-  type Restored,
   type SnapshotHead,
 } from '../../raft/index.ts';
-import { chainOf, genesis, logOf, payloadOf, votersOf } from './entries.ts';
+import { chainOf } from '../sim/digest.ts';
+import { LogImage } from '../sim/log-image.ts';
+import { genesis, logOf, payloadOf, votersOf } from './entries.ts';
 import { preVoteReply, voteReply } from './messages.ts';
-
-/** The part of a disk that the core's writes describe, applied as the contract says. */
-export class Disk {
-  hardState: HardState = { term: 0, votedFor: undefined };
-  base: Position = genesis;
-  entries: Entry[] = [];
-  checkpoint: SnapshotHead;
-
-  constructor(configuration: Configuration) {
-    this.checkpoint = { position: genesis, configuration: { index: 0, configuration } };
-  }
-
-  apply(write: LogWrite): void {
-    if (write.hardState !== undefined) this.hardState = write.hardState;
-    if (write.install !== undefined) {
-      const { snapshot, keepsSuffix } = write.install;
-      this.entries = keepsSuffix ? this.entries.filter((entry) => entry.index > snapshot.position.index) : [];
-      this.base = snapshot.position;
-      this.checkpoint = snapshot;
-    }
-    const { base, truncateFrom } = write;
-    if (base !== undefined) {
-      this.entries = this.entries.filter((entry) => entry.index > base.index);
-      this.base = base;
-    }
-    if (truncateFrom !== undefined) this.entries = this.entries.filter((entry) => entry.index < truncateFrom);
-    for (const entry of write.entries) {
-      const last = this.entries.at(-1)?.index ?? this.base.index;
-      if (entry.index !== last + 1) throw new Error(`a write puts entry ${entry.index} after ${last}`);
-      this.entries.push(entry);
-    }
-  }
-
-  restored(): Restored {
-    return { hardState: this.hardState, checkpoint: this.checkpoint, base: this.base, entries: [...this.entries] };
-  }
-}
 
 export interface NodeOptions {
   readonly configuration?: Configuration;
@@ -73,7 +34,7 @@ export const electionTimeout = 1000;
 /** One core with a disk whose writes complete only when told to. */
 export class Node {
   readonly id: MemberId;
-  readonly disk: Disk;
+  readonly disk: LogImage;
   core: Core;
   now = 0;
   /** Messages that have left. */
@@ -92,12 +53,10 @@ export class Node {
   constructor(id: MemberId, options: NodeOptions = {}) {
     this.id = id;
     this.#options = options;
-    this.disk = new Disk(options.configuration ?? votersOf('a', 'b', 'c'));
-    this.disk.entries.push(...(options.entries ?? []));
-    const term = options.term ?? options.entries?.at(-1)?.term ?? 0;
-    this.disk.hardState = { term, votedFor: undefined };
-    if (options.checkpoint !== undefined) this.disk.checkpoint = options.checkpoint;
-    if (options.entries === undefined) this.disk.base = this.disk.checkpoint.position;
+    const { configuration = votersOf('a', 'b', 'c'), entries = [], term = entries.at(-1)?.term ?? 0 } = options;
+    const checkpoint = options.checkpoint ?? { position: genesis, configuration: { index: 0, configuration } };
+    const base = options.entries === undefined ? checkpoint.position : genesis;
+    this.disk = new LogImage({ hardState: { term, votedFor: undefined }, checkpoint, base, entries });
     this.core = this.#boot();
   }
 
@@ -106,9 +65,7 @@ export class Node {
   }
 
   step(input: Input): this {
-    this.core.step(input, this.now);
-    this.drain();
-    return this;
+    return this.turn(input);
   }
 
   /** Several inputs in one turn. */
@@ -143,7 +100,7 @@ export class Node {
     for (let done = 0; done < count; done++) {
       const write = this.writes.shift();
       if (write === undefined) break;
-      this.disk.apply(write.write);
+      this.disk.write(write.write);
       this.outbox.push(...write.thenSend);
       this.step({ kind: 'durable', write: write.id });
     }
@@ -200,7 +157,7 @@ export class Node {
         electionTimeout,
         limits: { ...defaultCoreLimits, ...limits },
       },
-      this.disk.restored(),
+      this.disk.restored,
     );
   }
 }

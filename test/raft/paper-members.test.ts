@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { type Configuration, encodeConfiguration, isJoint } from '../../raft/index.ts';
+import { chainOf } from '../sim/digest.ts';
 import { CoreCluster } from './core-cluster.ts';
-import { chainOf, genesis, member, votersOf } from './entries.ts';
+import { genesis, member, votersOf } from './entries.ts';
 import { accepted, append, heartbeat, preVote, preVoteReply, vote, voteReply } from './messages.ts';
 import { electionTimeout, heartbeatInterval, Node } from './node.ts';
 

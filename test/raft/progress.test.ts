@@ -3,7 +3,8 @@ import { expect, test } from 'vitest';
 import { defaultCoreLimits } from '../../raft/index.ts';
 import { Log } from '../../raft/log.ts';
 import { Progress } from '../../raft/progress.ts';
-import { chainOf, genesis, logOf } from './entries.ts';
+import { chainOf } from '../sim/digest.ts';
+import { genesis, logOf } from './entries.ts';
 import { accepted, rejected } from './messages.ts';
 
 const log = new Log(chainOf, genesis, logOf(Array.from({ length: 40 }, (_, at) => 1 + Math.floor(at / 8))));

@@ -1,16 +1,11 @@
-import type { ChainOf, CoreStatus, Entry, HardState, LogWrite, Message, Restored } from '../../raft/index.ts';
+import type { ChainOf, CoreStatus, Entry, LogWrite, Message, Restored } from '../../raft/index.ts';
 import { chainOf as toyChain } from './digest.ts';
 import type { InvariantChecker } from './invariant-checker.ts';
 import { LogImage } from './log-image.ts';
 
-/** The data that the disk would have after a power loss at this moment. */
-export interface DurableState {
-  readonly hardState: HardState;
-  readonly log: LogImage;
-}
-
 export interface CoreObserverOptions {
-  readonly disk: DurableState;
+  /** The data that the disk would have after a power loss at this moment. */
+  readonly disk: LogImage;
   readonly status: CoreStatus;
   readonly restored: Restored;
   /** The hash chain of the simulator by default. Whole nodes use the real one. */
@@ -23,7 +18,7 @@ export interface CoreObserverOptions {
  */
 export class CoreObserver {
   readonly #checker: InvariantChecker;
-  readonly #disk: DurableState;
+  readonly #disk: LogImage;
   /** The log as the core knows it, with all requested writes. */
   readonly #log: LogImage;
   #status: CoreStatus;
@@ -87,7 +82,8 @@ export class CoreObserver {
 
   /** Checks I11, I16, I21 and I22 for a message that is sent. */
   sending(message: Message): void {
-    const { hardState, log } = this.#disk;
+    const log = this.#disk;
+    const { hardState } = log;
     const checker = this.#checker;
     const hasValidSender = message.from === this.#who && message.to !== this.#who;
     checker.assert(hasValidSender, 'I22', () => `${this.#who} sends as ${message.from} to ${message.to}`);
@@ -164,13 +160,13 @@ export class CoreObserver {
       () => `${this.#who}: config ${configIndex}, log says ${log.configIndex}`,
     );
     if (durableIndex === this.#status.durableIndex) return;
-    const durable = this.#disk.log.chainAt(durableIndex);
+    const durable = this.#disk.chainAt(durableIndex);
     // Entries below the base of either log are covered by a checkpoint.
-    const isBelow = durableIndex < log.base.index || durableIndex < this.#disk.log.base.index;
+    const isBelow = durableIndex < log.base.index || durableIndex < this.#disk.base.index;
     checker.assert(
       isBelow || durable === log.chainAt(durableIndex),
       'I14',
-      () => `${this.#who} takes ${durableIndex} for durable, the disk has ${this.#disk.log.last.index}`,
+      () => `${this.#who} takes ${durableIndex} for durable, the disk has ${this.#disk.last.index}`,
     );
   }
 

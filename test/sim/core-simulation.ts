@@ -159,7 +159,8 @@ export class CoreSimulation implements Environment {
   /** One line of status for each member, for failure reports. */
   get table(): readonly string[] {
     return [...this.processes.values()].map((process) => {
-      const { hardState, log, table } = process.disk;
+      const { log, table } = process.disk;
+      const { hardState } = log;
       const durable = `durable ${log.base.index}..${log.last.index} term ${hardState.term} vote ${hardState.votedFor ?? '-'}`;
       const state = process.isUp ? (process.isPaused ? 'paused' : 'up') : 'down';
       return `${process.id} ${state} ${shownStatus(process.status)} | ${durable} table ${table.head.position.index}`;

@@ -24,7 +24,7 @@ function digest(numbers: readonly number[], bytes: Uint8Array): number {
   return 2 ** 32 * (high & 0x1fffff) + (low >>> 0);
 }
 
-/** The hash chain of the simulator. Like that of the store, it covers all entries up to this one. */
+/** The hash chain of cores in tests. Like that of the store, it covers all entries up to this one. */
 export const chainOf = (previous: Chain, body: EntryBody): Chain =>
   digest([previous, body.index, body.term, kinds[body.kind]], body.payload);
 

@@ -1,4 +1,4 @@
-import type { HardState, LogWrite, MemberId, Persist, Restored, SnapshotHead } from '../../raft/index.ts';
+import type { LogWrite, MemberId, Persist, Restored, SnapshotHead } from '../../raft/index.ts';
 import { RandomStream } from '../../src/testing/random-stream.ts';
 import type { VirtualTime } from '../../src/testing/virtual-time.ts';
 import type { CoreConditions } from './core-conditions.ts';
@@ -28,7 +28,6 @@ export class Disk {
   readonly #time: VirtualTime;
   readonly #stream: RandomStream;
   #speed: CoreConditions['disk'];
-  #hardState: HardState = { term: 0, votedFor: undefined };
   readonly #log: LogImage;
   #table: Table;
   #batches: Batch[] = [];
@@ -48,11 +47,8 @@ export class Disk {
     this.#stream = new RandomStream(conditions.seed, `disk/${member}`);
     this.#speed = conditions.disk;
     this.#table = table;
-    this.#log = new LogImage({ base: table.head.position, entries: [], checkpoint: table.head });
-  }
-
-  get hardState(): HardState {
-    return this.#hardState;
+    const hardState = { term: 0, votedFor: undefined };
+    this.#log = new LogImage({ hardState, base: table.head.position, entries: [], checkpoint: table.head });
   }
 
   /** The log that would remain after a power loss at this moment. */
@@ -65,12 +61,7 @@ export class Disk {
   }
 
   get restored(): Restored {
-    return {
-      hardState: this.#hardState,
-      checkpoint: this.#table.head,
-      base: this.#log.base,
-      entries: [...this.#log.entries],
-    };
+    return { ...this.#log.restored, checkpoint: this.#table.head };
   }
 
   /** Calls `done` when `persists` are durable. Writes complete in the order of the calls. */
@@ -141,7 +132,6 @@ export class Disk {
 
   #keep(batch: Batch): void {
     for (const write of batch.writes) {
-      if (write.hardState !== undefined) this.#hardState = write.hardState;
       if (write.install !== undefined && batch.installs !== undefined) {
         this.#table = batch.installs;
         // The checkpoint was written next to the old table, which no longer exists.

@@ -1,22 +1,26 @@
 import type {
   Chain,
   ChainOf,
-  ConfigurationAt,
   Entry,
+  HardState,
   LogIndex,
   LogWrite,
   Position,
   Restored,
+  SnapshotHead,
 } from '../../raft/index.ts';
 import { chainOf as toyChain } from './digest.ts';
 import { assertRule } from './violation.ts';
 
 /**
- * The content of a log after a sequence of `LogWrite`s. The simulator has two for each member: all writes that the core
- * requested, and all writes that are durable. Each write is checked (I3, I12, I21).
+ * The content of a member's disk after a sequence of `LogWrite`s. The simulators have two for each member: all writes
+ * that the core requested, and all writes that are durable. Each write is checked (I3, I12, I21).
  */
 export class LogImage {
   readonly #chainOf: ChainOf;
+  #hardState: HardState;
+  /** The checkpoint at the start, or the last snapshot that was installed. */
+  #checkpoint: SnapshotHead;
   #base: Position;
   #entries: Entry[];
   /** Indexes of the configuration entries in `#entries`. */
@@ -24,12 +28,23 @@ export class LogImage {
   /** The index of the newest configuration before `#entries`. */
   #configurationBelow: LogIndex;
 
-  constructor(from: Pick<Restored, 'base' | 'entries' | 'checkpoint'>, chainOf: ChainOf = toyChain) {
+  constructor(from: Restored, chainOf: ChainOf = toyChain) {
     this.#chainOf = chainOf;
+    this.#hardState = from.hardState;
+    this.#checkpoint = from.checkpoint;
     this.#base = from.base;
     this.#entries = [...from.entries];
     this.#configurations = indexesOfConfigurations(from.entries);
     this.#configurationBelow = from.checkpoint.configuration.index;
+  }
+
+  /** What a core finds when it starts. */
+  get restored(): Restored {
+    return { hardState: this.#hardState, checkpoint: this.#checkpoint, base: this.#base, entries: [...this.#entries] };
+  }
+
+  get hardState(): HardState {
+    return this.#hardState;
   }
 
   get base(): Position {
@@ -70,10 +85,8 @@ export class LogImage {
 
   /** Applies `write`. `checked` is false if the write was already checked for the other image. */
   write(write: LogWrite, checked = true): void {
-    if (write.install !== undefined) {
-      const { position, configuration } = write.install.snapshot;
-      this.#install(position, configuration, write.install.keepsSuffix);
-    }
+    if (write.hardState !== undefined) this.#hardState = write.hardState;
+    if (write.install !== undefined) this.#install(write.install.snapshot, write.install.keepsSuffix);
     if (write.base !== undefined) this.#rebase(write.base);
     if (write.truncateFrom !== undefined) this.#truncate(write.truncateFrom);
     for (const entry of write.entries) {
@@ -90,7 +103,9 @@ export class LogImage {
     assertRule(entry.chain === this.#chainOf(last.chain, entry), 'I3', () => `entry ${entry.index} breaks the chain`);
   }
 
-  #install(position: Position, configuration: ConfigurationAt, keepsSuffix: boolean): void {
+  #install(snapshot: SnapshotHead, keepsSuffix: boolean): void {
+    const { position, configuration } = snapshot;
+    this.#checkpoint = snapshot;
     if (keepsSuffix) {
       assertRule(
         this.chainAt(position.index) === position.chain,

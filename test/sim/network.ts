@@ -2,18 +2,15 @@ import type { MemberId } from '../../raft/index.ts';
 import { RandomStream } from '../../src/testing/random-stream.ts';
 import type { VirtualTime } from '../../src/testing/virtual-time.ts';
 import type { CoreConditions } from './core-conditions.ts';
+import { Links, linkName } from './links.ts';
 
 const tailChance = 0.01;
 const tailStretch = 20;
 
-/**
- * The links between members, one for each direction. Messages can be lost, delayed, repeated or reordered, and links
- * can be cut.
- */
-export class Network {
+/** Links in virtual time, on which messages are lost, delayed, repeated or reordered at random. */
+export class Network extends Links {
   readonly #time: VirtualTime;
   readonly #stream: RandomStream;
-  readonly #cut = new Set<string>();
   /** The arrival time of the newest message on each link. With `fifo`, the next one arrives later. */
   readonly #arrivals = new Map<string, number>();
   #conditions: CoreConditions['network'];
@@ -21,30 +18,18 @@ export class Network {
   #generation = 0;
 
   constructor(time: VirtualTime, conditions: CoreConditions) {
+    super();
     this.#time = time;
     this.#stream = new RandomStream(conditions.seed, 'network');
     this.#conditions = conditions.network;
   }
 
   /** Calls `deliver` later, and up to two times, or not at all. */
-  carry(link: { readonly from: MemberId; readonly to: MemberId }, deliver: () => void): void {
-    const name = linkName(link.from, link.to);
+  carry({ from, to }: { readonly from: MemberId; readonly to: MemberId }, deliver: () => void): void {
     const { loss, duplicate } = this.#conditions;
-    if (this.#cut.has(name) || this.#stream.chance(loss)) return;
-    this.#plan(name, deliver);
-    if (duplicate > 0 && this.#stream.chance(duplicate)) this.#plan(name, deliver);
-  }
-
-  cut(from: MemberId, to: MemberId): void {
-    this.#cut.add(linkName(from, to));
-  }
-
-  isCut(from: MemberId, to: MemberId): boolean {
-    return this.#cut.has(linkName(from, to));
-  }
-
-  heal(): void {
-    this.#cut.clear();
+    if (this.isCut(from, to) || this.#stream.chance(loss)) return;
+    this.#plan(from, to, deliver);
+    if (duplicate > 0 && this.#stream.chance(duplicate)) this.#plan(from, to, deliver);
   }
 
   /** Ends all faults. After that the network is a local one with this round trip. */
@@ -60,20 +45,19 @@ export class Network {
     return this.#conditions.notices;
   }
 
-  #plan(name: string, deliver: () => void): void {
+  #plan(from: MemberId, to: MemberId, deliver: () => void): void {
     const { delay, jitter, fifo } = this.#conditions;
     const stretch = this.#stream.chance(tailChance) ? tailStretch : 1;
     let time = this.#time.now + delay + this.#stream.exponential(jitter) * stretch;
     if (fifo) {
+      const name = linkName(from, to);
       time = Math.max(time, this.#arrivals.get(name) ?? 0);
       this.#arrivals.set(name, time);
     }
     const generation = this.#generation;
     this.#time.at(time - this.#time.now, () => {
       // A message is lost if its link is cut before it arrives.
-      if (!this.#cut.has(name) && generation === this.#generation) deliver();
+      if (!this.isCut(from, to) && generation === this.#generation) deliver();
     });
   }
 }
-
-const linkName = (from: MemberId, to: MemberId): string => `${from}>${to}`;

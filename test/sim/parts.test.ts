@@ -124,7 +124,8 @@ describe('a disk', () => {
 
 describe('a log image refuses', () => {
   const write = (entries: readonly Entry[]) => persistOf(1, entries).write;
-  const image = () => new LogImage({ base: genesis, entries: entriesTo(3), checkpoint: table.head });
+  const hardState = { term: 1, votedFor: undefined };
+  const image = () => new LogImage({ hardState, base: genesis, entries: entriesTo(3), checkpoint: table.head });
 
   it('a gap', () => {
     expect(() => image().write(write(entriesTo(5).slice(4)))).toThrow('I21');

@@ -49,7 +49,7 @@ export class ProcessRun implements ProcessContext {
     const restored = simulation.mutant.restored?.(found) ?? found;
     this.#core = new Core({ self: id, chainOf, seed, electionTimeout, heartbeatInterval, limits }, restored);
     this.#status = this.#core.status;
-    this.#observer = new CoreObserver(simulation.checker, { disk, status: this.#status, restored: found });
+    this.#observer = new CoreObserver(simulation.checker, { disk: disk.log, status: this.#status, restored: found });
     this.#applier = new Applier(this);
     this.#writer = new LogWriter(this, (table) => {
       this.#observer.installed(table.head.position.index);

@@ -14,28 +14,12 @@ import type { TableEvent } from '../../../src/commands/index.ts';
 import type { Observer } from '../../../src/node/index.ts';
 import type { Table } from '../../../src/table/index.ts';
 import { chainOf } from '../../../storage/index.ts';
-import { CoreObserver, type DurableState } from '../core-observer.ts';
+import { CoreObserver } from '../core-observer.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
 import { LogImage } from '../log-image.ts';
 import type { TableChecker } from './table-checker.ts';
 
 const noBallot: HardState = { term: 0, votedFor: undefined };
-
-/** The durable data of one node, updated by each durable write. */
-class DurableImage implements DurableState {
-  hardState: HardState;
-  readonly log: LogImage;
-
-  constructor(restored: Restored) {
-    this.hardState = restored.hardState;
-    this.log = new LogImage(restored, chainOf);
-  }
-
-  write(write: LogWrite): void {
-    this.log.write(write, false);
-    this.hardState = write.hardState ?? this.hardState;
-  }
-}
 
 export interface NodeObserverCallbacks {
   /** Whether the disk of the member was replaced by an older copy. */
@@ -52,7 +36,7 @@ export class NodeObserver implements Observer {
   readonly #tables: TableChecker;
   readonly #callbacks: NodeObserverCallbacks;
   #coreObserver: CoreObserver | undefined;
-  #durable: DurableImage | undefined;
+  #durable: LogImage | undefined;
   #self = '';
 
   constructor(checker: InvariantChecker, tables: TableChecker, callbacks: NodeObserverCallbacks) {
@@ -62,10 +46,10 @@ export class NodeObserver implements Observer {
   }
 
   began(status: CoreStatus, restored: Restored): void {
-    this.#durable = new DurableImage(restored);
+    this.#durable = new LogImage(restored, chainOf);
     this.#self = status.self;
     // Data that the original disk acknowledged still counts. An old copy does not count, because it must not vote.
-    if (!this.#callbacks.isOldCopy(status.self)) this.#checker.trackLog(status.self, this.#durable.log);
+    if (!this.#callbacks.isOldCopy(status.self)) this.#checker.trackLog(status.self, this.#durable);
     this.#coreObserver = new CoreObserver(this.#checker, { disk: this.#durable, status, restored, chainOf });
   }
 
@@ -100,7 +84,7 @@ export class NodeObserver implements Observer {
   }
 
   wrote(write: LogWrite): void {
-    this.#check(() => this.#durable?.write(write));
+    this.#check(() => this.#durable?.write(write, false));
   }
 
   get ballot(): HardState {
