@@ -115,9 +115,9 @@ describe('The certificates of a node', () => {
 
   it('are reported as an error at once when they have expired', async () => {
     lines.length = 0;
-    let wall = Date.now();
-    const deps = { clock: clockAt(() => wall), logger };
     const store = new CertificateStore(sourcesIn(authority.issue('over', { days: 1 }).directory), anyNode);
+    let wall = Number(store.current.expiresAt) - day / 2;
+    const deps = { clock: clockAt(() => wall), logger };
     store.watch(deps, () => undefined);
     wall = Number(store.current.expiresAt) - 1;
     await store.reload(deps);
