@@ -19,6 +19,7 @@ const message = Buffer.alloc(150, 2);
 
 interface Follower {
   send(): void;
+  /** Called when the newest message is answered. A late answer to an earlier one says nothing about this commit. */
   onAnswer: () => void;
 }
 
@@ -29,8 +30,16 @@ async function followerAt(folder: string): Promise<{ readonly child: ChildProces
   const client = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
   const { path, requestSerialize, responseDeserialize } = floorService.commit;
   const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
-  const follower: Follower = { send: () => void call.write(message), onAnswer: () => undefined };
-  call.on('data', () => follower.onAnswer());
+  let unanswered = 0;
+  const send = (): void => {
+    unanswered += 1;
+    call.write(message);
+  };
+  const follower: Follower = { send, onAnswer: () => undefined };
+  call.on('data', () => {
+    unanswered -= 1;
+    if (unanswered === 0) follower.onAnswer();
+  });
   call.on('error', () => undefined);
   return { child, follower };
 }
