@@ -1,6 +1,6 @@
 import { receiveAppend } from './append.ts';
 import type { Member } from './config.ts';
-import { invariant } from './invariant.ts';
+import { violation } from './invariant.ts';
 import type { Heartbeat, Message, ReadReply } from './message.ts';
 import type { RaftState } from './raft-state.ts';
 import { ReadRequests } from './read-index.ts';
@@ -151,8 +151,8 @@ export class Follower implements RoleState {
   }
 
   #heard(leader: MemberId): void {
-    invariant(this.#leader === undefined || this.#leader === leader, `${this.#leader} and ${leader} lead one term`);
-    this.#leader = leader;
+    this.#leader ??= leader;
+    if (this.#leader !== leader) violation(`${this.#leader} and ${leader} lead one term`);
     this.#heardAt = this.#server.now;
     this.#waived = false;
     this.#deadline = this.#server.electionDeadline();

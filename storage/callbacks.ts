@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers';
-import type { Callback, Outcome } from './store.ts';
+import type { Callback } from './store.ts';
 import { toStorageError } from './translated.ts';
 
 /**
@@ -7,15 +7,10 @@ import { toStorageError } from './translated.ts';
  * is a bug of the caller.
  */
 export function toCallback<T>(work: Promise<T>, path: string, done: Callback<T>): void {
-  void outcomeOf(work, path).then(done);
-}
-
-async function outcomeOf<T>(work: Promise<T>, path: string): Promise<Outcome<T>> {
-  try {
-    return { ok: true, value: await work };
-  } catch (error) {
-    return { ok: false, error: toStorageError(error, path) };
-  }
+  void work.then(
+    (value) => done({ ok: true, value }),
+    (error: unknown) => done({ ok: false, error: toStorageError(error, path) }),
+  );
 }
 
 /** Runs all `closings` in order, even if some fail. Rejects with the first error. */

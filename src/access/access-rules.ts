@@ -95,7 +95,7 @@ export class Permissions {
   /** `name`: undefined if the request concerns no single lock. It then needs the right for all of them. */
   may(permission: Permission, name: string | undefined): boolean {
     if (permission === 'admin') return this.#rules.some(({ admin }) => admin === true);
-    return this.#patterns(permission).some((pattern) => covers(pattern, name));
+    return this.#rules.some((rule) => rule[permission]?.some((pattern) => covers(pattern, name)));
   }
 
   /** Whether there is anything that it may see. */

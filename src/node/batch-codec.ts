@@ -1,10 +1,11 @@
 import { Packr } from 'msgpackr';
 import { type Command, parseCommand } from '../commands/index.ts';
+import { inScratchBuffer } from '../platform/index.ts';
 
 /** Raise it when the format of a batch changes, but write the new format only when all voters can read it. */
 const batchVersion = 1;
 
-const packr = new Packr({ useRecords: false, variableMapSize: true });
+const packr = new Packr({ useRecords: false, variableMapSize: true, copyBuffers: true });
 
 /** The commands of one log entry, with the leader's wall clock when it proposed them. */
 export interface Batch {
@@ -23,7 +24,7 @@ export function encodeBatch(stamp: number, tuples: readonly (readonly unknown[])
  * or newer.
  */
 export function decodeBatch(payload: Uint8Array): Batch {
-  const batch: unknown = packr.unpack(payload);
+  const batch: unknown = packr.unpack(inScratchBuffer(payload) ?? payload, payload.length);
   if (!Array.isArray(batch) || batch.length !== 3) throw new BatchError('it is not a batch');
   const [version, stamp, tuples]: readonly unknown[] = batch;
   if (version !== batchVersion) {

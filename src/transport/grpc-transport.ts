@@ -4,7 +4,7 @@ import { type Address, parseAddress } from './address.ts';
 import { ClientStreams } from './client-streams.ts';
 import { ConnectionListener } from './connection-listener.ts';
 import { TransportError } from './errors.ts';
-import { byRoute, encodeFrames, type Route } from './frame-codec.ts';
+import { byRoute, encodeFrames, type Route, routeOf } from './frame-codec.ts';
 import {
   defaultTransportLimits,
   defaultTransportTiming,
@@ -102,10 +102,9 @@ export class GrpcTransport implements PeerTransport {
   }
 
   send(to: MemberId, packets: readonly Packet[]): void {
-    for (const [route, group] of byRoute(packets)) {
-      const outbox = this.#outboxOf(to, route);
-      if (outbox !== undefined) this.#offer(to, route, outbox, group);
-    }
+    const [first] = packets;
+    if (first !== undefined && packets.length === 1) return this.#offer(to, routeOf(first), packets);
+    for (const [route, group] of byRoute(packets)) this.#offer(to, route, group);
   }
 
   /** Other certificates are in force. */
@@ -136,7 +135,9 @@ export class GrpcTransport implements PeerTransport {
     return isReply ? this.#peers.outboxOf(to, streamClass) : this.#links.get(nodeIdOf(to))?.outboxOf(to, streamClass);
   }
 
-  #offer(to: MemberId, route: Route, outbox: Outbox, packets: readonly Packet[]): void {
+  #offer(to: MemberId, route: Route, packets: readonly Packet[]): void {
+    const outbox = this.#outboxOf(to, route);
+    if (outbox === undefined) return;
     const { limits, notices } = this.#context;
     const { frames, oversized } = encodeFrames(packets, limits.messageBytesMax);
     let dropped = 0;

@@ -142,7 +142,17 @@ function readAppend(envelope: Envelope, fields: MessageReader): Append {
     term = entry.term;
   }
   if (term > envelope.term) refuse(`append: an entry of term ${term} from a leader of term ${envelope.term}`);
-  return { kind: 'append', ...envelope, request, prevIndex, prevTerm, entries, commit };
+  return {
+    kind: 'append',
+    from: envelope.from,
+    to: envelope.to,
+    term: envelope.term,
+    request,
+    prevIndex,
+    prevTerm,
+    entries,
+    commit,
+  };
 }
 
 function readEntry(value: Value): Entry {
@@ -157,13 +167,13 @@ function readEntry(value: Value): Entry {
   return { index, term, kind, payload, chain };
 }
 
-function readAppendReply(envelope: Envelope, fields: MessageReader): AppendReply {
+function readAppendReply({ from, to, term }: Envelope, fields: MessageReader): AppendReply {
   const accepted = fields.flag('accepted');
   const request = fields.count('request');
-  if (accepted) return { kind: 'append-reply', ...envelope, accepted, request, match: fields.count('match') };
+  if (accepted) return { kind: 'append-reply', from, to, term, accepted, request, match: fields.count('match') };
   return {
     kind: 'append-reply',
-    ...envelope,
+    ...{ from, to, term },
     accepted,
     request,
     prevIndex: fields.count('prevIndex'),

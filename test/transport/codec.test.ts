@@ -141,6 +141,14 @@ describe('the codec', () => {
     expect(decoded).toEqual({ ok: true, value: [new Uint8Array([1, 2, 3])] });
   });
 
+  it.each([3, 4_093, 4_094])('keeps %i bytes that it gave while it goes on reading', (length) => {
+    const values = [1, 2].map((byte) => new Uint8Array(length).fill(byte));
+
+    const decoded = values.map((value) => decodeValue(encodeValue(value)));
+
+    expect(decoded).toEqual(values.map((value) => ({ ok: true, value })));
+  });
+
   it('keeps what it wrote while it goes on writing', () => {
     const texts = Array.from({ length: 2_000 }, (_, i) => encodeValue([i, 'x'.repeat(i % 90)]));
 
@@ -149,15 +157,15 @@ describe('the codec', () => {
     );
   });
 
-  it('pins no more memory than the message itself', () => {
+  it.each([20, 20_000])('pins no more memory than the message itself, for %i bytes', (length) => {
     const network = new Uint8Array(64 * 1024);
-    const bytes = encodeValue([new Uint8Array(20)]);
+    const bytes = encodeValue([new Uint8Array(length)]);
     network.set(bytes, 1_000);
 
     const decoded = decodeValue(network.subarray(1_000, 1_000 + bytes.length));
 
     const kept = decoded.ok && Array.isArray(decoded.value) ? decoded.value[0] : undefined;
-    expect(kept instanceof Uint8Array && kept.buffer.byteLength).toBe(bytes.length);
+    expect(kept instanceof Uint8Array && kept.buffer.byteLength).toBeLessThanOrEqual(bytes.length);
   });
 });
 
