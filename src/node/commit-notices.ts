@@ -4,7 +4,7 @@ import type { Clock, Timer } from '../platform/index.ts';
 type Notice = Message & { readonly kind: 'heartbeat' | 'append' };
 
 /**
- * Delays messages that only announce a new commit index, unless a session of another node waits for what was committed.
+ * Delays messages that only announce a new commit index, unless a session of the receiver waits for what was committed.
  *
  * An answer often leads to the next request at once. The append with that request also carries the commit index, so a
  * message to each follower is saved. The delay is safe, because any message can be late.
@@ -13,7 +13,8 @@ export class CommitNotices {
   readonly #clock: Clock;
   readonly #delayMs: number;
   readonly #send: (notice: Message) => void;
-  readonly #held = new Map<MemberId, Notice>();
+  /** At most one for each member. */
+  #held: Notice[] = [];
   #timer: Timer | undefined;
 
   /** With a delay of 0, notices wait only until the end of the turn. */
@@ -28,29 +29,39 @@ export class CommitNotices {
     if (message.kind !== 'heartbeat' && message.kind !== 'append') return false;
     const { to, term, commit } = message;
     if (message.kind === 'heartbeat' ? message.round === 0 : message.request === commitNotice) {
-      this.#held.set(to, message);
+      this.#held = this.#held.filter((held) => held.to !== to);
+      this.#held.push(message);
       return true;
     }
-    const held = this.#held.get(to);
-    if (held !== undefined && held.term === term && held.commit <= commit) this.#held.delete(to);
+    this.#held = this.#held.filter((held) => held.to !== to || held.term !== term || held.commit > commit);
     return false;
   }
 
-  /** Call it at the end of each turn. `isAwaited`: a session of another node waits for what the turn has committed. */
-  turnEnded(isAwaited: boolean): void {
-    if (isAwaited || this.#delayMs === 0 || this.#held.size === 0) this.#flush();
-    else this.#timer ??= this.#clock.after(this.#delayMs, () => this.#flush());
+  /** Call it at the end of each turn. `waiting`: the members whose sessions wait for what the turn has committed. */
+  turnEnded(waiting: readonly MemberId[] | 'all'): void {
+    if (this.#held.length === 0) return;
+    this.#sendTo(this.#delayMs === 0 ? 'all' : waiting);
+    if (this.#held.length === 0) return;
+    // The timer is not cancelled when an append replaces the notices: one for each commit would cost more.
+    this.#timer ??= this.#clock.after(this.#delayMs, () => {
+      this.#timer = undefined;
+      this.#sendTo('all');
+    });
   }
 
   /** Drops the notices that wait. */
   clear(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    if (this.#held.size > 0) this.#held.clear();
+    this.#held = [];
   }
 
-  #flush(): void {
-    for (const notice of this.#held.values()) this.#send(notice);
-    this.clear();
+  #sendTo(members: readonly MemberId[] | 'all'): void {
+    const held = this.#held;
+    this.#held = [];
+    for (const notice of held) {
+      if (members === 'all' || members.includes(notice.to)) this.#send(notice);
+      else this.#held.push(notice);
+    }
   }
 }

@@ -2,7 +2,7 @@ import type { Core, Effects, Input, LogWrite, MemberId, Message, ProposalAnswer 
 import type { Store } from '../../storage/index.ts';
 import type { Histogram } from '../metrics/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
-import type { PeerTransport } from '../transport/index.ts';
+import type { Packet, PeerTransport } from '../transport/index.ts';
 import type { Applier } from './applier.ts';
 import { CommitNotices } from './commit-notices.ts';
 import { asError } from './failure.ts';
@@ -10,6 +10,7 @@ import { LogWriter } from './log-writer.ts';
 import type { Observer } from './observer.ts';
 import type { Timings } from './options.ts';
 import type { ReadBarriers } from './read-barriers.ts';
+import type { WaitingMembers } from './waiting-members.ts';
 
 /** A part of the node that gathers requests between turns, so that they share log entries and messages. */
 export interface RequestSource {
@@ -25,8 +26,6 @@ export interface DriverHandlers {
   installed(write: LogWrite): void;
   proposalAnswered(answer: ProposalAnswer): void;
   sendSnapshot(to: MemberId): void;
-  /** Whether a session of another node may wait for the entries that were applied since the last call. */
-  isAwaitedElsewhere(): boolean;
   /** Whether this node is a follower and has no requests to repeat, so that ticks can be rare. */
   isIdle(): boolean;
   /** The last call of a turn, after all its effects. `now`: time of the turn. */
@@ -38,6 +37,7 @@ export interface DriverDeps {
   readonly core: Core;
   readonly applier: Applier;
   readonly reads: ReadBarriers;
+  readonly waiting: WaitingMembers;
   readonly store: Store;
   readonly transport: PeerTransport;
   readonly clock: Clock;
@@ -184,7 +184,7 @@ export class Driver {
   }
 
   #turn(): void {
-    const { core, clock, handlers } = this.#deps;
+    const { core, clock, waiting, handlers } = this.#deps;
     const now = clock.now();
     const inputs = this.#mailbox;
     this.#mailbox = [];
@@ -197,7 +197,7 @@ export class Driver {
       this.#perform(effects, now);
       if (this.#isStopped) return;
     }
-    this.#announcements.turnEnded(handlers.isAwaitedElsewhere());
+    this.#announcements.turnEnded(waiting.take());
     handlers.turnEnded(now);
     this.#armTicker();
   }
@@ -248,14 +248,15 @@ export class Driver {
   /** Makes one call to the transport per receiver. */
   #send(messages: readonly Message[]): void {
     if (messages.length === 0) return;
-    const byReceiver = new Map<MemberId, { kind: 'raft'; message: Message }[]>();
+    // A list is faster than a map for so few receivers.
+    const groups: { readonly to: MemberId; readonly packets: Packet[] }[] = [];
     for (const message of messages) {
       if (this.#announcements.holds(message)) continue;
-      const packets = byReceiver.get(message.to);
-      if (packets === undefined) byReceiver.set(message.to, [{ kind: 'raft', message }]);
-      else packets.push({ kind: 'raft', message });
+      const group = groups.find(({ to }) => to === message.to);
+      if (group === undefined) groups.push({ to: message.to, packets: [{ kind: 'raft', message }] });
+      else group.packets.push({ kind: 'raft', message });
     }
-    for (const [to, packets] of byReceiver) this.#deps.transport.send(to, packets);
+    for (const { to, packets } of groups) this.#deps.transport.send(to, packets);
   }
 
   #fail(error: Error): void {

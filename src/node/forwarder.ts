@@ -23,6 +23,7 @@ import type { ProcessAddress } from './peer-addresses.ts';
 import type { PendingRequest, PendingRequests, Receipt } from './pending-requests.ts';
 import type { ProposalBatcher } from './proposal-batcher.ts';
 import type { SessionDeadlines } from './session-deadlines.ts';
+import type { WaitingMembers } from './waiting-members.ts';
 
 /** Handles messages between nodes other than Raft: requests from followers, and answers from the leader. */
 export interface ForwardHandlers {
@@ -31,6 +32,7 @@ export interface ForwardHandlers {
   /** Get what other nodes have forwarded. `wake` is called afterwards. */
   readonly proposals: Pick<ProposalBatcher, 'take'>;
   readonly deadlines: Pick<SessionDeadlines, 'beat'>;
+  readonly waiting: Pick<WaitingMembers, 'forwarded'>;
   wake(): void;
   replace(nodeId: string, done: (outcome: AdminOutcome) => void): void;
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void;
@@ -187,6 +189,7 @@ export class Forwarder {
       if (command.kind === 'raise-level') return 'it raises the level';
       commands.push(command);
     }
+    this.#handlers.waiting.forwarded(from, commands);
     this.#handlers.proposals.take(commands, (receipt) => {
       if (receipt === 'accepted') this.#acceptedFrom(from, id);
       else this.#send(from, true, receiptOf(id, receipt));

@@ -68,7 +68,6 @@ export class PendingRequests {
   #outbox: PendingRequest[] = [];
   #beats: SessionHeartbeat[] = [];
   #openCount = 0;
-  #isAwaitedElsewhere = false;
 
   constructor(clock: Clock, openMax: number) {
     this.#clock = clock;
@@ -168,13 +167,6 @@ export class PendingRequests {
     attachment.closeRequest = this.#issue({ kind: 'close', session });
   }
 
-  /** Whether an event since the last call may concern a session that is not attached to this node. */
-  takeAwaitedElsewhere(): boolean {
-    const isAwaited = this.#isAwaitedElsewhere;
-    this.#isAwaitedElsewhere = false;
-    return isAwaited;
-  }
-
   /** The requests to send in this turn: new ones, and those that are due to be sent again. */
   takeOutbox(): readonly PendingRequest[] {
     const outbox = this.#outbox;
@@ -211,8 +203,6 @@ export class PendingRequests {
 
   /** Handles an event of the local table. */
   heard(event: TableEvent): void {
-    // Grants and releases come with an answer. Other events are rare, so it does not pay to find out whom they concern.
-    this.#isAwaitedElsewhere ||= event.kind !== 'answered' && event.kind !== 'granted' && event.kind !== 'released';
     switch (event.kind) {
       case 'answered':
         return this.#answered(event.session, event.sequence, event.answer);
@@ -297,7 +287,6 @@ export class PendingRequests {
   #answered(session: SessionId, sequence: Sequence, answer: Answer): void {
     const attachment = this.#attached.get(session);
     const pending = attachment?.open.get(sequence);
-    if (attachment === undefined) this.#isAwaitedElsewhere = true;
     if (attachment === undefined || pending === undefined) return;
     if (answer.kind === 'queued') {
       pending.due = Number.POSITIVE_INFINITY;

@@ -12,7 +12,7 @@ import type { AdminOutcome, AdminRequest, Failure } from '../gateway/index.ts';
 import type { Table } from '../table/index.ts';
 import type { Packet, PeerTransport } from '../transport/index.ts';
 import { AddressReports } from './address-reports.ts';
-import { Applier } from './applier.ts';
+import { Applier, type TableListener } from './applier.ts';
 import { Checkpoints } from './checkpoints.ts';
 import type { ContentionWatches } from './contention-watches.ts';
 import { Departures } from './departures.ts';
@@ -33,6 +33,7 @@ import { RoleReports } from './role-reports.ts';
 import { SnapshotInstaller } from './snapshot-installer.ts';
 import type { ReceivedSnapshot } from './snapshot-receiver.ts';
 import { SnapshotTransfers } from './snapshot-transfers.ts';
+import { WaitingMembers } from './waiting-members.ts';
 
 export interface ReplicaDeps {
   readonly options: RuntimeOptions;
@@ -63,6 +64,7 @@ export class Replica {
   readonly #driver: Driver;
   readonly #applier: Applier;
   readonly #reads: ReadBarriers;
+  readonly #waiting: WaitingMembers;
   readonly #leadership: LeaderServices;
   readonly #checkpoints: Checkpoints;
   readonly #forward: Forwarder;
@@ -108,9 +110,10 @@ export class Replica {
       failed: (error) => this.#fail(error),
     });
     this.#reads = new ReadBarriers(this.#core, restored.checkpoint.position.index);
+    this.#waiting = new WaitingMembers(pendingRequests, (id) => this.#applier.table.views.session(id) !== undefined);
     this.#driver = new Driver({
       ...{ core: this.#core, applier: this.#applier, reads: this.#reads, handlers: this.#driverHandlers() },
-      ...{ store, transport, clock, timings, observer },
+      ...{ waiting: this.#waiting, store, transport, clock, timings, observer },
     });
     this.#leadership = new LeaderServices({
       ...{ options, members, requests: pendingRequests, isFounder: deps.isFounder, core: this.#core },
@@ -170,7 +173,8 @@ export class Replica {
     this.#recordLevel();
     const { pendingRequests, watches, queries } = this.#deps;
     const { deadlines, proposals } = this.#leadership;
-    this.#applier.subscribe(this.#leadership, { heard: (event) => this.#refuseCopy(event) }, pendingRequests, watches);
+    const copyCheck: TableListener = { heard: (event) => this.#refuseCopy(event) };
+    this.#applier.subscribe(this.#leadership, copyCheck, this.#waiting, pendingRequests, watches);
     const dueQueries: RequestSource = { flush: (now) => queries.flush(now, this.#reads, this.#applier) };
     // The forwarder is first, because it leaves requests to the others only at the leader. Proposals are last, so that
     // one entry has all commands of a turn.
@@ -275,6 +279,7 @@ export class Replica {
       requests: pendingRequests,
       proposals: this.#leadership.proposals,
       deadlines: this.#leadership.deadlines,
+      waiting: this.#waiting,
       wake: () => this.#driver.wake(),
       replace: (nodeId, done) => this.#leadership.replace(nodeId, done),
       administer: (request, done) => this.#leadership.administer(request, done),
@@ -289,7 +294,6 @@ export class Replica {
       installed: (write) => this.#installation.load(write),
       proposalAnswered: (answer) => this.#leadership.answered(answer),
       sendSnapshot: (to) => this.#snapshots.send(to, this.#core.term),
-      isAwaitedElsewhere: () => this.#deps.pendingRequests.takeAwaitedElsewhere(),
       isIdle: () => this.#core.role === 'follower' && this.#deps.pendingRequests.isEmpty,
       turnEnded: (now) => this.#turnEnded(now),
       failed: (error) => this.#deps.failed(error),
@@ -329,6 +333,7 @@ export class Replica {
   #leaderChanged(status: CoreStatus): void {
     this.#forward.failAdminRequests('the leader changed: see "holdfast status" for what became of it');
     this.roles.changed(status);
+    this.#waiting.forget();
     if (status.leader !== undefined) {
       this.#deps.pendingRequests.resendAll();
       this.#driver.wake();

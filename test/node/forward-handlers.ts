@@ -4,6 +4,7 @@ import type { ForwardHandlers } from '../../src/node/forwarder.ts';
 export const idleHandlers: ForwardHandlers = {
   requests: { takeOutbox: () => [], takeBeats: () => [], receipt: () => {}, beatsAcknowledged: () => {} },
   proposals: { take: () => {} },
+  waiting: { forwarded: () => {} },
   deadlines: { beat: () => {} },
   ...{ replace: () => {}, administer: () => {}, address: () => {}, malformed: () => {}, wake: () => {} },
 };
