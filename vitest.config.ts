@@ -24,7 +24,8 @@ export default defineConfig({
     // Files share the modules that they test, which keep no state but counters: loading them anew takes half a minute.
     isolate: false,
     // Simulations create many short-lived objects. With V8's default they take a tenth more processor time.
-    execArgv: ['--min-semi-space-size=16', '--max-semi-space-size=32'],
+    // Most tests are so short that inlining costs the compiler more time than it saves.
+    execArgv: ['--min-semi-space-size=16', '--max-semi-space-size=32', '--no-turbo-inlining'],
     // The built package is loaded as its users load it.
     server: { deps: { external: [/\/dist\//] } },
     projects: [
