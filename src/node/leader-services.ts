@@ -211,6 +211,7 @@ export class LeaderServices {
     this.#delayTimers.sweep(now);
     this.#raises.sweep();
     this.#beginnings.sweep(now);
+    this.#replacements.sweep(this.#deps.core.status, this.#deps.options.timings, now);
     this.#memberChanges.sweep(now);
     this.#voters.sweep(now);
     this.#automatic.sweep(now);

@@ -1,5 +1,6 @@
 import {
   type Configuration,
+  type CoreStatus,
   isJoint,
   type Member,
   type MemberId,
@@ -10,6 +11,7 @@ import {
 } from '../../raft/index.ts';
 import type { AdminOutcome } from '../gateway/index.ts';
 import type { JoinRequest } from './join-requests.ts';
+import type { Timings } from './options.ts';
 
 type Done = (outcome: AdminOutcome) => void;
 
@@ -37,6 +39,9 @@ const repeatMsMax = 60_000;
 
 const refused = (text: string): AdminOutcome => ({ ok: false, failure: { code: 'INVALID_ARGUMENT', text } });
 
+const noBlankNode = (member: MemberId): AdminOutcome =>
+  refused(`no blank node called ${nodeIdOf(member)} has asked to join: start it with an empty data directory first`);
+
 /** Explains the core's refusal to the administrator. */
 const refusalTexts: Readonly<Record<Refusal, string>> = {
   'not-leader': 'the leader changed: try again',
@@ -53,6 +58,7 @@ const refusalTexts: Readonly<Record<Refusal, string>> = {
 export class Replacements {
   readonly #asked = new Map<number, Replacement>();
   #underWay: Replacement[] = [];
+  #repeated: { readonly member: MemberId; readonly done: Done; readonly requestedAt: number }[] = [];
   /** The voters of the last applied configuration that was not joint. */
   #voters: readonly Member[] = [];
   /** When voters took the place of a former incarnation. Every node records it, because any can be the next leader. */
@@ -92,13 +98,28 @@ export class Replacements {
   #repeat(voter: MemberId, { configuration, isConnected, now }: ReplacementContext, done: Done): void {
     const learner = configuration.learners.find(({ replaces }) => replaces === voter);
     const completedAt = this.#completedAt.get(voter) ?? Number.NEGATIVE_INFINITY;
-    if (learner !== undefined || this.#isSuccessor(voter)) {
-      this.#underWay.push({ member: learner?.id ?? voter, done, hasJoined: false });
-    } else if (now - completedAt < repeatMsMax && isConnected(voter)) {
-      done({ ok: true });
-    } else {
-      const nodeId = nodeIdOf(voter);
-      done(refused(`no blank node called ${nodeId} has asked to join: start it with an empty data directory first`));
+    const member = learner?.id ?? voter;
+    if (!isConnected(member)) done(noBlankNode(voter));
+    else if (learner !== undefined || this.#isSuccessor(voter)) this.#underWay.push({ member, done, hasJoined: false });
+    else if (now - completedAt < repeatMsMax) this.#repeated.push({ member, done, requestedAt: now });
+    else done(noBlankNode(voter));
+  }
+
+  /**
+   * Answers requests for completed replacements once the new voter has proved that it still runs. An open connection
+   * does not prove it, nor does a message that was already on its way. Call it once per heartbeat interval.
+   */
+  sweep({ self, progress }: CoreStatus, { heartbeatInterval, electionTimeout }: Timings, now: number): void {
+    const open = this.#repeated;
+    this.#repeated = [];
+    for (const request of open) {
+      const { member, done, requestedAt } = request;
+      const isHeard = progress.some(
+        ({ id, contactAt }) => id === member && contactAt > requestedAt + heartbeatInterval,
+      );
+      if (isHeard || member === self) done({ ok: true });
+      else if (now - requestedAt < electionTimeout) this.#repeated.push(request);
+      else done(noBlankNode(member));
     }
   }
 
@@ -135,7 +156,8 @@ export class Replacements {
 
   /** This node stops, so all open replacements fail. */
   close(): void {
-    const open = [...this.#asked.values(), ...this.#underWay];
+    const open = [...this.#asked.values(), ...this.#underWay, ...this.#repeated];
+    this.#repeated = [];
     this.#asked.clear();
     this.#underWay = [];
     for (const { done } of open) done(refused('this node has stopped: see "holdfast status" at another one'));

@@ -105,7 +105,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
    * Replaces a lost or quarantined node by a new one with the same node id. The new node must be running with an empty
    * data directory. Resolves when it is a voting member. Rejects with a RangeError if there is no such member, no new
    * node, or another change in progress, and with a `LockError` of outcome `unknown` otherwise. The call can then be
-   * repeated: it also succeeds if the replacement was completed within the last minute.
+   * repeated: it also succeeds if the leader saw the replacement complete within the last minute and the node answers.
    */
   replace(nodeId: string): Promise<void> {
     return this.administer((requests) => requests.replace(nodeId));

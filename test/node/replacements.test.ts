@@ -44,12 +44,26 @@ describe('a replacement that is requested again, because its answer was lost,', 
     expect(replace(cluster)).toEqual({ ok: true });
   });
 
-  it('is refused if the new node is gone, too', () => {
+  it.each([0, 100])('is refused %i ms after the new node is gone, too', (ms) => {
     const cluster = withBlankNode();
     replace(cluster);
 
     cluster.kill('e');
+    cluster.time.advance(ms);
+
+    expect(replace(cluster)).toMatchObject(noBlankNode);
+  });
+
+  it('is refused if the new node died before it could vote, so that the caller can start another one', () => {
+    const cluster = withBlankNode();
+    const others = ['a', 'b', 'c', 'd'];
+    cluster.kill('e');
+    cluster.runtime(cluster.leader() ?? '').replace('e', () => {});
     cluster.time.advance(100);
+
+    for (const id of others) cluster.kill(id);
+    for (const id of others) cluster.start(id);
+    cluster.untilReady(others);
 
     expect(replace(cluster)).toMatchObject(noBlankNode);
   });
