@@ -157,6 +157,7 @@ describe('a handle', () => {
     hold.release(() => {});
     clock.pass(10);
     expect(cluster.table.views.inspect('y')?.holders).toHaveLength(1);
+    expect(a.gateway.unwatched.map(({ token }) => token)).toEqual([had, hold.token]);
     expect(a.gateway.watched).toEqual(a.gateway.unwatched);
   });
 
