@@ -116,7 +116,7 @@ export class DurabilityTracker {
 
   /** Writes up to `id` are durable. Returns false if that was known: completions may repeat and arrive out of order. */
   completed(id: number): boolean {
-    if (id >= this.#nextId) violation(`write ${id} is durable, but ${this.#nextId - 1} is the last one asked for`);
+    if (!(id < this.#nextId)) violation(`write ${id} is durable, but ${this.#nextId - 1} is the last one asked for`);
     if (id <= this.#durableId) return false;
     this.#durableId = id;
     let done = 0;

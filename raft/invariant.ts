@@ -5,6 +5,7 @@ export class InvariantViolation extends Error {
 
 /**
  * Throws an `InvariantViolation`. On hot paths call it behind an `if`, so that the message is built only when needed.
+ * Negate the comparison that must hold instead of reversing it, so that `NaN` fails, too.
  */
 export function violation(message: string): never {
   throw new InvariantViolation(message);

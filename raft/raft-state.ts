@@ -160,14 +160,14 @@ export class RaftState {
 
   /** Everything up to `index` is committed. The commit index never falls and never passes the end of the log. */
   commitTo(index: LogIndex): void {
-    if (index < this.#commit) violation(`commit would fall from ${this.#commit} to ${index}`);
+    if (!(index >= this.#commit)) violation(`commit would fall from ${this.#commit} to ${index}`);
     if (index > this.log.last.index) violation(`commit ${index} is beyond the log's end ${this.log.last.index}`);
     this.#commit = index;
   }
 
   /** The state machine has applied entries up to `index`. Repeated reports are harmless. */
   appliedTo(index: LogIndex): void {
-    if (index > this.#handed) violation(`applied ${index}, but only ${this.#handed} was handed out`);
+    if (!(index <= this.#handed)) violation(`applied ${index}, but only ${this.#handed} was handed out`);
     if (this.#installing === undefined) this.#applied = Math.max(this.#applied, index);
   }
 

@@ -1,4 +1,4 @@
-/** Larger data are decoded where they are, because a copy would cost more than it saves. */
+/** For larger data, a `DataView` of their own costs little compared with decoding them. */
 const scratch = new Uint8Array(4 * 1024);
 
 /**
