@@ -107,9 +107,11 @@ export class Replacements {
 
   /**
    * Answers requests for completed replacements once the new voter has proved that it still runs. An open connection
-   * does not prove it, nor does a message that was already on its way. Call it once per heartbeat interval.
+   * does not prove it, nor does a message that was already on its way. A leader that is cut off steps down within two
+   * election timeouts, so only after that time is the silence known to be the voter's. Call it once per heartbeat
+   * interval.
    */
-  sweep({ self, progress }: CoreStatus, { heartbeatInterval, electionTimeout }: Timings, now: number): void {
+  sweep({ self, role, progress }: CoreStatus, { heartbeatInterval, electionTimeout }: Timings, now: number): void {
     const open = this.#repeated;
     this.#repeated = [];
     for (const request of open) {
@@ -118,7 +120,9 @@ export class Replacements {
         ({ id, contactAt }) => id === member && contactAt > requestedAt + heartbeatInterval,
       );
       if (isHeard || member === self) done({ ok: true });
-      else if (now - requestedAt < electionTimeout) this.#repeated.push(request);
+      else if (role !== 'leader')
+        done({ ok: false, failure: { code: 'CONNECTION', text: refusalTexts['not-leader'] } });
+      else if (now - requestedAt < 2 * electionTimeout) this.#repeated.push(request);
       else done(noBlankNode(member));
     }
   }

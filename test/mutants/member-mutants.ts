@@ -2,6 +2,7 @@ import type { Mutant } from './mutant.ts';
 
 const core = { tests: ['test/raft/voter-changes.test.ts'] };
 const node = { tests: ['test/node/members.test.ts'] };
+const repeats = { tests: ['test/node/replacements.test.ts'] };
 const table = { tests: ['test/table/model.test.ts'] };
 
 /** Bugs of changes of members. */
@@ -101,6 +102,30 @@ export const memberMutants: readonly Mutant[] = [
     find: 'founders() === undefined ? pauseMs : automaticPauseMs',
     plant: 'founders() === undefined ? 0 : automaticPauseMs',
     killer: node,
+  },
+  {
+    id: 'replacement-confirmed-without-answer',
+    guard: 'a repeated replacement succeeds only if the new voter answers',
+    in: 'Replacements',
+    find: 'contactAt > requestedAt + heartbeatInterval',
+    plant: 'contactAt > requestedAt - 100 * heartbeatInterval',
+    killer: repeats,
+  },
+  {
+    id: 'replacement-waits-for-dead-node',
+    guard: 'a repeated replacement is refused if the new node is gone',
+    in: 'Replacements',
+    find: '!isConnected(member)',
+    plant: '!isConnected(member) && learner === undefined',
+    killer: repeats,
+  },
+  {
+    id: 'replacement-repeated-forever',
+    guard: 'a replacement can be repeated only for a minute',
+    in: 'Replacements',
+    find: 'now - completedAt < repeatMsMax',
+    plant: 'completedAt < now',
+    killer: repeats,
   },
   {
     id: 'time-that-stays-ahead',

@@ -68,6 +68,19 @@ describe('a replacement that is requested again, because its answer was lost,', 
     expect(replace(cluster)).toMatchObject(noBlankNode);
   });
 
+  it('says that the leader changed if it does so before the new node has answered', () => {
+    const cluster = withBlankNode();
+    replace(cluster);
+    const leader = cluster.leader() ?? '';
+    const outcomes: AdminOutcome[] = [];
+
+    cluster.runtime(leader).replace('e', (outcome) => outcomes.push(outcome));
+    cluster.isolate(leader);
+    cluster.time.advance(5_000);
+
+    expect(outcomes).toEqual([{ ok: false, failure: { code: 'CONNECTION', text: 'the leader changed: try again' } }]);
+  });
+
   it('is refused a minute later, like that of any healthy member', () => {
     const cluster = withBlankNode();
     replace(cluster);
