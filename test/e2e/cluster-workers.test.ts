@@ -18,7 +18,8 @@ if (cluster.isPrimary) {
   for (const id of ['a', 'b']) {
     cluster.fork({ ID: id }).on('message', (text) => {
       told.push(text);
-      if (told.length === 2) process.send(told, () => process.exit());
+      // The primary ends after its workers, so that nothing writes to the folder while the test removes it.
+      if (told.length === 2) process.send(told, () => Object.values(cluster.workers).forEach((w) => w.process.kill('SIGKILL')));
     });
   }
 } else {
@@ -39,7 +40,7 @@ it.each(['listen', 'healthListen'])(
 
     const [told] = await once(child, 'message');
     await once(child, 'exit');
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+    rmSync(folder, { recursive: true, force: true });
 
     expect([...told].sort()).toEqual([expect.stringContaining(`${port}`), 'open']);
   },

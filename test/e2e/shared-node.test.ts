@@ -89,7 +89,9 @@ it('workers share a node: whenever its host is killed another one takes over, an
   } finally {
     // Workers end with their primary process, except for a stopped one.
     primary.kill('SIGKILL');
-    for (const pid of new Set(eventsIn(folder).map((event) => event.pid))) if (!killed.includes(pid)) killAnyway(pid);
+    const workers = [...new Set(eventsIn(folder).map(({ pid }) => pid))].filter((pid) => !killed.includes(pid));
+    for (const pid of workers) killAnyway(pid);
+    await until('the end of the workers', () => !workers.some(isAlive));
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   }
 });
