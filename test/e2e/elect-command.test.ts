@@ -5,7 +5,7 @@ import { refusal } from './refusal.ts';
 import { type Cli, run } from './serving.ts';
 import { isAlive, until } from './waiting.ts';
 
-const { environment, run: elect, start: electing } = withOneNode('elect');
+const { environment, inspect, run: elect, start: electing } = withOneNode('elect');
 
 const lines = async (cli: Cli, count: number): Promise<readonly string[]> =>
   await until(`${count} lines`, () => cli.out.length >= count && cli.out.slice(0, count));
@@ -28,8 +28,7 @@ const lastTickOf = (cli: Cli, pid: number): number =>
 
 const firstTickOf = (cli: Cli): number => JSON.parse(cli.out[0] ?? '{}').at;
 
-const tokenOf = async (name: string): Promise<number | undefined> =>
-  JSON.parse((await run(['locks', name, '--json'], environment())).out).holders[0]?.token;
+const tokenOf = async (name: string): Promise<number | undefined> => (await inspect(name)).holders[0]?.token;
 
 describe('holdfast elect', () => {
   it('gives its command the name, the value and a token, and ends with its code after one term', async () => {
@@ -59,10 +58,7 @@ describe('holdfast elect', () => {
     await using first = electing('drained', ...ticks());
     const pid = await processOf(first);
     await using second = electing('drained', ...ticks());
-    await until('the other candidate', async () => {
-      const { waiting } = JSON.parse((await run(['locks', 'drained', '--json'], environment())).out);
-      return waiting === 1;
-    });
+    await until('the other candidate', async () => (await inspect('drained')).queue.length === 1);
 
     const code = await first.kill('SIGTERM');
     await processOf(second);
@@ -76,8 +72,7 @@ describe('holdfast elect', () => {
     await using leader = electing('waited', ...ticks());
     await processOf(leader);
     await using waiter = electing('waited', '--', 'true');
-    const waiting = async (): Promise<number> =>
-      JSON.parse((await run(['locks', 'waited', '--json'], environment())).out).waiting;
+    const waiting = async (): Promise<number> => (await inspect('waited')).queue.length;
     await until('the waiter', async () => (await waiting()) === 1);
 
     expect(await waiter.kill('SIGINT')).toBe(130);

@@ -5,7 +5,7 @@ import { refusal } from './refusal.ts';
 import { Cli, run, Serving } from './serving.ts';
 import { isAlive, monotonicNow, until } from './waiting.ts';
 
-const { connect, environment, run: lock, start: locking } = withOneNode('lock');
+const { connect, environment, inspect, run: lock, start: locking } = withOneNode('lock');
 
 /** Says when it began, and with what token. */
 const entering =
@@ -67,8 +67,7 @@ describe('holdfast lock', () => {
     await using holder = locking('queued', ...tickingArgs());
     await processOf(holder);
     await using waiter = locking('queued', '--', 'true');
-    const waiting = async () =>
-      JSON.parse((await run(['locks', 'queued', '--json'], environment())).out).waiting as number;
+    const waiting = async () => (await inspect('queued')).queue.length;
     await until('the waiter', async () => (await waiting()) === 1);
 
     expect(await waiter.kill('SIGTERM')).toBe(143);

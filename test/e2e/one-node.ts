@@ -1,13 +1,16 @@
+import type { HoldfastClient } from 'holdfast';
 import { afterAll, beforeAll } from 'vitest';
 import { Cli, run, Serving } from './serving.ts';
 
 /** Runs `holdfast lock` or `holdfast elect` with a cluster of one node, which lasts as long as the tests of a file. */
 export function withOneNode(command: 'lock' | 'elect') {
   let serving: Serving;
+  let client: Promise<HoldfastClient> | undefined;
   beforeAll(async () => {
     serving = await Serving.of(['a']);
   });
   afterAll(async () => {
+    await (await client)?.close();
     await serving[Symbol.asyncDispose]();
   });
   const environment = (): NodeJS.ProcessEnv => ({ HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });
@@ -15,6 +18,11 @@ export function withOneNode(command: 'lock' | 'elect') {
   return {
     environment,
     connect: async () => await serving.connect(),
+    /** The state of a lock. Polling with this is much cheaper than with `holdfast locks`. */
+    inspect: async (name: string) => {
+      client ??= serving.connect();
+      return await (await client).inspect(name);
+    },
     /** Runs the command to its end. */
     run: async (...args: readonly string[]) => await run([command, ...args], environment()),
     /** Starts the command. */
