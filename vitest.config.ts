@@ -1,4 +1,5 @@
-import { defineConfig } from 'vitest/config';
+import { defineConfig, type Plugin } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** The examples, deployment files and terminal sessions of the documentation, each in processes of its own. */
 const examples = ['api/examples', 'adapters/nestjs-example', 'docs/code', 'deploy/kubernetes', 'e2e/terminal-sessions'];
@@ -9,53 +10,79 @@ const scenarios = ['test/**/scenarios/**/*.test.ts', ...examples.map((name) => `
 /** With this variable set, Node.js parses all its certificates at each start, which takes a tenth of a second. */
 const env = { NODE_EXTRA_CA_CERTS: '' };
 
-/** Tests that start processes. They begin while the last of the others run. */
-const slow = ['test/e2e/**/*.test.ts'];
-
-/** These tests wait for clocks and other processes, so more of them run than there are processors. */
-const processes = { env, maxWorkers: 4, testTimeout: 180_000, hookTimeout: 60_000 };
+/** Many tests wait for clocks and other processes, so more of them run than there are processors. */
+const maxWorkers = 4;
 
 /** Tests of the sources, the package and the tools of this repository. `npm run verify` runs them. */
-const repository = ['repo', 'package', 'mutants', 'bench', 'chaos'].map((folder) => `test/${folder}/**/*.test.ts`);
+const repository = [
+  ...['repo', 'package', 'api-surface', 'mutants', 'bench', 'chaos'].map((folder) => `test/${folder}/**/*.test.ts`),
+  'test/e2e/json-output.test.ts',
+  'test/linearizability/long*.test.ts',
+];
+
+/**
+ * Vitest calls a getter at each use of an import, and one more for each `index.ts` on the way. Reading the imports once
+ * is faster, and equivalent because the sources have no import cycles and export no variables.
+ */
+const constantImports: Plugin = {
+  name: 'constant-imports',
+  enforce: 'post',
+  transform: {
+    filter: { id: ['src/**', 'raft/**', 'storage/**'] },
+    handler: (code) => ({
+      code: code.replace(
+        /^import \{(.+)\} from ("\..+");$/gm,
+        (_, names: string, path: string, offset: number) =>
+          `import * as module${offset} from ${path}; const {${names.replaceAll(' as ', ': ')}} = module${offset};`,
+      ),
+      map: null,
+    }),
+  },
+};
+
+/** In a fresh clone Vitest starts the smallest files last. Those that only call a large suite would then run alone. */
+class SuitesFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const isSuite = ({ moduleId }: TestSpecification): boolean => /\/(conformance|stores)\.test\.ts$/.test(moduleId);
+    return (await super.sort(files)).sort((a, b) => Number(isSuite(b)) - Number(isSuite(a)));
+  }
+}
 
 export default defineConfig({
+  plugins: [constantImports],
   test: {
     pool: 'forks',
+    sequence: { sequencer: SuitesFirst },
     // Files share the modules that they test, which keep no state but counters: loading them anew takes half a minute.
     isolate: false,
     // Simulations create many short-lived objects. With V8's default they take a tenth more processor time.
     // Most tests are so short that inlining costs the compiler more time than it saves.
-    execArgv: ['--min-semi-space-size=16', '--max-semi-space-size=32', '--no-turbo-inlining'],
+    // All processors are busy, so more threads for garbage collection only add work.
+    execArgv: ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32', '--no-turbo-inlining'],
     // The built package is loaded as its users load it.
     server: { deps: { external: [/\/dist\//] } },
     projects: [
       {
         extends: true,
         test: {
-          name: 'fast',
+          // Unit and end-to-end tests are one project, because each project compiles and loads the sources anew.
+          name: 'product',
           env,
-          maxWorkers: 4,
+          maxWorkers,
           include: ['test/**/*.test.ts'],
-          exclude: [...slow, ...scenarios, ...repository],
-          testTimeout: 20_000,
-          hookTimeout: 20_000,
+          exclude: [...scenarios, ...repository],
+          setupFiles: ['test/time-limits.ts'],
         },
       },
       {
         extends: true,
         test: {
-          ...processes,
-          name: 'slow',
-          include: slow,
-          exclude: scenarios,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          ...processes,
           name: 'scenarios',
+          env,
+          maxWorkers,
           include: scenarios,
+          testTimeout: 180_000,
+          hookTimeout: 60_000,
         },
       },
       {

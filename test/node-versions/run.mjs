@@ -2,7 +2,7 @@
 // its types, and prints what came of it: `npm run test:node-versions -- 22 24`. The binaries and types are packages of npm's
 // registry, kept below the temporary folder.
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,11 +12,15 @@ const vitest = join(root, 'node_modules', 'vitest', 'vitest.mjs');
 const platform = `node-${process.platform === 'win32' ? 'win' : process.platform}-${process.arch}`;
 const majors = process.argv.length > 2 ? process.argv.slice(2) : ['20', '22', '24', '26'];
 
+const unitTestFolders = readdirSync(join(root, 'test'), { withFileTypes: true })
+  .filter((entry) => entry.isDirectory() && entry.name !== 'e2e')
+  .map(({ name }) => `test/${name}/`);
+
 const reports = majors.map((major) => {
   const node = binaryOf(major);
   const version = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim();
   const parts = [
-    ['unit tests', ['--project', 'fast']],
+    ['unit tests', ['--project', 'product', ...unitTestFolders]],
     ['cluster', ['test/e2e/cluster.test.ts']],
   ];
   const results = parts.map(([name, args]) => ({ name, ...resultOf(node, args) }));
