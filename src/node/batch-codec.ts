@@ -1,6 +1,6 @@
 import { Packr } from 'msgpackr';
 import { type Command, parseCommand } from '../commands/index.ts';
-import { inScratchBuffer } from '../platform/index.ts';
+import { inScratchBuffer, pooledCopy } from '../platform/index.ts';
 
 /** Raise it when the format of a batch changes, but write the new format only when all voters can read it. */
 const batchVersion = 1;
@@ -16,7 +16,7 @@ export interface Batch {
 /** Encodes the payload of a `commands` entry. The same bytes go to the disk and to every peer. */
 export function encodeBatch(stamp: number, tuples: readonly (readonly unknown[])[]): Uint8Array {
   // The packed bytes are a view of a shared buffer that later calls overwrite.
-  return new Uint8Array(packr.pack([batchVersion, stamp, tuples]));
+  return pooledCopy(packr.pack([batchVersion, stamp, tuples]));
 }
 
 /**

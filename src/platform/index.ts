@@ -12,6 +12,7 @@ export { loadPart } from './load-part.ts';
 export { guardedLogger, type Logger, report, silentLogger, testLogger } from './logger.ts';
 export { type MessageFirstLogger, messageFirst } from './message-first.ts';
 export { limitOpening } from './opening-limit.ts';
+export { pooledCopy } from './pooled-copy.ts';
 export { inScratchBuffer } from './scratch-buffer.ts';
 export { systemClock, systemRandom } from './system-clock.ts';
 export { isAbortOf, messageOf } from './thrown.ts';

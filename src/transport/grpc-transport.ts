@@ -138,6 +138,8 @@ export class GrpcTransport implements PeerTransport {
   #offer(to: MemberId, route: Route, packets: readonly Packet[]): void {
     const outbox = this.#outboxOf(to, route);
     if (outbox === undefined) return;
+    const single = packets.length === 1 ? packets[0] : undefined;
+    if (single !== undefined && outbox.offerCompact(single)) return;
     const { limits, notices } = this.#context;
     const { frames, oversized } = encodeFrames(packets, limits.messageBytesMax);
     let dropped = 0;

@@ -1,9 +1,12 @@
 import type { Frame } from './frame-codec.ts';
+import type { Packet } from './transport.ts';
 
 /** Where an outbox writes. A stream of Node.js is one. */
 export interface FrameSink {
   readonly writableNeedDrain: boolean;
   write(bytes: Buffer, done: (error?: Error | null) => void): unknown;
+  /** Writes the packet in a cheaper encoding than that of frames. Returns false if there is none for it. */
+  writeCompact?(packet: Packet): boolean;
   end(): unknown;
 }
 
@@ -48,6 +51,11 @@ export class Outbox {
     this.#stream = stream;
     this.#state = 'open';
     this.flush();
+  }
+
+  /** Sends the packet at once, if nothing waits and the stream has a compact form for it. If not, use `offer`. */
+  offerCompact(packet: Packet): boolean {
+    return this.#state === 'open' && this.isClear && this.#stream?.writeCompact?.(packet) === true;
   }
 
   /** Returns false if the frame was dropped because the queue is full or the stream is closed. */

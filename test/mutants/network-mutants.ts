@@ -3,6 +3,7 @@ import type { Mutant } from './mutant.ts';
 const names = { in: 'Names', killer: { tests: ['test/transport/names.test.ts'] } };
 const workers = { tests: ['test/e2e/cluster-workers.test.ts'] };
 const hung = { tests: ['test/node/hung-node.test.ts', 'test/api/remote-gateway.test.ts'] };
+const compact = { tests: ['test/transport/compact-frames.test.ts'] };
 const bulk = { tests: ['test/transport/bulk.test.ts'] };
 const stalls = { tests: ['test/transport/bulk-stalls.test.ts'] };
 const windows = { tests: ['test/transport/receive-windows.test.ts'] };
@@ -150,6 +151,46 @@ export const networkMutants: readonly Mutant[] = [
     find: 'if (misaddressed !== undefined) notices',
     plant: "if (misaddressed === '') notices",
     killer: bulk,
+  },
+  {
+    id: 'compact-for-earlier-version',
+    guard: 'only a peer that offers it gets compact frames',
+    in: 'BulkChannel',
+    find: '= readsCompactFrames(body)',
+    plant: '= readsCompactFrames(capabilities)',
+    killer: bulk,
+  },
+  {
+    id: 'compact-for-other-member',
+    guard: 'a compact frame does not change the receiver of a message',
+    in: 'BulkChannel',
+    find: 'self || message.to',
+    plant: 'self && message.to',
+    killer: bulk,
+  },
+  {
+    id: 'compact-across-terms',
+    guard: 'a compact frame does not change the term of the previous entry',
+    in: 'encodeCompact',
+    find: 'append.prevTerm !== term || ',
+    plant: '',
+    killer: compact,
+  },
+  {
+    id: 'compact-payload-shared',
+    guard: 'an entry does not change when a buffer is used again',
+    in: 'pooledCopy',
+    find: '  usedBytes += bytes.length;\n',
+    plant: '',
+    killer: compact,
+  },
+  {
+    id: 'compact-overtakes',
+    guard: 'a compact frame does not overtake frames that wait',
+    in: 'Outbox',
+    find: '&& this.isClear &&',
+    plant: '&&',
+    killer: { tests: ['test/transport/outbox.test.ts'] },
   },
   {
     id: 'bulk-frame-length',

@@ -77,7 +77,12 @@ class End extends Waitable {
     const log: Packet = this.#isOpener
       ? append(a, b, 1, bytes)
       : { kind: 'raft', message: { kind: 'append-reply', ...reply } };
-    for (const frame of encodeFrames([bulkClass === 'append' ? log : body], 10_000_000).frames) {
+    const packet = bulkClass === 'append' ? log : body;
+    if (this.#channel.outboxOf(bulkClass).offerCompact(packet)) {
+      this.accepted += 1;
+      return;
+    }
+    for (const frame of encodeFrames([packet], 10_000_000).frames) {
       if (this.#channel.outboxOf(bulkClass).offer(frame)) this.accepted += 1;
     }
   }

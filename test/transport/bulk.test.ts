@@ -136,6 +136,7 @@ describe('a bulk connection', () => {
   it.each([
     ['a message that is none', 'append', Uint8Array.from([0xc1])],
     ['a heartbeat', 'append', encodeValue([[6, 'c@c', 'a@a', 3, 7, 9]])],
+    ['a compact frame that is too short', 'compact', new Uint8Array(24)],
     ['a second introduction', 'greeting', encodeValue(['hello'])],
     ['a malformed confirmation', 'arrived', new Uint8Array(3)],
     ['a confirmation of data that it never got', 'arrived', Uint8Array.from([0, 1, 0, 0])],
@@ -150,6 +151,23 @@ describe('a bulk connection', () => {
     await a.until(() => a.messages('heartbeat').length > 0);
 
     expect(a.warnings).toMatchObject([{ kind: 'bad-input', peer: c.member }]);
+  });
+
+  it.each([
+    ['append', 'an earlier version', []],
+    ['compact', 'this version', [1]],
+  ])('replies with %s frames to the ping of %s', async (expected, _, ping) => {
+    const [a, c] = [await start('a'), new TestNode('c')];
+    const bulk = (await accepted(a, c)).say('ping', Uint8Array.from(ping));
+    await bulk.until(() => bulk.frames.at(-1)?.kind === 'alive');
+    bulk.frames.length = 0;
+
+    a.transport.send(c.member, [replyOf(a, c)]);
+    // A compact frame could not show the receiver that it is not meant.
+    a.transport.send(c.member, [replyOf(a, new TestNode('d'))]);
+    await bulk.until(() => bulk.frames.length >= 2);
+
+    expect(bulk.frames.map(({ kind }) => kind)).toEqual([expected, 'append']);
   });
 
   it('takes a large message in small pieces', async () => {

@@ -116,3 +116,21 @@ describe('an outbox', () => {
     expect(reader.isEnded).toBe(true);
   });
 });
+
+it('an outbox sends a packet in compact form only while it is open and nothing waits', () => {
+  const outbox = new Outbox({ bytesMax: 100, messagesMax: 10 });
+  const sink = { writableNeedDrain: true, write: () => {}, writeCompact: () => true, end: () => {} };
+  const offer = (): boolean => outbox.offerCompact({ kind: 'snapshot', isReply: false, body: [] });
+
+  const beforeOpen = offer();
+  outbox.open(sink);
+  const whileBlocked = offer();
+  outbox.offer({ bytes: Buffer.alloc(1), isHeartbeat: false });
+  sink.writableNeedDrain = false;
+  const behindFrame = offer();
+  outbox.flush();
+  const whenClear = offer();
+  outbox.end();
+
+  expect([beforeOpen, whileBlocked, behindFrame, whenClear, offer()]).toEqual([false, false, false, true, false]);
+});

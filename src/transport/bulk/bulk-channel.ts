@@ -1,16 +1,18 @@
 import type { Socket } from 'node:net';
-import type { MemberId } from '../../../raft/index.ts';
 import type { LevelRange } from '../../commands/index.ts';
 import { FlowWindow } from '../flow-window.ts';
 import { decodeFrame } from '../frame-codec.ts';
 import { greetingBytesMax } from '../handshake.ts';
 import { levelsOfText, textOfLevels } from '../levels-header.ts';
 import { type FrameSink, Outbox } from '../outbox.ts';
-import { addressingError } from '../sender-check.ts';
+import { addressingError, type Ends } from '../sender-check.ts';
 import type { StreamContext } from '../stream-context.ts';
+import type { Packet } from '../transport.ts';
+import { decodeCompact, encodeCompact } from './compact-frames.ts';
 import { type BulkClass, type FrameKind, FrameReader, frameOf, headerOf } from './frames.ts';
 import { Liveness, type LivenessTiming } from './liveness.ts';
 import { confirmedBytes, PacedWriter } from './paced-writer.ts';
+import { capabilities, readsCompactFrames } from './protocol.ts';
 
 export interface BulkChannelOptions {
   /** Whether this side has opened the connection. It sends requests and receives replies. */
@@ -22,11 +24,6 @@ export interface BulkChannelOptions {
   used(): void;
   /** The connection has ended. Called once, unless this side has closed it. `mistake`: what the other side did wrong. */
   closed(mistake: string | undefined): void;
-}
-
-interface Ends {
-  readonly peer: MemberId;
-  readonly self: MemberId;
 }
 
 /** Up to this size, header and body are copied into one buffer, which is cheaper than two. */
@@ -57,6 +54,7 @@ export class BulkChannel {
   #introducedAt = 0;
   /** Answers that the socket has not taken yet: at most one of each kind, because the other side may not read them. */
   readonly #unwritten = new Set<'alive' | 'arrived'>();
+  #peerReadsCompact = false;
   #isUsed = false;
   #isEnding = false;
   #isClosed = false;
@@ -72,10 +70,10 @@ export class BulkChannel {
     const window = options.isOpener ? new FlowWindow(lateness) : undefined;
     this.#writer = new PacedWriter(socket, clock, window, () => this.#flush());
     this.#liveness = new Liveness(clock, options.liveness, {
-      ping: () => this.#write('ping'),
+      ping: () => this.#write('ping', capabilities),
       lost: () => this.#closed(undefined),
     });
-    socket.on('data', (data: Buffer) => this.#read(data));
+    socket.on('data', (data: Buffer) => this.read(data));
     // The listener stays for the life of the socket. Without it, an error would end the process.
     socket.on('error', () => {});
     socket.once('close', () => this.#closed(undefined));
@@ -100,8 +98,8 @@ export class BulkChannel {
     this.#ends = ends;
     this.#reader.bytesMax = this.#context.limits.messageBytesMax;
     // The other side sends its replies here only when it knows that this side accepts it, too.
-    if (this.#options.isOpener) this.#write('ping');
-    for (const bulkClass of this.#unended) this.#outboxes[bulkClass].open(this.#sinkOf(bulkClass));
+    if (this.#options.isOpener) this.#write('ping', capabilities);
+    for (const bulkClass of this.#unended) this.#outboxes[bulkClass].open(this.#sinkOf(bulkClass, ends));
   }
 
   /** Ends the connection after sending what was accepted. Requests are ignored from here on. */
@@ -119,13 +117,14 @@ export class BulkChannel {
     this.#socket.destroy();
   }
 
-  #sinkOf(bulkClass: BulkClass): FrameSink {
+  #sinkOf(bulkClass: BulkClass, ends: Ends): FrameSink {
     const writer = this.#writer;
     return {
       get writableNeedDrain() {
         return writer.isBlocked;
       },
       write: (bytes, done) => this.#write(bulkClass, bytes, done),
+      writeCompact: (packet) => this.#writeCompact(packet, ends),
       end: () => {
         this.#unended.delete(bulkClass);
         if (this.#unended.size === 0) writer.end();
@@ -138,16 +137,29 @@ export class BulkChannel {
     for (const outbox of Object.values(this.#outboxes)) outbox.flush();
   }
 
-  #write(kind: FrameKind, body?: Buffer, done?: (error?: Error | null) => void): void {
+  #write(kind: FrameKind, body: Buffer, done?: (error?: Error | null) => void): void {
     if (kind !== 'alive' && kind !== 'arrived') this.#liveness.sent();
-    if (body === undefined || body.length <= copiedBytesMax) return this.#writer.write(frameOf(kind, body), done);
+    if (body.length <= copiedBytesMax) return this.#writer.write(frameOf(kind, body), done);
     this.#socket.cork();
     this.#writer.write(headerOf(kind, body.length));
     this.#writer.write(body, done);
     this.#socket.uncork();
   }
 
-  #read(data: Buffer): void {
+  #writeCompact(packet: Packet, { peer, self }: Ends): boolean {
+    if (!this.#peerReadsCompact || packet.kind !== 'raft') return false;
+    const { message } = packet;
+    // The receiver must be able to see, and to refuse, a message between other members.
+    if (message.from !== self || message.to !== peer) return false;
+    const frame = encodeCompact(message, Math.min(copiedBytesMax, this.#context.limits.messageBytesMax));
+    if (frame === undefined) return false;
+    this.#liveness.sent();
+    this.#writer.write(frame);
+    return true;
+  }
+
+  /** Takes data from a socket that emits no `data` events. The caller may overwrite them afterwards. */
+  read(data: Buffer): void {
     if (this.#isClosed) return;
     this.#liveness.heard();
     this.#unconfirmedBytes += data.length;
@@ -168,7 +180,7 @@ export class BulkChannel {
     this.#answer('arrived', body, () => this.#confirm());
   }
 
-  #answer(kind: 'alive' | 'arrived', body?: Buffer, written?: () => void): void {
+  #answer(kind: 'alive' | 'arrived', body: Buffer, written?: () => void): void {
     if (this.#unwritten.has(kind)) return;
     this.#unwritten.add(kind);
     this.#write(kind, body, () => {
@@ -198,9 +210,12 @@ export class BulkChannel {
   #takeOpen(kind: Exclude<FrameKind, 'levels' | 'greeting'>, body: Buffer, ends: Ends): void {
     switch (kind) {
       case 'ping':
-        return this.#answer('alive');
       case 'alive':
+        this.#peerReadsCompact = readsCompactFrames(body);
+        if (kind === 'ping') this.#answer('alive', capabilities);
         return;
+      case 'compact':
+        return this.#receiveCompact(body, ends);
       case 'arrived':
         if (body.length !== 4) return this.#fail('a malformed confirmation');
         if (!this.#writer.arrived(body.readUInt32BE())) this.#fail('a confirmation of data that were not sent');
@@ -224,6 +239,14 @@ export class BulkChannel {
       if (misaddressed !== undefined) notices.warn('misaddressed', ends.peer, misaddressed);
       else handlers.receive(ends.peer, packet);
     }
+  }
+
+  #receiveCompact(body: Buffer, ends: Ends): void {
+    const { isOpener } = this.#options;
+    if (!isOpener && this.#isEnding) return;
+    const message = decodeCompact(body, ends, isOpener);
+    if (message.ok) this.#context.handlers.receive(ends.peer, { kind: 'raft', message: message.value });
+    else this.#fail(message.bad);
   }
 
   #fail(mistake: string): void {

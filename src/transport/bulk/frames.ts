@@ -24,13 +24,15 @@ export type FrameKind =
   | 'levels'
   /** An introduction or a refusal, as in `handshake.ts`. */
   | 'greeting'
+  /** An append or its reply, as in `compact-frames.ts`. */
+  | 'compact'
   | BulkClass;
 
 /** The number of a kind is its place. */
-const kinds: readonly FrameKind[] = ['ping', 'alive', 'arrived', 'levels', 'greeting', 'append', 'snapshot'];
+const kinds: readonly FrameKind[] = ['ping', 'alive', 'arrived', 'levels', 'greeting', 'append', 'snapshot', 'compact'];
 
 /** The length of the body in 4 bytes, and the kind in one. */
-const headerBytes = 5;
+export const headerBytes: number = 5;
 
 /**
  * A frame that arrives in parts gets at least this much memory, and at most twice what has arrived. The announced length
@@ -47,11 +49,17 @@ export function headerOf(kind: FrameKind, bodyBytes: number): Buffer {
   return header;
 }
 
+/** A header, and room for a body of which the caller must set every byte. */
+export function allocateFrame(kind: FrameKind, bodyBytes: number): Buffer {
+  const frame = Buffer.allocUnsafe(headerBytes + bodyBytes);
+  frame.writeUInt32BE(bodyBytes, 0);
+  frame[4] = kinds.indexOf(kind);
+  return frame;
+}
+
 /** Header and body in one buffer. */
 export function frameOf(kind: FrameKind, body: Uint8Array = nothing): Buffer {
-  const frame = Buffer.allocUnsafe(headerBytes + body.length);
-  frame.writeUInt32BE(body.length, 0);
-  frame[4] = kinds.indexOf(kind);
+  const frame = allocateFrame(kind, body.length);
   frame.set(body, headerBytes);
   return frame;
 }

@@ -20,6 +20,9 @@ export interface OutboundBulkEvents {
   closed(why: string): void;
 }
 
+/** Only replies arrive here, and they are small. */
+const readBytesMax = 16 * 1024;
+
 /** The bulk connection that this node opens to a peer. It sends log entries and snapshots, and receives the replies. */
 export class OutboundBulk {
   readonly #context: StreamContext;
@@ -65,8 +68,15 @@ export class OutboundBulk {
   }
 
   #dial({ address: { host, port }, tls }: ReachedAddress): Socket {
+    // Without a buffer of its own, a socket allocates one for each read.
+    const buffer = Buffer.allocUnsafeSlow(readBytesMax);
+    const callback = (length: number): boolean => {
+      this.#channel?.read(buffer.subarray(0, length));
+      return true;
+    };
+    const onread = { buffer, callback };
     if (tls === undefined) {
-      const socket = connect({ host, port, noDelay: true });
+      const socket = connect({ host, port, noDelay: true, onread });
       return socket.once('connect', () => this.#introduce());
     }
     // The files may have been renewed since the peer was reached.

@@ -62,7 +62,7 @@ export class PacedWriter {
   /** `done` is called when the operating system has taken the data. After the end, data are dropped. */
   write(bytes: Buffer, done?: Written): void {
     if (this.#socket.writableEnded) return;
-    if (this.#queue.length === 0 && bytes.length <= this.#room) return this.#send(bytes, done);
+    if (this.#queue.length === 0 && bytes.length <= this.#room()) return this.#send(bytes, done);
     this.#queue.push({ bytes, done });
     this.#sendWaiting();
   }
@@ -83,7 +83,7 @@ export class PacedWriter {
     return true;
   }
 
-  get #room(): number {
+  #room(): number {
     return this.#window === undefined ? Number.POSITIVE_INFINITY : this.#window.bytes - (this.#written - this.#arrived);
   }
 
@@ -93,9 +93,9 @@ export class PacedWriter {
 
   /** If data wait, more than `confirmedBytes` are unconfirmed, so a confirmation follows and calls this again. */
   #sendWaiting(): void {
-    for (let next = this.#queue[0]; next !== undefined && this.#room >= confirmedBytes; next = this.#queue[0]) {
+    for (let next = this.#queue[0]; next !== undefined && this.#room() >= confirmedBytes; next = this.#queue[0]) {
       const { bytes, done } = next;
-      const room = this.#room;
+      const room = this.#room();
       if (bytes.length <= room) {
         this.#queue.shift();
         this.#send(bytes, done);
