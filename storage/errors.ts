@@ -35,8 +35,10 @@ export class StorageError extends Error {
 
 /** Throws a `MISUSE` error if the caller violates the contract. */
 export function assertContract(condition: boolean, expectation: string): asserts condition {
-  if (!condition) throw new StorageError('MISUSE', `storage: ${expectation}`);
+  if (!condition) throw misuse(expectation);
 }
+
+export const misuse = (what: string): StorageError => new StorageError('MISUSE', `storage: ${what}`);
 
 export const corrupt = (what: string, cause?: unknown): StorageError =>
   new StorageError('CORRUPT_STORAGE', `${what}; this data must not be used: replace this member`, cause);

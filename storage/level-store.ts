@@ -137,7 +137,7 @@ export class LevelStore implements Store {
     if (!this.#answers(done)) return;
     const blank = this.#blank;
     assertContract(blank !== undefined && !this.#underway.has('form'), 'form on a node that is no blank one');
-    toCallback(this.#latched('form', this.#form(blank, genesis)), this.#layout.root, done);
+    this.#finish('form', this.#form(blank, genesis), done);
   }
 
   write(write: LogWrite, done: Callback): void {
@@ -154,7 +154,7 @@ export class LevelStore implements Store {
         `installation of a snapshot at ${index} that is not there`,
       );
     }
-    toCallback(this.#latched('write', this.#write(member, { write, plan, installed })), this.#layout.root, done);
+    this.#finish('write', this.#write(member, { write, plan, installed }), done);
   }
 
   checkpoint(checkpoint: Checkpoint, done: Callback): void {
@@ -165,7 +165,7 @@ export class LevelStore implements Store {
     assertContract(!this.#underway.has('checkpoint'), 'a checkpoint while another is under way');
     assertContract(checkpoint.head.position.index >= table.head.position.index, 'a checkpoint behind the newest one');
     const work = table.checkpoint(checkpoint).then(() => parts.watermark.flushDrive());
-    toCallback(this.#latched('checkpoint', work), table.place.path, done);
+    this.#finish('checkpoint', work, done);
   }
 
   raiseLevel(level: number, done: Callback): void {
@@ -175,7 +175,7 @@ export class LevelStore implements Store {
     assertContract(identity !== undefined && member !== undefined, 'raiseLevel before the node is a member');
     assertContract(!this.#underway.has('raiseLevel'), 'a raiseLevel while another is under way');
     assertContract(level > (identity.level ?? 1), `a level ${level} that is not above the present one`);
-    toCallback(this.#latched('raiseLevel', this.#raise(member, { ...identity, level })), this.#layout.root, done);
+    this.#finish('raiseLevel', this.#raise(member, { ...identity, level }), done);
   }
 
   readSnapshot(): SnapshotReader {
@@ -368,16 +368,24 @@ export class LevelStore implements Store {
     return false;
   }
 
-  /** Runs `work`. If it fails, the store refuses all later calls. */
-  async #latched<T>(name: string, work: Promise<T>): Promise<T> {
-    try {
-      const value = await this.#tracked(name, work);
-      // If the watermark could not be written in the background, later operations must not be acknowledged either.
-      if (this.#failure !== undefined && !isClosing(this.#failure)) throw this.#failure;
-      return value;
-    } catch (error) {
-      throw this.#fail(error);
-    }
+  /**
+   * Calls `done` when `work` has ended. If it fails, the store refuses all later calls. Every commit waits for this, so
+   * it adds only one promise.
+   */
+  #finish<T>(name: string, work: Promise<T>, done: Callback<T>): void {
+    this.#underway.set(name, work);
+    void work.then(
+      (value) => {
+        this.#underway.delete(name);
+        // If the watermark could not be written in the background, later operations must not be acknowledged either.
+        const error = this.#failure;
+        done(error === undefined || isClosing(error) ? { ok: true, value } : { ok: false, error });
+      },
+      (error: unknown) => {
+        this.#underway.delete(name);
+        done({ ok: false, error: this.#fail(error) });
+      },
+    );
   }
 
   /** Marks the store as failed. The first error is the answer to all later calls. */

@@ -1,5 +1,5 @@
 import type { LogIndex, LogWrite, Position } from '../raft/index.ts';
-import { assertContract } from './errors.ts';
+import { assertContract, misuse } from './errors.ts';
 
 /** The two ends of a stored log, which contains the entries `base.index + 1` to `last.index`. */
 export interface LogBounds {
@@ -89,7 +89,7 @@ function planTruncation(ends: Ends, write: LogWrite): void {
 
 function planEntries(ends: Ends, write: LogWrite): void {
   for (const entry of write.entries) {
-    assertContract(entry.index === ends.lastIndex + 1, `entry ${entry.index} after ${ends.lastIndex} leaves a hole`);
+    if (entry.index !== ends.lastIndex + 1) throw misuse(`entry ${entry.index} after ${ends.lastIndex} leaves a hole`);
     ends.lastIndex = entry.index;
     ends.last = entry;
   }

@@ -111,10 +111,11 @@ export class SegmentLog implements StoredLog {
     return this.#state.hardState;
   }
 
-  async write(write: LogWrite, { plan, table, beforeTruncation }: WriteContext): Promise<void> {
+  write(write: LogWrite, { plan, table, beforeTruncation }: WriteContext): Promise<void> {
     const bounds = { base: plan.base, last: plan.last ?? this.#positionAt(plan.lastIndex), table };
-    if (plan.staleFrom <= this.bounds.last.index) await beforeTruncation(plan.staleFrom);
-    await this.#append({ bounds, hardState: write.hardState ?? this.hardState, entries: write.entries });
+    const change = { bounds, hardState: write.hardState ?? this.hardState, entries: write.entries };
+    if (plan.staleFrom > this.bounds.last.index) return this.#append(change);
+    return beforeTruncation(plan.staleFrom).then(() => this.#append(change));
   }
 
   async close(): Promise<void> {
@@ -164,7 +165,7 @@ export class SegmentLog implements StoredLog {
     const { number, size } = this.#current;
     const shape =
       content.length < largeWriteBytes
-        ? { size: Math.min(growth * size, usualSegmentBytes), isSparse: false }
+        ? { size: Math.min(growth * size, usualSegmentBytes), isSparse: false, writeBytes: content.length }
         : { size: Math.max(sparseSegmentBytes, segmentBytes(content)), isSparse: true };
     return Segment.create(this.#place, number + 1, shape);
   }

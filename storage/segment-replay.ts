@@ -52,7 +52,7 @@ export async function replaySegments(place: SegmentPlace, progress: () => void):
 
 /** Appends `added`, which ends at `last`, to a log in memory. Removes what it replaces, and what is outside the bounds. */
 export function applyChange<T extends Position>(log: T[], { base, last }: StoredBounds, added: readonly T[]): void {
-  log.length = log.findLastIndex(({ index }) => index <= last.index - added.length) + 1;
+  while ((log.at(-1)?.index ?? Number.NEGATIVE_INFINITY) > last.index - added.length) log.pop();
   for (const entry of added) log.push(entry);
   const first = log.findIndex(({ index }) => index > base.index);
   if (first !== 0) log.splice(0, first === -1 ? log.length : first);

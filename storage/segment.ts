@@ -6,17 +6,12 @@ import { corrupt } from './errors.ts';
 import { type Content, decodeFrame, encodeFrame, frameBytes, sectorBytes, tornBytes } from './frame.ts';
 import type { DirectoryTag } from './record.ts';
 import { SyncedFile } from './synced-file.ts';
+import { createZeroFilled, type FileShape } from './zero-fill.ts';
 
 /** The directory and owner of a log in segments. */
 export interface SegmentPlace {
   readonly path: string;
   readonly owner: DirectoryTag;
-}
-
-export interface SegmentShape {
-  readonly size: number;
-  /** The zeros are left to the file system instead of being written. */
-  readonly isSparse: boolean;
 }
 
 /** Where the next frame of a segment goes. */
@@ -40,9 +35,6 @@ export interface FoundSegment extends Cursor {
 /** The first frame has the size of the file, the last one has a zero. All other frames are longer than these markers. */
 const markerBytes = 4;
 const marker = (value: number): Content => ({ length: markerBytes, write: (into) => void into.writeUInt32BE(value) });
-
-/** Zeros are synced in pieces, so that a write of the log never waits for more than one of them. */
-const fillBytes = 1024 * 1024;
 
 const nameOf = (number: number): string => `${String(number).padStart(8, '0')}.seg`;
 const seedOf = ({ owner }: SegmentPlace, number: number): number => crc32(nameOf(number), owner);
@@ -107,20 +99,20 @@ export class Segment {
   }
 
   /** Creates a segment, or replaces an unused one. It gets its name only when it is durably filled with zeros. */
-  static async create(place: SegmentPlace, number: number, shape: SegmentShape): Promise<Segment> {
+  static async create(place: SegmentPlace, number: number, shape: FileShape): Promise<Segment> {
     const { size } = shape;
     const { bytes, checksum } = encodeFrame(marker(size), seedOf(place, number));
     const unnamed = join(place.path, 'next');
     const path = segmentPath(place, number);
     try {
-      await fillSegment(unnamed, bytes, shape);
+      await createZeroFilled(unnamed, bytes, shape);
     } catch (error) {
       await rm(unnamed, { force: true });
       throw error;
     }
     await rename(unnamed, path);
     await syncDirectory(place.path);
-    return new Segment(await SyncedFile.open(path, 'existing'), { number, size, offset: bytes.length, checksum });
+    return new Segment(await SyncedFile.open(path), { number, size, offset: bytes.length, checksum });
   }
 
   /**
@@ -129,7 +121,7 @@ export class Segment {
    */
   static async resume(place: SegmentPlace, found: FoundSegment): Promise<Segment> {
     const { lastFrame, torn, offset } = found;
-    const file = await SyncedFile.open(segmentPath(place, found.number), 'existing');
+    const file = await SyncedFile.open(segmentPath(place, found.number));
     try {
       await file.write(Buffer.concat([lastFrame, Buffer.alloc(torn)]), offset - lastFrame.length);
     } catch (error) {
@@ -164,23 +156,5 @@ export class Segment {
 
   close(): Promise<void> {
     return this.#file.close();
-  }
-}
-
-async function fillSegment(path: string, header: Buffer, { size, isSparse }: SegmentShape): Promise<void> {
-  const file = await SyncedFile.open(path, 'empty');
-  try {
-    if (isSparse) {
-      await file.write(header, 0);
-      return await file.extend(size);
-    }
-    const piece = Buffer.alloc(Math.min(size, fillBytes));
-    piece.set(header);
-    for (let offset = 0; offset < size; offset += piece.length) {
-      await file.write(piece.subarray(0, size - offset), offset);
-      piece.fill(0, 0, header.length);
-    }
-  } finally {
-    await file.close();
   }
 }

@@ -14,12 +14,11 @@ export class SyncedFile {
     this.#needsSync = needsSync;
   }
 
-  /** `empty` creates the file, or discards its content. */
-  static async open(path: string, mode: 'existing' | 'empty'): Promise<SyncedFile> {
-    const { O_WRONLY, O_CREAT, O_TRUNC, O_DSYNC } = constants;
+  static async open(path: string): Promise<SyncedFile> {
+    const { O_WRONLY, O_DSYNC } = constants;
     const needsSync = process.platform !== 'linux';
-    const flags = O_WRONLY | (mode === 'empty' ? O_CREAT | O_TRUNC : 0) | (needsSync ? 0 : O_DSYNC);
-    return new SyncedFile(await open(path, flags, 0o600), needsSync);
+    const flags = O_WRONLY | (needsSync ? 0 : O_DSYNC);
+    return new SyncedFile(await open(path, flags), needsSync);
   }
 
   /** Uses a callback, which takes less time on the main thread than the method of the handle. */
@@ -31,12 +30,6 @@ export class SyncedFile {
         else resolve(this.#needsSync ? this.#handle.datasync() : undefined);
       });
     });
-  }
-
-  /** Durably makes the file longer. The new part reads as zeros, but has no space on the disk yet. */
-  async extend(size: number): Promise<void> {
-    await this.#handle.truncate(size);
-    await this.#handle.datasync();
   }
 
   /** No write may be in progress. */

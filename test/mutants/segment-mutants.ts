@@ -48,6 +48,14 @@ export const segmentMutants: readonly Mutant[] = [
     killer: segmentLog,
   },
   {
+    id: 'segment-zeros-unsynced',
+    guard: 'a segment is durable before it gets its name',
+    in: 'createZeroFilled',
+    find: '    }\n    await file.datasync();',
+    plant: '    }',
+    killer: { tests: ['test/storage/consistency/migration.test.ts'] },
+  },
+  {
     id: 'segment-cut-accepted',
     guard: 'a segment has the size in its header',
     in: 'readSegment',
@@ -107,8 +115,8 @@ export const segmentMutants: readonly Mutant[] = [
     id: 'segment-watermark-not-lowered',
     guard: 'the watermark falls before segments are truncated',
     in: 'SegmentLog',
-    find: 'await beforeTruncation(plan.staleFrom);',
-    plant: 'void beforeTruncation;',
+    find: 'beforeTruncation(plan.staleFrom)',
+    plant: 'Promise.resolve(beforeTruncation)',
     killer: segments,
   },
   {

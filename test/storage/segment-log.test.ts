@@ -58,7 +58,7 @@ describe('a log in segments', () => {
       new Promise((resolve) => {
         release = resolve;
       });
-    using _ = await watchFileCalls(({ path }) => path.endsWith('next') && hang());
+    using _ = await watchFileCalls(({ path }) => path.endsWith('next') && release === undefined && hang());
 
     await member.append(40_000);
     await expect.poll(() => release).toBeDefined();
