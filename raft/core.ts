@@ -38,21 +38,27 @@ export class Core {
 
   /** Processes one input at `now` (monotonic milliseconds). Network faults, crashes and stalls never make it throw. */
   step(input: Input, now: number): void {
-    this.#guarded(() => {
+    this.#enter();
+    try {
       const isInOrder = now >= this.#server.now || this.#role === undefined;
       if (!isInOrder) violation(`time went back from ${this.#server.now} to ${now}`);
       this.#server.now = now;
       this.#become(this.#handle(input, this.#current()));
-    });
+    } catch (error) {
+      throw this.#fail(error);
+    }
   }
 
   /** Returns the pending work once, or undefined if there is none. Call it once after all inputs of a turn. */
   take(): Effects | undefined {
-    return this.#guarded(() => {
+    this.#enter();
+    try {
       if (this.#role === undefined) return undefined;
       this.#become(this.#role.flush());
       return this.#gather();
-    });
+    } catch (error) {
+      throw this.#fail(error);
+    }
   }
 
   /**
@@ -123,16 +129,17 @@ export class Core {
     };
   }
 
-  #guarded<T>(work: () => T): T {
+  /** Begins a call that may change the state. */
+  #enter(): void {
     if (this.#failure !== undefined) throw this.#failure;
     this.#status = undefined;
-    try {
-      return work();
-    } catch (error) {
-      this.#failure =
-        error instanceof InvariantViolation ? error : new InvariantViolation('a step failed', { cause: error });
-      throw this.#failure;
-    }
+  }
+
+  /** Stops the core permanently. */
+  #fail(error: unknown): InvariantViolation {
+    this.#failure =
+      error instanceof InvariantViolation ? error : new InvariantViolation('a step failed', { cause: error });
+    return this.#failure;
   }
 
   /** The first step starts the clock, and with it the first election timeout. */

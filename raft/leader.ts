@@ -75,7 +75,7 @@ export class Leader implements RoleState {
   }
 
   get opened(): LogIndex | undefined {
-    return this.#isOpen ? this.#openedAt : undefined;
+    return this.#isOpen() ? this.#openedAt : undefined;
   }
 
   get progress(): readonly PeerProgress[] {
@@ -83,7 +83,7 @@ export class Leader implements RoleState {
   }
 
   get isSticky(): boolean {
-    return this.#silence < this.#server.options.electionTimeout;
+    return this.#silence() < this.#server.options.electionTimeout;
   }
 
   start(): undefined {
@@ -123,7 +123,7 @@ export class Leader implements RoleState {
     const { now, options, diskStalledAt } = this.#server;
     const { electionTimeout } = options;
     if (wasPaused) this.#graceUntil = now + electionTimeout / 2;
-    if (now >= this.#graceUntil && this.#silence >= electionTimeout) return leaderless;
+    if (now >= this.#graceUntil && this.#silence() >= electionTimeout) return leaderless;
     if (diskStalledAt !== undefined && now - diskStalledAt >= electionTimeout) return leaderless;
     if (this.#transfer !== undefined && now >= this.#transfer.until) this.#transfer = undefined;
     // A leader that cannot write must not send heartbeats, so that the others can elect a leader that can.
@@ -211,28 +211,28 @@ export class Leader implements RoleState {
   }
 
   /** How long ago the last contact with a quorum was. */
-  get #silence(): number {
+  #silence(): number {
     const { now } = this.#server;
     return now - this.#replication.peers.contact(now);
   }
 
-  get #isOpen(): boolean {
+  #isOpen(): boolean {
     return this.#server.commit >= this.#openedAt;
   }
 
-  get #isVoter(): boolean {
+  #isVoter(): boolean {
     return this.#server.membership.isVoter(this.#server.self);
   }
 
   /** Only one configuration change may be in progress, and none may start before this term has a committed entry. */
-  get #maySetConfiguration(): boolean {
-    return this.#isOpen && this.#server.membership.effective.index <= this.#server.commit;
+  #maySetConfiguration(): boolean {
+    return this.#isOpen() && this.#server.membership.effective.index <= this.#server.commit;
   }
 
   #refusal(): Refusal | undefined {
-    if (this.#transfer !== undefined || !this.#isVoter) return 'transferring';
+    if (this.#transfer !== undefined || !this.#isVoter()) return 'transferring';
     if (this.#server.diskStalledAt !== undefined) return 'no-quorum';
-    return this.#silence > this.#server.options.electionTimeout / 2 ? 'no-quorum' : undefined;
+    return this.#silence() > this.#server.options.electionTimeout / 2 ? 'no-quorum' : undefined;
   }
 
   /**
@@ -249,7 +249,7 @@ export class Leader implements RoleState {
 
   /** Starts one heartbeat round. It serves the heartbeat timer and all reads of this turn. */
   #beat(): void {
-    const forReads = this.#reads.hasNews && this.#isOpen;
+    const forReads = this.#reads.hasNews && this.#isOpen();
     if (!forReads && !this.#beatIsDue) return;
     this.#beatIsDue = false;
     this.#round += 1;
@@ -261,7 +261,7 @@ export class Leader implements RoleState {
 
   #ask(requester: ReadRequester): void {
     // During a transfer another member may already lead, so reads are refused.
-    const mayAnswer = this.#transfer === undefined && this.#isVoter && this.#server.diskStalledAt === undefined;
+    const mayAnswer = this.#transfer === undefined && this.#isVoter() && this.#server.diskStalledAt === undefined;
     if (!mayAnswer || !this.#reads.ask(requester)) this.#refuse(requester);
   }
 
@@ -292,7 +292,7 @@ export class Leader implements RoleState {
 
   /** Appends `next` to the log, unless `refusal` or the state of this leader prevents it. Answers the input `id`. */
   #change(id: number, refusal: Refusal | undefined, next: Configuration): void {
-    const inProgress = this.#maySetConfiguration ? undefined : 'change-in-progress';
+    const inProgress = this.#maySetConfiguration() ? undefined : 'change-in-progress';
     const reason = this.#refusal() ?? inProgress ?? refusal;
     if (reason !== undefined) {
       refuseProposal(this.#server, id, { reason, leader: this.#server.self });
@@ -317,7 +317,7 @@ export class Leader implements RoleState {
 
   /** Takes the next step of a configuration change that is in the log, even if an earlier leader began it. */
   #pursueChange(): void {
-    if (!this.#maySetConfiguration || this.#transfer !== undefined) return;
+    if (!this.#maySetConfiguration() || this.#transfer !== undefined) return;
     const next = nextStep(this.#server.membership.configuration, (id) => this.#hasCaughtUp(id));
     if (next !== undefined) this.#setConfiguration(next);
   }
@@ -349,7 +349,7 @@ export class Leader implements RoleState {
    */
   #resignation(): Transition | undefined {
     const { now, options, log } = this.#server;
-    if (this.#isVoter || !this.#maySetConfiguration) return undefined;
+    if (this.#isVoter() || !this.#maySetConfiguration()) return undefined;
     const best = this.#replication.peers.best(now - options.electionTimeout);
     if (best !== undefined && best.match === log.last.index) this.#timeoutNow(best.id);
     return leaderless;

@@ -128,10 +128,8 @@ export class Log {
   /** Entries from `first` to `last` inclusive. All of them must be in the log. */
   slice(first: LogIndex, last: LogIndex): readonly Entry[] {
     if (last < first) return [];
-    invariant(
-      first > this.#base.index && last <= this.#last.index,
-      `entries ${first} to ${last} are not all in the log`,
-    );
+    const isInLog = first > this.#base.index && last <= this.#last.index;
+    if (!isInLog) violation(`entries ${first} to ${last} are not all in the log`);
     const from = this.#dead + first - this.#base.index - 1;
     return this.#entries.slice(from, from + last - first + 1);
   }

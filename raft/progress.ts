@@ -1,4 +1,4 @@
-import { invariant } from './invariant.ts';
+import { violation } from './invariant.ts';
 import type { Log } from './log.ts';
 import type { AppendAccepted, AppendRejected } from './message.ts';
 import type { CoreLimits } from './options.ts';
@@ -232,9 +232,7 @@ export class Progress {
       landed += 1;
     }
     if (landed > 0) this.#flights.splice(0, landed);
-    invariant(
-      this.#flights.length > 0 || this.#flightBytes === 0,
-      `${this.#flightBytes} bytes are in flight with nothing`,
-    );
+    const isSound = this.#flights.length > 0 || this.#flightBytes === 0;
+    if (!isSound) violation(`${this.#flightBytes} bytes are in flight with nothing`);
   }
 }

@@ -1,5 +1,5 @@
 import type { Refusal } from './effects.ts';
-import { invariant } from './invariant.ts';
+import { violation } from './invariant.ts';
 import type { RaftState } from './raft-state.ts';
 import type { LogIndex } from './types.ts';
 
@@ -37,10 +37,7 @@ export class UncommittedQuota {
     this.#count(index, -1);
     const isEmpty = this.#bytes === 0 && this.#proposals === 0;
     const isSound = index < this.#server.log.last.index ? this.#bytes >= 0 && this.#proposals >= 0 : isEmpty;
-    invariant(
-      isSound,
-      `${this.#proposals} proposals of ${this.#bytes} bytes are counted as uncommitted after ${index}`,
-    );
+    if (!isSound) violation(`${this.#proposals} proposals of ${this.#bytes} bytes count as uncommitted after ${index}`);
   }
 
   #count(to: LogIndex, sign: 1 | -1): void {

@@ -142,7 +142,7 @@ export class Driver {
     this.#schedule();
   }
 
-  get #isIdle(): boolean {
+  #isIdle(): boolean {
     return !this.#disk.isBusy && this.#deps.handlers.isIdle();
   }
 
@@ -151,7 +151,7 @@ export class Driver {
     const { core, clock, timings } = this.#deps;
     const { heartbeatInterval, electionTimeout } = timings;
     const earliest = this.#tickedAt + heartbeatInterval / ticksPerHeartbeat.max;
-    const pauseMs = this.#isIdle ? electionTimeout / idleTicksPerElection : heartbeatInterval / ticksPerHeartbeat.min;
+    const pauseMs = this.#isIdle() ? electionTimeout / idleTicksPerElection : heartbeatInterval / ticksPerHeartbeat.min;
     const latest = this.#tickedAt + pauseMs;
     const at = Math.min(latest, Math.max(earliest, core.due ?? latest));
     if (this.#ticker !== undefined && at >= this.#tickAt) return;
@@ -169,19 +169,18 @@ export class Driver {
   #schedule(): void {
     if (this.#isScheduled || this.#isStopped) return;
     this.#isScheduled = true;
-    this.#deps.clock.soon(() => {
-      this.#isScheduled = false;
-      if (!this.#isStopped) this.#guardedTurn();
-    });
+    this.#deps.clock.soon(this.#scheduledTurn);
   }
 
-  #guardedTurn(): void {
+  readonly #scheduledTurn = (): void => {
+    this.#isScheduled = false;
+    if (this.#isStopped) return;
     try {
       this.#turn();
     } catch (error) {
       this.#fail(asError(error));
     }
-  }
+  };
 
   #turn(): void {
     const { core, clock, waiting, handlers } = this.#deps;

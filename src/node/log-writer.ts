@@ -93,6 +93,8 @@ function takeBatch(waiting: readonly Persist[]): readonly Persist[] {
  * accepted in an older term. Those entries were never on disk, so they must not be acknowledged.
  */
 const stillTrue = (batch: readonly Persist[], { hardState }: LogWrite): readonly Message[] => {
+  const [first] = batch;
+  if (first !== undefined && batch.length === 1 && hardState === undefined) return first.thenSend;
   const term = hardState?.term ?? 0;
   const messages: Message[] = [];
   for (const { thenSend } of batch) messages.push(...thenSend.filter((message) => message.term >= term));

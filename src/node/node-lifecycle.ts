@@ -96,10 +96,10 @@ export class NodeLifecycle {
    * embedded sessions have to wait.
    */
   get isReady(): boolean {
-    return this.#hasBegun && this.#phase === 'member' && this.#serves;
+    return this.#hasBegun && this.#phase === 'member' && this.#serves();
   }
 
-  get #serves(): boolean {
+  #serves(): boolean {
     const replica = this.#replica;
     return replica?.status.leader !== undefined && replica.writeMs <= this.#options.timings.diskStallTimeout;
   }

@@ -53,6 +53,10 @@ export class Queries {
 
   /** Starts all queries that are due, with one read for all linearizable ones. Call it within a turn. */
   flush(now: number, reads: ReadBarriers, applier: Applier): void {
+    if (this.#waiting.length > 0) this.#flushDue(now, reads, applier);
+  }
+
+  #flushDue(now: number, reads: ReadBarriers, applier: Applier): void {
     if (!this.#waiting.some(({ from }) => from <= now)) return;
     const due = this.#waiting.filter(({ asked, from }) => from <= now && this.#open.has(asked));
     this.#waiting = this.#waiting.filter(({ from }) => from > now);

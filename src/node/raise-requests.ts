@@ -86,6 +86,7 @@ export class RaiseRequests {
    * the check and the proposal.
    */
   propose(status: Pick<CoreStatus, 'role' | 'term'>, now: number): void {
+    if (this.#open.size === 0) return;
     for (const raise of [...this.#open]) {
       const command = this.#next(raise.request);
       // `turnEnded` reports a failure.
@@ -108,6 +109,7 @@ export class RaiseRequests {
 
   /** Call it at the end of each turn. */
   turnEnded(status: Pick<CoreStatus, 'role' | 'term'>): void {
+    if (this.#open.size === 0) return;
     for (const raise of [...this.#open]) {
       const command = this.#next(raise.request);
       if (command === undefined || isFailure(command)) this.#end(raise, command);

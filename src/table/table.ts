@@ -172,13 +172,8 @@ export class Table {
     const { isChanged } = this.#state.seal;
     const entries = holds.length + losses.length + waiters.length + requests.length;
     const kept = limits.length + registers.length + floors.length + delays.length;
-    return (
-      runs.length +
-      kept +
-      sessions.length +
-      entries +
-      [hasNewCounters, hasNewLevel, hasNewMemberSettings, hasNewFounders, isChanged].filter(Boolean).length
-    );
+    const settings = Number(hasNewLevel) + Number(hasNewMemberSettings) + Number(hasNewFounders) + Number(isChanged);
+    return runs.length + kept + sessions.length + entries + settings + Number(hasNewCounters);
   }
 
   /**
