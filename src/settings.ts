@@ -166,6 +166,7 @@ export const checkNodeOptions = (
     electionTimeout: given.electionTimeout,
     diskStallTimeout: given.diskStallTimeout ?? given.electionTimeout,
     commitNoticeDelay: 4,
+    enqueueDelay: 4,
   };
   if (timings.electionTimeout < 5 * timings.heartbeatInterval) {
     const { electionTimeout, heartbeatInterval } = timings;

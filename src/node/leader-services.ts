@@ -18,6 +18,7 @@ import { AutomaticMembers } from './automatic-members.ts';
 import { ClusterBeginnings } from './cluster-beginnings.ts';
 import { isDiskLow, makesTableGrow } from './disk-space.ts';
 import type { Driver } from './driver.ts';
+import { EnqueueDelay } from './enqueue-delay.ts';
 import { reportForce } from './forced-ends.ts';
 import { membersBelow } from './level-support.ts';
 import { LockDelayTimers } from './lock-delay-timers.ts';
@@ -228,9 +229,15 @@ export class LeaderServices {
   }
 
   #newBatcher(): ProposalBatcher {
-    const { core, options, requests, table } = this.#deps;
+    const { core, options, requests, table, driver } = this.#deps;
+    const enqueueDelay = new EnqueueDelay({
+      clock: options.clock,
+      delayMs: options.timings.enqueueDelay ?? 0,
+      hasWaiters: (name) => table().views.hasWaiters(name),
+      wake: () => driver.wake(),
+    });
     return new ProposalBatcher({
-      ...{ core, options, requests, level: () => table().level },
+      ...{ core, options, requests, enqueueDelay, level: () => table().level },
       refused: () => this.#refusedCommands(),
       delayed: () => (this.#beginnings.awaitsTokens ? ({ kind }) => kind === 'open' : undefined),
     });

@@ -14,6 +14,8 @@ export interface Timings {
   readonly diskStallTimeout: number;
   /** How late followers may learn of a commit for which none of their sessions waits. Default 0. */
   readonly commitNoticeDelay?: number;
+  /** How long an acquire behind other waiters may wait to share a log entry. Default 0. */
+  readonly enqueueDelay?: number;
 }
 
 export interface NodeLimits {

@@ -1,6 +1,7 @@
 import type { Core, ProposalAnswer } from '../../raft/index.ts';
 import { type Command, commandTuple, levelOfTuple, parseCommand } from '../commands/index.ts';
 import { encodeBatch } from './batch-codec.ts';
+import type { EnqueueDelay } from './enqueue-delay.ts';
 import type { RuntimeOptions } from './options.ts';
 import type { PendingRequests, Receipt } from './pending-requests.ts';
 
@@ -29,6 +30,7 @@ export interface ProposalBatcherDeps {
   readonly options: Pick<RuntimeOptions, 'clock' | 'logger' | 'limits'>;
   /** Has the requests of the sessions that are attached to this node. */
   readonly requests: Pick<PendingRequests, 'takeOutbox' | 'receipt'>;
+  readonly enqueueDelay: Pick<EnqueueDelay, 'holds'>;
   /** The feature level of the cluster. */
   readonly level: () => number;
   /** The commands that their senders must repeat later; undefined if all are accepted at the moment. */
@@ -77,13 +79,13 @@ export class ProposalBatcher {
 
   /** Proposes the gathered commands, and if this node leads, its own requests. Call it within a turn. */
   flush(now: number): void {
-    const { core, requests } = this.#deps;
+    const { core, requests, enqueueDelay } = this.#deps;
     const own = core.role === 'leader' ? requests.takeOutbox() : [];
     if (own.length > 0) {
       const commands = own.map(({ command }) => command);
       this.take(commands, (receipt) => requests.receipt(own, receipt));
     }
-    if (!this.isEmpty) this.#propose(now);
+    if (!this.isEmpty && !enqueueDelay.holds(this.#waiting, now)) this.#propose(now);
   }
 
   #propose(now: number): void {

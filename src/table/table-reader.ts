@@ -44,6 +44,10 @@ export class TableReader {
     return { ...summaryOf(lock, present), queue };
   }
 
+  hasWaiters(name: string): boolean {
+    return this.#state.locks.get(name)?.queue.head !== undefined;
+  }
+
   /** Whether the hold exists, in any session. */
   isCurrent(hold: HoldName): boolean {
     return findHold(this.#state, hold) !== undefined;

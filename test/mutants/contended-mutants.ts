@@ -135,4 +135,20 @@ export const contendedMutants: readonly Mutant[] = [
     plant: '',
     killer: handles,
   },
+  {
+    id: 'enqueue-delays-release',
+    guard: 'only acquires behind other waiters wait for the next entry',
+    in: 'EnqueueDelay',
+    find: 'gathered.every(',
+    plant: 'gathered.some(',
+    killer: { tests: ['test/node/enqueue-delay.test.ts'] },
+  },
+  {
+    id: 'enqueue-delay-without-end',
+    guard: 'a delayed acquire is proposed in time',
+    in: 'EnqueueDelay',
+    find: '      this.#deps.wake();\n',
+    plant: '',
+    killer: { tests: ['test/node/enqueue-delay.test.ts'] },
+  },
 ];

@@ -146,6 +146,7 @@ export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}):
       heartbeatInterval: electionTimeout / stream.pick([5, 10]),
       diskStallTimeout: electionTimeout,
       commitNoticeDelay: 4,
+      enqueueDelay: 4,
     },
     limits: {
       ...drawLimits(stream, faults.includes('compaction')),
