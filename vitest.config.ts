@@ -40,11 +40,18 @@ const constantImports: Plugin = {
   },
 };
 
-/** In a fresh clone Vitest starts the smallest files last. Those that only call a large suite would then run alone. */
-class SuitesFirst extends BaseSequencer {
+/**
+ * In a fresh clone Vitest starts the smallest files last. Small files that call a large suite or start processes would
+ * then run alone, so they move forward.
+ */
+class SlowFilesEarly extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const isSuite = ({ moduleId }: TestSpecification): boolean => /\/(conformance|stores)\.test\.ts$/.test(moduleId);
-    return (await super.sort(files)).sort((a, b) => Number(isSuite(b)) - Number(isSuite(a)));
+    const bySize = await super.sort(files);
+    const placeOf = (file: TestSpecification): number => {
+      if (/\/(conformance|stores)\.test\.ts$/.test(file.moduleId)) return 0;
+      return bySize.indexOf(file) * (/\/test\/(e2e|deploy|storage)\//.test(file.moduleId) ? 0.7 : 1);
+    };
+    return bySize.toSorted((a, b) => placeOf(a) - placeOf(b));
   }
 }
 
@@ -52,7 +59,7 @@ export default defineConfig({
   plugins: [constantImports],
   test: {
     pool: 'forks',
-    sequence: { sequencer: SuitesFirst },
+    sequence: { sequencer: SlowFilesEarly },
     // Files share the modules that they test, which keep no state but counters: loading them anew takes half a minute.
     isolate: false,
     // Simulations create many short-lived objects. With V8's default they take a tenth more processor time.
