@@ -5,7 +5,8 @@ export { addChunk, noChunks } from './chunk.ts';
 export { copyDataDir } from './copy-data-dir.ts';
 export type { DirectoryLock } from './directory-lock.ts';
 export { StorageError, type StorageErrorCode } from './errors.ts';
-export { LevelStore, type LevelStoreOptions } from './level-store.ts';
+export { LevelStore } from './level-store.ts';
+export type { LevelStoreOptions } from './level-store-options.ts';
 export { lockDataDir } from './lock-data-dir.ts';
 export { type MemberData, memberDataIn } from './member-data.ts';
 export {

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import type { ChainOf, LogWrite, Restored, SnapshotHead } from '../raft/index.ts';
+import type { LogWrite, Restored, SnapshotHead } from '../raft/index.ts';
 import { closeAll, toCallback } from './callbacks.ts';
 import { chainOf } from './chain.ts';
 import { type Layout, layoutOf } from './data-directory.ts';
@@ -10,6 +10,7 @@ import { DiskSpace } from './disk-space.ts';
 import { assertContract, StorageError } from './errors.ts';
 import { writeIdentity } from './identity.ts';
 import { LevelRowReader, LevelSnapshotReader, LevelSnapshotReceiver } from './level-snapshot.ts';
+import type { LevelStoreOptions } from './level-store-options.ts';
 import { LogDatabase } from './log-database.ts';
 import { isMigrationDue, migrateLog, newLogEntriesMax } from './log-migration.ts';
 import { type LogPlan, planWrite } from './log-plan.ts';
@@ -32,40 +33,6 @@ import type {
 import type { TableDatabase } from './table-database.ts';
 import { toStorageError } from './translated.ts';
 import { type After, afterByTimer, Watermark } from './watermark.ts';
-
-export interface LevelStoreOptions {
-  /** A directory for this node alone. It is created if it does not exist, and closed to other users. */
-  readonly dataDir: string;
-  /** Must match the node for which the directory was created. */
-  readonly nodeId: string;
-  /** The lock of `dataDir`, from `lockDataDir`. The store closes it at the end. Default: `open` locks the directory. */
-  readonly lock?: DirectoryLock | undefined;
-  /**
-   * The highest feature level that the caller can read. Data of a higher level is refused with `NEWER_FORMAT`. Default: 1.
-   */
-  readonly levelMax?: number;
-  /** Returns the incarnation for a new directory: 32 unique hexadecimal digits. */
-  readonly random?: () => string;
-  /** Timers for the watermark and for the timeout of `open`. They must not keep the process alive. */
-  readonly after?: After;
-  /** Must be the function that the core uses, because `open` verifies the entries with it. */
-  readonly chainOf?: ChainOf;
-  /** Maximum time before a durable index is recorded in the watermark file, in milliseconds. Default: 1,000. */
-  readonly watermarkIntervalMs?: number;
-  /** Maximum number of durable entries that the watermark file may be behind. Default: 1,000. */
-  readonly watermarkEntriesMax?: number;
-  /** `open` fails after this time without progress, in milliseconds. Default: 30,000. */
-  readonly openTimeoutMs?: number;
-  /**
-   * The amount of data that LevelDB collects in memory and in one write-ahead log, separately for log and table.
-   * Default: 16 MiB.
-   */
-  readonly writeBufferBytes?: number;
-  /** The log is moved into segments only if this much disk space stays free. Default: 0. */
-  readonly reserveBytes?: number;
-  /** Called if the log stays in LevelDB for lack of disk space. */
-  readonly postponed?: (reason: string) => void;
-}
 
 /** The open data of a member. */
 interface OpenedMember {

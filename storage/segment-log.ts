@@ -46,6 +46,8 @@ export class SegmentLog implements StoredLog {
   #current: Segment;
   /** The next segment, from the time when its filling begins. Resolves to undefined if that failed. */
   #spare: Promise<Segment | undefined> | undefined;
+  /** A write or `close` waits for the next segment. */
+  #isNextAwaited = false;
   #removals: Promise<void> = Promise.resolve();
   /** An error of work in the background. It fails the next write. */
   #failure: unknown;
@@ -119,6 +121,7 @@ export class SegmentLog implements StoredLog {
   }
 
   async close(): Promise<void> {
+    this.#isNextAwaited = true;
     await this.#removals;
     const spare = await this.#spare;
     await closeAll([() => spare?.close(), () => this.#current.close(), () => this.#lock.close()]);
@@ -140,6 +143,7 @@ export class SegmentLog implements StoredLog {
   /** Continues in the next segment. It is filled here only if there is no spare one with room for `content`. */
   async #advance(content: Content): Promise<void> {
     const full = this.#current;
+    this.#isNextAwaited = true;
     let next = await this.#spare;
     this.#spare = undefined;
     if (next === undefined || !next.fits(content)) {
@@ -147,6 +151,7 @@ export class SegmentLog implements StoredLog {
       next = await this.#createNext(content);
     }
     this.#current = next;
+    this.#isNextAwaited = false;
     await closeAll([() => full.finish(), () => full.close()]);
     this.#finished.push({ number: full.number, lastIndex: this.bounds.last.index });
   }
@@ -163,9 +168,10 @@ export class SegmentLog implements StoredLog {
 
   #createNext(content: Content): Promise<Segment> {
     const { number, size } = this.#current;
+    const isUrgent = (): boolean => this.#isNextAwaited || this.#current.usedBytes > size / 4;
     const shape =
       content.length < largeWriteBytes
-        ? { size: Math.min(growth * size, usualSegmentBytes), isSparse: false, writeBytes: content.length }
+        ? { size: Math.min(growth * size, usualSegmentBytes), isSparse: false, isUrgent }
         : { size: Math.max(sparseSegmentBytes, segmentBytes(content)), isSparse: true };
     return Segment.create(this.#place, number + 1, shape);
   }

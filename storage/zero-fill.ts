@@ -4,8 +4,8 @@ export interface FileShape {
   readonly size: number;
   /** The zeros are left to the file system instead of being written. */
   readonly isSparse: boolean;
-  /** The expected size of later writes to the file. Default: small. */
-  readonly writeBytes?: number;
+  /** Whether the file is needed soon, as by default. If so, pieces are large: each takes a turn of the event loop. */
+  readonly isUrgent?: () => boolean;
 }
 
 /** Zeros are synced after this much, so that a write of the log never waits for many of them. */
@@ -15,10 +15,7 @@ const syncBytes = 1024 * 1024;
  * Linux can cache a file in units as large as the writes that created it. Each later write then visits all blocks of
  * its unit, so small pieces make small writes faster.
  */
-const pieceBytesMin = 32 * 1024;
-
-/** A piece has room for this many later writes, so that filling is faster than the log, even on a busy event loop. */
-const writesPerPiece = 16;
+const smallPieceBytes = 32 * 1024;
 
 /** Creates or replaces a file that has zeros after its header. The content is durable when the promise resolves. */
 export async function createZeroFilled(path: string, header: Buffer, shape: FileShape): Promise<void> {
@@ -36,15 +33,18 @@ export async function createZeroFilled(path: string, header: Buffer, shape: File
   }
 }
 
-async function writeZeros(file: FileHandle, header: Buffer, { size, writeBytes = 0 }: FileShape): Promise<void> {
-  let pieceBytes = pieceBytesMin;
-  while (pieceBytes < writesPerPiece * writeBytes && pieceBytes < syncBytes) pieceBytes *= 2;
-  const piece = Buffer.alloc(pieceBytes);
-  piece.set(header);
-  for (let offset = 0; offset < size; offset += pieceBytes) {
-    if (offset > 0 && offset % syncBytes === 0) await file.datasync();
-    // Continues at the position of the file, and completes partial writes.
-    await file.writeFile(piece.subarray(0, size - offset));
-    piece.fill(0, 0, header.length);
+async function writeZeros(file: FileHandle, header: Buffer, { size, isUrgent }: FileShape): Promise<void> {
+  const part = Buffer.alloc(Math.min(size, syncBytes));
+  part.set(header);
+  for (let offset = 0; offset < size; ) {
+    const at = offset % syncBytes;
+    if (offset > 0 && at === 0) {
+      await file.datasync();
+      part.fill(0, 0, header.length);
+    }
+    const length = Math.min(isUrgent?.() === false ? smallPieceBytes : syncBytes, syncBytes - at, size - offset);
+    const { bytesWritten } = await file.write(part, at, length, offset);
+    if (bytesWritten === 0) throw new Error('the file system accepts no more bytes');
+    offset += bytesWritten;
   }
 }

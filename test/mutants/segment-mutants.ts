@@ -56,6 +56,14 @@ export const segmentMutants: readonly Mutant[] = [
     killer: { tests: ['test/storage/consistency/migration.test.ts'] },
   },
   {
+    id: 'segment-filled-slowly',
+    guard: 'a write never waits for many small pieces of the next segment',
+    in: 'SegmentLog',
+    find: 'this.#isNextAwaited ||',
+    plant: 'this.#isNextAwaited &&',
+    killer: segmentLog,
+  },
+  {
     id: 'segment-cut-accepted',
     guard: 'a segment has the size in its header',
     in: 'readSegment',

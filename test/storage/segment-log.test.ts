@@ -68,6 +68,35 @@ describe('a log in segments', () => {
     expect(await member.verdictOn(await member.crash())).toBe('whole');
   });
 
+  it.each([
+    ['fills the current one', 100_000],
+    ['does not fit', 250_000],
+  ])('fills the next segment in few steps if, after small writes, a large one %s', async (_, bytes) => {
+    const member = await RecordedMember.with('segments');
+    await member.append(40_000);
+    // This goes to the second segment. The third one is begun during one of the small writes.
+    await member.append(31_000);
+    let steps = 0;
+    let release = (): void => {};
+    const held = new Promise<void>((resolve) => {
+      release = resolve;
+    });
+    using _calls = await watchFileCalls(({ path }) => {
+      if (!path.endsWith('next')) return undefined;
+      steps += 1;
+      return held;
+    });
+    for (let count = 0; count < 3; count += 1) await member.append(100);
+    await expect.poll(() => steps).toBe(1);
+
+    const large = member.append(bytes);
+    release();
+    await large;
+    await member.append(200_000);
+
+    expect(steps).toBeLessThan(12);
+  });
+
   it('removes a segment when the base has reached its last entry, and not before', async () => {
     const member = await RecordedMember.with('segments');
     await member.append(10_000, 5);

@@ -46,7 +46,7 @@ describe('the move of the log into segments', () => {
     await member.restart();
 
     const identity = ['writeFile /identity', 'sync /identity', 'sync /'];
-    const zeros = ['writeFile /segments/next', 'writeFile /segments/next', 'datasync /segments/next'];
+    const zeros = ['write /segments/next', 'datasync /segments/next'];
     const segments = [...zeros, 'sync /segments', 'write /segments/00000001.seg', 'sync /'];
     expect(calls).toEqual([...identity, ...segments, ...identity, 'sync /']);
     expect(logsOf(member)).toEqual(['segments']);
@@ -107,7 +107,7 @@ describe('the move of the log into segments', () => {
   it.each(['ENOSPC', 'EIO'])('loses nothing by %s at any step', async (code) => {
     const results: string[] = [];
     // The first three calls record the level.
-    for (let step = 4; step <= 13; step += 1) {
+    for (let step = 4; step <= 12; step += 1) {
       const member = await RecordedMember.with('LevelDB');
       await member.append(100);
       let calls = 0;
@@ -126,8 +126,8 @@ describe('the move of the log into segments', () => {
 
       expect(await member.verdictOn(await member.crash())).toBe('whole');
     }
-    // The identity is replaced after eight of these steps.
-    expect(results).toEqual([...Array(8).fill(code === 'ENOSPC' ? 'log' : 'stopped'), 'stopped', 'stopped']);
+    // The identity is replaced after seven of these steps.
+    expect(results).toEqual([...Array(7).fill(code === 'ENOSPC' ? 'log' : 'stopped'), 'stopped', 'stopped']);
   });
 
   it('is postponed while it would use up the reserve of the disk', async () => {
