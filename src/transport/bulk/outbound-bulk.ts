@@ -68,15 +68,14 @@ export class OutboundBulk {
   }
 
   #dial({ address: { host, port }, tls }: ReachedAddress): Socket {
-    // Without a buffer of its own, a socket allocates one for each read.
-    const buffer = Buffer.allocUnsafeSlow(readBytesMax);
-    const callback = (length: number): boolean => {
-      this.#channel?.read(buffer.subarray(0, length));
-      return true;
-    };
-    const onread = { buffer, callback };
     if (tls === undefined) {
-      const socket = connect({ host, port, noDelay: true, onread });
+      // Without a buffer of its own, a socket allocates one for each read.
+      const buffer = Buffer.allocUnsafeSlow(readBytesMax);
+      const callback = (length: number): boolean => {
+        this.#channel?.read(buffer.subarray(0, length));
+        return true;
+      };
+      const socket = connect({ host, port, noDelay: true, onread: { buffer, callback } });
       return socket.once('connect', () => this.#introduce());
     }
     // The files may have been renewed since the peer was reached.
