@@ -78,6 +78,8 @@ export default defineConfig({
           maxWorkers,
           include: ['test/**/*.test.ts'],
           exclude: [...scenarios, ...repository],
+          testTimeout: 20_000,
+          hookTimeout: 20_000,
           setupFiles: ['test/time-limits.ts'],
         },
       },

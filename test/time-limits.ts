@@ -3,4 +3,4 @@ import { expect, vi } from 'vitest';
 /** Runs before each test file. End-to-end tests start processes, which can take long on a busy machine. */
 const isEndToEnd = /[\\/]test[\\/]e2e[\\/]/.test(expect.getState().testPath ?? '');
 
-vi.setConfig(isEndToEnd ? { testTimeout: 180_000, hookTimeout: 60_000 } : { testTimeout: 20_000, hookTimeout: 20_000 });
+if (isEndToEnd) vi.setConfig({ testTimeout: 180_000, hookTimeout: 60_000 });

@@ -21,6 +21,7 @@ const reports = majors.map((major) => {
   const version = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim();
   const parts = [
     ['unit tests', ['--project', 'product', ...unitTestFolders]],
+    ['interface', ['test/api-surface']],
     ['cluster', ['test/e2e/cluster.test.ts']],
   ];
   const results = parts.map(([name, args]) => ({ name, ...resultOf(node, args) }));

@@ -192,7 +192,7 @@ const unfinishedWords = (file: Parsed): readonly Violation[] =>
 /** Files that are started, not imported, or imported by users, and those that describe a folder. */
 const isEntry = (path: string): boolean =>
   folders.some(({ doors }) => doors.includes(path)) ||
-  ['src/adapters/index.ts', 'src/facades/index.ts'].includes(path) ||
+  ['src/adapters/index.ts', 'src/facades/index.ts', 'test/time-limits.ts'].includes(path) ||
   /\.test\.ts$|\.test-d\.ts$|(^|\/)[\w-]+\.config\.ts$|(^|\/)main\.ts$|^(bench|examples)\//.test(path);
 
 function deadFiles(files: readonly Parsed[]): readonly Violation[] {
