@@ -4,25 +4,25 @@ import type { RaftState } from './raft-state.ts';
 import type { Entry, LogIndex } from './types.ts';
 
 /** The follower's side of log replication: appends new entries, truncates conflicting ones and replies (paper, 5.3). */
-export function receiveAppend(server: RaftState, append: Append): void {
+export function receiveAppend(state: RaftState, append: Append): void {
   checkShape(append);
-  const { log } = server;
+  const { log } = state;
   const { prevIndex, prevTerm, entries } = append;
   // Every later leader has all entries that are committed here, so the log cannot differ at or below the commit index.
-  const agrees = prevIndex <= server.commit ? committedAgrees(server, append) : log.agreesAt(prevIndex, prevTerm);
+  const agrees = prevIndex <= state.commit ? committedAgrees(state, append) : log.agreesAt(prevIndex, prevTerm);
   const needsReply = append.request !== commitNotice;
   if (!agrees) {
-    if (needsReply) reject(server, append);
+    if (needsReply) reject(state, append);
     return;
   }
-  for (const entry of entries) take(server, entry);
+  for (const entry of entries) take(state, entry);
   const verified = prevIndex + entries.length;
   const commit = Math.min(append.commit, verified);
-  if (commit > server.commit) server.commitTo(commit);
+  if (commit > state.commit) state.commitTo(commit);
   if (!needsReply) return;
-  const match = Math.max(verified, server.commit);
-  const { self, term } = server;
-  server.post(
+  const match = Math.max(verified, state.commit);
+  const { self, term } = state;
+  state.post(
     { kind: 'append-reply', from: self, to: append.from, term, accepted: true, request: append.request, match },
     match,
   );
@@ -42,8 +42,8 @@ function checkShape(append: Append): void {
   }
 }
 
-function committedAgrees(server: RaftState, append: Append): true {
-  const held = server.log.termAt(append.prevIndex);
+function committedAgrees(state: RaftState, append: Append): true {
+  const held = state.log.termAt(append.prevIndex);
   if (held !== undefined && held !== append.prevTerm) {
     violation(
       `entry ${append.prevIndex} is committed in term ${held}, ${append.from} leads with one of ${append.prevTerm}`,
@@ -56,24 +56,24 @@ function committedAgrees(server: RaftState, append: Append): true {
  * Appends one entry. An entry that the log already holds stays: truncating at it would let a delayed append remove
  * acknowledged entries.
  */
-function take(server: RaftState, entry: Entry): void {
-  const { log } = server;
+function take(state: RaftState, entry: Entry): void {
+  const { log } = state;
   if (entry.index <= log.base.index) return;
   const held = log.at(entry.index);
   if (held !== undefined && held.term === entry.term) {
     if (held.chain !== entry.chain) violation(`two logs differ at (${entry.index}, ${entry.term})`);
     return;
   }
-  if (held !== undefined) server.truncateFrom(entry.index);
-  server.extend(entry);
+  if (held !== undefined) state.truncateFrom(entry.index);
+  state.extend(entry);
 }
 
 /** Refuses the append and names the last position where the logs may agree. This skips a whole term at a time. */
-function reject(server: RaftState, append: Append): void {
-  const { self, term, log } = server;
+function reject(state: RaftState, append: Append): void {
+  const { self, term, log } = state;
   const { request, prevIndex } = append;
-  const hint: LogIndex = Math.max(server.commit, log.lastAtMost(Math.min(prevIndex, log.last.index), append.prevTerm));
-  server.post({
+  const hint: LogIndex = Math.max(state.commit, log.lastAtMost(Math.min(prevIndex, log.last.index), append.prevTerm));
+  state.post({
     kind: 'append-reply',
     from: self,
     to: append.from,

@@ -24,19 +24,19 @@ export class Candidate implements RoleState {
   readonly opened: undefined;
   readonly isSticky = false;
   readonly progress: readonly PeerProgress[] = [];
-  readonly #server: RaftState;
-  readonly #candidacy: CampaignKind;
+  readonly #state: RaftState;
+  readonly #campaign: CampaignKind;
   readonly #granted: Set<MemberId> = new Set();
   readonly #refused: Set<MemberId> = new Set();
   #deadline: number;
 
-  constructor(server: RaftState, candidacy: CampaignKind) {
-    this.#server = server;
-    this.#candidacy = candidacy;
-    this.role = candidacy.stage;
+  constructor(state: RaftState, campaign: CampaignKind) {
+    this.#state = state;
+    this.#campaign = campaign;
+    this.role = campaign.stage;
     // Other members may notice the loss of the leader slightly later, so an urgent pre-vote is repeated soon.
-    const soon = server.now + (1 + server.random()) * server.options.heartbeatInterval;
-    this.#deadline = candidacy.urgent && candidacy.stage === 'pre-candidate' ? soon : server.electionDeadline();
+    const soon = state.now + (1 + state.random()) * state.options.heartbeatInterval;
+    this.#deadline = campaign.urgent && campaign.stage === 'pre-candidate' ? soon : state.electionDeadline();
   }
 
   get deadline(): number {
@@ -48,21 +48,20 @@ export class Candidate implements RoleState {
   }
 
   start(): Transition | undefined {
-    const { self, term, log, membership } = this.#server;
+    const { self, term, log, membership } = this.#state;
     const { index: lastIndex, term: lastTerm } = log.last;
     const configIndex = membership.effective.index;
     for (const { id: to } of membersOf(membership.configuration)) {
       if (to === self || !isVoter(membership.configuration, to)) continue;
       const log = { lastIndex, lastTerm, configIndex };
-      if (this.role === 'pre-candidate')
-        this.#server.post({ kind: 'pre-vote', from: self, to, term: term + 1, ...log });
-      else this.#server.post({ kind: 'vote', from: self, to, term, ...log, transfer: this.#candidacy.transfer });
+      if (this.role === 'pre-candidate') this.#state.post({ kind: 'pre-vote', from: self, to, term: term + 1, ...log });
+      else this.#state.post({ kind: 'vote', from: self, to, term, ...log, transfer: this.#campaign.transfer });
     }
     return this.#voteForSelf();
   }
 
   receive(message: Message): Transition | undefined {
-    const { term } = this.#server;
+    const { term } = this.#state;
     switch (message.kind) {
       case 'pre-vote-reply':
         if (this.role !== 'pre-candidate' || message.term !== (message.granted ? term + 1 : term)) return undefined;
@@ -71,7 +70,7 @@ export class Candidate implements RoleState {
         return this.role === 'candidate' ? this.#count(message.from, message.granted) : undefined;
       case 'read-request': {
         const { from: to, read } = message;
-        this.#server.post({ kind: 'read-reply', from: this.#server.self, to, term, read, index: undefined });
+        this.#state.post({ kind: 'read-reply', from: this.#state.self, to, term, read, index: undefined });
         return undefined;
       }
       case 'append':
@@ -89,14 +88,14 @@ export class Candidate implements RoleState {
   }
 
   tick(wasPaused: boolean): Transition | undefined {
-    const { now, options } = this.#server;
+    const { now, options } = this.#state;
     if (wasPaused) {
-      const anchor = now + (2 + this.#server.random()) * options.heartbeatInterval;
+      const anchor = now + (2 + this.#state.random()) * options.heartbeatInterval;
       this.#deadline = Math.max(this.#deadline, anchor);
     }
     if (now < this.#deadline) return undefined;
-    if (!this.#server.isPromotable) return leaderless;
-    return { to: 'pre-candidate', urgent: this.#candidacy.urgent };
+    if (!this.#state.isPromotable) return leaderless;
+    return { to: 'pre-candidate', urgent: this.#campaign.urgent };
   }
 
   durable(): Transition | undefined {
@@ -104,23 +103,23 @@ export class Candidate implements RoleState {
   }
 
   propose(id: number): void {
-    refuseProposal(this.#server, id, { reason: 'not-leader', leader: undefined });
+    refuseProposal(this.#state, id, { reason: 'not-leader', leader: undefined });
   }
 
   replace(id: number, _member: Member, _replaces: MemberId): void {
-    refuseProposal(this.#server, id, { reason: 'not-leader', leader: undefined });
+    refuseProposal(this.#state, id, { reason: 'not-leader', leader: undefined });
   }
 
   changeMembers(id: number): void {
-    refuseProposal(this.#server, id, { reason: 'not-leader', leader: undefined });
+    refuseProposal(this.#state, id, { reason: 'not-leader', leader: undefined });
   }
 
   updateAddress(id: number): void {
-    refuseProposal(this.#server, id, { reason: 'not-leader', leader: undefined });
+    refuseProposal(this.#state, id, { reason: 'not-leader', leader: undefined });
   }
 
   read(id: number): void {
-    refuseRead(this.#server, id, undefined);
+    refuseRead(this.#state, id, undefined);
   }
 
   transfer(): void {}
@@ -138,7 +137,7 @@ export class Candidate implements RoleState {
    * once.
    */
   #voteForSelf(): Transition | undefined {
-    const { self, ballotIsDurable } = this.#server;
+    const { self, ballotIsDurable } = this.#state;
     if (this.#granted.has(self)) return undefined;
     return this.role === 'pre-candidate' || ballotIsDurable ? this.#count(self, true) : undefined;
   }
@@ -147,8 +146,8 @@ export class Candidate implements RoleState {
     // Only the first reply of a voter counts: a repeated reply must neither count twice nor change the result.
     if (this.#granted.has(from) || this.#refused.has(from)) return undefined;
     (granted ? this.#granted : this.#refused).add(from);
-    if (electionResult(this.#server.membership.configuration, this.#granted, this.#refused) !== 'won') return undefined;
+    if (electionResult(this.#state.membership.configuration, this.#granted, this.#refused) !== 'won') return undefined;
     if (this.role === 'candidate') return { to: 'leader', granted: this.#granted };
-    return this.#server.isPromotable ? { to: 'candidate', transfer: false } : leaderless;
+    return this.#state.isPromotable ? { to: 'candidate', transfer: false } : leaderless;
   }
 }

@@ -22,7 +22,7 @@ type Received = Extract<Input, { kind: 'snapshot-received' }>;
  * are.
  */
 export class Core {
-  readonly #server: RaftState;
+  readonly #state: RaftState;
   readonly #options: CoreOptions;
   #role: RoleState | undefined;
   #tickedAt = 0;
@@ -33,16 +33,16 @@ export class Core {
   /** `restored` is the state read from the store. `options.seed` should differ between nodes and between runs. */
   constructor(options: CoreOptions, restored: Restored) {
     this.#options = options;
-    this.#server = new RaftState(options, restored);
+    this.#state = new RaftState(options, restored);
   }
 
   /** Processes one input at `now` (monotonic milliseconds). Network faults, crashes and stalls never make it throw. */
   step(input: Input, now: number): void {
     this.#enter();
     try {
-      const isInOrder = now >= this.#server.now || this.#role === undefined;
-      if (!isInOrder) violation(`time went back from ${this.#server.now} to ${now}`);
-      this.#server.now = now;
+      const isInOrder = now >= this.#state.now || this.#role === undefined;
+      if (!isInOrder) violation(`time went back from ${this.#state.now} to ${now}`);
+      this.#state.now = now;
       this.#become(this.#handle(input, this.#current()));
     } catch (error) {
       throw this.#fail(error);
@@ -74,7 +74,7 @@ export class Core {
   }
 
   get term(): CoreStatus['term'] {
-    return this.#server.term;
+    return this.#state.term;
   }
 
   get leader(): CoreStatus['leader'] {
@@ -82,23 +82,23 @@ export class Core {
   }
 
   get leads(): CoreStatus['leads'] {
-    return this.#role?.opened !== undefined && this.#server.applied >= this.#role.opened;
+    return this.#role?.opened !== undefined && this.#state.applied >= this.#role.opened;
   }
 
   get commitIndex(): CoreStatus['commitIndex'] {
-    return this.#server.commit;
+    return this.#state.commit;
   }
 
   get durableIndex(): CoreStatus['durableIndex'] {
-    return this.#server.durableIndex;
+    return this.#state.durableIndex;
   }
 
   get configIndex(): CoreStatus['configIndex'] {
-    return this.#server.membership.effective.index;
+    return this.#state.membership.effective.index;
   }
 
   get configuration(): CoreStatus['configuration'] {
-    return this.#server.membership.effective.configuration;
+    return this.#state.membership.effective.configuration;
   }
 
   /** A copy of the current state. Code that runs for each request reads the single fields above instead. */
@@ -108,7 +108,7 @@ export class Core {
   }
 
   get #statusNow(): CoreStatus {
-    const { self, term, log, membership, durableIndex, commit, applied } = this.#server;
+    const { self, term, log, membership, durableIndex, commit, applied } = this.#state;
     const role = this.#role;
     const { index: configIndex, configuration } = membership.effective;
     return {
@@ -145,20 +145,20 @@ export class Core {
   /** The first step starts the clock, and with it the first election timeout. */
   #current(): RoleState {
     if (this.#role === undefined) {
-      this.#tickedAt = this.#server.now;
-      this.#role = new Follower(this.#server, undefined, this.#isAlone ? this.#server.now : undefined);
+      this.#tickedAt = this.#state.now;
+      this.#role = new Follower(this.#state, undefined, this.#isAlone ? this.#state.now : undefined);
     }
     return this.#role;
   }
 
   /** The only voter can campaign at once. */
   get #isAlone(): boolean {
-    const { voters, outgoing } = this.#server.membership.configuration;
+    const { voters, outgoing } = this.#state.membership.configuration;
     return voters.length === 1 && outgoing.length === 0 && voters[0]?.id === this.#options.self;
   }
 
   #handle(input: Input, role: RoleState): Transition | undefined {
-    const server = this.#server;
+    const state = this.#state;
     switch (input.kind) {
       case 'tick':
         return this.#tick(role);
@@ -167,23 +167,23 @@ export class Core {
       case 'propose':
         return ignore(role.propose(input.id, input.payload));
       case 'durable':
-        return server.completed(input.write) ? role.durable() : undefined;
+        return state.completed(input.write) ? role.durable() : undefined;
       case 'applied':
-        return ignore(server.appliedTo(input.index));
+        return ignore(state.appliedTo(input.index));
       case 'read':
         return ignore(role.read(input.id));
       case 'compact':
-        return ignore(server.compactTo(input.index));
+        return ignore(state.compactTo(input.index));
       case 'snapshot-received':
         return this.#snapshotReceived(input, role);
       case 'snapshot-installed':
-        return ignore(server.installedTo(input.index));
+        return ignore(state.installedTo(input.index));
       case 'snapshot-sent':
         return ignore(role.snapshotSent(input.to, input.delivered));
       case 'unreachable':
         return ignore(role.unreachable(input.peer, input.refused));
       case 'disk-stalled':
-        server.diskStalledAt = input.stalled ? (server.diskStalledAt ?? server.now) : undefined;
+        state.diskStalledAt = input.stalled ? (state.diskStalledAt ?? state.now) : undefined;
         return undefined;
       case 'transfer':
         return ignore(role.transfer(input.to));
@@ -194,14 +194,14 @@ export class Core {
       case 'update-address':
         return ignore(role.updateAddress(input.id, input.member));
       case 'campaign':
-        return role.role === 'follower' && server.isPromotable ? { to: 'pre-candidate', urgent: false } : undefined;
+        return role.role === 'follower' && state.isPromotable ? { to: 'pre-candidate', urgent: false } : undefined;
       default:
         return input satisfies never;
     }
   }
 
   #tick(role: RoleState): Transition | undefined {
-    const { now } = this.#server;
+    const { now } = this.#state;
     const wasPaused = now - this.#tickedAt > this.#options.electionTimeout / 2;
     this.#tickedAt = now;
     return role.tick(wasPaused);
@@ -217,38 +217,38 @@ export class Core {
   }
 
   #begin(transition: Transition): RoleState {
-    const server = this.#server;
+    const state = this.#state;
     switch (transition.to) {
       case 'follower':
-        return new Follower(server, transition.leader, transition.deadline);
+        return new Follower(state, transition.leader, transition.deadline);
       case 'pre-candidate':
-        return new Candidate(server, { stage: 'pre-candidate', urgent: transition.urgent, transfer: false });
+        return new Candidate(state, { stage: 'pre-candidate', urgent: transition.urgent, transfer: false });
       case 'candidate':
-        server.enterTerm(server.term + 1, server.self);
-        return new Candidate(server, { stage: 'candidate', urgent: false, transfer: transition.transfer });
+        state.enterTerm(state.term + 1, state.self);
+        return new Candidate(state, { stage: 'candidate', urgent: false, transfer: transition.transfer });
       case 'leader':
-        return new Leader(server, transition.granted);
+        return new Leader(state, transition.granted);
       default:
         return transition satisfies never;
     }
   }
 
   #receive(message: Message, role: RoleState): Transition | undefined {
-    const server = this.#server;
-    if (message.to !== server.self) violation(`a message for ${message.to} came to ${server.self}`);
-    if (message.from === server.self) return undefined;
+    const state = this.#state;
+    if (message.to !== state.self) violation(`a message for ${message.to} came to ${state.self}`);
+    if (message.from === state.self) return undefined;
     if (message.kind === 'pre-vote') return ignore(this.#preVote(message, role));
     if (message.kind === 'vote') return this.#vote(message, role);
     const leads = message.kind === 'append' || message.kind === 'heartbeat';
     // A leader may be missing here because this configuration is old, or because it hands over while it leaves the
     // cluster. Any other unknown sender has been removed.
     const mayBeUnknown = leads || message.kind === 'timeout-now';
-    if (!mayBeUnknown && !server.membership.knows(message.from)) return undefined;
+    if (!mayBeUnknown && !state.membership.knows(message.from)) return undefined;
     // The target of a transfer has acknowledged the leader's whole log, so it already has the leader's term.
-    if (message.kind === 'timeout-now' && message.term !== server.term) return undefined;
+    if (message.kind === 'timeout-now' && message.term !== state.term) return undefined;
     const isAnswerAhead = message.kind === 'pre-vote-reply' && message.granted;
-    if (message.term < server.term) return ignore(this.#answerStale(message));
-    if (message.term > server.term && !isAnswerAhead) this.#rise(message.term, leads ? message.from : undefined);
+    if (message.term < state.term) return ignore(this.#answerStale(message));
+    if (message.term > state.term && !isAnswerAhead) this.#rise(message.term, leads ? message.from : undefined);
     else if (leads && role instanceof Candidate) {
       this.#become({ to: 'follower', leader: message.from, deadline: undefined });
     }
@@ -256,49 +256,49 @@ export class Core {
   }
 
   #rise(term: Term, leader: MemberId | undefined): void {
-    this.#server.enterTerm(term);
+    this.#state.enterTerm(term);
     this.#become({ to: 'follower', leader, deadline: undefined });
   }
 
-  #preVote(question: PreVote, role: RoleState): void {
-    const server = this.#server;
-    const granted = decidePreVote(server, role, question);
-    const term = granted ? question.term : server.term;
-    server.post({ kind: 'pre-vote-reply', from: server.self, to: question.from, term, granted });
+  #preVote(request: PreVote, role: RoleState): void {
+    const state = this.#state;
+    const granted = decidePreVote(state, role, request);
+    const term = granted ? request.term : state.term;
+    state.post({ kind: 'pre-vote-reply', from: state.self, to: request.from, term, granted });
   }
 
-  #vote(question: Vote, role: RoleState): undefined {
-    const server = this.#server;
-    const { raises, granted } = decideVote(server, role, question);
+  #vote(request: Vote, role: RoleState): undefined {
+    const state = this.#state;
+    const { raises, granted } = decideVote(state, role, request);
     if (raises) {
-      server.enterTerm(question.term);
+      state.enterTerm(request.term);
       // A refused candidate must not delay this member's own election, so the current election timeout continues.
       this.#become({ to: 'follower', leader: undefined, deadline: role.deadline });
     }
     if (granted) {
-      if (server.votedFor === undefined) server.voteFor(question.from);
+      if (state.votedFor === undefined) state.voteFor(request.from);
       this.#become({ to: 'follower', leader: undefined, deadline: undefined });
     }
-    server.post({ kind: 'vote-reply', from: server.self, to: question.from, term: server.term, granted });
+    state.post({ kind: 'vote-reply', from: state.self, to: request.from, term: state.term, granted });
   }
 
   /** Tells a sender with an older term about the current one. Only requests get a reply. */
   #answerStale(message: Exclude<Message, PreVote | Vote>): void {
-    const server = this.#server;
-    const envelope = { from: server.self, to: message.from, term: server.term };
+    const state = this.#state;
+    const envelope = { from: state.self, to: message.from, term: state.term };
     switch (message.kind) {
       case 'append': {
         const { request, prevIndex } = message;
-        const { index: lastIndex, term: hintTerm } = server.log.last;
+        const { index: lastIndex, term: hintTerm } = state.log.last;
         const hints = { prevIndex, hintIndex: lastIndex, hintTerm, lastIndex };
-        server.post({ kind: 'append-reply', ...envelope, accepted: false, request, ...hints });
+        state.post({ kind: 'append-reply', ...envelope, accepted: false, request, ...hints });
         return;
       }
       case 'heartbeat':
-        server.post({ kind: 'heartbeat-reply', ...envelope, round: message.round });
+        state.post({ kind: 'heartbeat-reply', ...envelope, round: message.round });
         return;
       case 'read-request':
-        server.post({ kind: 'read-reply', ...envelope, read: message.read, index: undefined });
+        state.post({ kind: 'read-reply', ...envelope, read: message.read, index: undefined });
         return;
       case 'pre-vote-reply':
       case 'vote-reply':
@@ -313,29 +313,29 @@ export class Core {
   }
 
   #snapshotReceived({ from, term, head }: Received, role: RoleState): undefined {
-    const server = this.#server;
+    const state = this.#state;
     const { index } = head.position;
-    if (term > server.term) this.#rise(term, from);
-    else if (term === server.term && role.role !== 'follower') {
-      invariant(role.role !== 'leader', `${server.self} and ${from} lead term ${term}`);
+    if (term > state.term) this.#rise(term, from);
+    else if (term === state.term && role.role !== 'follower') {
+      invariant(role.role !== 'leader', `${state.self} and ${from} lead term ${term}`);
       this.#become({ to: 'follower', leader: from, deadline: undefined });
     }
-    const isCurrent = term === server.term;
+    const isCurrent = term === state.term;
     if (isCurrent && this.#role instanceof Follower) this.#role.follow(from);
-    if (isCurrent && index > server.commit) {
-      server.install(head);
+    if (isCurrent && index > state.commit) {
+      state.install(head);
       this.#acknowledge(from, index, true);
       return;
     }
-    if (index <= server.commit) this.#compare(head);
-    this.#acknowledge(from, server.commit, false);
+    if (index <= state.commit) this.#compare(head);
+    this.#acknowledge(from, state.commit, false);
   }
 
   /**
    * A snapshot must agree with the committed entry at its index. Otherwise one of the two logs is not of this cluster.
    */
   #compare({ position }: SnapshotHead): void {
-    const held = this.#server.log.positionAt(position.index);
+    const held = this.#state.log.positionAt(position.index);
     if (held === undefined || (held.term === position.term && held.chain === position.chain)) return;
     violation(
       `a snapshot holds another entry ${position.index} than the one of term ${held.term} that is committed here`,
@@ -344,19 +344,19 @@ export class Core {
 
   /** Acknowledges a snapshot. Its `request` is 0, because it does not reply to an append. */
   #acknowledge(to: MemberId, match: number, afterWrite: boolean): void {
-    const server = this.#server;
-    const { self: from, term } = server;
+    const state = this.#state;
+    const { self: from, term } = state;
     const reply: Message = { kind: 'append-reply', from, to, term, accepted: true, request: 0, match };
-    if (afterWrite) server.postAfterWrite(reply);
-    else server.post(reply, match);
+    if (afterWrite) state.postAfterWrite(reply);
+    else state.post(reply, match);
   }
 
   #gather(): Effects | undefined {
-    const server = this.#server;
-    const taken = server.takeWrite();
-    const apply = server.takeCommitted();
-    if (taken === undefined && apply.length === 0 && server.outbox.isEmpty) return undefined;
-    const { send, thenSend, proposals, reads, snapshots } = server.outbox.take();
+    const state = this.#state;
+    const taken = state.takeWrite();
+    const apply = state.takeCommitted();
+    if (taken === undefined && apply.length === 0 && state.outbox.isEmpty) return undefined;
+    const { send, thenSend, proposals, reads, snapshots } = state.outbox.take();
     invariant(taken !== undefined || thenSend.length === 0, 'a message waits for a write that is none');
     const persist = taken && { id: taken.id, write: taken.write, thenSend };
     return { send, persist, apply, proposals, reads, snapshots };

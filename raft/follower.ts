@@ -13,7 +13,7 @@ export class Follower implements RoleState {
   readonly role = 'follower';
   readonly opened: undefined;
   readonly progress: readonly PeerProgress[] = [];
-  readonly #server: RaftState;
+  readonly #state: RaftState;
   readonly #reads: ReadRequests = new ReadRequests();
   #leader: MemberId | undefined;
   #heardAt: number;
@@ -24,11 +24,11 @@ export class Follower implements RoleState {
    */
   #waived = false;
 
-  constructor(server: RaftState, leader: MemberId | undefined, deadline: number | undefined) {
-    this.#server = server;
+  constructor(state: RaftState, leader: MemberId | undefined, deadline: number | undefined) {
+    this.#state = state;
     this.#leader = leader;
-    this.#heardAt = leader === undefined ? Number.NEGATIVE_INFINITY : server.now;
-    this.#deadline = deadline ?? server.electionDeadline();
+    this.#heardAt = leader === undefined ? Number.NEGATIVE_INFINITY : state.now;
+    this.#deadline = deadline ?? state.electionDeadline();
   }
 
   get leader(): MemberId | undefined {
@@ -44,7 +44,7 @@ export class Follower implements RoleState {
   }
 
   get isSticky(): boolean {
-    const { now, options } = this.#server;
+    const { now, options } = this.#state;
     return this.#leader !== undefined && !this.#waived && now - this.#heardAt < options.electionTimeout;
   }
 
@@ -53,15 +53,15 @@ export class Follower implements RoleState {
   receive(message: Message): Transition | undefined {
     switch (message.kind) {
       case 'append':
-        this.#heard(message.from);
-        receiveAppend(this.#server, message);
+        this.#recordContact(message.from);
+        receiveAppend(this.#state, message);
         return undefined;
       case 'heartbeat':
-        this.#heard(message.from);
+        this.#recordContact(message.from);
         this.#heartbeat(message);
         return undefined;
       case 'timeout-now':
-        return message.from === this.#leader && this.#server.isPromotable
+        return message.from === this.#leader && this.#state.isPromotable
           ? { to: 'candidate', transfer: true }
           : undefined;
       case 'read-reply':
@@ -83,101 +83,101 @@ export class Follower implements RoleState {
   }
 
   tick(wasPaused: boolean): Transition | undefined {
-    const { now, options } = this.#server;
-    for (const id of this.#reads.expired(now - options.electionTimeout)) refuseRead(this.#server, id, this.#leader);
+    const { now, options } = this.#state;
+    for (const id of this.#reads.expired(now - options.electionTimeout)) refuseRead(this.#state, id, this.#leader);
     if (wasPaused) {
       // After a stall, a live leader needs a moment to reach this process. The jitter separates nodes that resume
       // together.
-      const anchor = now + (2 + this.#server.random()) * options.heartbeatInterval;
+      const anchor = now + (2 + this.#state.random()) * options.heartbeatInterval;
       this.#deadline = Math.max(this.#deadline, anchor);
     }
     if (now < this.#deadline) return undefined;
-    if (this.#server.isPromotable) return { to: 'pre-candidate', urgent: this.#waived };
+    if (this.#state.isPromotable) return { to: 'pre-candidate', urgent: this.#waived };
     // A learner cannot elect another leader, but must not go on naming one that is silent.
     this.#leader = undefined;
-    this.#deadline = this.#server.electionDeadline();
+    this.#deadline = this.#state.electionDeadline();
     return undefined;
   }
 
   durable(): undefined {}
 
   propose(id: number): void {
-    refuseProposal(this.#server, id, { reason: 'not-leader', leader: this.#leader });
+    refuseProposal(this.#state, id, { reason: 'not-leader', leader: this.#leader });
   }
 
   replace(id: number, _member: Member, _replaces: MemberId): void {
-    refuseProposal(this.#server, id, { reason: 'not-leader', leader: this.#leader });
+    refuseProposal(this.#state, id, { reason: 'not-leader', leader: this.#leader });
   }
 
   changeMembers(id: number): void {
-    refuseProposal(this.#server, id, { reason: 'not-leader', leader: this.#leader });
+    refuseProposal(this.#state, id, { reason: 'not-leader', leader: this.#leader });
   }
 
   updateAddress(id: number): void {
-    refuseProposal(this.#server, id, { reason: 'not-leader', leader: this.#leader });
+    refuseProposal(this.#state, id, { reason: 'not-leader', leader: this.#leader });
   }
 
   read(id: number): void {
-    if (this.#leader === undefined || !this.#reads.ask(id)) refuseRead(this.#server, id, this.#leader);
+    if (this.#leader === undefined || !this.#reads.ask(id)) refuseRead(this.#state, id, this.#leader);
   }
 
   transfer(): void {}
 
   unreachable(peer: MemberId, refused: boolean): void {
     if (!refused || peer !== this.#leader || this.#waived) return;
-    const { now, options } = this.#server;
+    const { now, options } = this.#state;
     this.#waived = true;
-    this.#deadline = Math.min(this.#deadline, now + this.#server.random() * options.heartbeatInterval);
+    this.#deadline = Math.min(this.#deadline, now + this.#state.random() * options.heartbeatInterval);
   }
 
   snapshotSent(): void {}
 
   flush(): undefined {
-    const { now, self, term } = this.#server;
+    const { now, self, term } = this.#state;
     if (this.#leader === undefined || !this.#reads.hasNews) return undefined;
-    const read = this.#server.nextRead();
+    const read = this.#state.nextRead();
     this.#reads.send(read, now);
-    this.#server.post({ kind: 'read-request', from: self, to: this.#leader, term, read });
+    this.#state.post({ kind: 'read-request', from: self, to: this.#leader, term, read });
     return undefined;
   }
 
   leave(): void {
-    for (const id of this.#reads.drain()) refuseRead(this.#server, id, undefined);
+    for (const id of this.#reads.drain()) refuseRead(this.#state, id, undefined);
   }
 
   /** Records contact with the leader of this term. */
   follow(leader: MemberId): void {
-    this.#heard(leader);
+    this.#recordContact(leader);
   }
 
-  #heard(leader: MemberId): void {
+  #recordContact(leader: MemberId): void {
     this.#leader ??= leader;
     if (this.#leader !== leader) violation(`${this.#leader} and ${leader} lead one term`);
-    this.#heardAt = this.#server.now;
+    this.#heardAt = this.#state.now;
     this.#waived = false;
-    this.#deadline = this.#server.electionDeadline();
+    this.#deadline = this.#state.electionDeadline();
   }
 
   #heartbeat(message: Heartbeat): void {
-    const { commit, log, self, term } = this.#server;
+    const { commit, log, self, term } = this.#state;
     // The leader never sends a commit index above what this member acknowledged. If it is beyond the log, the disk lost
     // entries. It is then ignored, and the leader detects the loss with its next append.
-    if (message.commit > commit && message.commit <= log.last.index) this.#server.commitTo(message.commit);
+    if (message.commit > commit && message.commit <= log.last.index) this.#state.commitTo(message.commit);
     if (message.round > 0)
-      this.#server.post({ kind: 'heartbeat-reply', from: self, to: message.from, term, round: message.round });
+      this.#state.post({ kind: 'heartbeat-reply', from: self, to: message.from, term, round: message.round });
   }
 
   #readReply(message: ReadReply): void {
     if (message.from !== this.#leader) return;
     const { index, term } = message;
     for (const id of this.#reads.answered(message.read)) {
-      if (index === undefined) refuseRead(this.#server, id, this.#leader);
-      else this.#server.outbox.answerRead({ id, kind: 'confirmed', index, term });
+      if (index === undefined) refuseRead(this.#state, id, this.#leader);
+      else this.#state.outbox.answerRead({ id, kind: 'confirmed', index, term });
     }
   }
 
   #refuseReadRequest(to: MemberId, read: number): void {
-    const { self, term } = this.#server;
-    this.#server.post({ kind: 'read-reply', from: self, to, term, read, index: undefined });
+    const { self, term } = this.#state;
+    this.#state.post({ kind: 'read-reply', from: self, to, term, read, index: undefined });
   }
 }

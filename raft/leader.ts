@@ -25,7 +25,7 @@ import { UncommittedQuota } from './uncommitted-quota.ts';
 interface Transfer {
   readonly target: MemberId;
   readonly until: number;
-  told: boolean;
+  isTimeoutNowSent: boolean;
 }
 
 const nothing = new Uint8Array(0);
@@ -37,7 +37,7 @@ const idleBeats = 5;
 export class Leader implements RoleState {
   readonly role = 'leader';
   readonly deadline: undefined;
-  readonly #server: RaftState;
+  readonly #state: RaftState;
   readonly #replication: Replication;
   readonly #reads: ReadIndexRounds = new ReadIndexRounds();
   /**
@@ -45,7 +45,7 @@ export class Leader implements RoleState {
    * answer reads.
    */
   readonly #openedAt: LogIndex;
-  readonly #tail: UncommittedQuota;
+  readonly #quota: UncommittedQuota;
   /** The newest heartbeat round. */
   #round = 0;
   /** When the last heartbeat was sent, or this leader began. */
@@ -55,21 +55,21 @@ export class Leader implements RoleState {
   #graceUntil: number;
   #transfer: Transfer | undefined;
 
-  constructor(server: RaftState, granted: ReadonlySet<MemberId>) {
-    this.#server = server;
-    this.#openedAt = server.log.last.index + 1;
-    this.#replication = new Replication(server, granted);
-    this.#beatAt = server.now;
-    this.#graceUntil = server.now;
-    this.#tail = new UncommittedQuota(server);
+  constructor(state: RaftState, granted: ReadonlySet<MemberId>) {
+    this.#state = state;
+    this.#openedAt = state.log.last.index + 1;
+    this.#replication = new Replication(state, granted);
+    this.#beatAt = state.now;
+    this.#graceUntil = state.now;
+    this.#quota = new UncommittedQuota(state);
   }
 
   get leader(): MemberId {
-    return this.#server.self;
+    return this.#state.self;
   }
 
   get due(): number {
-    const { heartbeatInterval, electionTimeout } = this.#server.options;
+    const { heartbeatInterval, electionTimeout } = this.#state.options;
     const idleInterval = Math.max(heartbeatInterval, electionTimeout / idleBeats);
     return this.#beatAt + (this.#replication.isIdle(this.#round) ? idleInterval : heartbeatInterval);
   }
@@ -83,11 +83,11 @@ export class Leader implements RoleState {
   }
 
   get isSticky(): boolean {
-    return this.#silence() < this.#server.options.electionTimeout;
+    return this.#silence() < this.#state.options.electionTimeout;
   }
 
   start(): undefined {
-    this.#server.add('noop', nothing);
+    this.#state.add('noop', nothing);
   }
 
   receive(message: Message): Transition | undefined {
@@ -98,7 +98,7 @@ export class Leader implements RoleState {
         return undefined;
       case 'heartbeat-reply':
         if (progress === undefined || message.round > this.#round) return undefined;
-        progress.answered(message.round, this.#server.now);
+        progress.answered(message.round, this.#state.now);
         this.#confirm();
         return undefined;
       case 'read-request':
@@ -106,7 +106,7 @@ export class Leader implements RoleState {
         return undefined;
       case 'append':
       case 'heartbeat':
-        return violation(`${this.#server.self} and ${message.from} lead term ${message.term}`);
+        return violation(`${this.#state.self} and ${message.from} lead term ${message.term}`);
       case 'pre-vote':
       case 'vote':
       case 'pre-vote-reply':
@@ -120,7 +120,7 @@ export class Leader implements RoleState {
   }
 
   tick(wasPaused: boolean): Transition | undefined {
-    const { now, options, diskStalledAt } = this.#server;
+    const { now, options, diskStalledAt } = this.#state;
     const { electionTimeout } = options;
     if (wasPaused) this.#graceUntil = now + electionTimeout / 2;
     if (now >= this.#graceUntil && this.#silence() >= electionTimeout) return leaderless;
@@ -139,26 +139,26 @@ export class Leader implements RoleState {
   }
 
   propose(id: number, payload: Uint8Array): void {
-    const reason = this.#refusal() ?? this.#tail.refusal(payload.length);
+    const reason = this.#refusal() ?? this.#quota.refusal(payload.length);
     if (reason !== undefined) {
-      refuseProposal(this.#server, id, { reason, leader: this.#server.self });
+      refuseProposal(this.#state, id, { reason, leader: this.#state.self });
       return;
     }
-    const { index, term } = this.#server.add('commands', payload);
-    this.#tail.added(payload.length);
-    this.#server.outbox.answerProposal({ id, kind: 'accepted', index, term });
+    const { index, term } = this.#state.add('commands', payload);
+    this.#quota.added(payload.length);
+    this.#state.outbox.answerProposal({ id, kind: 'accepted', index, term });
   }
 
   replace(id: number, member: Member, replaces: MemberId): void {
-    const { configuration } = this.#server.membership;
+    const { configuration } = this.#state.membership;
     const next = withLearner(configuration, member, replaces);
     this.#change(id, replacementError(configuration, member, replaces), next);
   }
 
   changeMembers(id: number, change: MemberChange): void {
-    const { configuration } = this.#server.membership;
+    const { configuration } = this.#state.membership;
     // A member that does not know of its admission could conclude that it is no member.
-    const { index } = this.#server.membership.effective;
+    const { index } = this.#state.membership.effective;
     const isReady = (learner: MemberId): boolean =>
       this.#hasCaughtUp(learner) && (this.#replication.peers.get(learner)?.match ?? 0) >= index;
     const refusal = refusalOfChange(configuration, change, isReady);
@@ -167,7 +167,7 @@ export class Leader implements RoleState {
   }
 
   updateAddress(id: number, member: Member): void {
-    const { configuration } = this.#server.membership;
+    const { configuration } = this.#state.membership;
     this.#change(id, refusalOfAddress(configuration, member), withAddress(configuration, member));
   }
 
@@ -176,13 +176,13 @@ export class Leader implements RoleState {
   }
 
   transfer(to: MemberId | undefined): void {
-    const { now, options, self, membership } = this.#server;
+    const { now, options, self, membership } = this.#state;
     const { peers } = this.#replication;
     const target = to === undefined ? peers.best(now - options.electionTimeout) : peers.get(to);
     if (target === undefined || target.id === self || target.reverted) return;
     if (!membership.configuration.voters.some((voter) => voter.id === target.id)) return;
     if (this.#transfer?.target === target.id) return;
-    this.#transfer = { target: target.id, until: now + options.electionTimeout, told: false };
+    this.#transfer = { target: target.id, until: now + options.electionTimeout, isTimeoutNowSent: false };
   }
 
   unreachable(peer: MemberId): void {
@@ -192,13 +192,13 @@ export class Leader implements RoleState {
 
   snapshotSent(to: MemberId, delivered: boolean): void {
     const progress = this.#replication.peers.get(to);
-    const { now, options } = this.#server;
+    const { now, options } = this.#state;
     if (delivered) progress?.snapshotDelivered(now);
     else progress?.snapshotEnded(0, now + options.heartbeatInterval);
   }
 
   flush(): Transition | undefined {
-    if (this.#server.diskStalledAt !== undefined) return undefined;
+    if (this.#state.diskStalledAt !== undefined) return undefined;
     this.#pursueChange();
     this.#beat();
     this.#replication.flush();
@@ -212,27 +212,27 @@ export class Leader implements RoleState {
 
   /** How long ago the last contact with a quorum was. */
   #silence(): number {
-    const { now } = this.#server;
+    const { now } = this.#state;
     return now - this.#replication.peers.contact(now);
   }
 
   #isOpen(): boolean {
-    return this.#server.commit >= this.#openedAt;
+    return this.#state.commit >= this.#openedAt;
   }
 
   #isVoter(): boolean {
-    return this.#server.membership.isVoter(this.#server.self);
+    return this.#state.membership.isVoter(this.#state.self);
   }
 
   /** Only one configuration change may be in progress, and none may start before this term has a committed entry. */
   #maySetConfiguration(): boolean {
-    return this.#isOpen() && this.#server.membership.effective.index <= this.#server.commit;
+    return this.#isOpen() && this.#state.membership.effective.index <= this.#state.commit;
   }
 
   #refusal(): Refusal | undefined {
     if (this.#transfer !== undefined || !this.#isVoter()) return 'transferring';
-    if (this.#server.diskStalledAt !== undefined) return 'no-quorum';
-    return this.#silence() > this.#server.options.electionTimeout / 2 ? 'no-quorum' : undefined;
+    if (this.#state.diskStalledAt !== undefined) return 'no-quorum';
+    return this.#silence() > this.#state.options.electionTimeout / 2 ? 'no-quorum' : undefined;
   }
 
   /**
@@ -240,11 +240,11 @@ export class Leader implements RoleState {
    * older terms: they commit together with an entry of this term (paper, 5.4.2).
    */
   #advance(): void {
-    const { commit, durableIndex, log, term } = this.#server;
+    const { commit, durableIndex, log, term } = this.#state;
     const reached = this.#replication.peers.match(durableIndex);
     if (reached <= commit || !log.agreesAt(reached, term)) return;
-    this.#tail.committed(reached);
-    this.#server.commitTo(reached);
+    this.#quota.committed(reached);
+    this.#state.commitTo(reached);
   }
 
   /** Starts one heartbeat round. It serves the heartbeat timer and all reads of this turn. */
@@ -255,32 +255,32 @@ export class Leader implements RoleState {
     this.#round += 1;
     this.#replication.beat(this.#round);
     if (!forReads) return;
-    this.#reads.begin(this.#round, this.#server.commit);
+    this.#reads.begin(this.#round, this.#state.commit);
     this.#confirm();
   }
 
   #ask(requester: ReadRequester): void {
     // During a transfer another member may already lead, so reads are refused.
-    const mayAnswer = this.#transfer === undefined && this.#isVoter() && this.#server.diskStalledAt === undefined;
+    const mayAnswer = this.#transfer === undefined && this.#isVoter() && this.#state.diskStalledAt === undefined;
     if (!mayAnswer || !this.#reads.ask(requester)) this.#refuse(requester);
   }
 
   #confirm(): void {
-    const { outbox, self, term } = this.#server;
+    const { outbox, self, term } = this.#state;
     for (const { index, requesters } of this.#reads.confirm(this.#replication.peers.round(this.#round))) {
       for (const requester of requesters) {
         if (requester.kind === 'local') outbox.answerRead({ id: requester.id, kind: 'confirmed', index, term });
         else
-          this.#server.post({ kind: 'read-reply', from: self, to: requester.from, term, read: requester.read, index });
+          this.#state.post({ kind: 'read-reply', from: self, to: requester.from, term, read: requester.read, index });
       }
     }
   }
 
   #refuse(requester: ReadRequester): void {
-    const { self, term } = this.#server;
-    if (requester.kind === 'local') refuseRead(this.#server, requester.id, undefined);
+    const { self, term } = this.#state;
+    if (requester.kind === 'local') refuseRead(this.#state, requester.id, undefined);
     else
-      this.#server.post({
+      this.#state.post({
         kind: 'read-reply',
         from: self,
         to: requester.from,
@@ -295,22 +295,22 @@ export class Leader implements RoleState {
     const inProgress = this.#maySetConfiguration() ? undefined : 'change-in-progress';
     const reason = this.#refusal() ?? inProgress ?? refusal;
     if (reason !== undefined) {
-      refuseProposal(this.#server, id, { reason, leader: this.#server.self });
+      refuseProposal(this.#state, id, { reason, leader: this.#state.self });
       return;
     }
     const index = this.#setConfiguration(next);
-    this.#server.outbox.answerProposal({ id, kind: 'accepted', index, term: this.#server.term });
+    this.#state.outbox.answerProposal({ id, kind: 'accepted', index, term: this.#state.term });
   }
 
   /** Without recent contact with a majority of the new voters, the cluster could not even undo the change. */
   #refusalOfQuorum(next: Configuration): Refusal | undefined {
-    const { now, options } = this.#server;
+    const { now, options } = this.#state;
     const contact = this.#replication.peers.contactIn(next, now);
     return now - contact < options.electionTimeout ? undefined : 'no-new-quorum';
   }
 
   #setConfiguration(configuration: Configuration): LogIndex {
-    const { index } = this.#server.add('configuration', encodeConfiguration(configuration));
+    const { index } = this.#state.add('configuration', encodeConfiguration(configuration));
     this.#replication.followConfiguration();
     return index;
   }
@@ -318,7 +318,7 @@ export class Leader implements RoleState {
   /** Takes the next step of a configuration change that is in the log, even if an earlier leader began it. */
   #pursueChange(): void {
     if (!this.#maySetConfiguration() || this.#transfer !== undefined) return;
-    const next = nextStep(this.#server.membership.configuration, (id) => this.#hasCaughtUp(id));
+    const next = nextStep(this.#state.membership.configuration, (id) => this.#hasCaughtUp(id));
     if (next !== undefined) this.#setConfiguration(next);
   }
 
@@ -326,7 +326,7 @@ export class Leader implements RoleState {
    * Whether the learner can vote without delaying commits: recent contact, replicating, and at most one append behind.
    */
   #hasCaughtUp(id: MemberId): boolean {
-    const { now, options, commit } = this.#server;
+    const { now, options, commit } = this.#state;
     const progress = this.#replication.peers.get(id);
     if (progress === undefined || progress.mode !== 'replicate' || progress.reverted) return false;
     return (
@@ -336,10 +336,10 @@ export class Leader implements RoleState {
 
   #pursueTransfer(): void {
     const transfer = this.#transfer;
-    if (transfer === undefined || transfer.told) return;
+    if (transfer === undefined || transfer.isTimeoutNowSent) return;
     const target = this.#replication.peers.get(transfer.target);
-    if (target === undefined || target.match < this.#server.log.last.index) return;
-    transfer.told = true;
+    if (target === undefined || target.match < this.#state.log.last.index) return;
+    transfer.isTimeoutNowSent = true;
     this.#timeoutNow(target.id);
   }
 
@@ -348,7 +348,7 @@ export class Leader implements RoleState {
    * steps down.
    */
   #resignation(): Transition | undefined {
-    const { now, options, log } = this.#server;
+    const { now, options, log } = this.#state;
     if (this.#isVoter() || !this.#maySetConfiguration()) return undefined;
     const best = this.#replication.peers.best(now - options.electionTimeout);
     if (best !== undefined && best.match === log.last.index) this.#timeoutNow(best.id);
@@ -356,7 +356,7 @@ export class Leader implements RoleState {
   }
 
   #timeoutNow(to: MemberId): void {
-    const { self, term } = this.#server;
-    this.#server.post({ kind: 'timeout-now', from: self, to, term });
+    const { self, term } = this.#state;
+    this.#state.post({ kind: 'timeout-now', from: self, to, term });
   }
 }

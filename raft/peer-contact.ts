@@ -29,7 +29,7 @@ export class PeerContact {
   }
 
   /** The peer voted for this leader, answered an append or received a snapshot. */
-  heard(now: number): void {
+  recordContact(now: number): void {
     this.#at = now;
     this.#heardAt = now;
     this.#failingSince = undefined;
@@ -37,7 +37,7 @@ export class PeerContact {
   }
 
   /** The peer answered a heartbeat. */
-  heardBeat(now: number): void {
+  recordHeartbeat(now: number): void {
     this.#heardAt = now;
     if (!this.#isStuck) this.#at = now;
   }

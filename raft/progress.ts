@@ -30,8 +30,8 @@ export class Progress {
   #matchAsOf: number;
   /** The next entry to send. Always above `#match`. */
   #next: LogIndex;
-  #flights: InflightAppend[] = [];
-  #flightBytes = 0;
+  #inflight: InflightAppend[] = [];
+  #inflightBytes = 0;
   /** Since when a reply is due; undefined if none is. */
   #waitsSince: number | undefined;
   /** No snapshot is sent before this time. */
@@ -92,21 +92,21 @@ export class Progress {
   }
 
   get flightBytes(): number {
-    return this.#flightBytes;
+    return this.#inflightBytes;
   }
 
   /** The peer answered an append or voted for this leader. */
-  heard(now: number): void {
-    this.#contact.heard(now);
+  recordContact(now: number): void {
+    this.#contact.recordContact(now);
   }
 
   /** The peer answered the heartbeat of this round. */
   answered(round: number, now: number): void {
-    this.#contact.heardBeat(now);
+    this.#contact.recordHeartbeat(now);
     this.#round = Math.max(this.#round, round);
   }
 
-  told(commit: LogIndex): void {
+  recordCommitSent(commit: LogIndex): void {
     this.#commitSent = Math.max(this.#commitSent, commit);
   }
 
@@ -114,7 +114,7 @@ export class Progress {
   isOpen(limits: CoreLimits): boolean {
     if (this.#reverted || this.#mode === 'snapshot') return false;
     if (this.#mode === 'probe') return this.#waitsSince === undefined;
-    return this.#flights.length < limits.inflightMessagesMax && this.#flightBytes < limits.inflightBytesMax;
+    return this.#inflight.length < limits.inflightMessagesMax && this.#inflightBytes < limits.inflightBytesMax;
   }
 
   /** Whether a reply has been due for `patience` ms, which means that a message was probably lost. */
@@ -128,8 +128,8 @@ export class Progress {
     if (this.#mode !== 'replicate' || entries.length === 0) return;
     const bytes = entries.reduce((sum, entry) => sum + entry.payload.length, 0);
     this.#next += entries.length;
-    this.#flights.push({ last: this.#next - 1, bytes });
-    this.#flightBytes += bytes;
+    this.#inflight.push({ last: this.#next - 1, bytes });
+    this.#inflightBytes += bytes;
   }
 
   /** An empty append was sent from `next`, to learn whether earlier appends arrived. */
@@ -154,8 +154,8 @@ export class Progress {
       this.#waitsSince = undefined;
     }
     this.#next = Math.max(this.#next, this.#match + 1);
-    if (rose && this.#mode === 'replicate') this.#waitsSince = this.#flights.length > 0 ? now : undefined;
-    else if (this.#mode === 'replicate' && this.#flights.length === 0) this.#waitsSince = undefined;
+    if (rose && this.#mode === 'replicate') this.#waitsSince = this.#inflight.length > 0 ? now : undefined;
+    else if (this.#mode === 'replicate' && this.#inflight.length === 0) this.#waitsSince = undefined;
     return rose;
   }
 
@@ -200,7 +200,7 @@ export class Progress {
 
   /** The peer has the whole snapshot. Its acknowledgement is due and may get lost. */
   snapshotDelivered(now: number): void {
-    this.#contact.heard(now);
+    this.#contact.recordContact(now);
     if (this.#mode === 'snapshot') this.#waitsSince = now;
   }
 
@@ -219,20 +219,20 @@ export class Progress {
   }
 
   #clear(): void {
-    this.#flights = [];
-    this.#flightBytes = 0;
+    this.#inflight = [];
+    this.#inflightBytes = 0;
     this.#waitsSince = undefined;
   }
 
   #land(index: LogIndex): void {
     let landed = 0;
-    for (const flight of this.#flights) {
+    for (const flight of this.#inflight) {
       if (flight.last > index) break;
-      this.#flightBytes -= flight.bytes;
+      this.#inflightBytes -= flight.bytes;
       landed += 1;
     }
-    if (landed > 0) this.#flights.splice(0, landed);
-    const isSound = this.#flights.length > 0 || this.#flightBytes === 0;
-    if (!isSound) violation(`${this.#flightBytes} bytes are in flight with nothing`);
+    if (landed > 0) this.#inflight.splice(0, landed);
+    const isSound = this.#inflight.length > 0 || this.#inflightBytes === 0;
+    if (!isSound) violation(`${this.#inflightBytes} bytes are in flight with nothing`);
   }
 }

@@ -11,31 +11,31 @@ const noRound = 0;
 /** Sends appends, heartbeats and snapshot requests for all peers of a leader. */
 export class Replication {
   readonly peers: Peers;
-  readonly #server: RaftState;
+  readonly #state: RaftState;
   /** The number of the last append in this term. 0 is reserved for acknowledgements of snapshots. */
   #request = 0;
   /** The members in `granted` have just voted for this leader, which counts as contact. */
-  constructor(server: RaftState, granted: ReadonlySet<MemberId>) {
-    this.#server = server;
-    this.peers = new Peers(server.self, server.membership.configuration);
+  constructor(state: RaftState, granted: ReadonlySet<MemberId>) {
+    this.#state = state;
+    this.peers = new Peers(state.self, state.membership.configuration);
     this.followConfiguration();
-    for (const progress of this.peers.all) if (granted.has(progress.id)) progress.heard(server.now);
+    for (const progress of this.peers.all) if (granted.has(progress.id)) progress.recordContact(state.now);
   }
 
   /** Applies the configuration that is in force. */
   followConfiguration(): void {
-    const next = this.#server.log.last.index + 1;
+    const next = this.#state.log.last.index + 1;
     const start = { next, since: this.#request, contactAt: Number.NEGATIVE_INFINITY };
-    this.peers.follow(this.#server.membership.configuration, (id) => new Progress(id, start));
+    this.peers.follow(this.#state.membership.configuration, (id) => new Progress(id, start));
   }
 
   /** Returns true if the peer's `match` rose. */
   replied(progress: Progress, reply: AppendReply): boolean {
-    const { log, now } = this.#server;
+    const { log, now } = this.#state;
     if (reply.request === commitNotice) return false;
     // An empty append passes where larger ones do not.
     const isNews = !reply.accepted || reply.match > progress.match || reply.match >= log.last.index;
-    if (isNews) progress.heard(now);
+    if (isNews) progress.recordContact(now);
     else progress.answered(0, now);
     if (reply.request > this.#request) return false;
     if (!reply.accepted) {
@@ -50,7 +50,7 @@ export class Replication {
 
   /** A connection to the peer broke, so unacknowledged appends are probably lost. */
   broken(progress: Progress): void {
-    const { now, options } = this.#server;
+    const { now, options } = this.#state;
     progress.disconnected(now, options.electionTimeout);
     progress.broken(this.#request);
   }
@@ -65,7 +65,7 @@ export class Replication {
 
   /** Whether all peers have the whole log, know that it is committed and have answered this round: nothing is under way. */
   isIdle(newest: number): boolean {
-    const { log, commit } = this.#server;
+    const { log, commit } = this.#state;
     const end = log.last.index;
     if (commit < end) return false;
     return this.peers.all.every(
@@ -80,7 +80,7 @@ export class Replication {
 
   /** Sends a probe to each peer whose reply is overdue. Called once per heartbeat interval. */
   retry(): void {
-    const { log, now, options } = this.#server;
+    const { log, now, options } = this.#state;
     for (const progress of this.peers.all) {
       if (progress.mode === 'snapshot') {
         // Either the acknowledgement was lost or the peer is slow. A probe at the start of the log shows which.
@@ -96,7 +96,7 @@ export class Replication {
   }
 
   #stream(progress: Progress): void {
-    const { log, options, now } = this.#server;
+    const { log, options, now } = this.#state;
     const { limits } = options;
     const batchLimits = { entriesMax: limits.appendEntriesMax, bytesMax: limits.appendBytesMax };
     while (progress.isOpen(limits)) {
@@ -117,11 +117,11 @@ export class Replication {
    */
   #ask(progress: Progress): void {
     this.#append(progress, []);
-    progress.asked(this.#server.now);
+    progress.asked(this.#state.now);
   }
 
   #offerSnapshot(progress: Progress): void {
-    const { log, now, options, outbox } = this.#server;
+    const { log, now, options, outbox } = this.#state;
     // A snapshot for an unreachable peer would only occupy its single transfer.
     if (!progress.wantsSnapshot(now) || now - progress.heardAt >= options.electionTimeout) return;
     progress.snapshotAsked(log.base.index);
@@ -134,11 +134,11 @@ export class Replication {
   }
 
   #post(progress: Progress, entries: readonly Entry[], request: number): void {
-    const { log, self, term, commit } = this.#server;
+    const { log, self, term, commit } = this.#state;
     const prevIndex = progress.next - 1;
     const prevTerm =
       log.termAt(prevIndex) ?? violation(`an append after ${prevIndex}, the log begins at ${log.base.index}`);
-    this.#server.post({
+    this.#state.post({
       kind: 'append',
       from: self,
       to: progress.id,
@@ -150,7 +150,7 @@ export class Replication {
       commit,
     });
     // Only in `replicate` mode is the peer expected to accept the whole append, and so to learn this commit index.
-    if (progress.mode === 'replicate') progress.told(Math.min(commit, prevIndex + entries.length));
+    if (progress.mode === 'replicate') progress.recordCommitSent(Math.min(commit, prevIndex + entries.length));
   }
 
   /**
@@ -159,7 +159,7 @@ export class Replication {
    * compare the logs, so it does not have to wait for that.
    */
   #announce(progress: Progress): void {
-    const { log, commit } = this.#server;
+    const { log, commit } = this.#state;
     if (progress.reverted) return;
     if (progress.mode === 'replicate' && progress.next > log.base.index) {
       if (Math.min(progress.next - 1, commit) > progress.commitSent) this.#post(progress, [], commitNotice);
@@ -169,9 +169,9 @@ export class Replication {
   }
 
   #heartbeat(progress: Progress, round: number): void {
-    const { self, term } = this.#server;
-    const commit = Math.min(progress.countedMatch, this.#server.commit);
-    this.#server.post({ kind: 'heartbeat', from: self, to: progress.id, term, commit, round });
-    progress.told(commit);
+    const { self, term } = this.#state;
+    const commit = Math.min(progress.countedMatch, this.#state.commit);
+    this.#state.post({ kind: 'heartbeat', from: self, to: progress.id, term, commit, round });
+    progress.recordCommitSent(commit);
   }
 }

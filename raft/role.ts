@@ -62,13 +62,13 @@ export interface RoleState {
 }
 
 export function refuseProposal(
-  server: RaftState,
+  state: RaftState,
   id: number,
   why: { reason: Refusal; leader: MemberId | undefined },
 ): void {
-  server.outbox.answerProposal({ id, kind: 'refused', reason: why.reason, leader: why.leader });
+  state.outbox.answerProposal({ id, kind: 'refused', reason: why.reason, leader: why.leader });
 }
 
-export function refuseRead(server: RaftState, id: number, leader: MemberId | undefined): void {
-  server.outbox.answerRead({ id, kind: 'refused', leader });
+export function refuseRead(state: RaftState, id: number, leader: MemberId | undefined): void {
+  state.outbox.answerRead({ id, kind: 'refused', leader });
 }

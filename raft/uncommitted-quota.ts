@@ -5,14 +5,14 @@ import type { LogIndex } from './types.ts';
 
 /** Limits the uncommitted entries of a leader. Only the payloads of `commands` entries count. */
 export class UncommittedQuota {
-  readonly #server: RaftState;
+  readonly #state: RaftState;
   /** 0 whenever everything is committed. */
   #bytes = 0;
   #proposals = 0;
 
-  constructor(server: RaftState) {
-    this.#server = server;
-    this.#count(server.log.last.index, 1);
+  constructor(state: RaftState) {
+    this.#state = state;
+    this.#count(state.log.last.index, 1);
   }
 
   /**
@@ -20,7 +20,7 @@ export class UncommittedQuota {
    * uncommitted.
    */
   refusal(bytes: number): Refusal | undefined {
-    const { uncommittedBytesMax, uncommittedEntriesMax } = this.#server.options.limits;
+    const { uncommittedBytesMax, uncommittedEntriesMax } = this.#state.options.limits;
     if (this.#proposals === 0) return undefined;
     const isFull = this.#bytes + bytes > uncommittedBytesMax || this.#proposals >= uncommittedEntriesMax;
     return isFull ? 'overloaded' : undefined;
@@ -36,12 +36,12 @@ export class UncommittedQuota {
   committed(index: LogIndex): void {
     this.#count(index, -1);
     const isEmpty = this.#bytes === 0 && this.#proposals === 0;
-    const isSound = index < this.#server.log.last.index ? this.#bytes >= 0 && this.#proposals >= 0 : isEmpty;
+    const isSound = index < this.#state.log.last.index ? this.#bytes >= 0 && this.#proposals >= 0 : isEmpty;
     if (!isSound) violation(`${this.#proposals} proposals of ${this.#bytes} bytes count as uncommitted after ${index}`);
   }
 
   #count(to: LogIndex, sign: 1 | -1): void {
-    const { commit, log } = this.#server;
+    const { commit, log } = this.#state;
     for (let index = commit + 1; index <= to; index++) {
       const entry = log.at(index);
       if (entry?.kind !== 'commands') continue;

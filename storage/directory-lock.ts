@@ -54,7 +54,7 @@ export async function lockDirectory(layout: Layout): Promise<DirectoryLock> {
   let claim: Descriptor | undefined;
   try {
     claim = await claimInProcess(layout);
-    await refuseBesideOwner(layout, claim);
+    await refuseIfInUse(layout, claim);
     const held = { database: await openLock(layout.lock), claim };
     await recordOwner(held);
     return { close: () => release(held).finally(() => opened.delete(key)) };
@@ -106,7 +106,7 @@ async function claimInProcess(layout: Layout): Promise<Descriptor> {
  * next process usually has the same one, and another container has its own numbers. If nothing is proven, the file lock
  * decides.
  */
-async function refuseBesideOwner(layout: Layout, claim: Descriptor): Promise<void> {
+async function refuseIfInUse(layout: Layout, claim: Descriptor): Promise<void> {
   const { bytesRead, buffer } = await readFrom(claim, Buffer.alloc(ownerBytesMax), 0, ownerBytesMax, 0);
   const [, text] = /^(\d+)\n$/.exec(buffer.toString('latin1', 0, bytesRead)) ?? [];
   const owner = Number(text);

@@ -153,7 +153,7 @@ export class LevelStore implements Store {
     const member = this.#living();
     this.#receiver?.abort();
     const options = { ...this.#recovery.database, create: true };
-    const place = tablePlace(this.#layout, member.nextTable, { owner: member.parts.owner, options });
+    const place = tablePlace(this.#layout, member.nextTable, { tag: member.parts.tag, options });
     member.nextTable += 1;
     this.#receiver = new LevelSnapshotReceiver(head, place);
     return this.#receiver;
@@ -238,11 +238,11 @@ export class LevelStore implements Store {
 
   async #migrateNewLog(member: OpenedMember, identity: Identity): Promise<void> {
     await this.#underway.get('write');
-    const { log, owner } = member.parts;
+    const { log, tag } = member.parts;
     if (this.#failure !== undefined || !(log instanceof LogDatabase) || log.bounds.last.index > newLogEntriesMax)
       return;
     const entries = await log.readEntries(this.#recovery.chainOf, this.#recovery.progress);
-    const named = await migrateLog(this.#layout, { identity, log, owner, entries }, this.#recovery);
+    const named = await migrateLog(this.#layout, { identity, log, tag, entries }, this.#recovery);
     this.#identity = named.identity;
     member.parts = { ...member.parts, log: named.log };
   }

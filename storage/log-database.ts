@@ -12,8 +12,8 @@ import {
   encodeEntry,
   encodeHardState,
   type StoredBounds,
-  seal,
-  unseal,
+  unwrapRecord,
+  wrapRecord,
 } from './record.ts';
 import { type StoredLog, verifyEntries, type WriteContext } from './stored-log.ts';
 import { toStorageError } from './translated.ts';
@@ -25,25 +25,25 @@ import { toStorageError } from './translated.ts';
 const sweepMin = 64;
 const sweepPerEntry = 4;
 
-/** The path and owner of a log. */
+/** The path and tag of a log. */
 export interface LogPlace {
   readonly path: string;
-  readonly owner: DirectoryTag;
+  readonly tag: DirectoryTag;
   readonly options: DatabaseOptions;
 }
 
 /** The `log` database: hard state, entries and the bounds of the log. */
 export class LogDatabase implements StoredLog {
   readonly #database: Database;
-  readonly #owner: DirectoryTag;
+  readonly #tag: DirectoryTag;
   #bounds: StoredBounds;
   #hardState: HardState;
   /** Entries below this index are deleted. Entries between it and the base may still be stored and are ignored. */
   #sweptTo: LogIndex;
 
-  private constructor(database: Database, owner: DirectoryTag, found: { bounds: StoredBounds; hardState: HardState }) {
+  private constructor(database: Database, tag: DirectoryTag, found: { bounds: StoredBounds; hardState: HardState }) {
     this.#database = database;
-    this.#owner = owner;
+    this.#tag = tag;
     this.#bounds = found.bounds;
     this.#hardState = found.hardState;
     this.#sweptTo = found.bounds.base.index + 1;
@@ -51,19 +51,19 @@ export class LogDatabase implements StoredLog {
 
   /** Creates an empty log at term 0. It is durable when the promise resolves. */
   static async create(place: LogPlace, table: number): Promise<LogDatabase> {
-    const { owner } = place;
+    const { tag } = place;
     const found = { bounds: { ...emptyLog, table }, hardState: { term: 0, votedFor: undefined } };
     const database = await openDatabase(place.path, place.options);
     try {
       const batch = database.batch();
-      batch.put(hardStateKey, seal(hardStateKey, owner, encodeHardState(found.hardState)));
-      batch.put(boundsKey, seal(boundsKey, owner, encodeBounds(found.bounds)));
+      batch.put(hardStateKey, wrapRecord(hardStateKey, tag, encodeHardState(found.hardState)));
+      batch.put(boundsKey, wrapRecord(boundsKey, tag, encodeBounds(found.bounds)));
       await batch.write({ sync: true });
     } catch (error) {
       await database.close();
       throw toStorageError(error, place.path);
     }
-    return new LogDatabase(database, owner, found);
+    return new LogDatabase(database, tag, found);
   }
 
   /**
@@ -71,12 +71,12 @@ export class LogDatabase implements StoredLog {
    * damaged.
    */
   static async open(place: LogPlace): Promise<LogDatabase> {
-    const { owner } = place;
+    const { tag } = place;
     const database = await openDatabase(place.path, { ...place.options, create: false });
     try {
-      const hardState = decodeHardState(unseal(hardStateKey, owner, await must(database, hardStateKey)));
-      const bounds = decodeBounds(unseal(boundsKey, owner, await must(database, boundsKey)));
-      return new LogDatabase(database, owner, { bounds, hardState });
+      const hardState = decodeHardState(unwrapRecord(hardStateKey, tag, await must(database, hardStateKey)));
+      const bounds = decodeBounds(unwrapRecord(boundsKey, tag, await must(database, boundsKey)));
+      return new LogDatabase(database, tag, { bounds, hardState });
     } catch (error) {
       await database.close();
       throw toStorageError(error, place.path);
@@ -100,7 +100,7 @@ export class LogDatabase implements StoredLog {
       for (const [key, value] of batch) {
         const index = entryIndexOf(key);
         if (index === undefined) throw corrupt(`the log has the unknown record ${nameOf(key)}`);
-        entries.push(decodeEntry(this.#owner, index, value));
+        entries.push(decodeEntry(this.#tag, index, value));
       }
     }
     verifyEntries(this, entries, chainOf);
@@ -119,13 +119,13 @@ export class LogDatabase implements StoredLog {
     for (let index = Math.max(plan.staleFrom, plan.lastIndex + 1); index <= before.last.index; index += 1) {
       batch.del(entryKey(index));
     }
-    for (const entry of write.entries) batch.put(entryKey(entry.index), encodeEntry(this.#owner, entry));
+    for (const entry of write.entries) batch.put(entryKey(entry.index), encodeEntry(this.#tag, entry));
     const hardState = write.hardState ?? this.#hardState;
     if (write.hardState !== undefined) {
-      batch.put(hardStateKey, seal(hardStateKey, this.#owner, encodeHardState(hardState)));
+      batch.put(hardStateKey, wrapRecord(hardStateKey, this.#tag, encodeHardState(hardState)));
     }
     const bounds: StoredBounds = { base: plan.base, last, table: context.table };
-    batch.put(boundsKey, seal(boundsKey, this.#owner, encodeBounds(bounds)));
+    batch.put(boundsKey, wrapRecord(boundsKey, this.#tag, encodeBounds(bounds)));
     await batch.write({ sync: true });
     this.#bounds = bounds;
     this.#hardState = hardState;
@@ -157,7 +157,7 @@ export class LogDatabase implements StoredLog {
     const { base, last } = this.#bounds;
     if (index === base.index) return base;
     if (index === last.index) return last;
-    return decodeEntry(this.#owner, index, await must(this.#database, entryKey(index)));
+    return decodeEntry(this.#tag, index, await must(this.#database, entryKey(index)));
   }
 }
 

@@ -42,10 +42,10 @@ export const isMigrationDue = ({ level = 1, log }: Identity): boolean => level >
  */
 export async function migrateLog(
   layout: Layout,
-  from: NamedLog & { readonly owner: DirectoryTag; readonly entries: readonly Entry[] },
+  from: NamedLog & { readonly tag: DirectoryTag; readonly entries: readonly Entry[] },
   options: MigrationOptions,
 ): Promise<NamedLog> {
-  const { owner, entries } = from;
+  const { tag, entries } = from;
   const { bounds, hardState } = from.log;
   // With room for the unused ends of segments, and for the spare one.
   const needed = 2 * entries.reduce((sum, entry) => sum + entryBytes(entry), usualSegmentBytes) + options.reserveBytes;
@@ -62,7 +62,7 @@ export async function migrateLog(
   const before = await readText(layout.identity);
   let log: SegmentLog | undefined;
   try {
-    log = await SegmentLog.create({ path: layout.segments, owner }, { bounds, hardState, entries }, options.progress);
+    log = await SegmentLog.create({ path: layout.segments, tag }, { bounds, hardState, entries }, options.progress);
     await syncDirectory(layout.root);
     await writeIdentity(layout, identity);
     await from.log.close();

@@ -41,7 +41,7 @@ export async function openDataDirectory(layout: Layout, options: StartOptions): 
   const lock = options.lock ?? (await lockDirectory(layout));
   try {
     const identity = await raiseRun(layout, options);
-    return await judged(layout, { identity, lock, recovery: options.recovery, rows: options.rows });
+    return await recoverOrQuarantine(layout, { identity, lock, recovery: options.recovery, rows: options.rows });
   } catch (error) {
     await lock.close();
     throw toStorageError(error, layout.root);
@@ -64,7 +64,7 @@ async function removeHalfWritten(layout: Layout): Promise<void> {
   }
 }
 
-async function judged(
+async function recoverOrQuarantine(
   layout: Layout,
   given: Pick<StartOptions, 'recovery' | 'rows'> & {
     readonly identity: Identity;

@@ -20,52 +20,52 @@ export type DirectoryTag = number;
 export const directoryTagOf = (clusterId: string, incarnation: string): DirectoryTag =>
   crc32(`${clusterId}/${incarnation}`);
 
-const sealBytes = 9;
+const envelopeBytes = 9;
 
-/** Adds a header to `body`: version, owner, and a CRC-32 that also covers the key. */
-export function seal(key: Uint8Array, owner: DirectoryTag, body: Uint8Array): Buffer {
-  const record = Buffer.allocUnsafe(sealBytes + body.length);
+/** Adds a header to `body`: version, tag, and a CRC-32 that also covers the key. */
+export function wrapRecord(key: Uint8Array, tag: DirectoryTag, body: Uint8Array): Buffer {
+  const record = Buffer.allocUnsafe(envelopeBytes + body.length);
   record[0] = recordVersion;
-  record.writeUInt32BE(owner, 1);
-  record.writeUInt32BE(sealOf(key, owner, body), 5);
-  record.set(body, sealBytes);
+  record.writeUInt32BE(tag, 1);
+  record.writeUInt32BE(checksumOf(key, tag, body), 5);
+  record.set(body, envelopeBytes);
   return record;
 }
 
-/** The checksum of a sealed record. It also covers the owner, so that a record of another node fails. */
-const sealOf = (key: Uint8Array, owner: DirectoryTag, body: Uint8Array): number => crc32(body, crc32(key, owner));
+/** The checksum of a wrapped record. It also covers the tag, so that a record of another node fails. */
+const checksumOf = (key: Uint8Array, tag: DirectoryTag, body: Uint8Array): number => crc32(body, crc32(key, tag));
 
 /**
- * Returns the body of a sealed record, as a view. Throws `CORRUPT_STORAGE` unless it was sealed under `key` by the same
- * owner.
+ * Returns the body of a wrapped record, as a view. Throws `CORRUPT_STORAGE` unless it was wrapped under `key` with the
+ * same tag.
  */
-export function unseal(key: Buffer, owner: DirectoryTag, record: Buffer): Buffer {
-  if (record.length < sealBytes) throw corrupt(`the record ${nameOf(key)} is cut short`);
+export function unwrapRecord(key: Buffer, tag: DirectoryTag, record: Buffer): Buffer {
+  if (record.length < envelopeBytes) throw corrupt(`the record ${nameOf(key)} is cut short`);
   if (record[0] !== recordVersion) throw corrupt(`the record ${nameOf(key)} has an impossible format`);
-  const body = record.subarray(sealBytes);
-  if (record.readUInt32BE(1) !== owner || record.readUInt32BE(5) !== sealOf(key, owner, body)) {
+  const body = record.subarray(envelopeBytes);
+  if (record.readUInt32BE(1) !== tag || record.readUInt32BE(5) !== checksumOf(key, tag, body)) {
     throw corrupt(`the record ${nameOf(key)} fails its checksum, or is another node's`);
   }
   return body;
 }
 
-/** The checksum in the header of a sealed record. */
-export const sealedCrc = (record: Buffer): number => record.readUInt32BE(5);
+/** The checksum in the header of a wrapped record. */
+export const envelopeCrc = (record: Buffer): number => record.readUInt32BE(5);
 
-/** Header: version, kind, two unused bytes, owner, term, index, payload length, chain, CRC-32. */
+/** Header: version, kind, two unused bytes, tag, term, index, payload length, chain, CRC-32. */
 const entryHeadBytes = 36;
 const crcAt = 32;
 /** By their stored numbers. */
 export const entryKinds: readonly EntryKind[] = ['noop', 'configuration', 'commands'];
 
 /** Encodes a log entry. The payload is copied only once. */
-export function encodeEntry(owner: DirectoryTag, entry: Entry): Buffer {
+export function encodeEntry(tag: DirectoryTag, entry: Entry): Buffer {
   const { payload } = entry;
   const record = Buffer.allocUnsafe(entryHeadBytes + payload.length);
   record[0] = recordVersion;
   record[1] = kindNumber[entry.kind];
   record.writeUInt16BE(0, 2);
-  record.writeUInt32BE(owner, 4);
+  record.writeUInt32BE(tag, 4);
   writeIndex(record, entry.term, 8);
   writeIndex(record, entry.index, 16);
   record.writeUInt32BE(payload.length, 24);
@@ -76,9 +76,9 @@ export function encodeEntry(owner: DirectoryTag, entry: Entry): Buffer {
 }
 
 /**
- * Decodes the entry stored at `index`. Throws `CORRUPT_STORAGE` if it is damaged or belongs to another index or owner.
+ * Decodes the entry stored at `index`. Throws `CORRUPT_STORAGE` if it is damaged or belongs to another index or tag.
  */
-export function decodeEntry(owner: DirectoryTag, index: LogIndex, record: Buffer): Entry {
+export function decodeEntry(tag: DirectoryTag, index: LogIndex, record: Buffer): Entry {
   const what = `log entry ${index}`;
   if (record.length < entryHeadBytes) throw corrupt(`${what} is cut short`);
   const payload = new Uint8Array(record.buffer, record.byteOffset + entryHeadBytes, record.length - entryHeadBytes);
@@ -88,7 +88,7 @@ export function decodeEntry(owner: DirectoryTag, index: LogIndex, record: Buffer
   if (record[0] !== recordVersion) throw corrupt(`${what} has an impossible format`);
   const kind = entryKinds[record[1] ?? entryKinds.length];
   if (kind === undefined) throw corrupt(`${what} has an unknown kind`);
-  if (record.readUInt32BE(4) !== owner) throw corrupt(`${what} belongs to another node or another life of this one`);
+  if (record.readUInt32BE(4) !== tag) throw corrupt(`${what} belongs to another node or another life of this one`);
   if (readIndex(record, 16) !== index) throw corrupt(`${what} says that it is entry ${readIndex(record, 16)}`);
   if (record.readUInt32BE(24) !== payload.length) throw corrupt(`${what} has another length than it says`);
   return { index, term: readIndex(record, 8), kind, payload, chain: record.readUInt32BE(28) };

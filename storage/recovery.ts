@@ -19,7 +19,7 @@ import { WatermarkFile, type WatermarkRecord } from './watermark-file.ts';
 
 /** The open files of a member's store. */
 export interface OpenedFiles {
-  readonly owner: DirectoryTag;
+  readonly tag: DirectoryTag;
   readonly log: StoredLog;
   readonly table: TableDatabase;
   readonly watermark: WatermarkFile;
@@ -45,16 +45,16 @@ export async function recover(
   identity: Identity & { readonly clusterId: string },
   options: RecoveryOptions & { readonly rows: RowConsumer },
 ): Promise<{ readonly identity: Identity; readonly parts: OpenedFiles; readonly restored: Restored }> {
-  const owner = directoryTagOf(identity.clusterId, identity.incarnation);
+  const tag = directoryTagOf(identity.clusterId, identity.incarnation);
   const opened: { close(): Promise<void> }[] = [];
   try {
-    const { file, mark } = await WatermarkFile.open(layout, owner);
+    const { file, mark } = await WatermarkFile.open(layout, tag);
     opened.push(file);
     const database = { ...options.database, create: false };
     const found =
       identity.log === 'segments'
-        ? await SegmentLog.read({ path: layout.segments, owner }, options.chainOf, options.progress)
-        : await readLogDatabase(layout, owner, options);
+        ? await SegmentLog.read({ path: layout.segments, tag }, options.chainOf, options.progress)
+        : await readLogDatabase(layout, tag, options);
     opened.push(found);
     const { bounds, hardState, entries } = found;
     compareWithMark(mark, found, entries);
@@ -64,7 +64,7 @@ export async function recover(
       options.progress();
       options.rows(rows);
     };
-    const table = await TableDatabase.open(tablePlace(layout, number, { owner, options: database }), take);
+    const table = await TableDatabase.open(tablePlace(layout, number, { tag, options: database }), take);
     opened.push(table);
     compareWithTable(table.head.position, bounds, entries);
     // The write that names this table may not be durable before this, so the former table is still needed.
@@ -74,19 +74,19 @@ export async function recover(
     // All checks passed without the torn write. So it was never acknowledged, and the copies are not needed.
     await removeCopies(tornTable);
     if (identity.log === 'segments') await removeOtherLog(layout, identity);
-    const accepted = { identity, owner, entries, log };
+    const accepted = { identity, tag, entries, log };
     const named = isMigrationDue(identity) ? await migrateLog(layout, accepted, options) : accepted;
     const restored = { hardState, checkpoint: table.head, base: bounds.base, entries };
-    return { identity: named.identity, parts: { owner, log: named.log, table, watermark: file, mark }, restored };
+    return { identity: named.identity, parts: { tag, log: named.log, table, watermark: file, mark }, restored };
   } catch (error) {
     for (const part of opened.reverse()) await part.close();
     throw toStorageError(error, layout.root);
   }
 }
 
-async function readLogDatabase(layout: Layout, owner: DirectoryTag, options: RecoveryOptions): Promise<FoundLog> {
+async function readLogDatabase(layout: Layout, tag: DirectoryTag, options: RecoveryOptions): Promise<FoundLog> {
   const copies = await preflightDatabase(layout, layout.log, options.progress);
-  const log = await LogDatabase.open({ path: layout.log, owner, options: { ...options.database, create: false } });
+  const log = await LogDatabase.open({ path: layout.log, tag, options: { ...options.database, create: false } });
   try {
     const entries = await log.readEntries(options.chainOf, options.progress);
     const accept = (): Promise<StoredLog> => removeCopies(copies).then(() => log);
@@ -104,7 +104,7 @@ async function removeCopies(copies: readonly string[]): Promise<void> {
 export const tablePlace = (
   layout: Layout,
   number: number,
-  context: { readonly owner: DirectoryTag; readonly options: DatabaseOptions },
+  context: { readonly tag: DirectoryTag; readonly options: DatabaseOptions },
 ): TablePlace => ({ path: layout.table(number), number, ...context });
 
 /**
@@ -191,23 +191,23 @@ export async function initializeMember(
 ): Promise<{ readonly identity: Identity; readonly parts: OpenedFiles; readonly restored: Restored }> {
   const { genesis, options } = context;
   const identity = { ...blank, clusterId: genesis.clusterId };
-  const owner = directoryTagOf(genesis.clusterId, blank.incarnation);
+  const tag = directoryTagOf(genesis.clusterId, blank.incarnation);
   const database = { ...options.database, create: true };
   const checkpoint = { position: emptyLog.base, configuration: { index: 0, configuration: genesis.configuration } };
   const hardState = { term: 0, votedFor: undefined };
   const mark: WatermarkRecord = { hardState, index: 0, chain: emptyLog.base.chain };
   const opened: { close(): Promise<void> }[] = [];
   try {
-    const table = await TableDatabase.create(tablePlace(layout, firstTable, { owner, options: database }), checkpoint);
+    const table = await TableDatabase.create(tablePlace(layout, firstTable, { tag, options: database }), checkpoint);
     opened.push(table);
-    const log = await LogDatabase.create({ path: layout.log, owner, options: database }, firstTable);
+    const log = await LogDatabase.create({ path: layout.log, tag, options: database }, firstTable);
     opened.push(log);
-    const watermark = await WatermarkFile.create(layout, owner, mark);
+    const watermark = await WatermarkFile.create(layout, tag, mark);
     opened.push(watermark);
     for (const path of [table.place.path, layout.log, layout.root]) await syncDirectory(path);
     await writeIdentity(layout, identity);
     const restored = { hardState, checkpoint, base: emptyLog.base, entries: [] };
-    return { identity, parts: { owner, log, table, watermark, mark }, restored };
+    return { identity, parts: { tag, log, table, watermark, mark }, restored };
   } catch (error) {
     for (const part of opened.reverse()) await part.close();
     throw toStorageError(error, layout.root);

@@ -8,10 +8,10 @@ import type { DirectoryTag } from './record.ts';
 import { SyncedFile } from './synced-file.ts';
 import { createZeroFilled, type FileShape } from './zero-fill.ts';
 
-/** The directory and owner of a log in segments. */
+/** The directory and tag of a log in segments. */
 export interface SegmentPlace {
   readonly path: string;
-  readonly owner: DirectoryTag;
+  readonly tag: DirectoryTag;
 }
 
 /** Where the next frame of a segment goes. */
@@ -37,7 +37,7 @@ const markerBytes = 4;
 const marker = (value: number): Content => ({ length: markerBytes, write: (into) => void into.writeUInt32BE(value) });
 
 const nameOf = (number: number): string => `${String(number).padStart(8, '0')}.seg`;
-const seedOf = ({ owner }: SegmentPlace, number: number): number => crc32(nameOf(number), owner);
+const seedOf = ({ tag }: SegmentPlace, number: number): number => crc32(nameOf(number), tag);
 
 export const segmentPath = ({ path }: SegmentPlace, number: number): string => join(path, nameOf(number));
 

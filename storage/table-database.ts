@@ -4,7 +4,7 @@ import { type Database, type DatabaseOptions, openDatabase, scanTextKeys } from 
 import { corrupt } from './errors.ts';
 import { decodeTableHead, encodeTableHead, type TableHead } from './head-record.ts';
 import { headKey, rowKey, rowsBegin, rowsEnd } from './keys.ts';
-import { type DirectoryTag, seal, sealedCrc, unseal } from './record.ts';
+import { type DirectoryTag, envelopeCrc, unwrapRecord, wrapRecord } from './record.ts';
 import { readRowsInThread } from './row-thread/read-rows.ts';
 import type { Checkpoint, Row, RowChange, RowConsumer } from './store.ts';
 import { toStorageError } from './translated.ts';
@@ -16,16 +16,16 @@ const stepRows = 1_000;
 /** From this number of rows on, a second thread saves more time than its start takes. */
 const manyRows = 100_000;
 
-/** The path, number and owner of a table. */
+/** The path, number and tag of a table. */
 export interface TablePlace {
   readonly path: string;
   /** The number in the name of the directory. */
   readonly number: number;
-  readonly owner: DirectoryTag;
+  readonly tag: DirectoryTag;
   readonly options: DatabaseOptions;
 }
 
-type SealedChange = readonly [key: Buffer, record: Buffer | undefined];
+type WrappedChange = readonly [key: Buffer, record: Buffer | undefined];
 
 /** All rows as of one checkpoint, in batches. */
 export interface TableSnapshot {
@@ -74,7 +74,7 @@ export class TableDatabase {
     const options = { ...place.options, create: false };
     let database = await openDatabase(place.path, options);
     try {
-      const head = await readHead(database, place.owner);
+      const head = await readHead(database, place.tag);
       let tally: RowTally | undefined;
       if (head.rowCount >= threadRowsMin) {
         // Only one thread can have the database open. The lock of the data directory keeps others out meanwhile.
@@ -83,7 +83,7 @@ export class TableDatabase {
         database = await openDatabase(place.path, options);
       }
       const table = new TableDatabase(place, database, head);
-      table.#verify(tally ?? (await readVerifiedRows(database, place.owner, take)));
+      table.#verify(tally ?? (await readVerifiedRows(database, place.tag, take)));
       return table;
     } catch (error) {
       await database.close();
@@ -103,7 +103,7 @@ export class TableDatabase {
   async checkpoint({ head, rows }: Checkpoint): Promise<void> {
     this.#users += 1;
     try {
-      const changes = await this.#sealed(rows);
+      const changes = await this.#wrapped(rows);
       const next = { head, ...(await this.#tallyAfter(changes)) };
       const batch = this.#database.batch();
       for (const [place, [key, record]] of changes.entries()) {
@@ -111,7 +111,7 @@ export class TableDatabase {
         else batch.put(key, record);
         if (place % stepRows === stepRows - 1) await yieldToEventLoop();
       }
-      batch.put(headKey, seal(headKey, this.place.owner, encodeTableHead(next)));
+      batch.put(headKey, wrapRecord(headKey, this.place.tag, encodeTableHead(next)));
       await batch.write({ sync: true });
       this.#head = next;
     } finally {
@@ -126,7 +126,7 @@ export class TableDatabase {
     // another one completes at this moment.
     const record = this.#database.getSync(headKey, { snapshot });
     if (record === undefined) throw corrupt(`${this.place.path} has no head`);
-    const { head } = decodeTableHead(unseal(headKey, this.place.owner, record));
+    const { head } = decodeTableHead(unwrapRecord(headKey, this.place.tag, record));
     this.#users += 1;
     const rows = this.#rows(snapshot);
     let isClosed = false;
@@ -156,7 +156,7 @@ export class TableDatabase {
     for await (const batch of scanTextKeys(this.#database, { gte: rowsBegin, lt: rowsEnd, snapshot })) {
       yield batch.map(([key, record]) => ({
         key: key.subarray(1),
-        value: unseal(key, this.place.owner, record),
+        value: unwrapRecord(key, this.place.tag, record),
       }));
     }
   }
@@ -167,27 +167,27 @@ export class TableDatabase {
     }
   }
 
-  /** The keys and sealed records of the changes. If a row occurs twice, the later change counts. */
-  async #sealed(rows: readonly RowChange[]): Promise<readonly SealedChange[]> {
-    const changes = new Map<string, SealedChange>();
+  /** The keys and wrapped records of the changes. If a row occurs twice, the later change counts. */
+  async #wrapped(rows: readonly RowChange[]): Promise<readonly WrappedChange[]> {
+    const changes = new Map<string, WrappedChange>();
     for (const [place, { key, value }] of rows.entries()) {
       const tagged = rowKey(key);
-      changes.set(tagged.toString('latin1'), [tagged, value && seal(tagged, this.place.owner, value)]);
+      changes.set(tagged.toString('latin1'), [tagged, value && wrapRecord(tagged, this.place.tag, value)]);
       if (place % stepRows === stepRows - 1) await yieldToEventLoop();
     }
     return [...changes.values()];
   }
 
   /** The number and checksum sum of the rows after `changes`, computed from the rows that they replace. */
-  async #tallyAfter(changes: readonly SealedChange[]): Promise<RowTally> {
+  async #tallyAfter(changes: readonly WrappedChange[]): Promise<RowTally> {
     let { rowCount, rowSum } = this.#head;
     for (let at = 0; at < changes.length; at += stepRows) {
       const part = changes.slice(at, at + stepRows);
       const former = rowCount === 0 ? [] : await this.#database.getMany(part.map(([key]) => key));
       for (const [place, [, record]] of part.entries()) {
         const old = former[place];
-        if (old !== undefined) rowSum = plus(rowSum, 2 ** 32 - sealedCrc(old));
-        if (record !== undefined) rowSum = plus(rowSum, sealedCrc(record));
+        if (old !== undefined) rowSum = plus(rowSum, 2 ** 32 - envelopeCrc(old));
+        if (record !== undefined) rowSum = plus(rowSum, envelopeCrc(record));
         rowCount += (record === undefined ? 0 : 1) - (old === undefined ? 0 : 1);
       }
     }
@@ -200,8 +200,8 @@ export class TableDatabase {
   }
 }
 
-async function readHead(database: Database, owner: DirectoryTag): Promise<TableHead> {
+async function readHead(database: Database, tag: DirectoryTag): Promise<TableHead> {
   const record = await database.get(headKey);
   if (record === undefined) throw corrupt(`${database.location} has no head`);
-  return decodeTableHead(unseal(headKey, owner, record));
+  return decodeTableHead(unwrapRecord(headKey, tag, record));
 }

@@ -1,6 +1,6 @@
 import { type Database, scanTextKeys } from './database.ts';
 import { rowsBegin, rowsEnd } from './keys.ts';
-import { type DirectoryTag, sealedCrc, unseal } from './record.ts';
+import { type DirectoryTag, envelopeCrc, unwrapRecord } from './record.ts';
 import type { Row, RowConsumer } from './store.ts';
 
 /** The number of rows and the sum of their checksums. The header of a table has the same. */
@@ -12,13 +12,13 @@ export interface RowTally {
 export const plus = (sum: number, crc: number): number => (sum + crc) % 2 ** 32;
 
 /** Passes all rows of a table to `take`. Throws `CORRUPT_STORAGE` at the first one that fails its checksum. */
-export async function readVerifiedRows(database: Database, owner: DirectoryTag, take: RowConsumer): Promise<RowTally> {
+export async function readVerifiedRows(database: Database, tag: DirectoryTag, take: RowConsumer): Promise<RowTally> {
   let rowCount = 0;
   let rowSum = 0;
   for await (const batch of scanTextKeys(database, { gte: rowsBegin, lt: rowsEnd })) {
     const rows = batch.map(([key, record]): Row => {
-      const value = unseal(key, owner, record);
-      rowSum = plus(rowSum, sealedCrc(record));
+      const value = unwrapRecord(key, tag, record);
+      rowSum = plus(rowSum, envelopeCrc(record));
       return { key: key.subarray(1), value };
     });
     rowCount += rows.length;

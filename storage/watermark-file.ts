@@ -18,14 +18,14 @@ export interface WatermarkRecord {
 
 interface Slot {
   readonly sequence: number;
-  readonly owner: DirectoryTag;
+  readonly tag: DirectoryTag;
   readonly mark: WatermarkRecord;
 }
 
 /** Small enough for a single disk sector, so a write that fails cannot damage data that is already relied on. */
 const slotBytes = 1_024;
 /**
- * Header: version, unused byte, length of the vote, owner, sequence, term, index, whether there is a chain value, chain
+ * Header: version, unused byte, length of the vote, tag, sequence, term, index, whether there is a chain value, chain
  * value, CRC-32.
  */
 const headBytes = 41;
@@ -38,18 +38,18 @@ const noVote = 0xffff;
  */
 export class WatermarkFile {
   readonly #handles: readonly [FileHandle, FileHandle];
-  readonly #owner: DirectoryTag;
+  readonly #tag: DirectoryTag;
   #sequence: number;
 
-  private constructor(handles: readonly [FileHandle, FileHandle], owner: DirectoryTag, sequence: number) {
+  private constructor(handles: readonly [FileHandle, FileHandle], tag: DirectoryTag, sequence: number) {
     this.#handles = handles;
-    this.#owner = owner;
+    this.#tag = tag;
     this.#sequence = sequence;
   }
 
   /** Creates both files with `mark` in them. They are durable when the promise resolves. */
-  static async create(layout: Layout, owner: DirectoryTag, mark: WatermarkRecord): Promise<WatermarkFile> {
-    const file = new WatermarkFile(await openBoth(layout, 'w+'), owner, 0);
+  static async create(layout: Layout, tag: DirectoryTag, mark: WatermarkRecord): Promise<WatermarkFile> {
+    const file = new WatermarkFile(await openBoth(layout, 'w+'), tag, 0);
     await file.write(mark);
     await file.write(mark);
     await syncDirectory(layout.root);
@@ -61,14 +61,14 @@ export class WatermarkFile {
    */
   static async open(
     layout: Layout,
-    owner: DirectoryTag,
+    tag: DirectoryTag,
   ): Promise<{ readonly file: WatermarkFile; readonly mark: WatermarkRecord }> {
     const newest = await readNewest(layout);
-    if (newest.owner !== owner) throw corrupt('the watermark belongs to another node or another life of this one');
-    return { file: new WatermarkFile(await openBoth(layout, 'r+'), owner, newest.sequence), mark: newest.mark };
+    if (newest.tag !== tag) throw corrupt('the watermark belongs to another node or another life of this one');
+    return { file: new WatermarkFile(await openBoth(layout, 'r+'), tag, newest.sequence), mark: newest.mark };
   }
 
-  /** The newest readable mark of any owner. Missing and damaged files are ignored. */
+  /** The newest readable mark of any tag. Missing and damaged files are ignored. */
   static async peek(layout: Layout): Promise<WatermarkRecord | undefined> {
     let newest: Slot | undefined;
     for (const path of layout.watermarks) {
@@ -82,7 +82,7 @@ export class WatermarkFile {
   async write(mark: WatermarkRecord): Promise<void> {
     const sequence = this.#sequence + 1;
     const handle = this.#handles[sequence % 2 === 0 ? 0 : 1];
-    const slot = encodeSlot({ sequence, owner: this.#owner, mark });
+    const slot = encodeSlot({ sequence, tag: this.#tag, mark });
     await handle.write(slot, 0, slot.length, 0);
     await handle.datasync();
     this.#sequence = sequence;
@@ -135,7 +135,7 @@ async function readSlot(path: string): Promise<Slot | undefined> {
   }
 }
 
-function encodeSlot({ sequence, owner, mark }: Slot): Buffer {
+function encodeSlot({ sequence, tag, mark }: Slot): Buffer {
   const vote = Buffer.from(mark.hardState.votedFor ?? '', 'utf8');
   assertContract(
     headBytes + vote.length <= slotBytes,
@@ -144,7 +144,7 @@ function encodeSlot({ sequence, owner, mark }: Slot): Buffer {
   const slot = Buffer.alloc(slotBytes);
   slot[0] = recordVersion;
   slot.writeUInt16BE(mark.hardState.votedFor === undefined ? noVote : vote.length, 2);
-  slot.writeUInt32BE(owner, 4);
+  slot.writeUInt32BE(tag, 4);
   writeIndex(slot, sequence, 8);
   writeIndex(slot, mark.hardState.term, 16);
   writeIndex(slot, mark.index, 24);
@@ -163,7 +163,7 @@ function decodeSlot(slot: Buffer): Slot | undefined {
   const votedFor = voteBytes === noVote ? undefined : slot.toString('utf8', headBytes, headBytes + voteBytes);
   return {
     sequence: readIndex(slot, 8),
-    owner: slot.readUInt32BE(4),
+    tag: slot.readUInt32BE(4),
     mark: {
       hardState: { term: readIndex(slot, 16), votedFor },
       index: readIndex(slot, 24),

@@ -12,13 +12,13 @@ import { CommandFailure, codeOf, exitCodes, usageFailure } from './exit-codes.ts
  */
 export async function writeBackupFile(path: string, lines: readonly string[]): Promise<void> {
   const target = await targetOf(path);
-  const beside = `${target}.${randomBytes(6).toString('hex')}.part`;
+  const temporary = `${target}.${randomBytes(6).toString('hex')}.part`;
   try {
-    await writeNew(beside, lines);
-    await rename(beside, target);
+    await writeNew(temporary, lines);
+    await rename(temporary, target);
     await syncDirectory(dirname(target));
   } catch (error) {
-    await unlink(beside).catch(() => undefined);
+    await unlink(temporary).catch(() => undefined);
     const reason = codeOf(error) === 'ENOENT' ? `the directory ${dirname(target)} does not exist` : messageOf(error);
     throw new CommandFailure(exitCodes.output, `the backup was not written: ${reason}`, { cause: error });
   }

@@ -135,12 +135,12 @@ class ElectRunner {
   }
 
   async #serveTerm(leadership: Leadership): Promise<void> {
-    const tell = this.#eventPrinterOf(leadership);
-    tell('elected', { value: leadership.value, deadlineMs: Math.floor(Date.now() + leadership.remaining()) });
+    const report = this.#eventPrinterOf(leadership);
+    report('elected', { value: leadership.value, deadlineMs: Math.floor(Date.now() + leadership.remaining()) });
     const end = await this.#guarded(leadership);
     this.#code = codeFor(end);
     if (this.#signals.first !== undefined) this.#codeAtSignal = this.#code;
-    tell(leadership.signal.aborted ? 'lost' : 'ended', { exitCode: this.#code });
+    report(leadership.signal.aborted ? 'lost' : 'ended', { exitCode: this.#code });
     if (end.kind === 'unguarded') {
       throw new CommandFailure(exitCodes.internal, 'the watchdog of the command ended first; the command was killed');
     }

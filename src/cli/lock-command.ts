@@ -43,11 +43,11 @@ export async function runUnderLock(
     try {
       const handle = await acquired(client, names, { flags, signals });
       if (handle === undefined) return signalCode(signals.first);
-      const tell = lockEventPrinter(handle, flags);
+      const report = lockEventPrinter(handle, flags);
       if (isReporting(flags)) printError(`holding ${shown(handle)}`);
-      tell('acquired', { deadlineMs: Math.floor(Date.now() + handle.remaining()) });
+      report('acquired', { deadlineMs: Math.floor(Date.now() + handle.remaining()) });
       const end = await guarded(handle, command, grace, signals);
-      return await concluded(end, handle, tell);
+      return await concluded(end, handle, report);
     } finally {
       await closeClient(client);
     }
@@ -132,15 +132,15 @@ const lockEventPrinter =
 const namesAndTokens = (handle: Held): readonly { readonly name: string; readonly token: number }[] =>
   locksOf(handle).map(({ name, fencingToken }) => ({ name, token: fencingToken }));
 
-async function concluded(end: SupervisedEnd, handle: Held, tell: ReportEvent): Promise<number> {
+async function concluded(end: SupervisedEnd, handle: Held, report: ReportEvent): Promise<number> {
   if (end.kind === 'exited' && end.cause !== 'itself') {
-    tell('lost');
+    report('lost');
     printError(`${shownLoss(handle)} was lost while the command ran; it was killed`);
     // A release that is not confirmed soon is left to the end of the session.
     await Promise.race([handle.release().catch(() => undefined), moment()]);
     return exitCodes.lost;
   }
-  await released(handle, tell);
+  await released(handle, report);
   switch (end.kind) {
     case 'failed':
       printError(inPlainWords(end.text));
@@ -158,13 +158,13 @@ async function concluded(end: SupervisedEnd, handle: Held, tell: ReportEvent): P
  * Releases the lock. An error does not change the exit code, because the command has ended in time. A lock that is not
  * released ends with the session.
  */
-async function released(handle: Held, tell: ReportEvent): Promise<void> {
+async function released(handle: Held, report: ReportEvent): Promise<void> {
   try {
     await handle.release();
-    tell('released');
+    report('released');
   } catch (error) {
     if (codeOf(error) !== 'LOCK_LOST') return printError(messageFor(error));
-    tell('lost');
+    report('lost');
   }
 }
 

@@ -92,7 +92,7 @@ export class SupervisedCommand {
 
   /** Passes a signal to the command. Ignored if the command has ended. */
   forward(signal: ForwardedSignal): void {
-    this.#tell({ kind: 'signal', signal });
+    this.#toWatchdog({ kind: 'signal', signal });
   }
 
   /**
@@ -106,10 +106,10 @@ export class SupervisedCommand {
       { ...run, environment: { ...run.environment, [jobVariable]: job } },
       {
         waits: (pid) => this.#begin({ kind: 'guard', pid, job, graceMs: run.graceMs, deadline: this.#deadline }),
-        exited: ({ code, signal }) => this.#tell({ kind: 'exited', code, signal }),
+        exited: ({ code, signal }) => this.#toWatchdog({ kind: 'exited', code, signal }),
         failed: (code, text) => {
           this.#end = { kind: 'failed', code, text };
-          this.#tell({ kind: 'exited', code: undefined, signal: undefined });
+          this.#toWatchdog({ kind: 'exited', code: undefined, signal: undefined });
         },
         unavailable: () => this.#begin(startCommandFor(run, this.#deadline)),
       },
@@ -121,7 +121,7 @@ export class SupervisedCommand {
     for (const each of [message, ...this.#early]) this.#send(each);
   }
 
-  #tell(message: WatchdogCommand): void {
+  #toWatchdog(message: WatchdogCommand): void {
     if (this.#isGuarding) this.#send(message);
     else this.#early.push(message);
   }
@@ -134,7 +134,7 @@ export class SupervisedCommand {
     this.#send({ kind: 'extend', deadline });
   };
 
-  readonly #lose = (): void => this.#tell({ kind: 'lost' });
+  readonly #lose = (): void => this.#toWatchdog({ kind: 'lost' });
 
   #send(message: WatchdogCommand): void {
     if (this.#control.writable) this.#control.write(lineOf(message));
@@ -143,7 +143,7 @@ export class SupervisedCommand {
   #take(report: WatchdogReport): void {
     if (report.kind === 'started') {
       this.#pid = report.pid;
-      if (!this.#lease.signal.aborted) this.#job?.letGo();
+      if (!this.#lease.signal.aborted) this.#job?.startCommand();
     } else if (this.#end === undefined || report.kind !== 'exited') this.#end = report;
   }
 

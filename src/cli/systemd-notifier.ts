@@ -31,14 +31,14 @@ export class SystemdNotifier {
 
   /** The service serves. From now on the watchdog is pinged while the process is healthy. */
   async ready(): Promise<void> {
-    await this.#tell('READY=1');
+    await this.#send('READY=1');
     const intervalMs = pingIntervalMs(this.#options.environment);
     if (intervalMs !== undefined) this.#pings = this.#ping(intervalMs);
   }
 
   /** The service begins to stop. The pings continue, because a graceful stop takes some time. */
   async stopping(): Promise<void> {
-    await this.#tell('STOPPING=1');
+    await this.#send('STOPPING=1');
   }
 
   /** Ends the pings. */
@@ -50,12 +50,12 @@ export class SystemdNotifier {
   async #ping(intervalMs: number): Promise<void> {
     const { signal } = this.#closing;
     while (!signal.aborted) {
-      if (await this.#options.isHealthy()) await this.#tell('WATCHDOG=1', signal);
+      if (await this.#options.isHealthy()) await this.#send('WATCHDOG=1', signal);
       await pause(intervalMs, undefined, { ref: false, signal }).catch(() => undefined);
     }
   }
 
-  async #tell(message: string, signal?: AbortSignal): Promise<void> {
+  async #send(message: string, signal?: AbortSignal): Promise<void> {
     const { environment: env, warn } = this.#options;
     if (env['NOTIFY_SOCKET'] === undefined) return;
     try {

@@ -8,7 +8,7 @@ import type { Exit, GroupCommand } from './watchdog/process-group.ts';
 import { terminalProgram } from './watchdog/terminal-program.ts';
 
 export interface TerminalJobListener {
-  /** The command is ready as the leader of the process group `pid`. It does not run before `letGo`. */
+  /** The command is ready as the leader of the process group `pid`. It does not run before `startCommand`. */
   waits(pid: number): void;
   /** The command could not be started. `code` is the system's error code, such as ENOENT. */
   failed(code: string, text: string): void;
@@ -53,7 +53,7 @@ export class TerminalJob {
   }
 
   /** Lets the waiting command run. */
-  letGo(): void {
+  startCommand(): void {
     if (this.#control.writable) this.#control.write('!');
   }
 

@@ -131,10 +131,10 @@ export class FleetConnection {
 
   #dial(call: Parameters<Dial>[0]): ReturnType<Dial> {
     if (call.endpoint !== here) return this.#dialOthers(call);
-    return dialInProcess(this.#node?.service ?? nobody)(call);
+    return dialInProcess(this.#node?.service ?? endedNode)(call);
   }
 }
 
-const nobody: ClientAcceptor = {
+const endedNode: ClientAcceptor = {
   accept: () => ({ code: 'SHUTTING_DOWN', text: 'the node of this process has ended' }),
 };

@@ -73,7 +73,7 @@ export class NodeHost implements NodeEnvironment {
   readonly #health: Health | undefined;
   readonly #release = keepProcessAlive();
   readonly #listen: Address | undefined;
-  readonly #journal: ApplyTrace | undefined;
+  readonly #trace: ApplyTrace | undefined;
   readonly #peers = new PeerFailures();
   readonly #watch: ProcessWatch;
   #transport: GrpcTransport | undefined;
@@ -97,7 +97,7 @@ export class NodeHost implements NodeEnvironment {
     const { nodeId, dataDir, members, join, timings, logger } = settings;
     this.#settings = settings;
     this.#listen = listen;
-    this.#journal = journal;
+    this.#trace = journal;
     this.#watch = new ProcessWatch({ clock, logger, pauseMs: timings.electionTimeout });
     this.#service = new LockService({ clock, logger, access: settings.access, node: () => this.runtime });
     this.runtime = new Runtime({
@@ -233,7 +233,7 @@ export class NodeHost implements NodeEnvironment {
     const deadlineMs = Math.max(leftMs, storeCloseMs);
     await new Promise<void>((resolve) => this.runtime.stop({ deadlineMs }, resolve));
     await this.#closePorts();
-    this.#journal?.close();
+    this.#trace?.close();
     this.#watch.close();
     this.#release();
   }

@@ -60,12 +60,12 @@ export class ClusterSearch {
     const { founders, discover } = this.#deps;
     const first = [...new Set([...Object.values(founders), ...this.#known])];
     this.#ask(first, isEnough, (found) => {
-      const result = this.#judge(found);
+      const result = this.#resultOf(found);
       if (result.cluster !== undefined || found.some(isEnough)) return done({ ...result, discovered: 0 });
       discover((discovered) => {
         const chosen = this.#some(discovered.filter((address) => !first.includes(address)));
         this.#ask(chosen, isEnough, (more) => {
-          done({ ...this.#judge([...found, ...more]), discovered: discovered.length });
+          done({ ...this.#resultOf([...found, ...more]), discovered: discovered.length });
         });
       });
     });
@@ -128,7 +128,7 @@ export class ClusterSearch {
       .map(({ address }) => address);
   }
 
-  #judge(found: readonly FleetCluster[]): Omit<SearchResult, 'discovered'> {
+  #resultOf(found: readonly FleetCluster[]): Omit<SearchResult, 'discovered'> {
     const { founders } = this;
     const clusters = new Map<string, FleetCluster>();
     for (const cluster of found) clusters.set(cluster.clusterId, merged(clusters.get(cluster.clusterId), cluster));

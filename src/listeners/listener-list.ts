@@ -10,7 +10,7 @@ export interface ListenerListOptions {
   /** The subject of a log message about a listener that threw, such as `{ lock: 'x' }`. */
   readonly about: () => Readonly<Record<string, unknown>>;
   /** Called when an event has its first listener, or has lost its last one. */
-  readonly changed?: ((event: string, isHeard: boolean) => void) | undefined;
+  readonly changed?: ((event: string, hasListeners: boolean) => void) | undefined;
 }
 
 /** A function with any arguments. */

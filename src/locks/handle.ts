@@ -57,9 +57,9 @@ class HandleEmitter implements HoldListener {
       events,
       logger,
       about: () => ({ lock: hold.name }),
-      changed: (event, isHeard) => {
+      changed: (event, hasListeners) => {
         if (event !== 'contended') return;
-        if (isHeard) hold.watch();
+        if (hasListeners) hold.watch();
         else hold.unwatch();
       },
     });

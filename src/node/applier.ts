@@ -17,7 +17,7 @@ import { rowChangeOf } from './row-codec.ts';
 
 export interface TableListener {
   /** Called in the order of the log. `table` then shows the state after the command that caused the event. */
-  heard(event: TableEvent): void;
+  onEvent(event: TableEvent): void;
 }
 
 export interface ApplierHandlers {
@@ -25,7 +25,7 @@ export interface ApplierHandlers {
   executed(command: Command): void;
   readonly observer: Observer | undefined;
   /** Limits of the events kept for later queries. */
-  readonly history: EventBufferLimits;
+  readonly eventBuffer: EventBufferLimits;
   /** The highest feature level that this node knows. Default: that of this version. */
   readonly levelMax?: number | undefined;
 }
@@ -51,7 +51,7 @@ export class Applier {
 
   constructor({ head, table }: AppliedState, handlers: ApplierHandlers) {
     this.#handlers = handlers;
-    this.#recorder = new EventRecorder(new EventBuffer(head.position.index, handlers.history), table);
+    this.#recorder = new EventRecorder(new EventBuffer(head.position.index, handlers.eventBuffer), table);
     this.#table = table;
     this.#position = head.position;
     this.#configuration = head.configuration;
@@ -62,8 +62,8 @@ export class Applier {
   }
 
   /** The latest events. */
-  get history(): EventBuffer {
-    return this.#recorder.history;
+  get eventBuffer(): EventBuffer {
+    return this.#recorder.buffer;
   }
 
   /** The position and configuration that a checkpoint taken at this moment would have. */
@@ -92,7 +92,7 @@ export class Applier {
       this.#bytesSinceCheckpoint += entry.payload.length;
       if (this.#handlers.observer !== undefined) this.#observed(this.#handlers.observer, entry);
     }
-    this.history.reached(this.#position.index);
+    this.eventBuffer.reached(this.#position.index);
   }
 
   /** The rows changed since the last call, encoded so that later changes do not affect them. */
@@ -115,8 +115,8 @@ export class Applier {
 
   readonly #emit = (event: TableEvent): void => {
     if (this.#handlers.observer !== undefined) this.#events.push(event);
-    this.#recorder.heard(event);
-    for (const listener of this.#listeners) listener.heard(event);
+    this.#recorder.onEvent(event);
+    for (const listener of this.#listeners) listener.onEvent(event);
   };
 
   #observed(observer: Observer, entry: Entry): void {

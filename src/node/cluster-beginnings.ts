@@ -81,8 +81,8 @@ export class ClusterBeginnings {
     this.#return?.executed(command);
   }
 
-  heard(event: TableEvent): void {
-    this.#return?.heard(event);
+  onEvent(event: TableEvent): void {
+    this.#return?.onEvent(event);
   }
 
   /** Call it at the end of each turn in which this node leads. */

@@ -14,7 +14,7 @@ export class CommitNotices {
   readonly #delayMs: number;
   readonly #send: (notice: Message) => void;
   /** At most one for each member. */
-  #held: Notice[] = [];
+  #delayed: Notice[] = [];
   #timer: Timer | undefined;
 
   /** With a delay of 0, notices wait only until the end of the turn. */
@@ -25,23 +25,25 @@ export class CommitNotices {
   }
 
   /** Takes a message that can wait. Returns false if it must be sent now. Call it for every message. */
-  holds(message: Message): boolean {
+  delays(message: Message): boolean {
     if (message.kind !== 'heartbeat' && message.kind !== 'append') return false;
     const { to, term, commit } = message;
     if (message.kind === 'heartbeat' ? message.round === 0 : message.request === commitNotice) {
-      this.#held = this.#held.filter((held) => held.to !== to);
-      this.#held.push(message);
+      this.#delayed = this.#delayed.filter((delayed) => delayed.to !== to);
+      this.#delayed.push(message);
       return true;
     }
-    this.#held = this.#held.filter((held) => held.to !== to || held.term !== term || held.commit > commit);
+    this.#delayed = this.#delayed.filter(
+      (delayed) => delayed.to !== to || delayed.term !== term || delayed.commit > commit,
+    );
     return false;
   }
 
   /** Call it at the end of each turn. `waiting`: the members whose sessions wait for what the turn has committed. */
   turnEnded(waiting: readonly MemberId[] | 'all'): void {
-    if (this.#held.length === 0) return;
+    if (this.#delayed.length === 0) return;
     this.#sendTo(this.#delayMs === 0 ? 'all' : waiting);
-    if (this.#held.length === 0) return;
+    if (this.#delayed.length === 0) return;
     // The timer is not cancelled when an append replaces the notices: one for each commit would cost more.
     this.#timer ??= this.#clock.after(this.#delayMs, () => {
       this.#timer = undefined;
@@ -53,15 +55,15 @@ export class CommitNotices {
   clear(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    this.#held = [];
+    this.#delayed = [];
   }
 
   #sendTo(members: readonly MemberId[] | 'all'): void {
-    const held = this.#held;
-    this.#held = [];
-    for (const notice of held) {
+    const delayed = this.#delayed;
+    this.#delayed = [];
+    for (const notice of delayed) {
       if (members === 'all' || members.includes(notice.to)) this.#send(notice);
-      else this.#held.push(notice);
+      else this.#delayed.push(notice);
     }
   }
 }

@@ -71,7 +71,7 @@ export class ContentionWatches {
   }
 
   /** Handles an event of the table. */
-  heard(event: TableEvent): void {
+  onEvent(event: TableEvent): void {
     if (!this.areSome) return;
     switch (event.kind) {
       case 'answered':

@@ -10,15 +10,15 @@ export class Departures {
   #nodeIds: ReadonlySet<string> = new Set();
 
   /**
-   * The nodes that have left since the last call. `unjudged` returns the peers that were accepted although this node could
-   * not tell whether they are members.
+   * The nodes that have left since the last call. `unverified` returns the peers that were accepted although this node
+   * could not tell whether they are members.
    */
   since(
     { configIndex, commitIndex, configuration }: Pick<CoreStatus, 'configIndex' | 'commitIndex' | 'configuration'>,
-    unjudged: () => readonly string[],
+    unverified: () => readonly string[],
   ): readonly string[] {
     if (configIndex === this.#index || configIndex > commitIndex) return [];
-    const former = new Set([...this.#nodeIds, ...unjudged()]);
+    const former = new Set([...this.#nodeIds, ...unverified()]);
     this.#index = configIndex;
     this.#nodeIds = new Set(membersOf(configuration).map(({ id }) => nodeIdOf(id)));
     return [...former].filter((nodeId) => !this.#nodeIds.has(nodeId));

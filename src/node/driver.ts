@@ -65,8 +65,8 @@ const idleTicksPerElection = 4;
  */
 export class Driver {
   readonly #deps: DriverDeps;
-  readonly #disk: LogWriter;
-  readonly #announcements: CommitNotices;
+  readonly #logWriter: LogWriter;
+  readonly #commitNotices: CommitNotices;
   #sources: readonly RequestSource[] = [];
   #mailbox: Input[] = [];
   #isScheduled = false;
@@ -80,10 +80,10 @@ export class Driver {
 
   constructor(deps: DriverDeps) {
     this.#deps = deps;
-    this.#announcements = new CommitNotices(deps.clock, deps.timings.commitNoticeDelay ?? 0, (message) =>
+    this.#commitNotices = new CommitNotices(deps.clock, deps.timings.commitNoticeDelay ?? 0, (message) =>
       deps.transport.send(message.to, [{ kind: 'raft', message }]),
     );
-    this.#disk = new LogWriter(deps.store, deps.clock, {
+    this.#logWriter = new LogWriter(deps.store, deps.clock, {
       durable: (write, released) => {
         this.#send(released);
         this.feed({ kind: 'durable', write });
@@ -107,18 +107,18 @@ export class Driver {
     this.#isStopped = true;
     this.#mailbox = [];
     this.#ticker?.cancel();
-    this.#announcements.clear();
-    this.#disk.close();
+    this.#commitNotices.clear();
+    this.#logWriter.close();
   }
 
   /** Milliseconds since the start of the current write to the log; 0 if there is none. */
   get writeMs(): number {
-    return this.#disk.busyMs;
+    return this.#logWriter.busyMs;
   }
 
   /** Durations of all writes to the log. */
   get diskWrites(): Histogram {
-    return this.#disk.durations;
+    return this.#logWriter.durations;
   }
 
   /** Total delay of ticks in milliseconds, because the event loop was blocked. Short delays are normal and do not count. */
@@ -143,7 +143,7 @@ export class Driver {
   }
 
   #isIdle(): boolean {
-    return !this.#disk.isBusy && this.#deps.handlers.isIdle();
+    return !this.#logWriter.isBusy && this.#deps.handlers.isIdle();
   }
 
   /** Schedules the next tick, or moves it forward if the core needs one earlier. */
@@ -196,7 +196,7 @@ export class Driver {
       this.#perform(effects, now);
       if (this.#isStopped) return;
     }
-    this.#announcements.turnEnded(waiting.take());
+    this.#commitNotices.turnEnded(waiting.take());
     handlers.turnEnded(now);
     this.#armTicker();
   }
@@ -211,7 +211,7 @@ export class Driver {
     this.#ticker = undefined;
     this.#isTickDue = false;
     this.#tickedAt = now;
-    const isStalled = this.#disk.busyMs > this.#deps.timings.diskStallTimeout;
+    const isStalled = this.#logWriter.busyMs > this.#deps.timings.diskStallTimeout;
     if (isStalled !== this.#isStalled) {
       this.#isStalled = isStalled;
       this.#step({ kind: 'disk-stalled', stalled: isStalled }, now);
@@ -231,7 +231,7 @@ export class Driver {
     this.#send(effects.send);
     if (effects.persist !== undefined) {
       if (effects.persist.write.install !== undefined) handlers.installing(effects.persist.write);
-      this.#disk.ask(effects.persist);
+      this.#logWriter.ask(effects.persist);
     }
     const last = effects.apply.at(-1);
     if (last !== undefined) {
@@ -250,7 +250,7 @@ export class Driver {
     // A list is faster than a map for so few receivers.
     const groups: { readonly to: MemberId; readonly packets: Packet[] }[] = [];
     for (const message of messages) {
-      if (this.#announcements.holds(message)) continue;
+      if (this.#commitNotices.delays(message)) continue;
       const group = groups.find(({ to }) => to === message.to);
       if (group === undefined) groups.push({ to: message.to, packets: [{ kind: 'raft', message }] });
       else group.packets.push({ kind: 'raft', message });

@@ -24,7 +24,7 @@ export class EnqueueDelay {
   }
 
   /** Whether all these commands can wait. If so, a turn follows in time. If not, propose all of them. */
-  holds(gathered: readonly { readonly command: Command }[], now: number): boolean {
+  delays(gathered: readonly { readonly command: Command }[], now: number): boolean {
     if (now < this.#endsAt && gathered.every(({ command }) => this.#onlyEnqueues(command))) {
       this.#wakeAfter(this.#endsAt - now);
       return true;

@@ -28,7 +28,7 @@ const slotsMin = 256;
  */
 export class EventBuffer {
   readonly #limits: EventBufferLimits;
-  #slots: EventColumns = new EventColumns(slotsMin);
+  #columns: EventColumns = new EventColumns(slotsMin);
   /** Sequence numbers of the oldest event that is kept, and of the next one to be added. */
   #oldest = 0;
   #next = 0;
@@ -68,9 +68,10 @@ export class EventBuffer {
   add(event: EventBody, time: number): void {
     const { eventsMax, bytesMax } = this.#limits;
     if (this.#next - this.#oldest >= eventsMax) this.#dropOldest();
-    if (this.#next - this.#oldest === this.#slots.count) this.#slots = this.#slots.grown(this.#oldest, this.#next);
-    this.#slots.put(this.#next, event, { index: this.#index, place: this.#place, time });
-    this.#bytes += this.#slots.bytesAt(this.#next);
+    if (this.#next - this.#oldest === this.#columns.count)
+      this.#columns = this.#columns.grown(this.#oldest, this.#next);
+    this.#columns.put(this.#next, event, { index: this.#index, place: this.#place, time });
+    this.#bytes += this.#columns.bytesAt(this.#next);
     this.#next += 1;
     this.#place += 1;
     while (this.#bytes > bytesMax) this.#dropOldest();
@@ -109,7 +110,7 @@ export class EventBuffer {
     const events: ClusterEvent[] = [];
     let at = this.#firstBehind(after);
     for (; at < this.#next && events.length < pageEventsMax; at += 1) {
-      const event = this.#slots.matches(at, prefix) ? this.#slots.eventAt(at) : undefined;
+      const event = this.#columns.matches(at, prefix) ? this.#columns.eventAt(at) : undefined;
       if (event !== undefined) events.push(event);
     }
     // If this node lags behind the reader, the reader keeps its own position, or it would get events twice.
@@ -128,14 +129,14 @@ export class EventBuffer {
   }
 
   #positionOf(at: number): EventPosition {
-    return { index: this.#slots.indexAt(at), place: this.#slots.placeAt(at) };
+    return { index: this.#columns.indexAt(at), place: this.#columns.placeAt(at) };
   }
 
   #dropOldest(): void {
-    this.#lostIndex = this.#slots.indexAt(this.#oldest);
-    this.#lostPlace = this.#slots.placeAt(this.#oldest);
-    this.#bytes -= this.#slots.bytesAt(this.#oldest);
-    this.#slots.clear(this.#oldest);
+    this.#lostIndex = this.#columns.indexAt(this.#oldest);
+    this.#lostPlace = this.#columns.placeAt(this.#oldest);
+    this.#bytes -= this.#columns.bytesAt(this.#oldest);
+    this.#columns.clear(this.#oldest);
     this.#oldest += 1;
   }
 }

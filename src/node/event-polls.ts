@@ -6,7 +6,7 @@ interface EventPoll {
   readonly prefix: string;
   /** No event up to this position matches. */
   after: EventPosition;
-  readonly history: EventBuffer;
+  readonly buffer: EventBuffer;
   readonly done: (outcome: QueryOutcome) => void;
   /** Cancels the timer and the listener. */
   release: (() => void) | undefined;
@@ -32,19 +32,19 @@ export class EventPolls {
     this.#clock = clock;
   }
 
-  ask({ prefix, after }: EventsQuery, history: EventBuffer, done: (outcome: QueryOutcome) => void): void {
+  ask({ prefix, after }: EventsQuery, buffer: EventBuffer, done: (outcome: QueryOutcome) => void): void {
     if (this.#open.size >= openMax) {
       const failure = { code: 'OVERLOADED', text: `${openMax} readers wait for events already` } as const;
       return this.#clock.soon(() => done({ ok: false, failure }));
     }
-    const answer = after === undefined ? { events: [], next: history.head } : history.read(after, prefix);
-    const poll: EventPoll = { prefix, after: after ?? history.head, history, done, release: undefined };
+    const answer = after === undefined ? { events: [], next: buffer.head } : buffer.read(after, prefix);
+    const poll: EventPoll = { prefix, after: after ?? buffer.head, buffer, done, release: undefined };
     this.#open.add(poll);
     if (after === undefined || !isEmpty(answer))
-      return this.#clock.soon(() => this.#settle(poll, this.#outcomeOf(answer, history)));
+      return this.#clock.soon(() => this.#settle(poll, this.#outcomeOf(answer, buffer)));
     poll.after = answer.next;
-    const timer = this.#clock.after(longPollMs, () => this.#settle(poll, this.#outcomeOf(this.#read(poll), history)));
-    const stop = history.whenMore(() => this.#check(poll));
+    const timer = this.#clock.after(longPollMs, () => this.#settle(poll, this.#outcomeOf(this.#read(poll), buffer)));
+    const stop = buffer.whenMore(() => this.#check(poll));
     poll.release = () => {
       timer.cancel();
       stop();
@@ -59,15 +59,15 @@ export class EventPolls {
   #check(poll: EventPoll): void {
     const answer = this.#read(poll);
     if (isEmpty(answer)) poll.after = answer.next;
-    else this.#settle(poll, this.#outcomeOf(answer, poll.history));
+    else this.#settle(poll, this.#outcomeOf(answer, poll.buffer));
   }
 
-  #outcomeOf(answer: EventsAnswer, history: EventBuffer): QueryOutcome {
-    return { ok: true, value: notLaterThan(Math.round(this.#clock.wall()), answer), appliedIndex: history.head.index };
+  #outcomeOf(answer: EventsAnswer, buffer: EventBuffer): QueryOutcome {
+    return { ok: true, value: notLaterThan(Math.round(this.#clock.wall()), answer), appliedIndex: buffer.head.index };
   }
 
-  #read({ after, prefix, history }: EventPoll): EventsAnswer {
-    return history.read(after, prefix);
+  #read({ after, prefix, buffer }: EventPoll): EventsAnswer {
+    return buffer.read(after, prefix);
   }
 
   #settle(poll: EventPoll, outcome: QueryOutcome): void {

@@ -18,7 +18,7 @@ import type { EventBuffer } from './event-buffer.ts';
  * every node, and so are the events.
  */
 export class EventRecorder {
-  readonly #history: EventBuffer;
+  readonly #buffer: EventBuffer;
   #table: Table;
   #command: UnguardedCommand | undefined;
   /** Whether the current command was answered before. The table then repeats the answer and changes nothing. */
@@ -26,20 +26,20 @@ export class EventRecorder {
   /** By session: the waiting requests that the current command may end without a grant. */
   readonly #waits = new Map<SessionId, QueuedRequest[]>();
 
-  constructor(history: EventBuffer, table: Table) {
-    this.#history = history;
+  constructor(buffer: EventBuffer, table: Table) {
+    this.#buffer = buffer;
     this.#table = table;
   }
 
-  get history(): EventBuffer {
-    return this.#history;
+  get buffer(): EventBuffer {
+    return this.#buffer;
   }
 
   /** Call it before each command is executed. It needs one or two lookups, or more for a command that ends sessions. */
   begins(index: number, whole: Command): void {
     const { views } = this.#table;
     const command = withoutGuard(whole);
-    this.#history.enter(index);
+    this.#buffer.enter(index);
     this.#command = command;
     switch (command.kind) {
       case 'acquire':
@@ -92,7 +92,7 @@ export class EventRecorder {
   }
 
   /** Handles an event of the current command. */
-  heard(event: TableEvent): void {
+  onEvent(event: TableEvent): void {
     switch (event.kind) {
       case 'granted':
       case 'converted':
@@ -101,7 +101,7 @@ export class EventRecorder {
       case 'lost':
       case 'orphaned':
       case 'revoke-requested':
-        return this.#tell(event);
+        return this.#record(event);
       case 'answered':
         return this.#answered(event);
       case 'session-opened':
@@ -111,7 +111,7 @@ export class EventRecorder {
         // The session did not exist, so nothing has ended.
         if (end === 'unknown') return;
         for (const wait of this.#waits.get(session) ?? []) this.#cancelled(session, wait);
-        return this.#tell({ kind: 'session-ended', session, end, ...(by === undefined ? {} : { by }) });
+        return this.#record({ kind: 'session-ended', session, end, ...(by === undefined ? {} : { by }) });
       }
       case 'session-refused':
       case 'delayed':
@@ -130,19 +130,19 @@ export class EventRecorder {
   }
 
   configured(index: number, configuration: Configuration): void {
-    this.#history.enter(index);
+    this.#buffer.enter(index);
     const members = membersOf(configuration).map(({ id, address }) => ({
       id: nodeIdOf(id),
       address,
       voter: isVoter(configuration, id),
     }));
-    this.#tell({ kind: 'membership', members });
+    this.#record({ kind: 'membership', members });
   }
 
   /** The table was replaced by a snapshot. */
   replacedBy(table: Table, index: number): void {
     this.#table = table;
-    this.#history.skipTo(index);
+    this.#buffer.skipTo(index);
   }
 
   /** A pending upgrade ends with its hold. It is always the first in the queue. */
@@ -165,7 +165,7 @@ export class EventRecorder {
     const command = this.#command;
     if (command === undefined || this.#isRepeated) return;
     if (answer.kind === 'queued') {
-      for (const name of awaitedBy(command)) this.#tell({ kind: 'queued', name, session, sequence });
+      for (const name of awaitedBy(command)) this.#record({ kind: 'queued', name, session, sequence });
     }
     // Lowering the limit of a semaphore refuses waiters that want more permits than that.
     if (answer.kind !== endOfWait(command)) return;
@@ -176,18 +176,18 @@ export class EventRecorder {
   }
 
   #cancelled(session: SessionId, { name, sequence }: QueuedRequest): void {
-    this.#tell({ kind: 'cancelled', name, session, sequence });
+    this.#record({ kind: 'cancelled', name, session, sequence });
   }
 
   /** The event leaves out the nonce, which is a secret of the client. */
   #opened({ session, ttlMs }: TableEvent & { readonly kind: 'session-opened' }): void {
     if (this.#command?.kind !== 'open' || this.#isRepeated) return;
     const { label, home } = this.#command;
-    this.#tell({ kind: 'session-opened', session, label, node: home?.node ?? null, ttlMs });
+    this.#record({ kind: 'session-opened', session, label, node: home?.node ?? null, ttlMs });
   }
 
-  #tell(event: EventBody): void {
-    this.#history.add(event, this.#table.stamp);
+  #record(event: EventBody): void {
+    this.#buffer.add(event, this.#table.stamp);
   }
 }
 

@@ -66,11 +66,11 @@ export class FounderRecord {
     }
     this.#pausedUntil = now + pauseMs;
     const refusal = refusalOfFounders(founders, table(), voters);
-    if (refusal !== undefined) return this.#tell(refusal);
+    if (refusal !== undefined) return this.#report(refusal);
     this.#isAsked = true;
     this.#deps.record(founders, (outcome) => {
       this.#isAsked = false;
-      if (!outcome.ok && outcome.failure.code !== 'CONNECTION') this.#tell(outcome.failure);
+      if (!outcome.ok && outcome.failure.code !== 'CONNECTION') this.#report(outcome.failure);
     });
   }
 
@@ -79,10 +79,10 @@ export class FounderRecord {
     this.#missingSince ??= now;
     if (now - this.#missingSince < missingMs) return;
     const names = missing.map(({ id }) => nodeIdOf(id)).join(', ');
-    this.#tell({ code: 'NOT_READY', text: `a new cluster waits until all founders have joined it, also ${names}` });
+    this.#report({ code: 'NOT_READY', text: `a new cluster waits until all founders have joined it, also ${names}` });
   }
 
-  #tell(failure: Failure): void {
+  #report(failure: Failure): void {
     if (failure.text === this.#lastReported) return;
     this.#lastReported = failure.text;
     this.#deps.failed(failure);

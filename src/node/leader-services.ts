@@ -178,12 +178,12 @@ export class LeaderServices {
     this.#addresses.answered(answer);
   }
 
-  heard(event: TableEvent): void {
+  onEvent(event: TableEvent): void {
     if (event.kind === 'session-opened') this.deadlines.opened(event.session, event.ttlMs, this.#clock.now());
     if (event.kind === 'session-ended') this.deadlines.ended(event.session);
-    this.#holdTimers.heard(event);
-    this.#beginnings.heard(event);
-    if (event.kind === 'delayed') this.#delayTimers.heard(event, this.#clock.now());
+    this.#holdTimers.onEvent(event);
+    this.#beginnings.onEvent(event);
+    if (event.kind === 'delayed') this.#delayTimers.onEvent(event, this.#clock.now());
     if (this.#deps.core.leads) reportForce(event, this.#deps.options.logger);
   }
 

@@ -29,7 +29,7 @@ export class LockDelayTimers {
   }
 
   /** A new delay of the same lock replaces the former one, as in the table. */
-  heard(event: TableEvent, now: number): void {
+  onEvent(event: TableEvent, now: number): void {
     if (event.kind !== 'delayed' || !this.#leads) return;
     this.#count(event.name, event.token, now + event.delayMs);
   }

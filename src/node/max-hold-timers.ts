@@ -42,7 +42,7 @@ export class MaxHoldTimers {
     this.lead(true, now);
   }
 
-  heard(event: TableEvent): void {
+  onEvent(event: TableEvent): void {
     if (this.#bounds.isEmpty) return;
     if (event.kind === 'released' || event.kind === 'lost') this.#bounds.stop(event.token);
     else if (event.kind === 'converted' && event.had !== event.token) this.#renamed(event.had, event.token);

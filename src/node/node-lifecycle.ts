@@ -267,10 +267,10 @@ export class NodeLifecycle {
       return this.#quarantineAndFail(`${what}: this data directory is an old copy, or the node was replaced`);
     }
     this.#hasBegun = true;
-    this.#tellReady({ ok: true });
+    this.#notifyReady({ ok: true });
   }
 
-  #tellReady(outcome: StartOutcome): void {
+  #notifyReady(outcome: StartOutcome): void {
     const waiters = this.#readyWaiters;
     this.#readyWaiters = [];
     for (const waiter of waiters) waiter(outcome);
@@ -361,7 +361,7 @@ export class NodeLifecycle {
     this.#lostCluster?.close();
     this.#pendingRequests.endAll({ ok: false, failure });
     this.#queries.close({ ok: false, failure });
-    this.#tellReady({ ok: false, failure });
+    this.#notifyReady({ ok: false, failure });
   }
 
   #halt(giveUpAt: number, done: () => void): void {

@@ -61,7 +61,7 @@ export class PeerRegistry {
   #promise: readonly Member[] | undefined;
   readonly #claims: Claims;
   #mayFoundAlone = false;
-  readonly #unjudged = new Set<string>();
+  readonly #unverified = new Set<string>();
   readonly #addresses = new PeerAddresses();
   readonly #joinRequests = new JoinRequests();
   readonly #runs = new KnownPeerProcesses();
@@ -130,9 +130,9 @@ export class PeerRegistry {
   }
 
   /** The peers that were accepted since the last call although this node could not tell whether they are members. */
-  takeUnjudged(): readonly string[] {
-    const nodeIds = [...this.#unjudged];
-    this.#unjudged.clear();
+  takeUnverified(): readonly string[] {
+    const nodeIds = [...this.#unverified];
+    this.#unverified.clear();
     return nodeIds;
   }
 
@@ -339,7 +339,7 @@ export class PeerRegistry {
     if (at === undefined || at.configuration.voters.length === 0) return undefined;
     const id = memberId(hello.nodeId, hello.incarnation);
     if (hello.configIndex > at.index || !this.#deps.isCommitted()) {
-      this.#unjudged.add(hello.nodeId);
+      this.#unverified.add(hello.nodeId);
       return undefined;
     }
     if (this.#known().some((member) => member.id === id)) return undefined;

@@ -202,7 +202,7 @@ export class PendingRequests {
   }
 
   /** Handles an event of the local table. */
-  heard(event: TableEvent): void {
+  onEvent(event: TableEvent): void {
     switch (event.kind) {
       case 'answered':
         return this.#answered(event.session, event.sequence, event.answer);

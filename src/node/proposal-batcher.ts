@@ -30,7 +30,7 @@ export interface ProposalBatcherDeps {
   readonly options: Pick<RuntimeOptions, 'clock' | 'logger' | 'limits'>;
   /** Has the requests of the sessions that are attached to this node. */
   readonly requests: Pick<PendingRequests, 'takeOutbox' | 'receipt'>;
-  readonly enqueueDelay: Pick<EnqueueDelay, 'holds'>;
+  readonly enqueueDelay: Pick<EnqueueDelay, 'delays'>;
   /** The feature level of the cluster. */
   readonly level: () => number;
   /** The commands that their senders must repeat later; undefined if all are accepted at the moment. */
@@ -85,7 +85,7 @@ export class ProposalBatcher {
       const commands = own.map(({ command }) => command);
       this.take(commands, (receipt) => requests.receipt(own, receipt));
     }
-    if (!this.isEmpty && !enqueueDelay.holds(this.#waiting, now)) this.#propose(now);
+    if (!this.isEmpty && !enqueueDelay.delays(this.#waiting, now)) this.#propose(now);
   }
 
   #propose(now: number): void {

@@ -52,7 +52,7 @@ export interface ReplicaDeps {
 
 const noLeader: Failure = { code: 'CONNECTION', text: 'no leader is known' };
 
-const historyOf = ({ keptEvents, keptEventBytes }: NodeLimits): EventBufferLimits => ({
+const eventBufferLimitsOf = ({ keptEvents, keptEventBytes }: NodeLimits): EventBufferLimits => ({
   eventsMax: keptEvents,
   bytesMax: keptEventBytes,
 });
@@ -65,11 +65,11 @@ export class Replica {
   readonly #applier: Applier;
   readonly #reads: ReadBarriers;
   readonly #waiting: WaitingMembers;
-  readonly #leadership: LeaderServices;
+  readonly #leaderServices: LeaderServices;
   readonly #checkpoints: Checkpoints;
-  readonly #forward: Forwarder;
+  readonly #forwarder: Forwarder;
   readonly #snapshots: SnapshotTransfers;
-  readonly #installation: SnapshotInstaller;
+  readonly #installer: SnapshotInstaller;
   readonly #levelRecord: LevelRecord;
   readonly #diskWatch: DiskWatch;
   readonly #addressReports: AddressReports = new AddressReports();
@@ -79,7 +79,7 @@ export class Replica {
   #status: CoreStatus;
   #sweptAt = 0;
   /** A snapshot was received, and the core has not yet decided whether to install it. */
-  #isUnjudged = false;
+  #isSnapshotUndecided = false;
 
   constructor(deps: ReplicaDeps, restored: Restored, table: Table) {
     const { options, store, transport, pendingRequests, members } = deps;
@@ -102,7 +102,7 @@ export class Replica {
       { head: restored.checkpoint, table },
       {
         executed: (command) => this.#executed(command),
-        ...{ observer, levelMax: levels.max, history: historyOf(limits) },
+        ...{ observer, levelMax: levels.max, eventBuffer: eventBufferLimitsOf(limits) },
       },
     );
     this.#levelRecord = new LevelRecord({
@@ -115,7 +115,7 @@ export class Replica {
       ...{ core: this.#core, applier: this.#applier, reads: this.#reads, handlers: this.#driverHandlers() },
       ...{ waiting: this.#waiting, store, transport, clock, timings, observer },
     });
-    this.#leadership = new LeaderServices({
+    this.#leaderServices = new LeaderServices({
       ...{ options, members, requests: pendingRequests, isFounder: deps.isFounder, core: this.#core },
       driver: this.#driver,
       reads: this.#reads,
@@ -125,8 +125,8 @@ export class Replica {
       written: (head) => this.#compactTo(head.position.index),
       failed: (error) => this.#fail(error),
     });
-    this.#forward = new Forwarder(transport, clock, this.#forwardHandlers());
-    this.#installation = new SnapshotInstaller(store, limits.table, {
+    this.#forwarder = new Forwarder(transport, clock, this.#forwardHandlers());
+    this.#installer = new SnapshotInstaller(store, limits.table, {
       loaded: (head, table) => this.#guarded(() => this.#loaded(head, table)),
       failed: (error) => this.#fail(error),
     });
@@ -172,13 +172,13 @@ export class Replica {
   start(): void {
     this.#recordLevel();
     const { pendingRequests, watches, queries } = this.#deps;
-    const { deadlines, proposals } = this.#leadership;
-    const copyCheck: TableListener = { heard: (event) => this.#refuseCopy(event) };
-    this.#applier.subscribe(this.#leadership, copyCheck, this.#waiting, pendingRequests, watches);
+    const { deadlines, proposals } = this.#leaderServices;
+    const copyCheck: TableListener = { onEvent: (event) => this.#refuseCopy(event) };
+    this.#applier.subscribe(this.#leaderServices, copyCheck, this.#waiting, pendingRequests, watches);
     const dueQueries: RequestSource = { flush: (now) => queries.flush(now, this.#reads, this.#applier) };
     // The forwarder is first, because it leaves requests to the others only at the leader. Proposals are last, so that
     // one entry has all commands of a turn.
-    this.#driver.start([this.#forward, deadlines, dueQueries, this.#leadership, proposals]);
+    this.#driver.start([this.#forwarder, deadlines, dueQueries, this.#leaderServices, proposals]);
   }
 
   wake(): void {
@@ -195,7 +195,7 @@ export class Replica {
       case 'raft':
         return this.#driver.feed({ kind: 'message', message: packet.message });
       case 'forward':
-        return this.#forward.receive(from, packet.body);
+        return this.#forwarder.receive(from, packet.body);
       case 'snapshot':
         return this.#snapshots.receive(from, packet);
       default:
@@ -205,7 +205,7 @@ export class Replica {
 
   unreachable(peer: MemberId, refused: boolean): void {
     this.#driver.feed({ kind: 'unreachable', peer, refused });
-    this.#forward.unreachable(peer);
+    this.#forwarder.unreachable(peer);
     this.#snapshots.linkChanged(peer);
   }
 
@@ -222,9 +222,9 @@ export class Replica {
   /** Replaces a member. The request is forwarded if this node is not the leader. */
   replace(nodeId: string, done: (outcome: AdminOutcome) => void): void {
     const { role, leader } = this.#core.status;
-    if (role === 'leader') return this.#leadership.replace(nodeId, done);
+    if (role === 'leader') return this.#leaderServices.replace(nodeId, done);
     if (leader === undefined) return this.#fails(done, noLeader);
-    this.#forward.sendReplace(leader, nodeId, done);
+    this.#forwarder.sendReplace(leader, nodeId, done);
   }
 
   /**
@@ -233,13 +233,13 @@ export class Replica {
    */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     const { role, leader, configuration } = this.#core.status;
-    if (role === 'leader') return this.#leadership.administer(request, done);
+    if (role === 'leader') return this.#leaderServices.administer(request, done);
     if (leader === undefined) return this.#fails(done, noLeader);
     const { members } = this.#deps;
     const hello = members.introductionOf(leader);
     const level = levelOfMessage('adminRequests', request.kind);
     if (hello === undefined) return this.#fails(done, { code: 'CONNECTION', text: 'the leader is not connected' });
-    if (levelsOf(hello).max >= level) return this.#forward.sendAdmin(leader, request, done);
+    if (levelsOf(hello).max >= level) return this.#forwarder.sendAdmin(leader, request, done);
     this.#fails(done, upgradePending(level, membersBelow(level, configuration, members)));
   }
 
@@ -250,8 +250,8 @@ export class Replica {
   stop(): void {
     this.#driver.stop();
     this.roles.stopped(this.#status.term);
-    this.#forward.failAdminRequests('this node has stopped');
-    this.#leadership.stop();
+    this.#forwarder.failAdminRequests('this node has stopped');
+    this.#leaderServices.stop();
     this.#checkpoints.close();
     this.#snapshots.close();
   }
@@ -259,13 +259,13 @@ export class Replica {
   /** This node may never apply the command that raised the level, so the level comes with the snapshot. */
   #snapshotReceived(from: MemberId, term: number, { head, level }: ReceivedSnapshot): void {
     this.#levelRecord.require(level, () => {
-      this.#isUnjudged = true;
+      this.#isSnapshotUndecided = true;
       this.#driver.feed({ kind: 'snapshot-received', from, term, head });
     });
   }
 
   #executed(command: Command): void {
-    this.#leadership.executed(command);
+    this.#leaderServices.executed(command);
     if (command.kind === 'raise-level') this.#recordLevel();
   }
 
@@ -277,12 +277,12 @@ export class Replica {
     const { members, pendingRequests, options, changed } = this.#deps;
     return {
       requests: pendingRequests,
-      proposals: this.#leadership.proposals,
-      deadlines: this.#leadership.deadlines,
+      proposals: this.#leaderServices.proposals,
+      deadlines: this.#leaderServices.deadlines,
       waiting: this.#waiting,
       wake: () => this.#driver.wake(),
-      replace: (nodeId, done) => this.#leadership.replace(nodeId, done),
-      administer: (request, done) => this.#leadership.administer(request, done),
+      replace: (nodeId, done) => this.#leaderServices.replace(nodeId, done),
+      administer: (request, done) => this.#leaderServices.administer(request, done),
       address: (process) => members.reported(process) && changed(),
       malformed: (from, reason) => options.logger.warn({ from, reason }, 'a forwarded message makes no sense'),
     };
@@ -290,9 +290,9 @@ export class Replica {
 
   #driverHandlers(): DriverHandlers {
     return {
-      installing: (write) => this.#installation.begin(write),
-      installed: (write) => this.#installation.load(write),
-      proposalAnswered: (answer) => this.#leadership.answered(answer),
+      installing: (write) => this.#installer.begin(write),
+      installed: (write) => this.#installer.load(write),
+      proposalAnswered: (answer) => this.#leaderServices.answered(answer),
       sendSnapshot: (to) => this.#snapshots.send(to, this.#core.term),
       isIdle: () => this.#core.role === 'follower' && this.#deps.pendingRequests.isEmpty,
       turnEnded: (now) => this.#turnEnded(now),
@@ -304,34 +304,34 @@ export class Replica {
     const [status, former] = [this.#core, this.#status];
     const isOtherLeader = status.leader !== former.leader || status.term !== former.term;
     if (isOtherLeader || status.configIndex !== former.configIndex) this.#status = this.#core.status;
-    this.#leadership.turnEnded(status, this.#applier.head.configuration.configuration, now);
+    this.#leaderServices.turnEnded(status, this.#applier.head.configuration.configuration, now);
     if (isOtherLeader) this.#leaderChanged(this.#status);
     if (former.role === 'leader' && status.role !== 'leader') this.#snapshots.stopSending();
-    if (this.#isUnjudged) this.#snapshots.judged(this.#installation.isUnderWay);
-    this.#isUnjudged = false;
+    if (this.#isSnapshotUndecided) this.#snapshots.decided(this.#installer.isUnderWay);
+    this.#isSnapshotUndecided = false;
     if (status.configIndex !== former.configIndex) this.#deps.changed();
     const { members, transport } = this.#deps;
-    for (const nodeId of this.#departures.since(status, () => members.takeUnjudged())) transport.disconnect(nodeId);
-    const canSave = !this.#installation.isUnderWay && this.#levelRecord.covers(this.#applier.table.level);
+    for (const nodeId of this.#departures.since(status, () => members.takeUnverified())) transport.disconnect(nodeId);
+    const canSave = !this.#installer.isUnderWay && this.#levelRecord.covers(this.#applier.table.level);
     if (canSave) this.#checkpoints.consider(this.#applier, status.durableIndex);
     if (now - this.#sweptAt < this.#deps.options.timings.heartbeatInterval) return;
     this.#sweptAt = now;
-    this.#leadership.sweep(now);
+    this.#leaderServices.sweep(now);
     this.#reportAddresses(this.#core.status, now);
-    this.#forward.sendReceipts();
+    this.#forwarder.sendReceipts();
     this.#diskWatch.check();
     this.#deps.pendingRequests.retry(now);
-    if (this.#deps.pendingRequests.hasOutbox || !this.#leadership.proposals.isEmpty) this.#driver.wake();
+    if (this.#deps.pendingRequests.hasOutbox || !this.#leaderServices.proposals.isEmpty) this.#driver.wake();
   }
 
   #reportAddresses(status: CoreStatus, now: number): void {
     const { leader } = status;
     const due = this.#addressReports.due(status, this.#deps.members.moved(), now);
-    if (leader !== undefined) for (const process of due) this.#forward.sendAddress(leader, process);
+    if (leader !== undefined) for (const process of due) this.#forwarder.sendAddress(leader, process);
   }
 
   #leaderChanged(status: CoreStatus): void {
-    this.#forward.failAdminRequests('the leader changed: see "holdfast status" for what became of it');
+    this.#forwarder.failAdminRequests('the leader changed: see "holdfast status" for what became of it');
     this.roles.changed(status);
     this.#waiting.forget();
     if (status.leader !== undefined) {

@@ -48,7 +48,7 @@ export class ReturnWait {
     if (this.#state === 'behind') this.#state = 'started';
   }
 
-  heard(event: TableEvent): void {
+  onEvent(event: TableEvent): void {
     if (this.#state === 'started' && event.kind === 'session-opened') this.#state = 'over';
   }
 

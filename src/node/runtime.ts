@@ -295,8 +295,8 @@ export class Runtime implements Gateway {
   }
 
   #readEvents(query: EventsQuery, done: (outcome: QueryOutcome) => void): void {
-    const history = this.#replica?.applier.history;
-    if (history !== undefined) return this.#queries.events.ask(query, history, done);
+    const eventBuffer = this.#replica?.applier.eventBuffer;
+    if (eventBuffer !== undefined) return this.#queries.events.ask(query, eventBuffer, done);
     const failure: Failure = { code: 'NOT_READY', text: 'this node is blank: nothing has happened here yet' };
     this.#soon(() => done({ ok: false, failure }));
   }

@@ -59,7 +59,7 @@ export class IncomingSnapshot {
   }
 
   /** The core has decided about the received snapshot. It is deleted unless it is being installed. */
-  judged(isInstalling: boolean): void {
+  decided(isInstalling: boolean): void {
     if (!isInstalling && this.#receiving?.isHandedOn === true) this.close();
   }
 

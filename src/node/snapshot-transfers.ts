@@ -75,8 +75,8 @@ export class SnapshotTransfers {
   }
 
   /** The core has decided whether to install the received snapshot. */
-  judged(isInstalling: boolean): void {
-    this.#incoming.judged(isInstalling);
+  decided(isInstalling: boolean): void {
+    this.#incoming.decided(isInstalling);
   }
 
   /** The received snapshot was installed. */

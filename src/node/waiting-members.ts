@@ -25,7 +25,7 @@ export class WaitingMembers {
     }
   }
 
-  heard(event: TableEvent): void {
+  onEvent(event: TableEvent): void {
     if (event.kind === 'answered') return this.#answered(event.session);
     if (event.kind === 'session-ended') this.#forwardedBy.delete(event.session);
     // Grants and releases come with an answer. Other events are rare, so it does not pay to find out whom they concern.

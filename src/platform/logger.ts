@@ -48,15 +48,15 @@ const warningType = 'HoldfastWarning';
  */
 export const guardedLogger = (logger: Logger): Logger => {
   if (logger === silentLogger) return logger;
-  let isTold = false;
+  let isReported = false;
   const guarded =
     (level: keyof Logger) =>
     (fields: object, text: string): void => {
       try {
         logger[level](fields, text);
       } catch (err) {
-        if (isTold) return;
-        isTold = true;
+        if (isReported) return;
+        isReported = true;
         report(silentLogger, { level: 'error', text: 'the logger threw', err, about: { level, text } });
       }
     };

@@ -57,7 +57,7 @@ const idleCloseMs = 250;
 
 /** The calls of a provider that concern the cluster itself, and the end of the provider. */
 export abstract class ClusterProvider extends EventSource<ProviderEvents> {
-  readonly #parts: ProviderDeps;
+  readonly #deps: ProviderDeps;
   #listeners: ListenerList | undefined;
   readonly #administration: Administration;
   readonly #backups: Backups;
@@ -69,7 +69,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
 
   constructor(parts: ProviderDeps) {
     super();
-    this.#parts = parts;
+    this.#deps = parts;
     this.#administration = new Administration(parts.gateway, parts.clock);
     this.#backups = new Backups(this.#administration, parts.clock, (query) => this.ask(query));
   }
@@ -198,7 +198,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
    * @internal
    */
   get isWaiting(): boolean {
-    return this.#parts.pool.openRequests > 0;
+    return this.#deps.pool.openRequests > 0;
   }
 
   protected get isClosed(): boolean {
@@ -214,7 +214,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
     this.#listeners ??= new ListenerList({
       owner: 'a node or client',
       events: providerEvents,
-      logger: this.#parts.logger,
+      logger: this.#deps.logger,
       about: () => this.shown,
     });
     return this.#listeners;
@@ -224,7 +224,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
   protected ask(query: Query): Promise<{ readonly value: unknown } & AsOf> {
     const refusal = this.#refusal;
     if (refusal !== undefined) return Promise.reject(refusal);
-    const { gateway, pool } = this.#parts;
+    const { gateway, pool } = this.#deps;
     const end = pool.beginQuery();
     return new Promise<QueryOutcome>((resolve) => gateway.query(query, resolve)).then((outcome) => {
       end();
@@ -237,7 +237,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
   /** Ends all sessions and refuses all later calls, because the node has stopped by itself. */
   protected fail(failure: Failure): void {
     this.#failure ??= failure;
-    this.#parts.pool.fail(failure);
+    this.#deps.pool.fail(failure);
   }
 
   /** Rejects if this provider is closed or has failed. */
@@ -253,7 +253,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
 
   /** Waits until all locks are released, or until `graceMs` or another call of `close` ends the wait. */
   #retire(graceMs: number): Promise<void> {
-    const { pool, clock } = this.#parts;
+    const { pool, clock } = this.#deps;
     return new Promise((resolve) => {
       const timer = clock.after(graceMs, resolve);
       this.#endGrace = () => {
@@ -265,7 +265,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
   }
 
   async #close(): Promise<void> {
-    const { pool, clock, closeTimeout, shutDown } = this.#parts;
+    const { pool, clock, closeTimeout, shutDown } = this.#deps;
     const until = clock.now() + closeTimeout;
     // The rest of `closeTimeout` is reserved for handing over leadership and for closing files.
     const sessionCloseMs = pool.isIdle ? Math.min(idleCloseMs, closeTimeout) : closeTimeout * releaseTimeShare;

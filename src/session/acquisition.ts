@@ -66,7 +66,7 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
   #state: 'asleep' | 'asked' | 'parked' | 'cancelling' | 'settled' = 'asleep';
   #isDone = false;
   #wasQueued = false;
-  #why: AbandonReason = { kind: 'timeout' };
+  #abandonReason: AbandonReason = { kind: 'timeout' };
   #session: AcquiringSession | undefined;
   #sequence: Sequence = 0;
   /** The token of a grant that is parked, or that came after the request was given up. */
@@ -102,11 +102,11 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
   /** Withdraws the request. Only the first reason counts. */
   giveUp(why: AbandonReason): void {
     const session = this.#session;
-    if (this.#state !== 'cancelling') this.#why = why;
+    if (this.#state !== 'cancelling') this.#abandonReason = why;
     switch (this.#state) {
       case 'asleep':
         this.#deps.left(this);
-        return this.#settle({ kind: 'given-up', why: this.#why, outcome: 'not-applied', isUnsent: true });
+        return this.#settle({ kind: 'given-up', why: this.#abandonReason, outcome: 'not-applied', isUnsent: true });
       case 'parked':
         session?.unpark(this);
         this.#putBack();
@@ -249,7 +249,7 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
   }
 
   #givenUp(outcome: LockOutcome): AcquireOutcome {
-    return { kind: 'given-up', why: this.#why, outcome, wait: this.#survey };
+    return { kind: 'given-up', why: this.#abandonReason, outcome, wait: this.#survey };
   }
 
   #startSurvey(session: AcquiringSession): WaitSurvey {

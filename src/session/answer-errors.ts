@@ -53,14 +53,14 @@ export const errorForAnswer = (wanted: RequestDescription, answer: Answer): Lock
   }
 };
 
-const fencedErrorOf = (shown: string, { name, token }: HoldName = nobody, highest: number): LockError => {
+const fencedErrorOf = (shown: string, { name, token }: HoldName = unknownHold, highest: number): LockError => {
   const guard = `${JSON.stringify(name)} with token ${token}`;
   if (highest === 0) return new FencedError(`${shown}: the hold that guards the call is over: ${guard}`, { token });
   const text = `${shown} was written under token ${highest}, above that of ${guard}`;
   return new FencedError(text, { token, highestSeen: highest });
 };
 
-const nobody: HoldName = { name: '', token: 0 };
+const unknownHold: HoldName = { name: '', token: 0 };
 
 const wantedKind = ({ parts = [] }: RequestDescription, name: string): LockKind =>
   kindOf(parts.find((part) => part.name === name)?.mode ?? 'X');

@@ -42,7 +42,7 @@ export class Conversion implements ReplyHandler, DeferredGrant, CancellationHand
   readonly #waiting: (() => void)[] = [];
   #state: 'waiting' | 'dropped' | 'asked' | 'parked' | 'cancelling' | 'returning' | 'settled' = 'waiting';
   #isDone = false;
-  #why: AbandonReason = { kind: 'timeout' };
+  #abandonReason: AbandonReason = { kind: 'timeout' };
   #sequence: Sequence = 0;
   #timer: Timer | undefined;
 
@@ -88,7 +88,7 @@ export class Conversion implements ReplyHandler, DeferredGrant, CancellationHand
   giveUp(why: AbandonReason): void {
     const isUnderWay = this.#state === 'waiting' || this.#state === 'asked' || this.#state === 'parked';
     if (this.#params.to !== 'W' || !isUnderWay) return;
-    this.#why = why;
+    this.#abandonReason = why;
     if (this.#state === 'waiting') {
       this.#state = 'dropped';
       return this.#report(this.#givenUp('not-applied'));
@@ -185,7 +185,7 @@ export class Conversion implements ReplyHandler, DeferredGrant, CancellationHand
   }
 
   #givenUp(outcome: LockOutcome): ConversionOutcome {
-    return { kind: 'given-up', why: this.#why, outcome };
+    return { kind: 'given-up', why: this.#abandonReason, outcome };
   }
 
   #settle(outcome: ConversionOutcome): void {

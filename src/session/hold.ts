@@ -90,7 +90,7 @@ export class Hold {
   #listener: HoldListener | undefined;
   #conversion: Conversion | undefined;
   #proclamations: Proclamations | undefined;
-  #bound: MaxHoldDeadline | undefined;
+  #maxHoldDeadline: MaxHoldDeadline | undefined;
   #isWatched = false;
   #sharing: HoldSharing | undefined;
   #isPassedOn = false;
@@ -153,7 +153,7 @@ export class Hold {
   get isHeld(): boolean {
     if (this.#state !== 'held') return false;
     const sure = this.#session.check();
-    this.#bound?.check();
+    this.#maxHoldDeadline?.check();
     // Both checks can mark this hold as lost.
     return sure && this.#isKept();
   }
@@ -162,7 +162,7 @@ export class Hold {
   get remainingMs(): number {
     if (!this.isHeld) return 0;
     const remainingMs = Math.max(0, this.#session.remainingMs);
-    return this.#bound === undefined ? remainingMs : Math.min(remainingMs, this.#bound.remainingMs);
+    return this.#maxHoldDeadline === undefined ? remainingMs : Math.min(remainingMs, this.#maxHoldDeadline.remainingMs);
   }
 
   /** Sets the listener. There is at most one: the handle. */
@@ -207,7 +207,7 @@ export class Hold {
     if (this.#state === 'lost' && this.#loss !== undefined) return done({ kind: 'lost', error: this.#loss });
     if (this.#state !== 'held') return done({ kind: 'released' });
     this.#state = 'released';
-    this.#bound?.remove(this);
+    this.#maxHoldDeadline?.remove(this);
     this.unwatch();
     const conversion = this.#conversion;
     conversion?.giveUp({ kind: 'abort', reason: 'the lock was released' });
@@ -259,12 +259,12 @@ export class Hold {
 
   /** The deadline set by `maxHold`, if there is one. */
   get bound(): MaxHoldDeadline | undefined {
-    return this.#bound;
+    return this.#maxHoldDeadline;
   }
 
   /** Sets the deadline. Called by the session only, at most once. */
   bind(bound: MaxHoldDeadline): void {
-    this.#bound = bound;
+    this.#maxHoldDeadline = bound;
     bound.add(this);
   }
 
@@ -288,14 +288,17 @@ export class Hold {
     this.#state = 'lost';
     this.#session.metrics.lost(this.#mode, this.since, reason);
     this.unwatch();
-    this.#bound?.remove(this);
+    this.#maxHoldDeadline?.remove(this);
     const lost = `lock ${JSON.stringify(this.name)} (token ${this.token}) is lost: ${text}`;
-    const stands = endsWithSession && this.options?.sticky === true;
-    this.#loss = new LockLostError(stands ? `${lost}; it is sticky, so it stands: attachLock(ticket) takes it` : lost, {
-      reason,
-      by,
-      outcome: 'not-applied',
-    });
+    const staysHeld = endsWithSession && this.options?.sticky === true;
+    this.#loss = new LockLostError(
+      staysHeld ? `${lost}; it is sticky, so it stands: attachLock(ticket) takes it` : lost,
+      {
+        reason,
+        by,
+        outcome: 'not-applied',
+      },
+    );
   }
 
   /** Called by the session only. */

@@ -96,9 +96,9 @@ export class PendingRelease implements ReplyHandler {
   }
 
   over({ reason, text, by }: SessionTermination): void {
-    const stands =
+    const advice =
       this.#hold.options?.sticky === true ? '; it is sticky, so it may stand: attach it and release it' : '';
-    this.lose({ reason, text: `${text}${stands}`, by });
+    this.lose({ reason, text: `${text}${advice}`, by });
   }
 
   isOf(token: number): boolean {

@@ -50,8 +50,8 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
   readonly metrics: LockMetrics;
   readonly contended = (hold: HoldName): void => this.watched.emit(hold);
   readonly #deps: SessionDeps;
-  readonly #owner: SessionLifecycleListener;
-  readonly #liveness: SessionLease;
+  readonly #lifecycleListener: SessionLifecycleListener;
+  readonly #lease: SessionLease;
   readonly #sequences = new SequenceTracker();
   readonly #releases: PendingReleases;
   readonly #handlers = new Map<Sequence, ReplyHandler>();
@@ -74,8 +74,8 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
   constructor(deps: SessionDeps, owner: SessionLifecycleListener) {
     this.#deps = deps;
     this.metrics = deps.metrics;
-    this.#owner = owner;
-    this.#liveness = new SessionLease(deps.clock, deps.ttlMs, deps.clock.now());
+    this.#lifecycleListener = owner;
+    this.#lease = new SessionLease(deps.clock, deps.ttlMs, deps.clock.now());
     this.#releases = new PendingReleases(deps.clock, deps.ttlMs, deps.metrics);
     // Releasing a revoked hold tells the cluster that this process knows, so that it can forget the revocation.
     const acknowledge = ({ name, token }: RevokedHold) => this.ask({ kind: 'release', name, token });
@@ -99,15 +99,15 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
 
   /** Milliseconds until the holds count as lost; negative after that. */
   get remainingMs(): number {
-    return this.#liveness.remainingMs;
+    return this.#lease.remainingMs;
   }
 
   get heartbeatAgeMs(): number {
-    return this.#liveness.heartbeatAgeMs;
+    return this.#lease.heartbeatAgeMs;
   }
 
   get checkedAt(): number {
-    return this.#liveness.observedAt;
+    return this.#lease.observedAt;
   }
 
   /** Whether nothing is held in it and no request is open. */
@@ -125,7 +125,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     if (this.#state !== 'opening') return;
     this.#id = id;
     this.#state = 'open';
-    const { intervalMs, marginMs } = this.#liveness;
+    const { intervalMs, marginMs } = this.#lease;
     const ageMs = this.#deps.ttlMs - marginMs - this.remainingMs;
     this.#scheduleBeat(Math.max(0, intervalMs - ageMs));
   }
@@ -239,15 +239,15 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
    */
   check(uptimeAgeMsMax?: number): boolean {
     if (!this.isOpen) return false;
-    if (this.#liveness.observe(uptimeAgeMsMax)) {
+    if (this.#lease.observe(uptimeAgeMsMax)) {
       this.#beat();
       this.#raiseJeopardy();
       // The elapsed time is unknown after a clock jump, so holds with a maximum hold time end.
       for (const { bound } of [...this.#holds]) bound?.end('the clocks jumped while its time was bounded');
     }
-    const isPast = this.isOpen && this.#liveness.remainingMs <= 0 && this.#holds.size > 0;
+    const isPast = this.isOpen && this.#lease.remainingMs <= 0 && this.#holds.size > 0;
     if (isPast) this.finish('deadline', withOutage('no heartbeat was acknowledged in time', this.#deps.outage?.()));
-    return this.isOpen && this.#liveness.isSure;
+    return this.isOpen && this.#lease.isSure;
   }
 
   /**
@@ -284,8 +284,8 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     // Notice a clock jump first: a heartbeat sent before the jump must not count after it.
     this.check();
     if (!this.isOpen) return;
-    this.#liveness.acknowledge(counter);
-    if (!this.#liveness.isSure) return;
+    this.#lease.acknowledge(counter);
+    if (!this.#lease.isSure) return;
     if (this.#inJeopardy) {
       this.#inJeopardy = false;
       for (const hold of [...this.#holds]) hold.emit('recovered');
@@ -307,7 +307,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
       else this.#endHere({ reason: 'failed', text: failure.text }, (outcome) => errorFor(failure, { outcome }));
     }
     this.#state = 'gone';
-    this.#owner.gone(this);
+    this.#lifecycleListener.gone(this);
   }
 
   /** Whether no request is open, so that no grant can arrive. */
@@ -322,7 +322,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     this.#holds.clear();
     for (const hold of holds) hold.markLost(ending, true);
     // The owner must forget this session before listeners run: one of them may acquire again.
-    this.#owner.over(this);
+    this.#lifecycleListener.over(this);
     for (const hold of holds) hold.emit('lost');
     const waiting = [...this.#handlers.values(), ...this.#parked];
     this.#handlers.clear();
@@ -337,7 +337,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
   }
 
   #beat(): void {
-    if (this.#id !== undefined) this.#deps.gateway.beat(this.#id, this.#liveness.beat());
+    if (this.#id !== undefined) this.#deps.gateway.beat(this.#id, this.#lease.beat());
   }
 
   #scheduleBeat(ms: number): void {
@@ -346,10 +346,10 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
       this.check();
       this.metrics.heartbeatDelays.observe(this.checkedAt - dueAt);
       if (!this.isOpen) return;
-      if (!this.#liveness.isAnswered) this.#raiseJeopardy();
+      if (!this.#lease.isAnswered) this.#raiseJeopardy();
       this.#beat();
       // Heartbeats are sent twice as often while they are not acknowledged, as little time is left.
-      this.#scheduleBeat(this.#inJeopardy ? this.#liveness.intervalMs / 2 : this.#liveness.intervalMs);
+      this.#scheduleBeat(this.#inJeopardy ? this.#lease.intervalMs / 2 : this.#lease.intervalMs);
     });
   }
 

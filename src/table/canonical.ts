@@ -46,7 +46,7 @@ export function* canonicalRows(state: TableState): Generator<RowTuple, void> {
   if (state.counters.index > 0) yield countersRow(state.counters);
   const sessions = [...state.sessions.values()];
   const bySequence = (a: RequestRecord, b: RequestRecord) => a.sequence - b.sequence;
-  const holds = [...sessions, state.nobody]
+  const holds = [...sessions, state.orphanSession]
     .flatMap((session) => [...session.holds.values()])
     .sort((a, b) => a.token - b.token);
   const waiters = sessions

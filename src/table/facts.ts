@@ -11,7 +11,7 @@ export interface TableFacts {
 
 /** Copies the facts, so that later commands do not change them. The values of registers are shared, not copied. */
 export function factsOf(state: TableState): TableFacts {
-  const { counters, registers, sessions, locks, memberSettings, nobody, seal } = state;
+  const { counters, registers, sessions, locks, memberSettings, orphanSession, seal } = state;
   let versions = registers.floor.version;
   const facts: Fact[] = [];
   if (memberSettings !== undefined) {
@@ -28,7 +28,7 @@ export function factsOf(state: TableState): TableFacts {
   }
   const holds: HoldFact[] = [];
   let sessionTtlMax = 0;
-  for (const { ttlMs, holds: held } of [...sessions.values(), nobody]) {
+  for (const { ttlMs, holds: held } of [...sessions.values(), orphanSession]) {
     sessionTtlMax = Math.max(sessionTtlMax, ttlMs);
     for (const { lock, token, mode, permits, terms, isSticky } of held.values()) {
       if (!isSticky || terms?.options === undefined) continue;

@@ -4,7 +4,7 @@ import type { TableState } from './state.ts';
 
 /** Finds a current hold of any session. Undefined if it never existed, or was released, lost or upgraded. */
 export function findHold(
-  { locks, sessions, nobody }: Pick<TableState, 'locks' | 'sessions' | 'nobody'>,
+  { locks, sessions, orphanSession }: Pick<TableState, 'locks' | 'sessions' | 'orphanSession'>,
   { name, token }: HoldName,
 ): LockEntry | undefined {
   const lock = locks.get(name);
@@ -15,7 +15,7 @@ export function findHold(
       const hold = holds.get(token);
       if (hold !== undefined) return hold.lock === lock ? hold : undefined;
     }
-    const hold = nobody.holds.get(token);
+    const hold = orphanSession.holds.get(token);
     return hold?.lock === lock ? hold : undefined;
   }
   for (const hold of lock.holders) if (hold.token === token) return hold;

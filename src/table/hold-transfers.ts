@@ -12,11 +12,11 @@ const ttlPerHoldMs = 5;
 /** Transfers holds between sessions. */
 export class HoldTransfers {
   readonly #state: TableState;
-  readonly #tools: CommandContext;
+  readonly #context: CommandContext;
 
-  constructor(state: TableState, tools: CommandContext) {
+  constructor(state: TableState, context: CommandContext) {
     this.#state = state;
-    this.#tools = tools;
+    this.#context = context;
   }
 
   /** The previous holder loses the hold at the same moment, and no other request can get the lock in between. */
@@ -29,7 +29,7 @@ export class HoldTransfers {
     if (refusal !== undefined) return refusal;
     const { name } = command;
     const { token: had, session: former, sequence, pendingUpgrade } = hold;
-    const { locks, sessions } = this.#tools;
+    const { locks, sessions } = this.#context;
     const by = { session: session.id, actor: session.label || `session ${session.id}`, reason: '' };
     if (pendingUpgrade !== undefined) locks.endWait(pendingUpgrade);
     sessions.rememberLoss(hold, by, true);
@@ -54,9 +54,9 @@ export class HoldTransfers {
 
   /** A pending upgrade ends with the hold's previous holder. Waiters behind it may be compatible with the hold. */
   #end({ session, sequence, lock }: LockEntry, emit: Emit): void {
-    this.#tools.sessions.settle(session, sequence, answers.notHeld);
+    this.#context.sessions.settle(session, sequence, answers.notHeld);
     emit({ kind: 'answered', session: session.id, sequence, answer: answers.notHeld });
-    this.#tools.grants.next([lock], emit);
+    this.#context.grants.next([lock], emit);
   }
 
   /** Finds the hold by secret. Several holds may have the same secret, but only one for each lock name. */

@@ -134,16 +134,24 @@ export class Locks {
 
   /** Adds a sticky hold of a backup, with its former token. Its lock must admit it. */
   reinstate({ name, token, mode, permits, limit, owner, options, hasBegun }: HoldFact): void {
-    const { nobody, owners, begun, totals, changes, counters } = this.#state;
+    const { orphanSession, owners, begun, totals, changes, counters } = this.#state;
     const lock = this.#at({ name, mode, limit });
     const terms = { ...termsOf({ permits, limit }, owner ?? undefined, options), hasBegun };
-    const entry = new LockEntry({ lock, session: nobody, sequence: 1, mode, arrival: 0, since: counters.time, terms });
+    const entry = new LockEntry({
+      lock,
+      session: orphanSession,
+      sequence: 1,
+      mode,
+      arrival: 0,
+      since: counters.time,
+      terms,
+    });
     entry.token = token;
     entry.aheadMs = this.#state.aheadMs;
     if (owner !== null) owners.add(owner, entry);
     if (hasBegun) begun.add(entry);
     lock.enter(entry);
-    nobody.holds.set(token, entry);
+    orphanSession.holds.set(token, entry);
     totals.holds += 1;
     totals.sticky += 1;
     changes.holds.put(entry);
@@ -151,10 +159,10 @@ export class Locks {
 
   /** Keeps a sticky hold whose session ends. */
   orphan(hold: LockEntry): void {
-    const { nobody, changes } = this.#state;
+    const { orphanSession, changes } = this.#state;
     invariant(hold.isSticky && hold.session.holds.delete(hold.token), 'only a sticky hold outlives its session');
-    hold.session = nobody;
-    nobody.holds.set(hold.token, hold);
+    hold.session = orphanSession;
+    orphanSession.holds.set(hold.token, hold);
     changes.holds.put(hold);
   }
 

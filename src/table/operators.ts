@@ -15,11 +15,11 @@ import type { TableState } from './state.ts';
 /** Executes requests of operators that affect the holds of other sessions. */
 export class Operators {
   readonly #state: TableState;
-  readonly #tools: CommandContext;
+  readonly #context: CommandContext;
 
-  constructor(state: TableState, tools: CommandContext) {
+  constructor(state: TableState, context: CommandContext) {
     this.#state = state;
-    this.#tools = tools;
+    this.#context = context;
   }
 
   execute(session: Session, command: ForceRelease | RequestRevoke | Steal, emit: Emit): Answer {
@@ -41,7 +41,7 @@ export class Operators {
     const lock = this.#state.locks.get(name);
     const delay = meant === undefined || lock?.delay?.token === meant ? lock?.delay : undefined;
     if (lock === undefined || (holds.length === 0 && delay === undefined)) return answers.notHeld;
-    const { delays } = this.#tools;
+    const { delays } = this.#context;
     // Ends only the existing delay. The holds that end below may start a new one.
     if (delay !== undefined) delays.end(delay);
     const tokens = holds.map(({ token }) => token);
@@ -49,7 +49,7 @@ export class Operators {
       this.#end(hold, byWhom(command), emit);
       delays.begin(hold, emit);
     }
-    this.#tools.grants.next([lock], emit);
+    this.#context.grants.next([lock], emit);
     return tokens.length === 0 ? answers.notHeld : answers.ofHolds('force-released', tokens);
   }
 
@@ -69,7 +69,7 @@ export class Operators {
   #steal(session: Session, command: Steal, emit: Emit): Answer {
     const { name, mode, sequence } = command;
     const { locks: rows, limits } = this.#state;
-    const { locks, delays } = this.#tools;
+    const { locks, delays } = this.#context;
     const lock = rows.get(name);
     if (lock !== undefined && lock.kind !== kindOf(mode)) return answers.kindMismatch(name, lock.kind);
     if (session.holds.size >= limits.holdsPerSessionMax) {
@@ -96,7 +96,7 @@ export class Operators {
    * waiters.
    */
   #end(hold: LockEntry, by: OperatorAction, emit: Emit): void {
-    const { locks, sessions } = this.#tools;
+    const { locks, sessions } = this.#context;
     const { session, lock, token, sequence } = hold;
     const upgrade = hold.pendingUpgrade;
     if (upgrade !== undefined) locks.endWait(upgrade);

@@ -38,10 +38,10 @@ export class Requests {
   readonly #sessions: Sessions;
   /** Ends sessions and lock delays. */
   readonly endings: SessionTerminator;
-  readonly #waits: WaiterRemoval;
+  readonly #waiterRemoval: WaiterRemoval;
   readonly #registers: Registers;
   readonly #operators: Operators;
-  readonly #takeOvers: HoldTransfers;
+  readonly #transfers: HoldTransfers;
   readonly #delays: LockDelays;
   readonly #grants: Grants;
 
@@ -51,12 +51,12 @@ export class Requests {
     this.#sessions = sessions;
     this.#delays = new LockDelays(state);
     this.#grants = new Grants(locks, sessions);
-    const tools: CommandContext = { locks, sessions, delays: this.#delays, grants: this.#grants };
-    this.endings = new SessionTerminator(state, tools);
-    this.#waits = new WaiterRemoval(state, tools);
+    const context: CommandContext = { locks, sessions, delays: this.#delays, grants: this.#grants };
+    this.endings = new SessionTerminator(state, context);
+    this.#waiterRemoval = new WaiterRemoval(state, context);
     this.#registers = new Registers(state);
-    this.#operators = new Operators(state, tools);
-    this.#takeOvers = new HoldTransfers(state, tools);
+    this.#operators = new Operators(state, context);
+    this.#transfers = new HoldTransfers(state, context);
   }
 
   execute(session: Session, command: SessionRequest, emit: Emit): Answer {
@@ -70,11 +70,11 @@ export class Requests {
       case 'downgrade':
         return this.#downgrade(session, command, emit);
       case 'limit':
-        return this.#waits.changeLimit(command, emit);
+        return this.#waiterRemoval.changeLimit(command, emit);
       case 'begun':
         return this.#begin(session, command);
       case 'cancel':
-        return this.#waits.cancel(session, command, emit);
+        return this.#waiterRemoval.cancel(session, command, emit);
       case 'release':
         return this.#release(session, command, emit);
       case 'proclaim':
@@ -82,7 +82,7 @@ export class Requests {
       case 'guarded':
         return this.#guarded(session, command, emit);
       case 'take-over':
-        return this.#takeOvers.execute(session, command, emit);
+        return this.#transfers.execute(session, command, emit);
       case 'force-release':
       case 'request-revoke':
       case 'steal':
@@ -206,7 +206,7 @@ export class Requests {
   /** Ends a hold whose session continues. */
   #leave(hold: LockEntry, event: TableEvent, emit: Emit): void {
     const upgrade = hold.pendingUpgrade;
-    if (upgrade !== undefined) this.#waits.end(upgrade, answers.cancelled, emit);
+    if (upgrade !== undefined) this.#waiterRemoval.end(upgrade, answers.cancelled, emit);
     this.#locks.endHold(hold);
     this.#sessions.forgetBelowMark(hold.session, hold.sequence);
     emit(event);

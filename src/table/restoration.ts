@@ -124,10 +124,10 @@ export class Restoration {
 
   #hold(fact: HoldFact): string | undefined {
     const { name, token, mode, permits, limit } = fact;
-    const { locks, counters, limits, totals, nobody } = this.#state;
+    const { locks, counters, limits, totals, orphanSession } = this.#state;
     const lock = locks.get(name);
     if (token > counters.tokens) return `its token ${token} is above the counter`;
-    if (nobody.holds.has(token)) return `there is a hold with the token ${token} already`;
+    if (orphanSession.holds.has(token)) return `there is a hold with the token ${token} already`;
     if (lock === undefined && locks.size >= limits.locksMax) return `there are more than ${limits.locksMax} locks`;
     if (totals.sticky >= limits.stickyMax) return `there are more than ${limits.stickyMax} sticky holds`;
     if (lock !== undefined) {
@@ -152,8 +152,8 @@ export class Restoration {
 
   /** Removes what an incomplete restore has left. */
   #clear(): void {
-    const { nobody, registers, locks, changes } = this.#state;
-    for (const hold of [...nobody.holds.values()]) {
+    const { orphanSession, registers, locks, changes } = this.#state;
+    for (const hold of [...orphanSession.holds.values()]) {
       this.#locks.endHold(hold);
       this.#locks.forgetIdle(hold.lock);
     }

@@ -201,7 +201,8 @@ export class TableRestorer {
     }
     if (entry.terms?.owner !== undefined) this.#state.owners.add(entry.terms.owner, entry);
     if (entry.terms?.hasBegun === true) this.#begun(entry);
-    if (session === this.#state.nobody && !entry.isSticky) throw new FieldError('it has no session, but is not sticky');
+    if (session === this.#state.orphanSession && !entry.isSticky)
+      throw new FieldError('it has no session, but is not sticky');
     if (entry.isSticky) this.#state.totals.sticky += 1;
     lock.enter(entry);
     session.holds.set(entry.token, entry);
@@ -254,8 +255,8 @@ export class TableRestorer {
     if (!isPlain)
       field.tupleOf(cells, 'it', termsWidths.find((known) => known === cells.length) ?? claimWidths.withTerms);
     const [name, sessionId, sequence, mode, since] = cells;
-    const isNobodys = arrival === 0 && sessionId === noSessionId;
-    const session = isNobodys ? this.#state.nobody : this.#sessionAt(field.positive(sessionId, 'its session'));
+    const isOrphan = arrival === 0 && sessionId === noSessionId;
+    const session = isOrphan ? this.#state.orphanSession : this.#sessionAt(field.positive(sessionId, 'its session'));
     const read = isPlain ? exclusiveField(mode, 'its mode') : modeField(mode, 'its mode');
     const terms = isPlain ? undefined : termsField(cells.slice(claimWidths.plain), session);
     const lock = this.#lockAt(field.lockName(name, 'its name'), read, terms?.limit ?? 0);

@@ -14,16 +14,16 @@ import type { TableState } from './state.ts';
 /** Ends sessions with all their holds and waiters, and ends lock delays. */
 export class SessionTerminator {
   readonly #state: TableState;
-  readonly #tools: CommandContext;
+  readonly #context: CommandContext;
 
-  constructor(state: TableState, tools: CommandContext) {
+  constructor(state: TableState, context: CommandContext) {
     this.#state = state;
-    this.#tools = tools;
+    this.#context = context;
   }
 
   /** Ends all sessions before it grants their locks, so that no lock passes to a session that is about to end. */
   endAll(sessions: readonly Session[], ending: SessionEnd | OperatorAction, emit: Emit): void {
-    const { locks, delays } = this.#tools;
+    const { locks, delays } = this.#context;
     const left = new Set<Lock>();
     for (const session of sessions) {
       for (const hold of session.holds.values()) {
@@ -43,19 +43,19 @@ export class SessionTerminator {
         for (const { lock } of waiter.terms?.group ?? []) left.add(lock);
         locks.endWait(waiter);
       }
-      this.#tools.sessions.drop(session);
+      this.#context.sessions.drop(session);
       if (typeof ending === 'string') emit({ kind: 'session-ended', session: session.id, end: ending });
       else emit({ kind: 'session-ended', session: session.id, end: 'closed', by: ending });
     }
-    this.#tools.grants.next([...left], emit);
+    this.#context.grants.next([...left], emit);
   }
 
   /** The leader reports the end of a delay. Ignored if the lock has another delay by then. */
   delayOver({ name, token }: LockDelayExpired, emit: Emit): void {
     const lock = this.#state.locks.get(name);
     if (lock?.delay?.token !== token) return;
-    this.#tools.delays.end(lock.delay);
-    this.#tools.grants.next([lock], emit);
+    this.#context.delays.end(lock.delay);
+    this.#context.grants.next([lock], emit);
   }
 
   /**

@@ -146,7 +146,7 @@ export class Sessions {
    * hold, so that the session is notified on any node to which it connects.
    */
   rememberLoss({ session, lock, token }: LockEntry, by: OperatorAction, isHandedOver = false): void {
-    if (session === this.#state.nobody) return;
+    if (session === this.#state.orphanSession) return;
     const { losses } = session;
     const loss = { session, name: lock.name, token, by, isHandedOver, isPersisted: false };
     losses.set(token, loss);

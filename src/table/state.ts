@@ -60,7 +60,7 @@ export interface TableState {
   readonly sessions: Map<SessionId, Session>;
   readonly sessionsByNonce: Map<string, Session>;
   /** Not a real session. It contains the sticky holds whose sessions have ended, in no particular order. */
-  readonly nobody: Session;
+  readonly orphanSession: Session;
   readonly runs: Map<string, NodeRun>;
   readonly owners: OwnerIndex;
   readonly registers: RegisterRows;
@@ -116,7 +116,7 @@ export const newState = (limits: TableLimits): TableState => ({
   locks: new Map(),
   sessions: new Map(),
   sessionsByNonce: new Map(),
-  nobody: new Session({ id: noSessionId, nonce: '', ttlMs: 0, home: undefined, label: '', openedAt: 0 }),
+  orphanSession: new Session({ id: noSessionId, nonce: '', ttlMs: 0, home: undefined, label: '', openedAt: 0 }),
   runs: new Map(),
   owners: new OwnerIndex(),
   registers: noRegisters(),

@@ -201,7 +201,7 @@ export class TableReader {
 
   /** Sticky holds whose sessions have ended. */
   get orphans(): number {
-    return this.#state.nobody.holds.size;
+    return this.#state.orphanSession.holds.size;
   }
 
   /**

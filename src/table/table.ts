@@ -79,10 +79,10 @@ export class Table {
 
   /** Like `restore`, but the caller can spread it over several turns. */
   static restoring(limits: TableLimits): Restoring {
-    const rebuilding = new TableRestorer(limits);
+    const restorer = new TableRestorer(limits);
     return {
-      add: (row) => rebuilding.add(row),
-      finish: () => new Table(limits, rebuilding.finish()),
+      add: (row) => restorer.add(row),
+      finish: () => new Table(limits, restorer.finish()),
     };
   }
 

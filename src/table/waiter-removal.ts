@@ -6,11 +6,11 @@ import type { TableState } from './state.ts';
 /** Ends waiting requests without granting them. */
 export class WaiterRemoval {
   readonly #state: TableState;
-  readonly #tools: CommandContext;
+  readonly #context: CommandContext;
 
-  constructor(state: TableState, tools: CommandContext) {
+  constructor(state: TableState, context: CommandContext) {
     this.#state = state;
-    this.#tools = tools;
+    this.#context = context;
   }
 
   cancel(session: Session, { target }: Cancel, emit: Emit): Answer {
@@ -18,7 +18,7 @@ export class WaiterRemoval {
     if (request === undefined) {
       if (target <= session.mark) return answers.stale;
       // The request may still arrive. Its sequence is marked as used, so that it is never executed.
-      this.#tools.sessions.remember(session, target, { asked: { kind: 'withdrawn' }, answer: answers.cancelled });
+      this.#context.sessions.remember(session, target, { asked: { kind: 'withdrawn' }, answer: answers.cancelled });
       emit({ kind: 'answered', session: session.id, sequence: target, answer: answers.cancelled });
       return answers.cancelled;
     }
@@ -34,28 +34,28 @@ export class WaiterRemoval {
     const known = locks.get(name);
     if (known !== undefined && known.kind !== 'semaphore') return answers.kindMismatch(name, known.kind);
     if (known === undefined && locks.size >= limits.locksMax) return answers.exceeded('locks', limits.locksMax);
-    const lock = this.#tools.locks.keepLimit(name, limit);
+    const lock = this.#context.locks.keepLimit(name, limit);
     const left = new Set([lock]);
     // A request for more permits than the limit could never be granted, and would block the queue forever.
     for (const waiter of [...lock.queue].filter(({ permits }) => permits > limit)) {
       for (const each of waiter.terms?.group ?? []) left.add(each.lock);
       this.end(waiter, answers.semaphoreLimit(name, limit), emit);
     }
-    this.#tools.grants.next([...left], emit);
+    this.#context.grants.next([...left], emit);
     return answers.limitChanged;
   }
 
   /** The caller must then grant the locks that it waited for to other waiters. */
   end(waiter: LockEntry, answer: Answer, emit: Emit): void {
     const { session, sequence } = waiter;
-    this.#tools.locks.endWait(waiter);
-    this.#tools.sessions.settle(session, sequence, answer);
+    this.#context.locks.endWait(waiter);
+    this.#context.sessions.settle(session, sequence, answer);
     emit({ kind: 'answered', session: session.id, sequence, answer });
   }
 
   #withdraw(waiter: LockEntry, emit: Emit): void {
     const left = waiter.terms?.group?.map(({ lock }) => lock) ?? [waiter.lock];
     this.end(waiter, answers.cancelled, emit);
-    this.#tools.grants.next(left, emit);
+    this.#context.grants.next(left, emit);
   }
 }

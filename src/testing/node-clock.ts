@@ -89,7 +89,7 @@ export class NodeClock implements Clock {
   /** Total time in virtual milliseconds for which all clocks were frozen since the monotonic clock showed `ms`. */
   frozenSince(ms: number): number {
     const past = this.#standstills.filter(({ atMs }) => atMs >= ms);
-    return past.reduce((sum, standstill) => sum + standstill.ms, this.#standsFor);
+    return past.reduce((sum, standstill) => sum + standstill.ms, this.#standstillMs);
   }
 
   /** Whether the machine is paused, suspended or frozen. Nothing runs until `resume`. */
@@ -109,7 +109,7 @@ export class NodeClock implements Clock {
   resume(): void {
     const { timers, messages } = this.#missed ?? { timers: [], messages: [] };
     if (this.#frozenAt !== undefined) {
-      const standstill = { atMs: this.#awakeMs, ms: this.#standsFor };
+      const standstill = { atMs: this.#awakeMs, ms: this.#standstillMs };
       this.#frozenAt = undefined;
       this.#standstills.push(standstill);
       this.#frozenMs += standstill.ms;
@@ -138,12 +138,12 @@ export class NodeClock implements Clock {
     return this.#sleptMs + (this.#asleepSince === undefined ? 0 : this.#time.now - this.#asleepSince);
   }
 
-  get #standsFor(): number {
+  get #standstillMs(): number {
     return this.#frozenAt === undefined ? 0 : this.#time.now - this.#frozenAt;
   }
 
   get #awakeMs(): number {
-    return (this.#time.now - this.#timeAsleep - this.#frozenMs - this.#standsFor) * this.#rate;
+    return (this.#time.now - this.#timeAsleep - this.#frozenMs - this.#standstillMs) * this.#rate;
   }
 
   #run(run: () => void): void {

@@ -58,7 +58,7 @@ export class ConnectionListener {
   readonly #connections = new Map<string, InboundConnection>();
   readonly #clock: Clock;
   readonly #timing: TransportTiming;
-  readonly #notices: RateLimitedLog;
+  readonly #log: RateLimitedLog;
   readonly #tls: TlsAcceptor | undefined;
   readonly #unidentified: UnidentifiedConnections;
   readonly #connectionsMax: number;
@@ -78,7 +78,7 @@ export class ConnectionListener {
   }) {
     this.#clock = options.clock;
     this.#timing = options.timing;
-    this.#notices = options.notices;
+    this.#log = options.notices;
     this.server = new Server(serverOptions(options.limits, options.timing));
     this.#connectionsMax = options.limits.connectionsMax;
     const bytesMax = options.limits.unidentifiedBytesMax;
@@ -86,7 +86,7 @@ export class ConnectionListener {
       clock: options.clock,
       bytesMax,
       closed: ({ remoteAddress }) =>
-        this.#notices.warn('too-much', String(remoteAddress), `more than ${bytesMax} bytes without an introduction`),
+        this.#log.warn('too-much', String(remoteAddress), `more than ${bytesMax} bytes without an introduction`),
     });
     this.#injector = this.server.createConnectionInjector(serverCredentials());
     options.windows.attach(this.server);
@@ -94,7 +94,7 @@ export class ConnectionListener {
     if (tls !== undefined) {
       this.#tls = new TlsAcceptor(tls.certificates(), {
         secured: (socket) => this.#secured(socket),
-        failed: (host, text) => this.#notices.warn('tls', host, `a TLS handshake failed: ${text}`),
+        failed: (host, text) => this.#log.warn('tls', host, `a TLS handshake failed: ${text}`),
       });
     }
     this.#listener = createServer({ noDelay: true, allowHalfOpen: false }, (socket) => {
@@ -129,7 +129,7 @@ export class ConnectionListener {
         // If `close` was called during the name lookup, there was nothing to close yet.
         if (this.#isClosed) this.#listener.close();
         // Later errors concern single connections that could not be accepted, not the port.
-        this.#listener.on('error', (error) => this.#notices.warn('accept', 'all', error.message));
+        this.#listener.on('error', (error) => this.#log.warn('accept', 'all', error.message));
         const bound = this.#listener.address();
         resolve(bound !== null && typeof bound === 'object' ? bound.port : 0);
       });
@@ -227,12 +227,12 @@ export class ConnectionListener {
       connection.timer?.cancel();
       // A probe sends no data, so its end is not logged.
       if (!connection.hasGreeted && socket.bytesRead > 0) {
-        this.#notices.warn('stranger', host, 'a connection ended without a valid introduction');
+        this.#log.warn('stranger', host, 'a connection ended without a valid introduction');
       }
     });
     if (this.#connections.size <= this.#connectionsMax) return;
     // Otherwise unidentified peers could occupy all connections, and keep out the other nodes.
-    this.#notices.warn('overloaded', 'all', 'too many connections: one was closed');
+    this.#log.warn('overloaded', 'all', 'too many connections: one was closed');
     this.#unidentified.closeOldest();
   }
 

@@ -26,7 +26,7 @@ export interface PeerStreamsDeps {
 export class PeerStreams {
   readonly #listener: ConnectionListener;
   readonly #context: StreamContext;
-  readonly #arrivals: PeerStreamsDeps;
+  readonly #deps: PeerStreamsDeps;
   readonly #streams = new Set<PeerStream>();
   readonly #current = new Map<MemberId, Map<StreamClass, PeerStream>>();
   /** The bulk connections in use. They come before gRPC streams, which the peer ends itself when it has moved. */
@@ -34,10 +34,10 @@ export class PeerStreams {
   readonly #endCallbacks = new Map<PeerStream, () => void>();
   #isClosed = false;
 
-  constructor(listener: ConnectionListener, context: StreamContext, arrivals: PeerStreamsDeps) {
+  constructor(listener: ConnectionListener, context: StreamContext, deps: PeerStreamsDeps) {
     this.#listener = listener;
     this.#context = context;
-    this.#arrivals = arrivals;
+    this.#deps = deps;
   }
 
   register(server: Server): void {
@@ -98,7 +98,7 @@ export class PeerStreams {
       opened: (stream, hello) => this.#opened(stream, hello),
       refused: (hello, refused) => {
         this.#listener.recognise(caller);
-        this.#arrivals.refused(hello, refused);
+        this.#deps.refused(hello, refused);
       },
       closed: (stream) => this.#closed(stream),
     };
@@ -115,7 +115,7 @@ export class PeerStreams {
     const { tls, insecure } = this.#context.security;
     const { isEncrypted, certificate, certificateError } = this.#listener.proofOf(caller);
     if (tls === undefined || (!isEncrypted && insecure)) return undefined;
-    const claim = { nodeId, hosts: this.#arrivals.hostsOf(nodeId) };
+    const claim = { nodeId, hosts: this.#deps.hostsOf(nodeId) };
     const text = !isEncrypted
       ? 'this node accepts only encrypted connections: set the option tls'
       : certificate === undefined
@@ -139,7 +139,7 @@ export class PeerStreams {
     former?.end();
     if (stream.kind !== 'control') return;
     this.#endBulkOf(peer);
-    this.#arrivals.arrived(hello);
+    this.#deps.arrived(hello);
   }
 
   /** A bulk connection is opened after its control stream, so all that exist belong to a link that the peer has given up. */

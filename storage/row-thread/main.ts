@@ -6,13 +6,13 @@ import { toStorageError } from '../translated.ts';
 import { type RowTally, readVerifiedRows } from '../verified-rows.ts';
 import type { RowThreadMessage, RowThreadTask } from './read-rows.ts';
 
-const { path, owner, options }: RowThreadTask = workerData;
+const { path, tag, options }: RowThreadTask = workerData;
 const post = (message: RowThreadMessage): void => parentPort?.postMessage(message);
 
 async function read(): Promise<RowTally> {
   const database = await openDatabase(path, options);
   try {
-    return await readVerifiedRows(database, owner, (rows) => post({ kind: 'rows', chunk: encodeChunk(rows) }));
+    return await readVerifiedRows(database, tag, (rows) => post({ kind: 'rows', chunk: encodeChunk(rows) }));
   } finally {
     await database.close();
   }

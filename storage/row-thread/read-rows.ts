@@ -13,7 +13,7 @@ import type { RowTally } from '../verified-rows.ts';
 /** The table that the thread opens, reads and closes. */
 export interface RowThreadTask {
   readonly path: string;
-  readonly owner: DirectoryTag;
+  readonly tag: DirectoryTag;
   readonly options: DatabaseOptions;
 }
 

@@ -51,8 +51,8 @@ export const addressMutants: readonly Mutant[] = [
     id: 'address-untold',
     guard: 'a follower tells the leader where it met a member',
     in: 'Replica',
-    find: 'for (const process of due) this.#forward.sendAddress(leader, process);',
-    plant: 'for (const process of due.slice(due.length)) this.#forward.sendAddress(leader, process);',
+    find: 'for (const process of due) this.#forwarder.sendAddress(leader, process);',
+    plant: 'for (const process of due.slice(due.length)) this.#forwarder.sendAddress(leader, process);',
     killer: nodes,
   },
   {

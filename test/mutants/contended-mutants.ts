@@ -107,8 +107,8 @@ export const contendedMutants: readonly Mutant[] = [
     id: 'contended-release-goes-on-watching',
     guard: 'a release ends the watch',
     in: 'Hold',
-    find: '    this.#bound?.remove(this);\n    this.unwatch();\n',
-    plant: '    this.#bound?.remove(this);\n',
+    find: '    this.#maxHoldDeadline?.remove(this);\n    this.unwatch();\n',
+    plant: '    this.#maxHoldDeadline?.remove(this);\n',
     killer: handles,
   },
   {

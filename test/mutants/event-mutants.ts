@@ -130,8 +130,8 @@ export const eventMutants: readonly Mutant[] = [
     id: 'event-wake',
     guard: 'a reader that waits hears of an event when it is applied',
     in: 'EventPolls',
-    find: 'history.whenMore(() => this.#check(poll))',
-    plant: 'history.whenMore(() => {})',
+    find: 'buffer.whenMore(() => this.#check(poll))',
+    plant: 'buffer.whenMore(() => {})',
     killer: reading,
   },
   {

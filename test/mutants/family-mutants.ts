@@ -57,7 +57,7 @@ const readerWriter: readonly Mutant[] = [
     id: 'upgrade-outlives-hold',
     guard: 'a release ends the upgrade that the hold waits for',
     in: 'Requests',
-    find: '    if (upgrade !== undefined) this.#waits.end(upgrade, answers.cancelled, emit);\n',
+    find: '    if (upgrade !== undefined) this.#waiterRemoval.end(upgrade, answers.cancelled, emit);\n',
     plant: '',
     killer: table,
   },

@@ -24,8 +24,8 @@ export const levelMutants: readonly Mutant[] = [
     id: 'checkpoint-before-level',
     guard: 'no row of a new level is written before the identity has the level',
     in: 'Replica',
-    find: '!this.#installation.isUnderWay && this.#levelRecord.covers(this.#applier.table.level)',
-    plant: '!this.#installation.isUnderWay',
+    find: '!this.#installer.isUnderWay && this.#levelRecord.covers(this.#applier.table.level)',
+    plant: '!this.#installer.isUnderWay',
     killer: levels,
   },
   {

@@ -180,8 +180,8 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'disk-stall-unnoticed',
     guard: 'a leader whose disk hangs lets another take over (S77)',
     in: 'Driver',
-    find: 'const isStalled = this.#disk.busyMs > this.#deps.timings.diskStallTimeout;',
-    plant: 'const isStalled = this.#disk.busyMs < 0;',
+    find: 'const isStalled = this.#logWriter.busyMs > this.#deps.timings.diskStallTimeout;',
+    plant: 'const isStalled = this.#logWriter.busyMs < 0;',
     killer: { tests: ['test/node/stalls.test.ts'] },
   },
   {

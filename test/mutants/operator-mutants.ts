@@ -10,7 +10,7 @@ export const operatorMutants: readonly Mutant[] = [
     id: 'operator-force-keeps-queue-waiting',
     guard: 'a lock that is released by force is granted to its waiters',
     in: 'Operators',
-    find: '    this.#tools.grants.next([lock], emit);\n',
+    find: '    this.#context.grants.next([lock], emit);\n',
     plant: '',
     killer: table,
   },

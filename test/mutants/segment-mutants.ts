@@ -75,8 +75,8 @@ export const segmentMutants: readonly Mutant[] = [
     id: 'segment-of-anybody',
     guard: 'a segment belongs to one node',
     in: 'readSegment',
-    find: 'crc32(nameOf(number), owner)',
-    plant: 'crc32(nameOf(number), 0 * owner)',
+    find: 'crc32(nameOf(number), tag)',
+    plant: 'crc32(nameOf(number), 0 * tag)',
     killer: segments,
   },
   {

@@ -72,7 +72,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'verdict-forgotten',
     guard: 'a quarantine outlives the restart',
-    in: 'judged',
+    in: 'recoverOrQuarantine',
     find: "if (verdict !== undefined) return { kind: 'quarantined', identity, lock, reason: verdict };",
     plant: "if (verdict === '') return { kind: 'quarantined', identity, lock, reason: verdict };",
     killer: storage,
@@ -192,9 +192,9 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'seal-ignored',
     guard: 'a hard state that fails its checksum is not believed (S105)',
-    in: 'unseal',
-    find: 'if (record.readUInt32BE(1) !== owner || record.readUInt32BE(5) !== sealOf(key, owner, body)) {',
-    plant: 'if (record.readUInt32BE(1) + sealOf(key, owner, body) < 0) {',
+    in: 'unwrapRecord',
+    find: 'if (record.readUInt32BE(1) !== tag || record.readUInt32BE(5) !== checksumOf(key, tag, body)) {',
+    plant: 'if (record.readUInt32BE(1) + checksumOf(key, tag, body) < 0) {',
     killer: { tests: ['test/storage/consistency/power-loss.test.ts'] },
   },
   {

@@ -40,7 +40,9 @@ export const tableMutants: readonly Mutant[] = [
     id: 'cancel-before-request',
     guard: 'a request that a cancel overtook is never executed',
     in: 'WaiterRemoval',
-    find: "      this.#tools.sessions.remember(session, target, { asked: { kind: 'withdrawn' }, answer: answers.cancelled });\n",
+    find:
+      '      this.#context.sessions.remember(session, target, ' +
+      "{ asked: { kind: 'withdrawn' }, answer: answers.cancelled });\n",
     plant: '',
     killer: table,
   },

@@ -76,7 +76,7 @@ describe('messages of a leader with all it could have to send at once (S114)', (
     const clock = new NodeClock(new VirtualTime());
     const options = { clock, logger: silentLogger, limits: defaultNodeLimits };
     const proposals = new ProposalBatcher({
-      enqueueDelay: { holds: () => false },
+      enqueueDelay: { delays: () => false },
       ...{ core: node.core, options, requests: idleHandlers.requests },
       ...{ level: () => 1, refused: () => undefined, delayed: () => undefined },
     });

@@ -36,7 +36,7 @@ function node() {
   const applier = new Applier(applied, {
     executed: () => {},
     observer: undefined,
-    history: { eventsMax: 16, bytesMax: 65_536 },
+    eventBuffer: { eventsMax: 16, bytesMax: 65_536 },
   });
   let chain = 0;
   const apply = (index: number): void => {

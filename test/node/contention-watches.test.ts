@@ -35,7 +35,7 @@ class WatchedTable {
   apply(command: Command): void {
     this.#index += 1;
     this.table.apply(this.#index, 0, command, (event) => {
-      if (this.watches.areSome) this.watches.heard(event);
+      if (this.watches.areSome) this.watches.onEvent(event);
     });
   }
 

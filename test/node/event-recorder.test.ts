@@ -20,7 +20,7 @@ class RecordedTable {
     for (const command of commands) {
       this.#index += 1;
       this.#recorder.begins(this.#index, command);
-      this.#table.apply(this.#index, 1_000 * this.#index, command, (event) => this.#recorder.heard(event));
+      this.#table.apply(this.#index, 1_000 * this.#index, command, (event) => this.#recorder.onEvent(event));
       this.#recorder.ended();
     }
     this.#history.reached(this.#index);

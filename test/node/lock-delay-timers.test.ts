@@ -18,7 +18,7 @@ function scene() {
     (command, refused) => proposed.push({ command, refused }),
   );
   const applyAt = (now: number, command: Command): void =>
-    table.apply(table.appliedIndex + 1, 1, command, (event) => timers.heard(event, now));
+    table.apply(table.appliedIndex + 1, 1, command, (event) => timers.onEvent(event, now));
   applyAt(0, { kind: 'open', nonce: 'a'.repeat(32), ttlMs: 10_000, home: undefined, label: 'x' });
   for (const sequence of [1, 2]) {
     applyAt(0, {

@@ -16,7 +16,7 @@ function scene() {
     (command, refused) => proposed.push({ command, refused }),
   );
   const apply = (command: Command): void =>
-    table.apply(table.appliedIndex + 1, 1, command, (event) => timers.heard(event));
+    table.apply(table.appliedIndex + 1, 1, command, (event) => timers.onEvent(event));
   apply({ kind: 'open', nonce: 'a'.repeat(32), ttlMs: 10_000, home: undefined, label: 'x' });
   apply({
     ...{ ...turn, kind: 'acquire-all', sequence: 1, waits: true, owner: undefined, reenters: false },

@@ -15,7 +15,7 @@ it('a malformed command never enters the log, where it would stop every node, an
   const logger = { ...silentLogger, error: (fields: object) => void errors.push(fields) };
   const clock = new NodeClock(new VirtualTime());
   const proposals = new ProposalBatcher({
-    enqueueDelay: { holds: () => false },
+    enqueueDelay: { delays: () => false },
     ...{ core: node.core, options: { clock, logger, limits: defaultNodeLimits }, requests: idleHandlers.requests },
     ...{ level: () => 1, refused: () => undefined, delayed: () => undefined },
   });

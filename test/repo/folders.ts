@@ -6,7 +6,7 @@ export interface Folder {
   readonly name: string;
   readonly owns: (path: string) => boolean;
   /** The files through which other folders import it. */
-  readonly doors: readonly string[];
+  readonly entries: readonly string[];
   readonly imports: Readonly<Record<string, Use>>;
   readonly packages: readonly string[];
   /** No clock, no randomness, no waiting, nothing that depends on a language, and nothing of Node. */
@@ -18,7 +18,7 @@ interface Rules {
   readonly types?: string;
   readonly packages?: readonly string[];
   readonly isPure?: boolean;
-  readonly doors?: readonly string[];
+  readonly entries?: readonly string[];
 }
 
 /** Names of folders in `src/` without that prefix, separated by blanks. */
@@ -33,7 +33,7 @@ const folder = (name: string, rules: Rules = {}): Folder => {
   return {
     name: path,
     owns: (source) => (isFile ? source === path : source.startsWith(`${path}/`)),
-    doors: rules.doors ?? [isFile ? path : `${path}/index.ts`],
+    entries: rules.entries ?? [isFile ? path : `${path}/index.ts`],
     imports: Object.fromEntries([...uses(rules.types ?? '', 'types'), ...uses(rules.values ?? '', 'values')]),
     packages: rules.packages ?? [],
     isPure: rules.isPure ?? false,
@@ -42,7 +42,7 @@ const folder = (name: string, rules: Rules = {}): Folder => {
 
 const api = 'errors.ts commands platform gateway arguments';
 
-/** Every folder imports only what is listed here: what stands before it. */
+/** Every folder imports only what is listed here: folders that come before it. */
 export const folders: readonly Folder[] = [
   folder('raft', { isPure: true }),
   folder('commands', { isPure: true }),
@@ -59,7 +59,7 @@ export const folders: readonly Folder[] = [
     types: 'commands',
     packages: ['@grpc/grpc-js', 'msgpackr'],
   }),
-  folder('fencing', { values: 'errors.ts', doors: ['src/fencing/index.ts', 'src/fencing/token.ts'] }),
+  folder('fencing', { values: 'errors.ts', entries: ['src/fencing/index.ts', 'src/fencing/token.ts'] }),
   folder('gateway', { values: 'errors.ts commands' }),
   folder('arguments', { values: 'errors.ts commands' }),
   folder('backup', { values: 'errors.ts commands table' }),
@@ -67,7 +67,7 @@ export const folders: readonly Folder[] = [
     values: 'errors.ts',
     types: 'commands platform',
     packages: ['@opentelemetry/api'],
-    doors: ['src/metrics/index.ts', 'src/metrics/prometheus.ts', 'src/metrics/opentelemetry.ts'],
+    entries: ['src/metrics/index.ts', 'src/metrics/prometheus.ts', 'src/metrics/opentelemetry.ts'],
   }),
   folder('options.ts', { types: 'platform access' }),
   folder('protocol', { values: 'commands gateway messages', types: 'platform transport' }),
@@ -89,7 +89,7 @@ export const folders: readonly Folder[] = [
   folder('election', { values: `${api} session queries locks` }),
   folder('host', {
     // The package entry needs only this file of it, until a node is opened.
-    doors: ['src/host/index.ts', 'src/host/measured-node.ts'],
+    entries: ['src/host/index.ts', 'src/host/measured-node.ts'],
     values: 'raft commands storage errors.ts platform transport gateway metrics node server settings.ts',
     packages: ['zod'],
   }),
@@ -106,7 +106,7 @@ export const folders: readonly Folder[] = [
   folder('holdfast.ts', {
     values: `${api} listeners transport metrics session queries client options.ts settings.ts host provider fleet sharing joining`,
   }),
-  folder('facades', { values: `${api} locks provider`, doors: ['src/facades/web-locks.ts', 'src/facades/mutex.ts'] }),
+  folder('facades', { values: `${api} locks provider`, entries: ['src/facades/web-locks.ts', 'src/facades/mutex.ts'] }),
   folder('index.ts', {
     values: `${api} queries locks election provider host options.ts holdfast.ts`,
     types: 'access',
@@ -115,25 +115,25 @@ export const folders: readonly Folder[] = [
     values: 'errors.ts arguments options.ts holdfast.ts provider',
     types: 'locks election platform',
     packages: ['@nestjs/common', '@nestjs/core', 'fastify', 'node-cron', 'croner'],
-    doors: ['nestjs/index', 'fastify', 'node-cron', 'croner'].map((name) => `src/adapters/${name}.ts`),
+    entries: ['nestjs/index', 'fastify', 'node-cron', 'croner'].map((name) => `src/adapters/${name}.ts`),
   }),
   folder('testing', {
     values: `raft storage ${api} transport node client server settings.ts host locks provider holdfast.ts`,
     packages: ['zod'],
-    doors: ['src/testing/public.ts', 'src/testing/index.ts'],
+    entries: ['src/testing/public.ts', 'src/testing/index.ts'],
   }),
   folder('dashboard', { values: 'errors.ts platform arguments', types: 'gateway queries provider' }),
   folder('cli', {
     types: 'options.ts',
     values: 'dashboard errors.ts commands files gateway backup locks election host provider holdfast.ts',
     packages: ['commander', 'zod', 'pino', 'string-width'],
-    doors: ['src/cli/main.ts'],
+    entries: ['src/cli/main.ts'],
   }),
 ];
 
 /** The folder that `path` belongs to; undefined for tests, benches, examples and tools. */
 export const folderOf = (path: string): Folder | undefined => folders.find((each) => each.owns(path));
 
-/** How many folders stand on top of each other from this one down. */
+/** How many folders are in the longest chain of imports that starts at this one. */
 export const depthOf = ({ imports }: Folder): number =>
   1 + Math.max(0, ...folders.filter(({ name }) => name in imports).map(depthOf));

@@ -27,7 +27,7 @@ describe('the repository', () => {
         repository.some(({ path }) => folder.owns(path)),
         folder.name,
       ).toBe(true);
-      for (const door of folder.doors) expect(existsSync(`${root}${door}`), door).toBe(true);
+      for (const entry of folder.entries) expect(existsSync(`${root}${entry}`), entry).toBe(true);
     }
   });
 

@@ -45,8 +45,8 @@ function insideImport(folder: Folder, target: string, { specifier, typesOnly }: 
   if (other === folder) return undefined;
   const use = folder.imports[other.name];
   if (use === undefined) return `${folder.name} imports ${other.name}`;
-  if (!other.doors.includes(target))
-    return `${other.name} is imported through ${other.doors.join(' or ')}, not ${target}`;
+  if (!other.entries.includes(target))
+    return `${other.name} is imported through ${other.entries.join(' or ')}, not ${target}`;
   return use === 'types' && !typesOnly ? `${folder.name} imports values of ${other.name}, may import types` : undefined;
 }
 
@@ -191,7 +191,7 @@ const unfinishedWords = (file: Parsed): readonly Violation[] =>
 
 /** Files that are started, not imported, or imported by users, and those that describe a folder. */
 const isEntry = (path: string): boolean =>
-  folders.some(({ doors }) => doors.includes(path)) ||
+  folders.some(({ entries }) => entries.includes(path)) ||
   ['src/adapters/index.ts', 'src/facades/index.ts', 'test/time-limits.ts'].includes(path) ||
   /\.test\.ts$|\.test-d\.ts$|(^|\/)[\w-]+\.config\.ts$|(^|\/)main\.ts$|^(bench|examples)\//.test(path);
 

@@ -224,12 +224,12 @@ describe('a log cut short', () => {
 test('an entry whose checksum is right and whose chain is not is quarantined', async () => {
   const machine = await damaged();
   const { clusterId, incarnation } = JSON.parse(await readFile(machine.path('identity.json'), 'utf8'));
-  const owner = directoryTagOf(clusterId, incarnation);
+  const tag = directoryTagOf(clusterId, incarnation);
   const [before, entry] = original.entries.slice(79, 81);
   if (before === undefined || entry === undefined) throw new Error('81 entries are needed');
   const level = await openBare(machine.path('log'));
   // A write of the past, put in the place of another: whole, and of this node.
-  const misplaced = encodeEntry(owner, { ...entry, payload: before.payload });
+  const misplaced = encodeEntry(tag, { ...entry, payload: before.payload });
   await level.put(entryKey(entry.index), misplaced);
   await level.close();
 

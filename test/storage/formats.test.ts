@@ -6,7 +6,14 @@ import { decodeTableHead, encodeTableHead } from '../../storage/head-record.ts';
 import { entryKey } from '../../storage/keys.ts';
 import { readLog } from '../../storage/leveldb-log.ts';
 import { RangeSums } from '../../storage/range-sums.ts';
-import { decodeEntry, decodeHardState, encodeEntry, encodeHardState, seal, unseal } from '../../storage/record.ts';
+import {
+  decodeEntry,
+  decodeHardState,
+  encodeEntry,
+  encodeHardState,
+  unwrapRecord,
+  wrapRecord,
+} from '../../storage/record.ts';
 import { unpackSnappy } from '../../storage/snappy.ts';
 import { configuration, headAt } from './samples.ts';
 
@@ -66,13 +73,13 @@ test('an entry under another index, or of another owner, is refused', () => {
 
 test('a sealed record holds only under its own key, for its own owner, unchanged', () => {
   const key = Buffer.from('0key');
-  const record = seal(key, 7, Buffer.from('body'));
+  const record = wrapRecord(key, 7, Buffer.from('body'));
 
-  expect(unseal(key, 7, record).toString()).toBe('body');
-  expect(() => unseal(Buffer.from('0kez'), 7, record)).toThrow('checksum');
-  expect(() => unseal(key, 8, record)).toThrow('checksum');
-  expect(() => unseal(key, 7, record.subarray(0, 12))).toThrow('checksum');
-  expect(() => unseal(key, 7, record.subarray(0, 3))).toThrow('cut short');
+  expect(unwrapRecord(key, 7, record).toString()).toBe('body');
+  expect(() => unwrapRecord(Buffer.from('0kez'), 7, record)).toThrow('checksum');
+  expect(() => unwrapRecord(key, 8, record)).toThrow('checksum');
+  expect(() => unwrapRecord(key, 7, record.subarray(0, 12))).toThrow('checksum');
+  expect(() => unwrapRecord(key, 7, record.subarray(0, 3))).toThrow('cut short');
 });
 
 test('chain values tell entries and their order apart', () => {

@@ -16,10 +16,7 @@ let root: string;
 
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), 'holdfast-thread-'));
-  const table = await TableDatabase.create(
-    { path: join(root, 'original'), number: 1, owner: 7, options },
-    headAt(start),
-  );
+  const table = await TableDatabase.create({ path: join(root, 'original'), number: 1, tag: 7, options }, headAt(start));
   const rows = names.map((name) => ({ key: Buffer.from(name), value: Buffer.from(name.toUpperCase()) }));
   await table.checkpoint({ head: headAt(start), rows });
   await table.close();
@@ -43,7 +40,7 @@ async function rowsAfter({ damage, started = () => undefined }: Faults): Promise
   const found: string[] = [];
   try {
     const table = await TableDatabase.open(
-      { path, number: 1, owner: 7, options },
+      { path, number: 1, tag: 7, options },
       (rows) => found.push(...rows.map(({ key, value }) => `${key}=${value}`)),
       names.length,
     );

@@ -172,8 +172,8 @@ export class CommandGenerator {
     turn: readonly [number, number, number],
     [what, how]: readonly [number, number],
   ): OperatorRequest {
-    const isAnyNobodys = this.#model.claims.some(({ session }) => session === 0);
-    const meant = this.#hold(0, isAnyNobodys && how % 3 === 0 ? 1 : 0, what);
+    const hasOrphans = this.#model.claims.some(({ session }) => session === 0);
+    const meant = this.#hold(0, hasOrphans && how % 3 === 0 ? 1 : 0, what);
     switch (kind) {
       case 'force-release':
         return forceRelease(turn, meant.name, how % 2 === 0 ? undefined : meant.token);

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { afterEach, describe, expect, test } from 'vitest';
 import { entryKey, hardStateKey, headKey, rowsBegin, rowsEnd } from '../../../storage/keys.ts';
-import { directoryTagOf, encodeHardState, seal } from '../../../storage/record.ts';
+import { directoryTagOf, encodeHardState, wrapRecord } from '../../../storage/record.ts';
 import { visit } from '../../repo/source.ts';
 import { LevelMachine, openBare, reasonOf } from '../level-machine.ts';
 import { asked, entriesAfter, genesis, lastOf, noWrite, start, write } from '../samples.ts';
@@ -157,7 +157,7 @@ test('the store writes only synced batches (S101)', () => {
 
 describe('a hard state (S105)', () => {
   /** Stops a member that has voted in term 2, changes its record of the vote, and opens it again. */
-  async function altered(change: (record: Buffer, owner: number) => Buffer | undefined): Promise<LevelMachine> {
+  async function altered(change: (record: Buffer, tag: number) => Buffer | undefined): Promise<LevelMachine> {
     const { machine, recorder } = await member();
     await recorder.write({ hardState: termOne, entries: entriesAfter(start, 3) });
     await recorder.write({ hardState: { term: 2, votedFor: 'b/1' } });
@@ -173,10 +173,10 @@ describe('a hard state (S105)', () => {
     return machine;
   }
 
-  const resealed = (term: number, votedFor?: string) => (_: Buffer, owner: number) =>
-    seal(hardStateKey, owner, encodeHardState({ term, votedFor }));
+  const rewrapped = (term: number, votedFor?: string) => (_: Buffer, tag: number) =>
+    wrapRecord(hardStateKey, tag, encodeHardState({ term, votedFor }));
 
-  test.each<[string, (record: Buffer, owner: number) => Buffer | undefined, RegExp]>([
+  test.each<[string, (record: Buffer, tag: number) => Buffer | undefined, RegExp]>([
     [
       'with any bit changed',
       (record) => Buffer.from(record).fill(0xff, record.length - 1),
@@ -186,12 +186,12 @@ describe('a hard state (S105)', () => {
     ['that is gone', () => undefined, /lacks the record "hard state"/],
     [
       'of another life',
-      (record, owner) => seal(hardStateKey, (owner ^ 1) >>> 0, record.subarray(9)),
+      (record, tag) => wrapRecord(hardStateKey, (tag ^ 1) >>> 0, record.subarray(9)),
       /or is another node's/,
     ],
-    ['of an older term', resealed(1, 'a/1'), /is of term 1 but this node was in 2/],
-    ['of the term, but without the vote', resealed(2), /but this node was in 2, or had voted/],
-    ['of the term, but with another vote', resealed(2, 'c/1'), /but this node was in 2, or had voted/],
+    ['of an older term', rewrapped(1, 'a/1'), /is of term 1 but this node was in 2/],
+    ['of the term, but without the vote', rewrapped(2), /but this node was in 2, or had voted/],
+    ['of the term, but with another vote', rewrapped(2, 'c/1'), /but this node was in 2, or had voted/],
   ])('%s is quarantined, and never "no vote"', async (_name, change, reason) => {
     const machine = await altered(change);
 

@@ -69,7 +69,7 @@ function nameValue(naming: PartList, tag: number, length: number): void {
           ['version', 1],
           ['kind', 1],
           ['spare', 2],
-          ['owner', 4],
+          ['tag', 4],
           ['term', 8],
           ['index', 8],
           ['length', 4],
@@ -78,7 +78,7 @@ function nameValue(naming: PartList, tag: number, length: number): void {
         ] as const)
       : ([
           ['version', 1],
-          ['owner', 4],
+          ['tag', 4],
           ['checksum', 4],
         ] as const);
   for (const [field, bytes] of fields) naming.take(`${field} of ${what}`, bytes);
@@ -118,7 +118,7 @@ export function editParts(edit: Buffer): readonly Part[] {
 /** The fields of a watermark. */
 export const watermarkParts: readonly Part[] = (() => {
   const naming = new PartList();
-  const fields = { version: 1, spare: 1, 'length of the vote': 2, owner: 4, sequence: 8, term: 8, index: 8 } as const;
+  const fields = { version: 1, spare: 1, 'length of the vote': 2, tag: 4, sequence: 8, term: 8, index: 8 } as const;
   for (const [name, bytes] of Object.entries(fields)) naming.take(name, bytes);
   naming.take('whether there is a chain', 1);
   naming.take('chain', 4);

@@ -54,8 +54,8 @@ test('a damaged byte of any class loses no acknowledged data, or the directory i
 const headers = ['checksum of a fragment', 'length of a fragment', 'type of a fragment'];
 const batches = [...headers, 'sequence', 'count', 'operation', 'length of a key', 'key', 'length of a value'];
 const sealed = (what: string): readonly string[] =>
-  ['version', 'owner', 'checksum', 'body'].map((part) => `${part} of ${what}`);
-const entry = ['version', 'kind', 'spare', 'owner', 'term', 'index', 'length', 'chain', 'checksum'];
+  ['version', 'tag', 'checksum', 'body'].map((part) => `${part} of ${what}`);
+const entry = ['version', 'kind', 'spare', 'tag', 'term', 'index', 'length', 'chain', 'checksum'];
 const blocks = ['rows', 'filter', 'index of the rest', 'index'];
 
 /** Classes of bytes in which some damage must be detected. Otherwise nothing checks them. */
