@@ -99,7 +99,7 @@ export class Driver {
     this.#tickedAt = this.#deps.clock.now();
     // A cluster of one node elects it at once.
     this.#isTickDue = true;
-    this.#schedule();
+    this.wake();
   }
 
   /** Stops all turns and callbacks. A write that is under way still completes on disk. */
@@ -134,12 +134,14 @@ export class Driver {
   feed(input: Input): void {
     if (this.#isStopped) return;
     this.#mailbox.push(input);
-    this.#schedule();
+    this.wake();
   }
 
-  /** Requests a turn, because a source has gathered something. */
+  /** Requests a turn, for example because a source has gathered something. */
   wake(): void {
-    this.#schedule();
+    if (this.#isScheduled || this.#isStopped) return;
+    this.#isScheduled = true;
+    this.#deps.clock.soon(this.#scheduledTurn);
   }
 
   #isIdle(): boolean {
@@ -162,14 +164,8 @@ export class Driver {
       if (delay >= heartbeatInterval) this.#lateMs += delay;
       this.#ticker = undefined;
       this.#isTickDue = true;
-      this.#schedule();
+      this.wake();
     });
-  }
-
-  #schedule(): void {
-    if (this.#isScheduled || this.#isStopped) return;
-    this.#isScheduled = true;
-    this.#deps.clock.soon(this.#scheduledTurn);
   }
 
   readonly #scheduledTurn = (): void => {

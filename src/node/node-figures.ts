@@ -30,8 +30,8 @@ export function figuresOf({ options, status, replica }: FigureParts): NodeFigure
     member: replica && {
       leaderChanges: replica.roles.leaderChanges,
       logBytes: replica.status.logBytes,
-      diskWrites: replica.diskWrites,
-      writeMs: replica.writeMs,
+      diskWrites: replica.driver.diskWrites,
+      writeMs: replica.driver.writeMs,
       cluster: clusterFigures(options, members, replica),
     },
   };

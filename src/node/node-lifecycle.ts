@@ -101,7 +101,7 @@ export class NodeLifecycle {
 
   #serves(): boolean {
     const replica = this.#replica;
-    return replica?.status.leader !== undefined && replica.writeMs <= this.#options.timings.diskStallTimeout;
+    return replica?.status.leader !== undefined && replica.driver.writeMs <= this.#options.timings.diskStallTimeout;
   }
 
   start(done: Done): void {

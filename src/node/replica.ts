@@ -61,7 +61,6 @@ const eventBufferLimitsOf = ({ keptEvents, keptEventBytes }: NodeLimits): EventB
 export class Replica {
   readonly #deps: ReplicaDeps;
   readonly #core: Core;
-  readonly #driver: Driver;
   readonly #applier: Applier;
   readonly #reads: ReadBarriers;
   readonly #waiting: WaitingMembers;
@@ -74,6 +73,7 @@ export class Replica {
   readonly #diskWatch: DiskWatch;
   readonly #addressReports: AddressReports = new AddressReports();
   readonly #departures: Departures = new Departures();
+  readonly driver: Driver;
   readonly roles: RoleReports;
   /** As of the last change of leader, term or members. */
   #status: CoreStatus;
@@ -111,13 +111,13 @@ export class Replica {
     });
     this.#reads = new ReadBarriers(this.#core, restored.checkpoint.position.index);
     this.#waiting = new WaitingMembers(pendingRequests, (id) => this.#applier.table.views.session(id) !== undefined);
-    this.#driver = new Driver({
+    this.driver = new Driver({
       ...{ core: this.#core, applier: this.#applier, reads: this.#reads, handlers: this.#driverHandlers() },
       ...{ waiting: this.#waiting, store, transport, clock, timings, observer },
     });
     this.#leaderServices = new LeaderServices({
       ...{ options, members, requests: pendingRequests, isFounder: deps.isFounder, core: this.#core },
-      driver: this.#driver,
+      driver: this.driver,
       reads: this.#reads,
       table: () => this.#applier.table,
     });
@@ -137,7 +137,7 @@ export class Replica {
       transport,
       term: () => this.#core.term,
       level: () => this.#applier.table.level,
-      sent: (to, delivered) => this.#driver.feed({ kind: 'snapshot-sent', to, delivered }),
+      sent: (to, delivered) => this.driver.feed({ kind: 'snapshot-sent', to, delivered }),
       received: (from, term, snapshot) => this.#snapshotReceived(from, term, snapshot),
     });
   }
@@ -150,14 +150,6 @@ export class Replica {
   get configuration(): ConfigurationAt {
     const { configIndex, configuration } = this.#core;
     return { index: configIndex, configuration };
-  }
-
-  get writeMs(): number {
-    return this.#driver.writeMs;
-  }
-
-  get diskWrites(): Driver['diskWrites'] {
-    return this.#driver.diskWrites;
   }
 
   /** Whether there is another voter that can become the leader. */
@@ -178,22 +170,18 @@ export class Replica {
     const dueQueries: RequestSource = { flush: (now) => queries.flush(now, this.#reads, this.#applier) };
     // The forwarder is first, because it leaves requests to the others only at the leader. Proposals are last, so that
     // one entry has all commands of a turn.
-    this.#driver.start([this.#forwarder, deadlines, dueQueries, this.#leaderServices, proposals]);
-  }
-
-  wake(): void {
-    this.#driver.wake();
+    this.driver.start([this.#forwarder, deadlines, dueQueries, this.#leaderServices, proposals]);
   }
 
   /** Messages are dropped after the node has stopped. */
   receive(from: MemberId, packet: Packet): void {
-    if (!this.#driver.isStopped) this.#guarded(() => this.#received(from, packet));
+    if (!this.driver.isStopped) this.#guarded(() => this.#received(from, packet));
   }
 
   #received(from: MemberId, packet: Packet): void {
     switch (packet.kind) {
       case 'raft':
-        return this.#driver.feed({ kind: 'message', message: packet.message });
+        return this.driver.feed({ kind: 'message', message: packet.message });
       case 'forward':
         return this.#forwarder.receive(from, packet.body);
       case 'snapshot':
@@ -204,7 +192,7 @@ export class Replica {
   }
 
   unreachable(peer: MemberId, refused: boolean): void {
-    this.#driver.feed({ kind: 'unreachable', peer, refused });
+    this.driver.feed({ kind: 'unreachable', peer, refused });
     this.#forwarder.unreachable(peer);
     this.#snapshots.linkChanged(peer);
   }
@@ -216,7 +204,7 @@ export class Replica {
 
   /** Hands leadership to the most up-to-date other voter, if this node leads and there is one. */
   transfer(): void {
-    this.#driver.feed({ kind: 'transfer', to: undefined });
+    this.driver.feed({ kind: 'transfer', to: undefined });
   }
 
   /** Replaces a member. The request is forwarded if this node is not the leader. */
@@ -248,7 +236,7 @@ export class Replica {
   }
 
   stop(): void {
-    this.#driver.stop();
+    this.driver.stop();
     this.roles.stopped(this.#status.term);
     this.#forwarder.failAdminRequests('this node has stopped');
     this.#leaderServices.stop();
@@ -260,7 +248,7 @@ export class Replica {
   #snapshotReceived(from: MemberId, term: number, { head, level }: ReceivedSnapshot): void {
     this.#levelRecord.require(level, () => {
       this.#isSnapshotUndecided = true;
-      this.#driver.feed({ kind: 'snapshot-received', from, term, head });
+      this.driver.feed({ kind: 'snapshot-received', from, term, head });
     });
   }
 
@@ -270,7 +258,7 @@ export class Replica {
   }
 
   #recordLevel(): void {
-    this.#levelRecord.require(this.#applier.table.level, () => this.#driver.wake());
+    this.#levelRecord.require(this.#applier.table.level, () => this.driver.wake());
   }
 
   #forwardHandlers(): ForwardHandlers {
@@ -280,7 +268,7 @@ export class Replica {
       proposals: this.#leaderServices.proposals,
       deadlines: this.#leaderServices.deadlines,
       waiting: this.#waiting,
-      wake: () => this.#driver.wake(),
+      wake: () => this.driver.wake(),
       replace: (nodeId, done) => this.#leaderServices.replace(nodeId, done),
       administer: (request, done) => this.#leaderServices.administer(request, done),
       address: (process) => members.reported(process) && changed(),
@@ -321,7 +309,7 @@ export class Replica {
     this.#forwarder.sendReceipts();
     this.#diskWatch.check();
     this.#deps.pendingRequests.retry(now);
-    if (this.#deps.pendingRequests.hasOutbox || !this.#leaderServices.proposals.isEmpty) this.#driver.wake();
+    if (this.#deps.pendingRequests.hasOutbox || !this.#leaderServices.proposals.isEmpty) this.driver.wake();
   }
 
   #reportAddresses(status: CoreStatus, now: number): void {
@@ -336,7 +324,7 @@ export class Replica {
     this.#waiting.forget();
     if (status.leader !== undefined) {
       this.#deps.pendingRequests.resendAll();
-      this.#driver.wake();
+      this.driver.wake();
     }
     this.#deps.changed();
   }
@@ -355,11 +343,11 @@ export class Replica {
     const { keptEntries, keptBytes } = this.#deps.options.limits;
     const kept = this.#core.status.logBytes > keptBytes ? 0 : keptEntries;
     const until = Math.min(index - kept, this.#snapshots.oldestIndex);
-    if (until > 0) this.#driver.feed({ kind: 'compact', index: until });
+    if (until > 0) this.driver.feed({ kind: 'compact', index: until });
   }
 
   #loaded(head: SnapshotHead, table: Table): void {
-    if (this.#driver.isStopped) return;
+    if (this.driver.isStopped) return;
     const { members, pendingRequests, watches, options } = this.#deps;
     const { index } = head.position;
     invariant(this.#levelRecord.covers(table.level), 'the level of a snapshot is recorded before its installation');
@@ -369,7 +357,7 @@ export class Replica {
     pendingRequests.settleBy(this.#applier.table, members.identity.nodeId);
     watches.checkAll();
     this.#reads.applied(index);
-    this.#driver.feed({ kind: 'snapshot-installed', index });
+    this.driver.feed({ kind: 'snapshot-installed', index });
     options.logger.info({ index }, 'a snapshot was installed');
   }
 
@@ -382,6 +370,6 @@ export class Replica {
   }
 
   #fail(error: Error): void {
-    if (!this.#driver.isStopped) this.#deps.failed(error);
+    if (!this.driver.isStopped) this.#deps.failed(error);
   }
 }

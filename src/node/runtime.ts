@@ -95,7 +95,7 @@ export class Runtime implements Gateway {
 
   /** Milliseconds since the start of the current write to the log; 0 if there is none. */
   get writeMs(): number {
-    return this.#replica?.writeMs ?? 0;
+    return this.#replica?.driver.writeMs ?? 0;
   }
 
   /**
@@ -185,7 +185,7 @@ export class Runtime implements Gateway {
     if (isHome && identity === undefined) return this.#soon(() => done({ ok: false, failure: notYet }));
     const home = isHome && identity !== undefined ? homeOf(identity) : undefined;
     this.#pendingRequests.open({ kind: 'open', nonce, ttlMs, home, label }, listener, done);
-    this.#replica?.wake();
+    this.#replica?.driver.wake();
   }
 
   /**
@@ -206,7 +206,7 @@ export class Runtime implements Gateway {
 
   submit(request: SessionRequest): void {
     this.#pendingRequests.submit(request);
-    this.#replica?.wake();
+    this.#replica?.driver.wake();
   }
 
   forget(session: SessionId, sequence: Sequence): void {
@@ -216,12 +216,12 @@ export class Runtime implements Gateway {
   beat(session: SessionId, counter: number): void {
     if (this.#replica === undefined) return;
     this.#pendingRequests.beat({ session, counter });
-    this.#replica.wake();
+    this.#replica.driver.wake();
   }
 
   end(session: SessionId): void {
     this.#pendingRequests.end(session);
-    this.#replica?.wake();
+    this.#replica?.driver.wake();
   }
 
   watchHold(session: SessionId, hold: HoldName): void {
@@ -241,7 +241,7 @@ export class Runtime implements Gateway {
     if (failure !== undefined) return this.#soon(() => done({ ok: false, failure }));
     if (query.kind === 'events') return this.#readEvents(query, done);
     this.#queries.ask(query, done);
-    this.#replica?.wake();
+    this.#replica?.driver.wake();
   }
 
   replace(nodeId: string, done: (outcome: AdminOutcome) => void): void {
