@@ -58,5 +58,5 @@ export type Input =
    * `Effects.proposals`, with the same `id`.
    */
   | { readonly kind: 'update-address'; readonly id: number; readonly member: Member }
-  /** Starts an election now if possible. For operators and tests. */
+  /** Starts an election now if possible. Only tests and benchmarks use it. */
   | { readonly kind: 'campaign' };

@@ -13,21 +13,21 @@ export interface LevelStoreOptions {
    * The highest feature level that the caller can read. Data of a higher level is refused with `NEWER_FORMAT`. Default: 1.
    */
   readonly levelMax?: number;
-  /** Returns the incarnation for a new directory: 32 unique hexadecimal digits. */
+  /** For tests. Returns the incarnation for a new directory: 32 unique hexadecimal digits. */
   readonly random?: () => string;
   /** Timers for the watermark and for the timeout of `open`. They must not keep the process alive. */
   readonly after?: After;
-  /** Must be the function that the core uses, because `open` verifies the entries with it. */
+  /** For tests. Must be the function that the core uses, because `open` verifies the entries with it. */
   readonly chainOf?: ChainOf;
-  /** Maximum time before a durable index is recorded in the watermark file, in milliseconds. Default: 1,000. */
+  /** For tests. Maximum time until the watermark file records a durable index, in milliseconds. Default: 1,000. */
   readonly watermarkIntervalMs?: number;
-  /** Maximum number of durable entries that the watermark file may be behind. Default: 1,000. */
+  /** For tests. Maximum number of durable entries that the watermark file may be behind. Default: 1,000. */
   readonly watermarkEntriesMax?: number;
-  /** `open` fails after this time without progress, in milliseconds. Default: 30,000. */
+  /** For tests. `open` fails after this time without progress, in milliseconds. Default: 30,000. */
   readonly openTimeoutMs?: number;
   /**
-   * The amount of data that LevelDB collects in memory and in one write-ahead log, separately for log and table.
-   * Default: 16 MiB.
+   * For tests. The amount of data that LevelDB collects in memory and in one write-ahead log, separately for log and
+   * table. Default: 16 MiB.
    */
   readonly writeBufferBytes?: number;
   /** The log is moved into segments only if this much disk space stays free. Default: 0. */

@@ -60,11 +60,6 @@ export class ClusterRecord {
     if (this.#scan === 'needed' && this.#clock.now() >= this.#nextScanAt) this.#startScan();
   }
 
-  /** Whether events are read at all: that ends a minute after the last `want`. */
-  get isFollowing(): boolean {
-    return this.#feed.isOpen;
-  }
-
   /** Whether stored events are still being read. */
   get isReading(): boolean {
     return this.#feed.isBehind;

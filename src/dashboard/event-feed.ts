@@ -59,11 +59,6 @@ export class EventFeed {
     this.#sink = sink;
   }
 
-  /** Whether events are read. */
-  get isOpen(): boolean {
-    return this.#reading !== undefined;
-  }
-
   /** Whether stored events are still being read. */
   get isBehind(): boolean {
     return this.#isBehind;

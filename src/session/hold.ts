@@ -128,6 +128,7 @@ export class Hold {
     return this.#mode;
   }
 
+  /** Whether an upgrade or downgrade is under way. Only tests and the checkers of the simulators read it. */
   get isConverting(): boolean {
     return this.#conversion !== undefined;
   }

@@ -58,7 +58,7 @@ export class Table {
   readonly #restoration: Restoration;
   #isApplying = false;
 
-  /** `limits` must be equal on all nodes of a cluster. Only `restore` passes `state`. */
+  /** `limits` must be equal on all nodes of a cluster. Only `restoring` passes `state`. */
   constructor(limits: TableLimits, state: TableState = newState(limits)) {
     this.#state = state;
     this.views = new TableReader(state);
@@ -69,15 +69,9 @@ export class Table {
   }
 
   /**
-   * Restores a table from its `canonicalRows`, or from all its changes applied in order. The rows must be in key order.
+   * Begins to restore a table from its `canonicalRows`, or from all its changes applied in order. The caller can spread
+   * the work over several turns.
    */
-  static restore(limits: TableLimits, rows: Iterable<{ readonly key: string; readonly value: unknown }>): Table {
-    const restoring = Table.restoring(limits);
-    for (const row of rows) restoring.add(row);
-    return restoring.finish();
-  }
-
-  /** Like `restore`, but the caller can spread it over several turns. */
   static restoring(limits: TableLimits): Restoring {
     const restorer = new TableRestorer(limits);
     return {

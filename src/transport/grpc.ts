@@ -2,7 +2,6 @@ import {
   type ChannelOptions,
   Client,
   type ClientDuplexStream,
-  type handleBidiStreamingCall,
   type Metadata,
   type ServerDuplexStream,
   type ServiceDefinition,
@@ -17,7 +16,6 @@ import { channelCredentials } from './security.ts';
 /** A stream on the side that opened it, and on the side that accepted it. Each gRPC message contains one frame. */
 export type OutgoingCall = ClientDuplexStream<Buffer, Buffer>;
 export type IncomingCall = ServerDuplexStream<Buffer, Buffer>;
-export type CallHandler = handleBidiStreamingCall<Buffer, Buffer>;
 
 /** gRPC itself rejects calls to unknown paths. */
 const peerMethods: Readonly<Record<StreamClass, string>> = {

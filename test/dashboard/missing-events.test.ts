@@ -38,6 +38,7 @@ it('a wait that is older than the stored events is found, and the timeline says 
   node.acquireLock('ledger').catch(() => undefined);
   await vi.waitFor(async () => expect((await node.inspect('ledger')).waiting).toBe(1), patience);
   await flood(node);
+  const events = vi.spyOn(node, 'events');
   const record = new ClusterRecord(node, fast);
 
   await vi.waitFor(() => {
@@ -50,7 +51,7 @@ it('a wait that is older than the stored events is found, and the timeline says 
   expect(record.incidents.newest(9)).toEqual([]);
 
   // Nobody looks for a minute.
-  await vi.waitFor(() => expect(record.isFollowing).toBe(false), patience);
+  await vi.waitFor(() => expect(events.mock.lastCall?.[0]?.signal?.aborted).toBe(true), patience);
   await flood(node);
 
   await vi.waitFor(() => {

@@ -9,6 +9,7 @@ import {
 import { ContentionWatches } from '../../src/node/contention-watches.ts';
 import { Table } from '../../src/table/index.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
+import { restoreTable } from '../table/table-harness.ts';
 
 const perSessionMax = 3;
 
@@ -213,7 +214,7 @@ describe('a hold that is watched', () => {
     const watched = new WatchedTable();
     watched.acquire(1, 'x');
     watched.watch(1, x);
-    watched.table = Table.restore(defaultTableLimits, watched.table.canonicalRows());
+    watched.table = restoreTable(watched.table.canonicalRows());
     watched.table.apply(99, 0, { ...watched.turn(2), kind: 'acquire', name: 'x', mode: 'X', waits: true }, () => {});
 
     watched.watches.checkAll();

@@ -1,10 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { commandTuple, defaultTableLimits, parseCommand } from '../../src/commands/index.ts';
-import { Table } from '../../src/table/index.ts';
+import { commandTuple, parseCommand } from '../../src/commands/index.ts';
 import { MalformedRowError } from '../../src/table/restore.ts';
 import { tableWithRevocations } from './filled-tables.ts';
 import { endSession, forceRelease, requestRevoke, steal } from './operator-commands.ts';
-import { rowsOf } from './table-harness.ts';
+import { restoreTable, rowsOf } from './table-harness.ts';
 
 const orders = [
   forceRelease([1, 2, 1], 'x'),
@@ -92,7 +91,7 @@ describe('rows that operators leave behind', () => {
       pattern.test(row.key) ? { key: row.key, value: change([...(row.value ?? [])]) } : row,
     );
 
-    expect(() => Table.restore(defaultTableLimits, changed as typeof rows)).toThrow(MalformedRowError);
+    expect(() => restoreTable(changed as typeof rows)).toThrow(MalformedRowError);
   });
 
   it('are refused: a loss of a hold that stands', () => {
@@ -101,6 +100,6 @@ describe('rows that operators leave behind', () => {
     );
     const sorted = [...rows].sort((a, b) => (a.key < b.key ? -1 : 1));
 
-    expect(() => Table.restore(defaultTableLimits, sorted)).toThrow(/its hold stands/);
+    expect(() => restoreTable(sorted)).toThrow(/its hold stands/);
   });
 });

@@ -1,13 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { defaultTableLimits } from '../../src/commands/index.ts';
-import { type RowTuple, Table } from '../../src/table/index.ts';
+import type { RowTuple } from '../../src/table/index.ts';
 import { MalformedRowError } from '../../src/table/restore.ts';
 import { filledTable, tableWithLockKinds } from './filled-tables.ts';
-import { rowsOf } from './table-harness.ts';
-
-const restore = (rows: Iterable<{ readonly key: string; readonly value: unknown }>): Table =>
-  Table.restore(defaultTableLimits, rows);
+import { restoreTable, rowsOf } from './table-harness.ts';
 
 /** The rows of a filled table, with a change in one of them. */
 const changed = (prefix: string, change: (value: unknown[]) => unknown): { key: string; value: unknown }[] => {
@@ -57,7 +53,7 @@ describe('rows that no table wrote are refused', () => {
     ['a key in capitals', () => renamed(/^w0{13}2/, `w0000000000000F`)],
     ['a key beyond the safe integers', () => renamed(/^w0{13}2/, `w${'f'.repeat(14)}`)],
   ])('%s', (_name, rows) => {
-    expect(() => restore(rows())).toThrow(MalformedRowError);
+    expect(() => restoreTable(rows())).toThrow(MalformedRowError);
   });
 
   it.each<[string, RegExp, (value: unknown[]) => unknown]>([
@@ -86,13 +82,13 @@ describe('rows that no table wrote are refused', () => {
       pattern.test(row.key) ? { ...row, value: change([...(row.value ?? [])]) } : row,
     );
 
-    expect(() => restore(changed)).toThrow(MalformedRowError);
+    expect(() => restoreTable(changed)).toThrow(MalformedRowError);
   });
 
   it('a request for several locks of which one is not waited for', () => {
     const rows = rowsOf(tableWithLockKinds().table).filter(({ key }) => !/^w0+3$/.test(key));
 
-    expect(() => restore(rows)).toThrow(MalformedRowError);
+    expect(() => restoreTable(rows)).toThrow(MalformedRowError);
   });
 
   it('two holds of one exclusive lock', () => {
@@ -101,7 +97,7 @@ describe('rows that no table wrote are refused', () => {
     );
 
     expect(() =>
-      restore(rows.map((row) => (row.key === 'm' ? { ...row, value: row.value?.with(3, 2) } : row))),
+      restoreTable(rows.map((row) => (row.key === 'm' ? { ...row, value: row.value?.with(3, 2) } : row))),
     ).toThrow(/excludes/);
   });
 
@@ -113,7 +109,7 @@ describe('rows that no table wrote are refused', () => {
       fc.property(fc.array(fc.record({ key: keys, value: cells })), fc.nat(20), (rows, kept) => {
         const before = rowsOf((kept % 2 === 0 ? filledTable() : tableWithLockKinds()).table).slice(0, kept);
         try {
-          restore([...before, ...rows]);
+          restoreTable([...before, ...rows]);
         } catch (error) {
           expect(error).toBeInstanceOf(MalformedRowError);
         }

@@ -2,10 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { defaultTableLimits } from '../../src/commands/index.ts';
 import { Table } from '../../src/table/index.ts';
 import { filledTable, tableWithLockKinds } from './filled-tables.ts';
-import { acquire, incarnationOf, release, rowsOf, TableHarness } from './table-harness.ts';
-
-const restore = (rows: Iterable<{ readonly key: string; readonly value: unknown }>): Table =>
-  Table.restore(defaultTableLimits, rows);
+import { acquire, incarnationOf, release, restoreTable, rowsOf, TableHarness } from './table-harness.ts';
 
 describe('the rows of a table', () => {
   it('make an equal table, which goes on in the same way', () => {
@@ -13,7 +10,7 @@ describe('the rows of a table', () => {
     const before = rowsOf(harness.table);
     const copy = new TableHarness();
 
-    copy.table = restore(before);
+    copy.table = restoreTable(before);
 
     expect(rowsOf(copy.table)).toEqual(before);
     const handedOn = release([1, 3], 'x', 1);
@@ -98,7 +95,7 @@ describe('the rows of a table', () => {
   it('of other kinds of locks make an equal table, which goes on in the same way', () => {
     const harness = tableWithLockKinds();
     const copy = new TableHarness();
-    copy.table = restore(rowsOf(harness.table));
+    copy.table = restoreTable(rowsOf(harness.table));
 
     for (const command of [release([2, 9], 'r', 4), release([1, 9], 'a', 1), release([1, 10], 'a', 1)]) {
       expect(copy.apply(command, 9_000)).toEqual(harness.apply(command, 9_000));
@@ -108,7 +105,7 @@ describe('the rows of a table', () => {
 
   it('of a table to which nothing was applied are none, and none make such a table', () => {
     expect(rowsOf(new Table(defaultTableLimits))).toEqual([]);
-    expect(rowsOf(restore([]))).toEqual([]);
+    expect(rowsOf(restoreTable([]))).toEqual([]);
     expect(new Table(defaultTableLimits).takeChanges()).toEqual([]);
   });
 });

@@ -92,7 +92,7 @@ export class TableHarness {
 
   /** Restores the table from the rows on disk or from `rows`, as after a restart. */
   restart(rows: Iterable<RowTuple> = this.#diskRows()): void {
-    this.table = Table.restore(this.#limits, rows);
+    this.table = restoreTable(rows, this.#limits);
   }
 
   #diskRows(): readonly RowTuple[] {
@@ -255,6 +255,16 @@ export const writing = (
 export function tokenOf(answer: Answer | undefined): number {
   if (answer?.kind !== 'granted') throw new Error(`not granted: ${JSON.stringify(answer)}`);
   return answer.token;
+}
+
+/** Restores a table from rows in key order. Throws a `MalformedRowError` if they are invalid. */
+export function restoreTable(
+  rows: Iterable<{ readonly key: string; readonly value: unknown }>,
+  limits: TableLimits = defaultTableLimits,
+): Table {
+  const restoring = Table.restoring(limits);
+  for (const row of rows) restoring.add(row);
+  return restoring.finish();
 }
 
 export const rowsOf = (table: Table): readonly RowTuple[] => [...table.canonicalRows()];

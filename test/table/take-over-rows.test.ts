@@ -1,10 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { commandTuple, defaultTableLimits, parseCommand } from '../../src/commands/index.ts';
-import { Table } from '../../src/table/index.ts';
+import { commandTuple, parseCommand } from '../../src/commands/index.ts';
 import { MalformedRowError } from '../../src/table/restore.ts';
 import { secretOf } from './choices.ts';
 import { takeOver } from './operator-commands.ts';
-import { acquireWith, exclusive, permits, rowsOf, TableHarness } from './table-harness.ts';
+import { acquireWith, exclusive, permits, restoreTable, rowsOf, TableHarness } from './table-harness.ts';
 
 const [secret, other] = [secretOf(0), secretOf(1)];
 
@@ -38,7 +37,7 @@ describe('what is written of a take-over', () => {
   it('makes the same table again', () => {
     const rows = rowsOf(handed().table);
 
-    expect(rowsOf(Table.restore(defaultTableLimits, rows))).toEqual(rows);
+    expect(rowsOf(restoreTable(rows))).toEqual(rows);
   });
 
   it.each([
@@ -59,7 +58,7 @@ describe('what is written of a take-over', () => {
       value: key.startsWith('t') && value[1] === 0 ? spoil(value) : value,
     }));
 
-    expect(() => Table.restore(defaultTableLimits, rows as ReturnType<typeof rowsOf>)).toThrow(MalformedRowError);
+    expect(() => restoreTable(rows as ReturnType<typeof rowsOf>)).toThrow(MalformedRowError);
   });
 
   /** A table with a hold that was transferred, and one without a session. */
