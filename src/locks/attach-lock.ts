@@ -1,4 +1,4 @@
-import { checkName } from '../arguments/index.ts';
+import { checkKeys, checkName } from '../arguments/index.ts';
 import { BackendError, wrongType } from '../errors.ts';
 import { checkToken } from '../fencing/token.ts';
 import { rethrow } from '../platform/index.ts';
@@ -39,13 +39,9 @@ const attachOutcomeText = {
   unknown: 'the cluster has not confirmed it; attach it again, by a ticket without a token',
 } as const;
 
-const known = ['timeout', 'signal'];
-
 function checkAttachOptions(options: AttachOptions | undefined): ReturnType<typeof checkAcquireOptions> {
   const checked = checkAcquireOptions(options);
-  for (const key of Object.keys(options ?? {})) {
-    if (!known.includes(key)) throw wrongType(`attachLock takes ${known.join(' and ')}; the hold keeps all else`);
-  }
+  checkKeys(options ?? {}, ['timeout', 'signal'], 'attachLock');
   return checked;
 }
 

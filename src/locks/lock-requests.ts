@@ -1,4 +1,4 @@
-import { checkName } from '../arguments/index.ts';
+import { checkKeys, checkName } from '../arguments/index.ts';
 import { kindOf, type Mode, type Part, partsMax } from '../commands/index.ts';
 import { KindMismatchError, outOfRange, SemaphoreLimitError, wrongType } from '../errors.ts';
 import { DistributedLock } from './lock.ts';
@@ -43,11 +43,7 @@ export function partsOf(requests: readonly LockRequest[]): readonly Part[] {
 function partOf(request: LockRequest): Part {
   if (typeof request !== 'object' || request === null)
     throw wrongType("each lock of acquireAll must be an object such as { lock: 'name' }");
-  for (const key of Object.keys(request)) {
-    if (!['lock', 'mode', 'semaphore', 'permits'].includes(key)) {
-      throw wrongType(`unknown key ${JSON.stringify(key)}; a request has lock and mode, or semaphore and permits`);
-    }
-  }
+  checkKeys(request, ['lock', 'mode', 'semaphore', 'permits'], 'each lock of acquireAll');
   if ('semaphore' in request) return permitsOf(request);
   const { lock, mode } = request;
   const isReaderWriter =

@@ -1,9 +1,12 @@
 import type { MemberId, Message } from '../../raft/index.ts';
 import { RandomStream } from '../../src/testing/random-stream.ts';
 import type { CoreSimulation } from './core-simulation.ts';
+import { allShapes, linksCut } from './partitions.ts';
 import type { Process } from './process.ts';
 
 const flapsMax = 6;
+
+const shapes = allShapes.filter((shape) => shape !== 'ring');
 
 /** The probability that a process crashes after it has sent such a message. */
 const crashChances: Partial<Record<Message['kind'], number>> = { vote: 0.05, 'vote-reply': 0.1, 'append-reply': 0.001 };
@@ -168,25 +171,6 @@ export class Nemesis {
   #links(): readonly Link[] {
     const ids = [...this.#simulation.processes.keys()];
     const one = this.#victim()?.id ?? this.#stream.pick(ids);
-    const half = new Set(ids.filter(() => this.#stream.chance(0.5)));
-    const shape = this.#stream.pick(['isolate', 'deaf', 'mute', 'split', 'one-way split', 'mesh'] as const);
-    return this.#pairs.filter(([from, to]) => {
-      switch (shape) {
-        case 'isolate':
-          return from === one || to === one;
-        case 'deaf':
-          return to === one;
-        case 'mute':
-          return from === one;
-        case 'split':
-          return half.has(from) !== half.has(to);
-        case 'one-way split':
-          return half.has(from) && !half.has(to);
-        case 'mesh':
-          return this.#stream.chance(0.3);
-        default:
-          return shape satisfies never;
-      }
-    });
+    return linksCut(this.#stream, { hosts: ids, one, shapes });
   }
 }

@@ -2,12 +2,12 @@ import { memberId } from '../../../raft/index.ts';
 import type { AdminOutcome } from '../../../src/gateway/index.ts';
 import { type NodeClock, RandomStream } from '../../../src/testing/index.ts';
 import type { MemoryImage } from '../../../storage/index.ts';
+import { allShapes, linksCut } from '../partitions.ts';
 import { moveClients } from './client-moves.ts';
 import { cutConnections } from './connections.ts';
 import { freezeMachines } from './frozen-machine.ts';
 import type { Recurring } from './node-conditions.ts';
 import { injected, type NodeSimulation } from './node-simulation.ts';
-import { linksCut } from './partitions.ts';
 import { readmit } from './readmission.ts';
 
 const flapsMax = 5;
@@ -342,7 +342,8 @@ export class NodeNemesis {
     const { cluster, conditions } = this.#simulation;
     const length = this.#stream.exponential(conditions.lasts.partition);
     const hosts = [...this.#simulation.workers.keys()];
-    const links = linksCut(this.#stream, hosts, this.#victim() ?? this.#stream.pick(hosts));
+    const one = this.#victim() ?? this.#stream.pick(hosts);
+    const links = linksCut(this.#stream, { hosts, one, shapes: allShapes });
     const flaps = this.#stream.chance(0.25) ? this.#stream.int(2, flapsMax) : 1;
     if (links.length > 0) this.#simulation.count('partitions');
     for (let flap = 0; flap < flaps; flap += 1) {
