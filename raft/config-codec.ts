@@ -65,7 +65,7 @@ function check({ voters, outgoing, learners }: Configuration): void {
     const ids = new Set<string>();
     for (const { id } of members) {
       if (id === '') throw new ConfigurationError('a member has no id');
-      if (ids.has(id)) throw new ConfigurationError(`member ${id} stands twice in one list`);
+      if (ids.has(id)) throw new ConfigurationError(`member ${id} appears twice in one list`);
       ids.add(id);
     }
   }

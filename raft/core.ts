@@ -357,7 +357,7 @@ export class Core {
     const apply = state.takeCommitted();
     if (taken === undefined && apply.length === 0 && state.outbox.isEmpty) return undefined;
     const { send, thenSend, proposals, reads, snapshots } = state.outbox.take();
-    invariant(taken !== undefined || thenSend.length === 0, 'a message waits for a write that is none');
+    invariant(taken !== undefined || thenSend.length === 0, 'a message waits for a write, but there is no write');
     const persist = taken && { id: taken.id, write: taken.write, thenSend };
     return { send, persist, apply, proposals, reads, snapshots };
   }

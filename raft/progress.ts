@@ -233,6 +233,6 @@ export class Progress {
     }
     if (landed > 0) this.#inflight.splice(0, landed);
     const isSound = this.#inflight.length > 0 || this.#inflightBytes === 0;
-    if (!isSound) violation(`${this.#inflightBytes} bytes are in flight with nothing`);
+    if (!isSound) violation(`${this.#inflightBytes} bytes are counted as in flight, but no append is`);
   }
 }

@@ -211,11 +211,11 @@ export const checkClientOptions = (options: ConnectOptions): ClientSettings => {
   const insecure = given.insecure || given.tls !== undefined;
   const endpoints = given.endpoints.map((endpoint) => {
     const address = checkAddress(endpoint, { what: 'endpoints', insecure });
-    if (address.port === 0) throw outOfRange(`endpoints: ${endpoint} has port 0, where nobody can listen`);
+    if (address.port === 0) throw outOfRange(`endpoints: ${endpoint} has port 0, which cannot be connected to`);
     return formatAddress(address);
   });
   const twice = endpoints.find((endpoint, at) => endpoints.indexOf(endpoint) !== at);
-  if (twice !== undefined) throw wrongType(`endpoints: ${twice} stands there twice`);
+  if (twice !== undefined) throw wrongType(`endpoints: ${twice} is listed twice`);
   const badLabel = validateText(given.label, labelBytesMax);
   if (badLabel !== undefined) throw wrongType(`label is ${badLabel}`);
   const { tls, clusterId } = given;

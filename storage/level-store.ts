@@ -103,7 +103,7 @@ export class LevelStore implements Store {
   form(genesis: Genesis, done: Callback<{ readonly identity: Identity; readonly restored: Restored }>): void {
     if (!this.#answers(done)) return;
     const blank = this.#blank;
-    assertContract(blank !== undefined && !this.#underway.has('form'), 'form on a node that is no blank one');
+    assertContract(blank !== undefined && !this.#underway.has('form'), 'form on a node that is not blank');
     this.#finish('form', this.#form(blank, genesis), done);
   }
 

@@ -75,7 +75,7 @@ export class MemoryStore implements Store {
 
   form(genesis: Genesis, done: Callback<{ readonly identity: Identity; readonly restored: Restored }>): void {
     const { identity } = this.#disk.image;
-    assertContract(identity !== undefined && identity.clusterId === undefined, 'form on a node that is no blank one');
+    assertContract(identity !== undefined && identity.clusterId === undefined, 'form on a node that is not blank');
     const formed: Identity = { ...identity, clusterId: genesis.clusterId };
     const checkpoint = { position: emptyLog.base, configuration: { index: 0, configuration: genesis.configuration } };
     const hardState = { term: 0, votedFor: undefined };

@@ -125,7 +125,7 @@ function draftIn(dir: string): string {
     return draft;
   } catch {
     if (!existsSync(draft)) throw usageFailure(`--dir: expected a directory that this user can write, got ${dir}`);
-    throw usageFailure(`${dir}: another holdfast cert is at work there; if not, remove ${draft}`);
+    throw usageFailure(`${dir}: another holdfast cert is running there; if not, remove ${draft}`);
   }
 }
 

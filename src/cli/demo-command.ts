@@ -40,7 +40,7 @@ export async function showDemo(flags: DemoFlags): Promise<number> {
   } catch (error) {
     if (signalled !== undefined) return 128 + constants.signals[signalled];
     if (outputClosed.aborted) return 0;
-    printError(`the demo did not come to its end: ${messageFor(error)}`);
+    printError(`the demo did not finish: ${messageFor(error)}`);
     return 1;
   }
   print(`\n${summaryText(summary)}`);

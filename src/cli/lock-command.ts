@@ -32,7 +32,7 @@ export async function runUnderLock(
 ): Promise<number> {
   const grace = graceOf(flags);
   if (flags.permits !== undefined && flags.semaphore === undefined) {
-    throw usageFailure('--permits: expected --semaphore, whose permits they are, beside it');
+    throw usageFailure('--permits requires --semaphore');
   }
   const signals = new Signals();
   try {

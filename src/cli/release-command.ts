@@ -23,7 +23,8 @@ export interface ReleaseFlags extends OperatorFlags {
 export async function releaseLock(name: string, flags: ReleaseFlags): Promise<number> {
   if ((flags.force === true) === (flags.ask === true)) {
     throw usageFailure(
-      `the holder of ${JSON.stringify(name)} may be at work, and others will have the lock: say --force, or --ask the holder to release it`,
+      `the holder of ${JSON.stringify(name)} may still be working when others get the lock: ` +
+        'pass --force, or --ask the holder to release it',
     );
   }
   const by = { ...operatorOf(flags), token: flags.token };

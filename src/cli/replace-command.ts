@@ -39,7 +39,7 @@ export async function replaceNode(nodeId: string, flags: ReplaceFlags): Promise<
 async function within(leftMs: number, replacing: Promise<void>): Promise<void> {
   const waiting = new AbortController();
   const tooLate = pause(Math.max(askAgainMs, leftMs), undefined, { signal: waiting.signal }).then(() => {
-    const text = 'the new incarnation is not a voter yet; if it was let in, the cluster goes on with it';
+    const text = 'the new incarnation is not a voter yet; if it was admitted, the cluster continues the replacement';
     throw new CommandFailure(exitCodes.unavailable, `${text}: see "holdfast status"`);
   });
   try {
@@ -53,7 +53,8 @@ async function within(leftMs: number, replacing: Promise<void>): Promise<void> {
 export async function wipe(dataDir: string, flags: { readonly yes?: boolean; readonly json?: boolean }): Promise<void> {
   if (flags.yes !== true) {
     throw usageFailure(
-      `the node of ${dataDir} will forget its log and its votes; say --yes if the cluster has a quorum without it, or if you have a backup of it for a new cluster`,
+      `the node of ${dataDir} will forget its log and its votes; ` +
+        'pass --yes if the cluster has a quorum without it, or if you have a backup of it for a new cluster',
     );
   }
   try {

@@ -303,7 +303,7 @@ function uiSettings({ ui, uiTokenFile, uiOperate }: Checked, listen: Address): U
   }
   const port = listen.port === 0 ? 0 : listen.port + 2_000;
   if (ui === true && port > 65_535) {
-    throw usageFailure(`--ui: expected an address, as ${listen.port} + 2000 is no port`);
+    throw usageFailure(`--ui: expected an address, as ${listen.port} + 2000 is not a valid port`);
   }
   const at = ui === true ? { host: '127.0.0.1', port } : ui;
   if (uiTokenFile === undefined && !['localhost', '127.0.0.1', '::1'].includes(at.host)) {
@@ -319,7 +319,8 @@ function healthAddress(given: Checked['healthListen'], listen: Address): string 
   if (given !== undefined) return addressText(given);
   // With port 0 the system chooses the port, so there is nothing to add 1,000 to.
   const port = listen.port === 0 ? 0 : listen.port + 1_000;
-  if (port > 65_535) throw usageFailure(`--health-listen: expected an address, as ${listen.port} + 1000 is no port`);
+  if (port > 65_535)
+    throw usageFailure(`--health-listen: expected an address, as ${listen.port} + 1000 is not a valid port`);
   return addressText({ host: listen.host, port });
 }
 

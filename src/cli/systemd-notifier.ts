@@ -62,7 +62,7 @@ export class SystemdNotifier {
       await run('systemd-notify', [message], { env, timeout: callMsMax, signal });
     } catch (error) {
       if (signal?.aborted === true) return;
-      warn(error, `systemd does not learn "${message}": check that the program systemd-notify works`);
+      warn(error, `systemd was not notified of "${message}": check that the program systemd-notify works`);
     }
   }
 }

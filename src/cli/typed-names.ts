@@ -24,7 +24,7 @@ export function inTypedNames(message: string, nameOf: NameOf): string {
     .replace(/\. To share its node, set shared: true in all processes/, '')
     .replace(/^limits\./, '')
     .replace(/the option insecure: true/g, nameOf('insecure') ?? '--insecure')
-    .replace(/\bset join: true/g, `say ${nameOf('join') ?? '--join'}`)
+    .replace(/\bset join: true/g, `pass ${nameOf('join') ?? '--join'}`)
     .replace(/\b[a-z]+(?:[A-Z][a-z]+)*\b/g, (word, at: number) => {
       const isName = words.has(word) ? at === 0 && /^\w+(?::|\.| must| is)/.test(message) : /[A-Z]/.test(word);
       return isName ? (nameOf(word) ?? word) : word;

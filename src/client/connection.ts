@@ -311,7 +311,7 @@ export class Connection {
       this.#leaderTimers.delete(link);
       if (this.#isClosed || this.#canServe(link.view)) return;
       if (this.#candidates.has(link)) {
-        const text = link.view === undefined ? 'it says nothing' : 'it knows no leader';
+        const text = link.view === undefined ? 'it does not respond' : 'it knows no leader';
         this.#closed(link, { text, code: 'NOT_READY' });
         link.close();
       } else if (link === this.#link) {

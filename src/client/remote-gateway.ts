@@ -377,7 +377,7 @@ export class RemoteGateway implements Gateway {
   #refusal(): Failure | undefined {
     if (this.#isClosed) return shuttingDown;
     if (this.#adminRequests.size < adminRequestsMax) return undefined;
-    return { code: 'OVERLOADED', text: `${adminRequestsMax} orders to the cluster are under way` };
+    return { code: 'OVERLOADED', text: `${adminRequestsMax} administrative requests are pending` };
   }
 
   #nextId(): number {

@@ -163,7 +163,7 @@ const outcomeOf = (json: string, appliedIndex: number): QueryOutcome => {
     const value: unknown = JSON.parse(json);
     return { ok: true, value, appliedIndex };
   } catch {
-    return { ok: false, failure: { code: 'BACKEND', text: 'the node sent an answer that is no JSON' } };
+    return { ok: false, failure: { code: 'BACKEND', text: 'the node sent an answer that is not JSON' } };
   }
 };
 
@@ -172,4 +172,4 @@ const eventsLost: QueryOutcome = { ok: true, value: { firstIndex: 1 }, appliedIn
 
 const tooLate: Failure = { code: 'CONNECTION', text: `no answer within ${queryTimeoutMs} ms` };
 
-const tooMany: Failure = { code: 'OVERLOADED', text: `more than ${openMax} questions are open` };
+const tooMany: Failure = { code: 'OVERLOADED', text: `more than ${openMax} queries are pending` };

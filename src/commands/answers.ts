@@ -190,7 +190,7 @@ export const answerField: field.Field<Answer> = (value, what) => {
     default: {
       const answer = answers.get(cells[0]);
       if (answer === undefined || cells.length !== 1) {
-        throw new FieldError(`${what} is of kind ${field.shown(cells[0])}, which is no answer's`);
+        throw new FieldError(`${what} is of kind ${field.shown(cells[0])}, which is not a kind of answer`);
       }
       return answer;
     }

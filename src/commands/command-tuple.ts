@@ -164,7 +164,7 @@ function parseRequest(tuple: readonly unknown[]): SessionRequest {
   // A guard is followed by a complete request.
   const at = tuple[0] === requestLayout.guarded ? 3 : 0;
   if (at > 0 && tuple[at] === requestLayout.guarded) {
-    throw new FieldError('a guard stands before a guarded request, expected one without a guard');
+    throw new FieldError('a guarded request is inside another guard, expected one without a guard');
   }
   const header = parseHeader(tuple.slice(at + 1, at + 4));
   const body = parseBody([...tuple.slice(0, at + 1), ...tuple.slice(at + 4)]);

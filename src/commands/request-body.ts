@@ -178,7 +178,7 @@ function parseHoldBody(cells: readonly unknown[]): PlainBody {
       return { kind: 'proclaim', ...holdField([name, token]), metadata: field.metadata(metadata, 'its metadata') };
     }
     default:
-      throw new FieldError(`a request is of kind ${field.shown(cells[0])}, expected one that a session asks`);
+      throw new FieldError(`a request is of kind ${field.shown(cells[0])}, expected a request of a session`);
   }
 }
 
@@ -233,15 +233,15 @@ function parseAcquireAll([number, waits, ...rest]: readonly unknown[]): BodyOf<A
   const options: HoldOptions = optionsField(cells.slice(0, width), 'its options');
   const parts = cells.slice(width);
   if (owner !== null) return { ...head, ...parseOwned([owner, reenters, ...parts]), options };
-  if (reenters !== false) throw new FieldError('its reenters is not false, though it has no owner');
+  if (reenters !== false) throw new FieldError('its reentrant flag is not false, but it has no owner');
   return { ...head, owner: undefined, reenters, parts: parseParts(parts), options };
 }
 
 function parseOwned([owner, reenters, ...cells]: readonly unknown[]): Pick<AcquireAll, 'owner' | 'reenters' | 'parts'> {
   const parts = parseParts(cells);
-  const read = { owner: field.owner(owner, 'its owner'), reenters: field.flag(reenters, 'its reenters'), parts };
+  const read = { owner: field.owner(owner, 'its owner'), reenters: field.flag(reenters, 'its reentrant flag'), parts };
   if (read.reenters && (parts.length > 1 || parts[0]?.mode !== 'X')) {
-    throw new FieldError('its reenters is true, expected so of one exclusive lock alone');
+    throw new FieldError('its reentrant flag is set, which requires a single exclusive lock');
   }
   return read;
 }
@@ -256,7 +256,7 @@ function parseParts(cells: readonly unknown[]): readonly Part[] {
   }
   const parts = Array.from({ length: count }, (_, at) => parsePart(cells.slice(at * partWidth, (at + 1) * partWidth)));
   if (new Set(parts.map(({ name }) => name)).size < count)
-    throw new FieldError('two of its parts have one name, expected different ones');
+    throw new FieldError('two of its parts have the same name, expected different ones');
   return parts;
 }
 

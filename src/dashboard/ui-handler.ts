@@ -105,8 +105,8 @@ class Site {
     response.writeHead(302, { ...securityHeaders, location: `./${name}/` }).end();
   }
 
-  #answerTo(question: string, parameters: URLSearchParams): Promise<object> {
-    switch (question) {
+  #answerTo(apiPath: string, parameters: URLSearchParams): Promise<object> {
+    switch (apiPath) {
       case 'overview':
         return this.#dashboard.overview();
       case 'locks':
@@ -118,7 +118,7 @@ class Site {
       case 'session-locks':
         return locksOf(this.#provider, systemClock, Number(parameters.get('session')));
       default:
-        throw new RefusedRequest(404, 'there is no such question');
+        throw new RefusedRequest(404, 'unknown API path');
     }
   }
 

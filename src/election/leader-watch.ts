@@ -163,7 +163,7 @@ export class LeaderWatch {
 /** Throws a `KindMismatchError` if the name is in use as another kind of lock. */
 export function viewOf(name: string, lock: LockView | undefined, index: number): ElectionView {
   if (lock !== undefined && lock.kind !== 'exclusive') {
-    const text = `${JSON.stringify(name)} is in use as a ${lock.kind} lock, and no election meanwhile`;
+    const text = `${JSON.stringify(name)} is in use as a ${lock.kind} lock, so it cannot be an election`;
     throw new KindMismatchError(text, { wanted: 'exclusive', actual: lock.kind });
   }
   const holder = lock?.holders[0];

@@ -68,7 +68,7 @@ function opened(path: string): number {
   try {
     const stat = fstatSync(file);
     // Writing to a pipe or terminal that nobody reads would block the node.
-    if (!stat.isFile()) throw new Error('it is no regular file');
+    if (!stat.isFile()) throw new Error('it is not a regular file');
     dropHalfLine(file, stat.size);
   } catch (error) {
     closeSync(file);
@@ -88,6 +88,6 @@ function dropHalfLine(file: number, size: number): void {
   const half = end.subarray(end.lastIndexOf('\n') + 1);
   if (half.length === 0) return;
   const start = half.subarray(0, lineStart.length).toString('latin1');
-  if (!lineStart.startsWith(start)) throw new Error('what it ends with is no line of a journal');
+  if (!lineStart.startsWith(start)) throw new Error('it does not end with a line of a journal');
   ftruncateSync(file, size - half.length);
 }

@@ -45,7 +45,7 @@ export function discovererOf(
       (answer: unknown) => {
         const found = Array.isArray(answer) ? answer : [];
         const addresses = found.filter((each): each is string => typeof each === 'string' && isAddress(each));
-        if (!Array.isArray(answer)) warn('the answer is no array of addresses');
+        if (!Array.isArray(answer)) warn('the answer is not an array of addresses');
         else if (addresses.length < found.length) warn(`not all answers are host:port: ${String(found).slice(0, 100)}`);
         else if (addresses.length === 0) warn('the answer is empty');
         finish(addresses);

@@ -108,7 +108,7 @@ function expand(template: string): Readonly<Record<string, string>> {
   const [, before, first, last, after] = /^([^{}]*)\{(\d{1,4})\.\.(\d{1,4})\}([^{}]*)$/.exec(template) ?? [];
   const expected = 'expected one range of numbers, such as holdfast-{0..2}.holdfast:7400, or node ids with addresses';
   if (before === undefined || after === undefined || Number(last) < Number(first)) {
-    throw wrongType(`founders: ${JSON.stringify(template.slice(0, 80))} is no template; ${expected}`);
+    throw wrongType(`founders: ${JSON.stringify(template.slice(0, 80))} is not a template; ${expected}`);
   }
   const count = Number(last) - Number(first) + 1;
   if (count > foundersMax) throw outOfRange(`founders: expected ${foundersMin} to ${foundersMax} nodes, not ${count}`);

@@ -196,9 +196,9 @@ const checkTransfer = (options: ReentrantOptions): boolean => {
   if (typeof transferable !== 'boolean') throw wrongType('transferable must be a boolean');
   const isTransferable = transferable || sticky || secret !== undefined;
   if (isTransferable && reentrant === true)
-    throw wrongType('reentrant goes with neither sticky nor transferable nor secret');
+    throw wrongType('reentrant cannot be combined with sticky, transferable or secret');
   if (localHandOff === true && (isTransferable || reentrant === true))
-    throw wrongType('localHandOff goes with neither reentrant nor sticky nor transferable nor secret');
+    throw wrongType('localHandOff cannot be combined with reentrant, sticky, transferable or secret');
   return isTransferable;
 };
 

@@ -29,7 +29,7 @@ export async function attachHold(
     ({ hold }) => handleOf(hold, context),
   ).catch(rethrow);
   if (handle !== null) return handle;
-  throw new BackendError(`${shown()}: an attachment was answered busy`, { outcome: 'unknown' });
+  throw new BackendError(`${shown()}: the cluster unexpectedly answered "busy" to attachLock`, { outcome: 'unknown' });
 }
 
 /** A hold that was attached too late is not released, because the lock would then be free. The ticket stays valid. */

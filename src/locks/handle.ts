@@ -298,8 +298,8 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   #unreleasedText(): string {
-    if (this.#hold.options?.sticky !== true) return 'it goes on behind';
-    return 'it goes on behind while the session lives. It is sticky: after that, attach it and release it again';
+    if (this.#hold.options?.sticky !== true) return 'it continues in the background';
+    return 'it continues in the background until the session ends. It is sticky: then attach it and release it again';
   }
 
   #notHeldText(): string {

@@ -56,14 +56,14 @@ function partOf(request: LockRequest): Part {
   const wanted = modes.get(mode);
   if (wanted !== undefined && isReaderWriter) return { name, mode: wanted, permits: 1, limit: 0 };
   throw wrongType(
-    `mode must be "read", "upgradeable" or "write" of a reader-writer lock, and absent of an exclusive one`,
+    `mode must be "read", "upgradeable" or "write" for a reader-writer lock, and absent for an exclusive one`,
   );
 }
 
 function permitsOf(request: Extract<LockRequest, { readonly semaphore: unknown }>): Part {
   const { semaphore, permits = 1 } = request;
   if (!(semaphore instanceof DistributedSemaphore) || 'lock' in request || 'mode' in request) {
-    throw wrongType('semaphore must be a semaphore of this package, with permits or nothing beside it');
+    throw wrongType('semaphore must be a semaphore of this package, and can be combined only with permits');
   }
   return { name: semaphore.name, mode: 'S', permits: checkPermits(permits, semaphore), limit: semaphore.maxCount };
 }

@@ -98,7 +98,7 @@ export async function closeSession(pool: SessionPool, session: number, options: 
   if (answer.kind === 'session-closed') return true;
   if (answer.kind !== 'not-closed') throw errorForAnswer({ name: `session ${target}` }, answer);
   if (answer.why === 'unknown') return false;
-  throw outOfRange(`session ${target} is the one of this node or client: close() ends it`);
+  throw outOfRange(`session ${target} belongs to this node or client: close() ends it`);
 }
 
 /** The target of `stealWriteLock`. */
@@ -127,7 +127,7 @@ export async function stealHold<H>(
     ({ hold, others }) => handleOf(hold, others),
   ).catch(rethrow);
   if (handle !== null) return handle;
-  throw new BackendError(`${shown()}: a theft was answered busy`, { outcome: 'unknown' });
+  throw new BackendError(`${shown()}: the cluster unexpectedly answered "busy" to a steal`, { outcome: 'unknown' });
 }
 
 async function answerTo(pool: SessionPool, body: OperatorRequestBody): Promise<Answer> {

@@ -35,7 +35,9 @@ export function notifyWhenQueued(listener: QueueListener, name: string, logger: 
         report(logger, { level: 'error', text: 'onQueued threw', err, about: { lock: name } });
       }
     };
-    refresh().then(notify, (err: unknown) => logger.warn({ err, lock: name }, 'a place in a queue was not told'));
+    refresh().then(notify, (err: unknown) =>
+      logger.warn({ err, lock: name }, 'the queue position could not be read for onQueued'),
+    );
   };
 }
 

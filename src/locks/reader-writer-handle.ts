@@ -109,5 +109,5 @@ const checkUpgradeOptions = (options: AcquireOptions | undefined): CheckedOption
   const { owner, reentrant, hold, guard, onQueued, isTransferable } = checked;
   const isBare = owner === undefined && !reentrant && hold === undefined && guard === undefined;
   if (isBare && onQueued === undefined && !isTransferable) return checked;
-  throw wrongType('an upgrade takes timeout and signal; all else stays as the hold has it');
+  throw wrongType('an upgrade takes timeout and signal; the hold keeps its other options');
 };

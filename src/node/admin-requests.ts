@@ -17,7 +17,7 @@ const takenMs = 5_000;
 /** How long the leader may take to answer after that. A replaced node has to fetch the whole table. */
 const doneMs = 600_000;
 
-const seeStatus = 'see "holdfast status" for what became of it';
+const seeStatus = 'see "holdfast status" for the outcome';
 
 /**
  * The admin requests that this node has sent to the leader. Each gets exactly one answer, even if messages are lost.
@@ -31,7 +31,7 @@ export class PendingAdminRequests {
   }
 
   add(id: number, to: MemberId, done: (outcome: AdminOutcome) => void): void {
-    if (this.#open.size >= openMax) this.failAll('too many questions to the leader are open');
+    if (this.#open.size >= openMax) this.failAll('too many requests to the leader are pending');
     this.#open.set(id, { to, done, timer: this.#fails(id, takenMs) });
   }
 

@@ -76,7 +76,7 @@ export class AutomaticMembers {
     }
     const known = founders();
     if (known === undefined) {
-      const text = 'this cluster has not recorded any founders, so nobody joins it by itself';
+      const text = 'this cluster has not recorded any founders, so nodes cannot join it automatically';
       return { code: 'NOT_READY', text: `${text}: see "holdfast members add"` };
     }
     const others = [...this.#places.keys()].filter((other) => other !== nodeId && !isIn(other)).length;

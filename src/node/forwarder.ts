@@ -146,7 +146,7 @@ export class Forwarder {
   }
 
   receive(from: MemberId, body: Value): void {
-    const reason = Array.isArray(body) ? this.#receiveTuple(from, body) : 'it is no tuple';
+    const reason = Array.isArray(body) ? this.#receiveTuple(from, body) : 'it is not a tuple';
     if (reason !== undefined) this.#handlers.malformed(from, reason);
   }
 
@@ -179,7 +179,8 @@ export class Forwarder {
   }
 
   #receiveCommands(from: MemberId, id: unknown, tuples: unknown): string | undefined {
-    if (!isCounter(id) || !Array.isArray(tuples) || tuples.length > batchNamesMax) return 'its commands are no batch';
+    if (!isCounter(id) || !Array.isArray(tuples) || tuples.length > batchNamesMax)
+      return 'its commands are not a batch';
     const commands: Command[] = [];
     for (const tuple of tuples) {
       const command = parseCommand(tuple);
@@ -199,10 +200,10 @@ export class Forwarder {
   }
 
   #receiveBeats(rows: unknown, use: (beats: readonly SessionHeartbeat[]) => void): string | undefined {
-    if (!Array.isArray(rows)) return 'its heartbeats are no list';
+    if (!Array.isArray(rows)) return 'its heartbeats are not a list';
     const beats: SessionHeartbeat[] = [];
     for (const row of rows) {
-      if (!Array.isArray(row)) return 'a heartbeat in it is no pair';
+      if (!Array.isArray(row)) return 'a heartbeat in it is not a pair';
       const [session, counter]: readonly unknown[] = row;
       if (!isCounter(session) || !isCounter(counter)) return 'a heartbeat in it has no session or counter';
       beats.push({ session, counter });
@@ -213,7 +214,7 @@ export class Forwarder {
 
   #receiveReceipt(id: unknown, code: unknown): string | undefined {
     const receipt = typeof code === 'number' ? receipts[code] : undefined;
-    if (!isCounter(id) || receipt === undefined) return 'it is no receipt';
+    if (!isCounter(id) || receipt === undefined) return 'it is not a receipt';
     const pendingRequests = this.#batches.get(id);
     this.#batches.delete(id);
     if (pendingRequests !== undefined) this.#handlers.requests.receipt(pendingRequests, receipt);
@@ -229,7 +230,7 @@ export class Forwarder {
   }
 
   #receiveAdmin(from: MemberId, id: unknown, request: AdminRequest | undefined): string | undefined {
-    if (!isCounter(id) || request === undefined) return 'it asks for nothing that is known';
+    if (!isCounter(id) || request === undefined) return 'its request is unknown';
     this.#send(from, true, receiptOf(id, 'accepted'));
     this.#handlers.administer(request, (outcome) => this.#answer(from, id, outcome));
     return undefined;
@@ -241,13 +242,13 @@ export class Forwarder {
   }
 
   #receiveAddress(member: unknown, run: unknown, address: unknown): string | undefined {
-    if (typeof member !== 'string' || !isCounter(run) || typeof address !== 'string') return 'it is no address';
+    if (typeof member !== 'string' || !isCounter(run) || typeof address !== 'string') return 'it is not an address';
     this.#handlers.address({ member, run, address });
     return undefined;
   }
 
   #receiveReplaced(id: unknown, isDone: unknown, [text, code]: readonly unknown[]): string | undefined {
-    if (!isCounter(id) || typeof isDone !== 'boolean' || typeof text !== 'string') return 'it is no answer';
+    if (!isCounter(id) || typeof isDone !== 'boolean' || typeof text !== 'string') return 'it is not an answer';
     // A leader of another version may use an unknown code. Its text is still shown.
     const known = failureCodes.find((candidate) => candidate === code) ?? 'INVALID_ARGUMENT';
     this.#adminRequests.answered(id, isDone ? { ok: true } : { ok: false, failure: { code: known, text } });

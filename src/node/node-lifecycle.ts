@@ -283,7 +283,7 @@ export class NodeLifecycle {
   #quarantine(reason: string): void {
     const { nodeId, logger } = this.#options;
     this.#phase = 'quarantined';
-    const text = `node ${nodeId} is quarantined and takes no part: ${reason}. Its cure: "holdfast replace ${nodeId}"`;
+    const text = `node ${nodeId} is quarantined and takes no part: ${reason}. Run "holdfast replace ${nodeId}"`;
     logger.error({ reason }, text);
     this.#endEverything({ code: 'QUARANTINED', text });
   }
@@ -296,7 +296,7 @@ export class NodeLifecycle {
     if (this.#phase !== 'member') return;
     const { nodeId, store } = this.#options;
     store.quarantine(reason, () => {});
-    const remedy = `node ${nodeId} is quarantined from now on; its cure: "holdfast replace ${nodeId}"`;
+    const remedy = `node ${nodeId} is quarantined from now on; to recover it, run "holdfast replace ${nodeId}"`;
     this.#fail({ code: 'CORRUPT_STORAGE', text: `${reason}; ${remedy}` });
   }
 

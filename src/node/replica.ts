@@ -272,7 +272,7 @@ export class Replica {
       replace: (nodeId, done) => this.#leaderServices.replace(nodeId, done),
       administer: (request, done) => this.#leaderServices.administer(request, done),
       address: (process) => members.reported(process) && changed(),
-      malformed: (from, reason) => options.logger.warn({ from, reason }, 'a forwarded message makes no sense'),
+      malformed: (from, reason) => options.logger.warn({ from, reason }, 'a forwarded message is malformed'),
     };
   }
 
@@ -319,7 +319,7 @@ export class Replica {
   }
 
   #leaderChanged(status: CoreStatus): void {
-    this.#forwarder.failAdminRequests('the leader changed: see "holdfast status" for what became of it');
+    this.#forwarder.failAdminRequests('the leader changed: see "holdfast status" for the outcome');
     this.roles.changed(status);
     this.#waiting.forget();
     if (status.leader !== undefined) {

@@ -43,7 +43,7 @@ export class SnapshotTransfers {
       transport,
       term,
       received,
-      refusedOne: (from, reason) => logger.warn({ from, reason }, 'a snapshot transfer was given up'),
+      refusedOne: (from, reason) => logger.warn({ from, reason }, 'a snapshot transfer was aborted'),
     });
   }
 

@@ -107,7 +107,7 @@ const readClientBody = (kind: (typeof clientKinds)[number], fields: MessageReade
 const readAdmin = (fields: MessageReader): AdminRequest => {
   const cells = fields.any();
   const request = Array.isArray(cells) ? adminRequestOf(cells) : undefined;
-  if (request === undefined) return refuse('a request of an administrator is none that is known');
+  if (request === undefined) return refuse('the administrative request is unknown');
   return request;
 };
 

@@ -157,7 +157,7 @@ export class LockService implements ClientAcceptor {
     const now = this.#options.clock.now();
     if (now - this.#noticedAt >= noticeMs) {
       this.#noticedAt = now;
-      this.#options.logger.warn({ why: why.slice(0, 200) }, 'a client was cut off: it does not keep to the protocol');
+      this.#options.logger.warn({ why: why.slice(0, 200) }, 'a client was cut off: it violated the protocol');
     }
     channel.close();
   }

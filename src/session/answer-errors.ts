@@ -35,9 +35,7 @@ export const errorForAnswer = (wanted: RequestDescription, answer: Answer): Lock
     case 'deadlock':
       return new DeadlockError(deadlockText(answer.cycle), { cycle: answer.cycle });
     case 'queue-full':
-      return new QueueFullError(
-        `${JSON.stringify(answer.name)} has waiters enough: this request goes behind fewer than ${answer.max} alone (maxQueueLength)`,
-      );
+      return new QueueFullError(`${JSON.stringify(answer.name)} has too many waiters: maxQueueLength is ${answer.max}`);
     case 'semaphore-limit':
       return limitErrorOf(wanted, answer);
     case 'not-held':
@@ -84,7 +82,7 @@ const deadlockText = (cycle: readonly CycleStep[]): string => {
     ({ owner, lock }) => `${owner === null ? 'somebody' : owner} waits for ${JSON.stringify(lock)}`,
   );
   if (cycle.length === 1) return `deadlock: ${waits[0]}, which it holds or awaits already`;
-  return `deadlock: ${waits.join(', ')}, and so in a circle`;
+  return `deadlock: ${waits.join(', ')}, which closes the cycle`;
 };
 
 const words: Readonly<Record<LockKind, string>> = {

@@ -293,7 +293,7 @@ export class Hold {
     const lost = `lock ${JSON.stringify(this.name)} (token ${this.token}) is lost: ${text}`;
     const staysHeld = endsWithSession && this.options?.sticky === true;
     this.#loss = new LockLostError(
-      staysHeld ? `${lost}; it is sticky, so it stands: attachLock(ticket) takes it` : lost,
+      staysHeld ? `${lost}; it is sticky, so it stays held: attachLock(ticket) takes it over` : lost,
       {
         reason,
         by,

@@ -97,7 +97,7 @@ export class PendingRelease implements ReplyHandler {
 
   over({ reason, text, by }: SessionTermination): void {
     const advice =
-      this.#hold.options?.sticky === true ? '; it is sticky, so it may stand: attach it and release it' : '';
+      this.#hold.options?.sticky === true ? '; it is sticky, so it may still be held: attach it and release it' : '';
     this.lose({ reason, text: `${text}${advice}`, by });
   }
 

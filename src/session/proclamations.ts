@@ -102,7 +102,7 @@ export class Proclamations implements ReplyHandler {
   get #gone(): LockError {
     const { loss, isGone } = this.#hold;
     if (loss !== undefined) return loss;
-    if (isGone) return new NotHeldError(`${this.#shown} was let go, so it has no value any more`);
+    if (isGone) return new NotHeldError(`${this.#shown} was released, so its value cannot be set`);
     return new LockLostError(`${this.#shown} is lost: the cluster knows no such hold`, { reason: 'session' });
   }
 

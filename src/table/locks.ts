@@ -123,7 +123,7 @@ export class Locks {
   /** Removes a hold. The caller must then grant the lock to waiters. */
   endHold(entry: LockEntry): void {
     const { changes, totals } = this.#state;
-    invariant(entry.token > 0 && entry.session.holds.delete(entry.token), 'only a hold can end as one');
+    invariant(entry.token > 0 && entry.session.holds.delete(entry.token), 'only a granted entry can end as a hold');
     if (entry.terms?.owner !== undefined) this.#state.owners.remove(entry.terms.owner, entry);
     if (entry.terms?.hasBegun === true) this.#state.begun.delete(entry);
     entry.lock.leave(entry);
@@ -219,7 +219,7 @@ export class Locks {
     hold.mode = 'W';
     hold.sequence = sequence;
     hold.since = this.#state.counters.time;
-    invariant(lock.holders.length === 0 && hold.session === session, 'whoever is upgraded is alone');
+    invariant(lock.holders.length === 0 && hold.session === session, 'an upgraded hold is the only hold of its lock');
     this.#grant(hold);
     if (hold.terms?.hasBegun === true) this.#state.begun.add(hold);
   }
@@ -236,7 +236,7 @@ export class Locks {
   /** Counts a reentrant acquire or a release of it. The last release ends the hold instead. */
   enter(hold: LockEntry, by: 1 | -1): void {
     const { terms } = hold;
-    invariant(terms !== undefined && terms.entries + by > 0, 'a hold is entered at least once while it stands');
+    invariant(terms !== undefined && terms.entries + by > 0, 'a hold is entered at least once while it exists');
     terms.entries += by;
     this.#state.changes.holds.put(hold);
   }
@@ -304,7 +304,7 @@ export class Locks {
   #grant(entry: LockEntry): void {
     const { counters, changes, totals } = this.#state;
     const { lock, terms } = entry;
-    invariant(lock.admits(entry.mode, terms?.permits ?? 1), 'a lock is granted only beside compatible holds');
+    invariant(lock.admits(entry.mode, terms?.permits ?? 1), 'a grant is compatible with all other holds');
     invariant(Number.isSafeInteger(counters.tokens + 1), 'there is a next token');
     counters.tokens += 1;
     entry.token = counters.tokens;

@@ -41,7 +41,7 @@ export function restoreRegister(registers: RegisterRows, row: { key: string; val
     token: field.positive(token, 'its token'),
   });
   if (register.token > tokens) {
-    throw new FieldError(`its token is ${register.token}, but the counter stands at ${tokens}`);
+    throw new FieldError(`its token is ${register.token}, but the counter is at ${tokens}`);
   }
   register.isPersisted = true;
   registers.byName.set(name, register);

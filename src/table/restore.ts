@@ -71,7 +71,10 @@ export class TableRestorer {
     }
     for (const lock of locks.values()) {
       if (lock.queue.head?.isReady === true) {
-        throw new MalformedRowError(undefined, `${field.shown(lock.name)} has a queue, but its head may have it`);
+        throw new MalformedRowError(
+          undefined,
+          `${field.shown(lock.name)} has a queue whose first request could be granted`,
+        );
       }
     }
     return this.#state;
@@ -197,7 +200,7 @@ export class TableRestorer {
     if (entry.terms?.upgrades !== undefined) throw new FieldError('it is a hold that waits for an upgrade');
     // A lowered limit may stay exceeded until enough holders have released the semaphore.
     if (!lock.isKept && !lock.admits(entry.mode, entry.permits)) {
-      throw new FieldError('it stands beside a hold that excludes it');
+      throw new FieldError('it conflicts with another hold of its lock');
     }
     if (entry.terms?.owner !== undefined) this.#state.owners.add(entry.terms.owner, entry);
     if (entry.terms?.hasBegun === true) this.#begun(entry);
@@ -219,7 +222,7 @@ export class TableRestorer {
     notAbove(token, this.#state.counters.tokens, 'token');
     const [id, ...cells] = field.tuple(value, 'it');
     const session = this.#sessionAt(field.positive(id, 'its session'));
-    if (session.holds.has(token)) throw new FieldError('its hold stands');
+    if (session.holds.has(token)) throw new FieldError('its hold still exists');
     session.losses.set(token, revocationField([session, token], cells));
   }
 
@@ -287,7 +290,7 @@ export class TableRestorer {
       throw new FieldError('its answer and the queues do not fit');
     }
     if (sequence <= session.mark && waiter === undefined && !isHeld(request)) {
-      throw new FieldError('it stands below the mark of its session');
+      throw new FieldError('its sequence is not above the mark of its session');
     }
     session.requests.set(sequence, request);
   }
@@ -346,5 +349,5 @@ const isHeld = ({ session, sequence, answer }: RequestRecord): boolean =>
   answer.kind === 'granted' && session.holds.get(answer.token)?.sequence === sequence;
 
 function notAbove(number: number, counter: number, what: string): void {
-  if (number > counter) throw new FieldError(`its ${what} is ${number}, but the counter stands at ${counter}`);
+  if (number > counter) throw new FieldError(`its ${what} is ${number}, but the counter is at ${counter}`);
 }

@@ -12,7 +12,7 @@ export function revocationField([session, token]: readonly [Session, number], ce
     name: field.lockName(name, 'its name'),
     token,
     by: {
-      session: field.positive(operator, 'its asker'),
+      session: field.positive(operator, 'the session that revoked it'),
       actor: field.actor(actor, 'its actor'),
       reason: field.reason(reason, 'its reason'),
     },

@@ -44,7 +44,7 @@ export function restoreSeal(seal: Seal, value: unknown): void {
   if (known === undefined || known === 'none') {
     throw new FieldError(`its phase is ${field.shown(phase)}, expected one of a sealed cluster`);
   }
-  if (refusal !== null && typeof refusal !== 'string') throw new FieldError('its refusal is no text');
+  if (refusal !== null && typeof refusal !== 'string') throw new FieldError('its refusal is not a string');
   seal.phase = known;
   seal.restore = restore === '' ? '' : field.nonce(restore, 'its restore');
   seal.part = field.nonNegative(part, 'its part');

@@ -59,7 +59,7 @@ export class Sessions {
   /** Deletes a session with its stored answers. It must have no holds or waiters. */
   drop(session: Session): void {
     const { sessions, sessionsByNonce, changes } = this.#state;
-    invariant(session.holds.size === 0 && session.waiters.size === 0, 'a session leaves no claim behind');
+    invariant(session.holds.size === 0 && session.waiters.size === 0, 'an ended session has no holds or waiters');
     for (const request of session.requests.values()) changes.requests.remove(request);
     session.requests.clear();
     for (const loss of session.losses.values()) changes.losses.remove(loss);

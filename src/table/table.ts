@@ -87,9 +87,9 @@ export class Table {
    */
   apply(index: number, stamp: number, command: Command, emit: Emit): void {
     const { counters, changes } = this.#state;
-    invariant(!this.#isApplying, 'a listener does not apply');
+    invariant(!this.#isApplying, 'a listener does not call apply');
     invariant(Number.isSafeInteger(index) && index > 0 && index >= counters.index, 'the log is applied in order');
-    invariant(Number.isSafeInteger(stamp) && stamp >= 0, 'a stamp is a time');
+    invariant(Number.isSafeInteger(stamp) && stamp >= 0, 'a timestamp is a non-negative integer');
     this.#isApplying = true;
     counters.index = index;
     counters.time = this.#state.level >= ownTimeLevel ? stamp : Math.max(counters.time, stamp);

@@ -80,7 +80,7 @@ const nodeIdsOf = (nodes: unknown): readonly string[] => {
   if (nodes.length < 1 || nodes.length > nodesMax) throw outOfRange(`nodes: 1 to ${nodesMax}, not ${nodes.length}`);
   const ids = nodes.map((id) => checkHostName(id, 'nodes: a node id'));
   const twice = ids.find((id, at) => ids.indexOf(id) !== at);
-  if (twice !== undefined) throw wrongType(`nodes: ${twice} stands there twice`);
+  if (twice !== undefined) throw wrongType(`nodes: ${twice} is listed twice`);
   return ids;
 };
 

@@ -115,7 +115,7 @@ function readGenesisMember(value: Value): readonly [nodeId: string, incarnation:
  */
 function readAddress(fields: MessageReader): string {
   const address = fields.text('address', addressCharsMax);
-  return address === '' || isAddress(address) ? address : refuse('address is none: expected host:port or [ipv6]:port');
+  return address === '' || isAddress(address) ? address : refuse('invalid address: expected host:port or [ipv6]:port');
 }
 
 /** Ids appear in logs as they are. */

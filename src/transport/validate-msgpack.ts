@@ -102,7 +102,7 @@ function step(walk: Walk): number | string {
       // The only extension in use: type 0 with a single zero byte.
       return unsigned(walk, 2) === 0 ? 0 : 'an extension';
     case 'foreign':
-      return `a type that is not ours (0x${tag.toString(16)})`;
+      return `an unsupported type (0x${tag.toString(16)})`;
     default:
       return layout satisfies never;
   }

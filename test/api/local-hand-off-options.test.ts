@@ -219,7 +219,7 @@ describe('localHandOff', () => {
     ];
 
     for (const options of refused) {
-      expect(() => lock.acquire({ localHandOff: true, ...options })).toThrow('localHandOff goes with neither');
+      expect(() => lock.acquire({ localHandOff: true, ...options })).toThrow('localHandOff cannot be combined with');
     }
     expect(() => lock.acquire({ localHandOff: 1 as unknown as boolean })).toThrow('localHandOff must be a boolean');
   });

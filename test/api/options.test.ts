@@ -88,7 +88,7 @@ describe('the options of a node', () => {
 describe('the options of a client', () => {
   it.each([
     ['no endpoints', { endpoints: [] }, /endpoints/],
-    ['an endpoint twice', { endpoints: ['127.0.0.1:1', '127.0.0.1:1'] }, /stands there twice/],
+    ['an endpoint twice', { endpoints: ['127.0.0.1:1', '127.0.0.1:1'] }, /is listed twice/],
     ['an endpoint that is none', { endpoints: ['nowhere'] }, /has no port/],
     ['a URL', { endpoints: ['http://127.0.0.1:7400'] }, /is a URL; expected host:port/],
     [

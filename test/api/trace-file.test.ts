@@ -40,7 +40,7 @@ describe('the journal of a node', () => {
   it.each([
     ['in a folder that is not there', () => inside('nowhere/j.jsonl'), /ENOENT/],
     ['that is a folder', () => directory.path, /EISDIR/],
-    ['that is a device', () => '/dev/null', /no regular file/],
+    ['that is a device', () => '/dev/null', /not a regular file/],
   ])('is refused %s', async (_what, path, words) => {
     const opening = Holdfast.open({ dataDir: inside('refused'), journal: path() });
 
@@ -53,7 +53,7 @@ describe('the journal of a node', () => {
 
     const opening = Holdfast.open({ dataDir: inside('refused'), journal: path });
 
-    await expect(opening).rejects.toThrow('what it ends with is no line of a journal');
+    await expect(opening).rejects.toThrow('it does not end with a line of a journal');
     expect(readFileSync(path, 'utf8')).toBe('a line\nno line');
   });
 });

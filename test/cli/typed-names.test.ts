@@ -19,7 +19,7 @@ it.each([
   ],
   [
     'members: this node, "a", is not among b; to join a cluster that exists, set join: true',
-    '--members: this node, "a", is not among b; to join a cluster that exists, say --join',
+    '--members: this node, "a", is not among b; to join a cluster that exists, pass --join',
   ],
   [
     '/data/listen is in use by another process. To share its node, set shared: true in all processes',

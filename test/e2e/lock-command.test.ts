@@ -96,14 +96,14 @@ describe('holdfast lock', () => {
     ['a semaphore without permits', ['lock', 'x', '--semaphore', '0', '--', 'true'], '--semaphore: expected a whole'],
     ['no permits', ['lock', 'x', '--semaphore', '2', '--permits', '0', '--', 'true'], '--permits: expected a whole'],
     ['too many permits', ['lock', 'x', '--semaphore', '2', '--permits', '3', '--', 'true'], 'permits must be a whole'],
-    ['permits of no semaphore', ['lock', 'x', '--permits', '2', '--', 'true'], '--permits: expected --semaphore'],
+    ['permits of no semaphore', ['lock', 'x', '--permits', '2', '--', 'true'], '--permits requires --semaphore'],
     ['too many permits of a name given twice', ['lock', 'x', 'x', '--semaphore', '1', '--', 'true'], 'permits must be'],
     ['an owner that is none', ['lock', 'x', '--owner', '', '--', 'true'], 'an owner must be'],
     ['one wrong name of several', ['lock', 'x', '$system', '--', 'true'], 'name'],
     ['a name that is none', ['lock', '$system', '--', 'true'], 'name'],
     ['an endpoint that is none', ['status', '--endpoints', 'nowhere'], '--endpoints: expected host:port'],
     ['plaintext beyond loopback', ['status', '--endpoints', '192.0.2.1:7400'], 'insecure'],
-    ['a wipe without a yes', ['wipe', '/nowhere'], 'say --yes'],
+    ['a wipe without a yes', ['wipe', '/nowhere'], 'pass --yes'],
   ])('is refused with 64: %s', async (_name, args, message) => {
     const { code, complaint } = await refusal(args, environment());
 

@@ -24,7 +24,7 @@ it.each<[string, Parameters<typeof discovererOf>[0], readonly string[], string]>
   ['two addresses', () => ['10.0.0.1:7400', 'h:1'], ['10.0.0.1:7400', 'h:1'], ''],
   ['nothing', async () => [], [], 'the answer is empty'],
   ['partly nonsense', () => ['10.0.0.1:7400', 'nonsense'], ['10.0.0.1:7400'], 'not all answers are host:port'],
-  ['no array', () => 'h:1' as never, [], 'no array of addresses'],
+  ['no array', () => 'h:1' as never, [], 'not an array of addresses'],
   ['an error', () => Promise.reject(new Error('the name server is down')), [], 'the name server is down'],
   ['nothing at all', () => new Promise(() => {}), [], 'no answer within 5000 ms'],
 ])('an answer of discovery can be %s, and is never more than a hint', async (_name, source, addresses, text) => {

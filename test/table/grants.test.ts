@@ -226,7 +226,7 @@ describe('a listener', () => {
     const nested = () =>
       table.apply(10, 0, acquire([1, 1], 'x'), () => table.apply(11, 0, acquire([1, 2], 'y'), () => {}));
 
-    expect(nested).toThrow(/a listener does not apply/);
+    expect(nested).toThrow(/a listener does not call apply/);
   });
 
   it('never sees an entry below the last: the log is applied in order', () => {

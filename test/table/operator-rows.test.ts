@@ -100,6 +100,6 @@ describe('rows that operators leave behind', () => {
     );
     const sorted = [...rows].sort((a, b) => (a.key < b.key ? -1 : 1));
 
-    expect(() => restoreTable(sorted)).toThrow(/its hold stands/);
+    expect(() => restoreTable(sorted)).toThrow(/its hold still exists/);
   });
 });

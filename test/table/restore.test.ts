@@ -98,7 +98,7 @@ describe('rows that no table wrote are refused', () => {
 
     expect(() =>
       restoreTable(rows.map((row) => (row.key === 'm' ? { ...row, value: row.value?.with(3, 2) } : row))),
-    ).toThrow(/excludes/);
+    ).toThrow(/conflicts with another hold/);
   });
 
   it('whatever they are, with no other error', () => {

@@ -227,7 +227,7 @@ describe('a client stream', () => {
     await other.end.until(() => other.end.received.length > 0);
 
     expect(guest.end.received).toEqual([]);
-    expect(guest.end.ends).toMatchObject([{ text: 'malformed message: a type that is not ours (0x81)' }]);
+    expect(guest.end.ends).toMatchObject([{ text: 'malformed message: an unsupported type (0x81)' }]);
   });
 });
 

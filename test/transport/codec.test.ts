@@ -208,8 +208,8 @@ describe('what the scan keeps from the decoder', () => {
 
     expect([error, map, big, nested].map((bytes) => decodeValue(bytes, generous))).toEqual([
       { ok: false, bad: 'malformed message: an extension' },
-      { ok: false, bad: 'malformed message: a type that is not ours (0x81)' },
-      { ok: false, bad: 'malformed message: a type that is not ours (0xcf)' },
+      { ok: false, bad: 'malformed message: an unsupported type (0x81)' },
+      { ok: false, bad: 'malformed message: an unsupported type (0xcf)' },
       { ok: false, bad: 'malformed message: nested deeper than 16' },
     ]);
   });

@@ -107,7 +107,7 @@ export class HoldfastRuntime implements OnApplicationBootstrap, OnApplicationShu
     try {
       await this.provider.createElection(election).run({ value, signal, onError, lead });
     } catch (error) {
-      this.#logger.error(error, `nobody here campaigns for ${election} any more`);
+      this.#logger.error(error, `this process no longer campaigns for ${election}`);
     }
   }
 

@@ -67,13 +67,13 @@ export function summarize(cluster: DemoCluster, history: DemoHistory): DemoSumma
 type Found = Omit<DemoSummary, 'ok' | 'broken'>;
 
 const claims = (found: Found, history: DemoHistory): readonly (readonly [holds: boolean, otherwise: string])[] => [
-  [found.grants > 0, 'nobody ever entered a critical section'],
+  [found.grants > 0, 'no worker entered a critical section'],
   [found.overlaps === 0, `${found.overlaps} critical sections overlapped`],
   [found.tokensMonotonic, 'a fencing token did not rise'],
   [found.counted === found.increments, `${found.increments} increments, but the counters say ${found.counted}`],
-  [found.killedLeader !== undefined, 'no leader was there to be killed'],
+  [found.killedLeader !== undefined, 'there was no leader to kill'],
   [found.newLeader !== undefined && found.newLeader !== found.killedLeader, 'no other node took over the leadership'],
-  [found.grantsAfterKill > 0, 'nothing went on after the kill'],
+  [found.grantsAfterKill > 0, 'no lock was granted after the kill'],
   [found.grantsAfterRestart > 0, 'the restarted node did not take part again'],
   [history.closedWell, 'a node did not close in time'],
 ];
