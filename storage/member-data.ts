@@ -1,6 +1,6 @@
 import { layoutOf, readText } from './data-directory.ts';
 
-/** The cluster that a data directory belongs to. `unreadable`: to some cluster, so nobody may treat the data as lost. */
+/** The cluster that a data directory belongs to. `unreadable`: to an unknown one, so the data are not lost. */
 export type MemberData = { readonly clusterId: string } | 'unreadable' | 'none';
 
 /** Reads only the identity of a data directory, also while a node uses it. */

@@ -2,7 +2,7 @@ import { checkName } from '../arguments/index.ts';
 import { wrongType } from '../errors.ts';
 
 /**
- * A lock name with placeholders, as in a route: `invoices/:id`. A placeholder stands at the beginning or after a slash, and
+ * A lock name with placeholders, as in a route: `invoices/:id`. A placeholder is at the beginning or after a slash, and
  * can name a field of a value, as in `invoices/:invoice.id`.
  */
 export class NameTemplate {

@@ -93,7 +93,7 @@ async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-/** The message alone: the stack trace of a full disk helps nobody. */
+/** Only the message, because a stack trace does not help with a full disk. */
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 const isFileError = (error: unknown): error is NodeJS.ErrnoException => error instanceof Error && 'syscall' in error;

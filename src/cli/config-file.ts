@@ -4,7 +4,7 @@ import { usageFailure } from './exit-codes.ts';
 /** The settings of a configuration file, with their positions. */
 export interface ConfigFile {
   readonly values: ReadonlyMap<string, unknown>;
-  /** Says where a name first stands twice in an object, if any does. */
+  /** Says where a name is first repeated in an object, if any does. */
   readonly repetition: string | undefined;
   /** Returns `FILE: line 3, column 5`, the start of a setting's value. */
   whereIs(key: string): string;

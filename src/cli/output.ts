@@ -95,6 +95,6 @@ export interface ReportFlags {
   readonly json?: boolean;
 }
 
-/** Whether somebody reads standard error on a terminal, and did not ask for silence or JSON. */
+/** Whether standard error is a terminal, and the user did not ask for silence or JSON. */
 export const isReporting = ({ quiet, json }: ReportFlags): boolean =>
   process.stderr.isTTY === true && quiet !== true && json !== true;

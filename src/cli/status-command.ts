@@ -108,7 +108,7 @@ function remarksOn(status: NodeStatus, members: NodeStatus['members']): readonly
 
 const defaultHint = `${endpointsDefault} is only the default: name any node with --endpoints or HOLDFAST_ENDPOINTS`;
 
-/** Whether nobody answers at the default address. */
+/** Whether no node answers at the default address. */
 const isUnaddressed = (answers: readonly Answer[], { endpoints }: ClientFlags): boolean =>
   (endpoints ?? process.env['HOLDFAST_ENDPOINTS']) === undefined && answers.every((answer) => 'error' in answer);
 

@@ -69,7 +69,7 @@ export class TerminalLog implements NodeLog {
 
 /**
  * Leaders, which `ServeReport` shows after the short time that an election takes; the id of the cluster; and that a
- * cluster of one node waits for nobody.
+ * cluster of one node waits for no other node.
  */
 const isDetail = (context: object): boolean =>
   'role' in context ||

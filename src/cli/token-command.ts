@@ -5,7 +5,7 @@ import { print, printJson } from './output.ts';
 
 const tokenBytes = 32;
 
-/** Prints a token and its hash. Nothing is stored: whoever loses the token makes another one. */
+/** Prints a token and its hash. Nothing is stored, so a lost token must be replaced by a new one. */
 export function makeToken(name: string, { json }: { readonly json?: boolean }): void {
   const wrong = name === '' ? 'empty' : validateText(name, 128);
   if (wrong !== undefined) throw usageFailure(`name: expected the name of a client, got one that is ${wrong}`);

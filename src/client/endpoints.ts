@@ -54,7 +54,7 @@ export class Endpoints {
     this.#random = random;
   }
 
-  /** Whether there is nobody to dial. */
+  /** Whether there is no endpoint to dial. */
   get isEmpty(): boolean {
     return this.#given.length === 0 && this.#learned.length === 0;
   }

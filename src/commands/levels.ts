@@ -1,7 +1,7 @@
 /**
  * Feature levels. A level is a number for everything that the nodes and clients of a cluster must understand of each
  * other. The cluster has one level, which only rises. Nothing of a higher level is written or sent before that, so a
- * node can return to an earlier version until somebody needs a new feature.
+ * node can return to an earlier version until a new feature is used.
  */
 export interface LevelRange {
   readonly min: number;

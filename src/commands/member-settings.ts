@@ -20,7 +20,7 @@ export const defaultMemberSettings: MemberSettings = {
 
 /**
  * The settings of a cluster that its processes join by themselves, until an administrator changes them. A minute is longer
- * than a restart, and nobody else may be there to replace a voter.
+ * than a restart, and there may be no administrator to replace a voter.
  */
 export const automaticMemberSettings: MemberSettings = {
   hasAutoVoters: true,

@@ -54,7 +54,7 @@ export class ClusterRecord {
     });
   }
 
-  /** Somebody looks at the page, so events are read for a while. */
+  /** Call it while the page is open. Events are then read for a while. */
   want(): void {
     this.#feed.want();
     if (this.#scan === 'needed' && this.#clock.now() >= this.#nextScanAt) this.#startScan();

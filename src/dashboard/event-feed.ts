@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../platform/index.ts';
 import { firstIndexOf, hasCode } from './error-codes.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
-/** Reading ends when nobody has asked for this long, in milliseconds. */
+/** Reading ends after this time without a call of `want`, in milliseconds. */
 const idleMsMax = 60_000;
 
 /**
@@ -34,8 +34,8 @@ export interface EventSink {
 }
 
 /**
- * Reads the events of the cluster while somebody looks at the page. It begins with the oldest event that the nodes still
- * store, and continues where it ended, so that it need not run while nobody looks.
+ * Reads the events of the cluster while the page is open. It begins with the oldest event that the nodes still
+ * store, and continues where it ended, so that it need not run while the page is closed.
  */
 export class EventFeed {
   readonly #provider: WatchedProvider;
@@ -74,7 +74,7 @@ export class EventFeed {
     }
   }
 
-  /** Somebody looks at the page. */
+  /** Call it while the page is open. It starts or prolongs the reading. */
   want(): void {
     this.#idle?.cancel();
     this.#idle = this.#clock.after(idleMsMax, () => this.#reading?.abort());

@@ -7,7 +7,7 @@ import type { WatchedProvider } from './watched-provider.ts';
 /** How many locks are shown. */
 const shownMax = 10;
 
-/** Shorter waits are not shown, in milliseconds: they would be over before anybody had read of them. */
+/** Shorter waits are not shown, in milliseconds: they would be over before a user could read them. */
 const waitMsMin = 1_000;
 
 /** How many locks are read for them at most, with those of the chains. */

@@ -4,7 +4,7 @@ import { RefusedRequest } from './refusal.ts';
 
 const loopbackNames = ['localhost', '127.0.0.1', '[::1]'];
 
-/** A name or address as it stands in the header `Host`, without a port. */
+/** A name or address as it appears in the header `Host`, without a port. */
 const hostPattern = /^([a-z0-9._-]{1,253}|\[[0-9a-f:.]{2,45}\])$/;
 
 /** Returns the names under which the page may be opened: these and the loopback names. Throws a TypeError. */

@@ -5,7 +5,7 @@ import { hasCode } from './error-codes.ts';
 import type { Incidents } from './incidents.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
-/** How often the leader is looked up while nobody looks at the page, in milliseconds. */
+/** How often the leader is looked up while the page is closed, in milliseconds. */
 const pollMs = 5_000;
 
 /** Records changes of the leader until the provider is closed, and knows as of when answers of the node are current. */

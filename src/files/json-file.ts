@@ -12,7 +12,7 @@ import { FileError, placeIn, placeText, textIn } from './text-file.ts';
 /** A JSON object from a file, with the positions of its values. */
 export interface JsonFile {
   readonly value: Readonly<Record<string, unknown>>;
-  /** Says where a name first stands twice in an object, if any does. `value` has the last one. */
+  /** Says where a name is first repeated in an object, if any does. `value` has the last one. */
   readonly repetition: string | undefined;
   /** Returns `FILE: line 3, column 5`, the start of the value at this path. */
   whereIs(path: readonly (string | number)[]): string;
@@ -56,7 +56,7 @@ export function jsonIn(
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null;
 
-/** The first name that stands twice in one object. A parser would take the last one silently. */
+/** The first name that appears twice in one object. A parser would take the last one silently. */
 function repeatedName({ type, children = [] }: Node): Node | undefined {
   const names = type === 'object' ? children.flatMap(({ children: [name] = [] }) => name ?? []) : [];
   const repeated = names.find((name, at) => names.findIndex((other) => other.value === name.value) < at);

@@ -39,7 +39,7 @@ export interface FleetConnectionOptions {
   readonly lost?: (() => void) | undefined;
 }
 
-/** Is told what happens to a connection. */
+/** Receives the changes of a connection. */
 export interface FleetWatcher {
   /** The role has changed. */
   changed(role: FleetRole): void;
@@ -51,8 +51,8 @@ export interface FleetWatcher {
 const here = 'this process';
 
 /**
- * The way of a process to the cluster, which can change while it holds locks: through a node that it hosts, or through
- * nodes of other processes. The sessions belong to neither, so they survive the change.
+ * Connects a process to the cluster, through a node that it hosts or through nodes of other processes. Sessions, open
+ * requests and queries survive a switch between the two. Users get it as a `FleetProvider`, which reports the role.
  *
  * It decides nothing by itself: its owner starts and stops nodes, and then calls `host` or `connect`.
  */
@@ -63,7 +63,7 @@ export class FleetConnection {
   #node: HostedNode | undefined;
   #role: FleetRole = 'client';
 
-  /** Dials nobody before `host` or `connect` is called. */
+  /** Opens no connection before `host` or `connect` is called. */
   constructor(options: FleetConnectionOptions) {
     const { dial = connectClient } = options;
     this.#dialOthers = dial;

@@ -118,7 +118,7 @@ export class NodeHost implements NodeEnvironment {
       isSealed: settings.sealed,
       founders: settings.founders,
       accessRules: () => settings.access.digest,
-      // Nobody can know an address that the system has just chosen.
+      // No peer can know an address that the system has just chosen.
       foundsAfterMs: settings.listen === undefined || settings.listen.port === 0 ? 0 : foundsAfterMs,
       address: this.#address,
       timings,
@@ -149,7 +149,7 @@ export class NodeHost implements NodeEnvironment {
 
   /**
    * Opens all resources and waits until the node can serve. After a failure everything is closed again. The directory is
-   * locked first, so that a node that waits for it disturbs nobody.
+   * locked first, so that a node that waits for it disturbs no other process.
    */
   static async open(settings: NodeSettings): Promise<NodeHost> {
     const host = await NodeHost.start(settings, await lockFor(settings));

@@ -26,7 +26,7 @@ export interface ClusterSearchDeps {
   readonly founders: Readonly<Record<string, string>>;
   readonly discover: Discover;
   readonly random: Random;
-  /** Asks the node at an address for its status. Calls `done` once; undefined if nobody answers there. */
+  /** Asks the node at an address for its status. Calls `done` once; undefined if no node answers there. */
   readonly probe: (address: string, done: (status: NodeStatus | undefined) => void) => void;
 }
 

@@ -43,10 +43,10 @@ export function isOfFleet(cluster: FleetCluster, founders: readonly string[]): b
 }
 
 /**
- * Whether `one` goes on when two related clusters meet. Both sides decide the same.
+ * Whether `one` is the cluster that continues when two related clusters meet. Both sides reach the same result.
  *
- * A later cluster has taken the place of an earlier one only if all founders of that have founded it, because then they had
- * lost their disks. Otherwise somebody has started a founder with an incomplete list, and the earlier one goes on.
+ * A later cluster replaces an earlier one only if all founders of the earlier one took part in founding it, which shows
+ * that they lost their disks. Otherwise a founder was started with an incomplete list, and the earlier one continues.
  */
 export function precedes(
   one: Pick<FleetCluster, 'clusterId' | 'founders' | 'members' | 'firstToken'>,

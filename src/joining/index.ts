@@ -1,6 +1,6 @@
 /**
  * Decides for a process of a fleet whether it hosts a node. The process looks for the cluster of its founders, asks for a
- * place in it, and otherwise uses the nodes of others. See docs/members.md.
+ * place in it, and otherwise uses the nodes of others (see docs/members.md).
  */
 
 export { ClusterSearch, type SearchResult } from './cluster-search.ts';

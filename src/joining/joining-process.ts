@@ -78,7 +78,7 @@ interface Hosting {
  *
  * - A member starts its node again, unless another cluster has taken the place of its own. A founder without data starts one
  *   that founds a cluster with the other founders, but only while no cluster is found.
- * - Everybody else uses the cluster as a client, and hosts a node if the leader has a place for it.
+ * - Any other process uses the cluster as a client, and hosts a node if the leader has a place for it.
  */
 export class JoiningProcess {
   readonly #deps: JoiningProcessDeps;

@@ -1,6 +1,6 @@
 import { type FleetCluster, precedes } from './fleet-cluster.ts';
 
-/** The cluster whose data this process has. `unreadable`: it has data, but nobody knows of which cluster. */
+/** The cluster whose data this process has. `unreadable`: it has data, but their cluster is unknown. */
 export type OwnData = { readonly clusterId: string } | 'unreadable' | 'none';
 
 /**

@@ -1,16 +1,16 @@
-/** The members of a cluster that exists try to connect several times in this time, in milliseconds. */
+/** Members of an existing cluster try to connect several times within this period, in milliseconds. */
 const claimMs = 3_000;
 
 /**
- * The members of a cluster that exists which have connected to this blank node: it was one of them, and has lost its disk.
- * While there are any, it founds nothing.
+ * Tracks the members of an existing cluster that have connected to this blank node. Such a claim shows that this node
+ * was a member and has lost its disk, so it must not found a new cluster.
  */
 export class Claims {
   readonly #claimants = new Map<string, number>();
   readonly #now: (() => number) | undefined;
   readonly #createdAt: number;
 
-  /** With `now`, claims end when nobody repeats them, and a founder waits for the first ones. Without, they last. */
+  /** With `now`, claims expire unless repeated, and a founder waits for the first ones. Otherwise they never expire. */
   constructor(now: (() => number) | undefined) {
     this.#now = now;
     this.#createdAt = now?.() ?? 0;

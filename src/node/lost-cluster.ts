@@ -17,7 +17,7 @@ export interface LostClusterDeps {
   readonly clusterId: () => string | undefined;
   /** Where a node may be, the most likely first. */
   readonly addressesOf: (nodeId: string) => readonly string[];
-  /** `REMOVED`: the data of this node are of no more use. `WRONG_CLUSTER`: they may be, so nobody must remove them. */
+  /** `REMOVED`: the data of this node are of no more use. `WRONG_CLUSTER`: they may be, so they must be kept. */
   readonly lost: (failure: Failure) => void;
   /** Called again and again while there is no leader for long. */
   readonly leaderless: (text: string) => void;

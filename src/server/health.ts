@@ -159,7 +159,7 @@ export class Health {
     ];
   }
 
-  /** Whether nobody can connect, although those who are connected stay. */
+  /** Whether new connections fail, although existing ones stay open. */
   get #isExpired(): boolean {
     const { certificateExpiresAt, clock } = this.#options;
     return clock.wall() >= (certificateExpiresAt?.() ?? Number.POSITIVE_INFINITY);

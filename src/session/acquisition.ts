@@ -284,7 +284,7 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
   }
 }
 
-/** Undefined for a lock that is taken from its holder: nobody waits for that. */
+/** The kind of lock for the metrics. Undefined for a steal or take-over, because these never wait in a queue. */
 export function acquiredKind(request: AcquireRequest): AcquiredKind | undefined {
   if (request.kind === 'acquire') return 'exclusive';
   if (request.kind !== 'acquire-all') return undefined;

@@ -9,11 +9,11 @@ export interface LocalQueueDeps {
   readonly clock: Clock;
   /** Sends a request to the cluster. */
   readonly acquire: (params: AcquireParams, done: (outcome: AcquireOutcome) => void) => Acquisition;
-  /** Nobody waits or holds any more. */
+  /** No caller waits for the lock or holds it any more. */
   readonly empty: () => void;
 }
 
-/** The request that stands for all callers of the queue. */
+/** The request that represents all callers of the queue. */
 interface ClusterRequest {
   acquisition?: Acquisition;
   /** Asks for its position in the cluster's queue. Set once the cluster has said that it waits. */
@@ -47,7 +47,7 @@ export class LocalQueue implements TurnQueue {
     this.#waiters.add(waiter);
     const isFirst = this.#waiters.size === 1;
     if (this.#shared === undefined && this.#asked === undefined) return this.#ask();
-    // Until the cluster has answered, nobody knows whether the others wait for long.
+    // Until the cluster has answered, it is unknown whether the other callers will wait long.
     if (this.#shared !== undefined || this.#asked?.askPosition !== undefined) this.#notifyQueued([waiter]);
     if (isFirst) this.#shared?.joined();
   }

@@ -81,7 +81,7 @@ export class SessionPool implements OutageSource {
     this.#options = options;
     const { clock, gateway, label, logger, outage } = options;
     this.metrics = new LockMetrics(clock);
-    // Each caller is measured, so the requests that stand for them are not.
+    // Each caller is measured, so the requests that represent them are not.
     const unread = new LockMetrics(clock);
     this.#local = new LocalQueues({
       ...{ clock, metrics: this.metrics, waitersMax: openRequestsMax },

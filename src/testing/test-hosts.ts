@@ -58,7 +58,7 @@ export class TestHosts {
     return provider;
   }
 
-  /** Pending calls of the provider reject. In a real process, nobody would be left to receive that. */
+  /** Pending calls of the provider reject. In a real process, no caller would be left to see that. */
   kill(nodeId: string): void {
     const { provider, host } = this.#home(nodeId);
     if (!this.#cluster.isAlive(nodeId)) return;

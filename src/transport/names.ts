@@ -105,7 +105,7 @@ export class Names {
 
   #next(now: number): string | undefined {
     for (const [name, { waiters, askedAt }] of this.#wanted) {
-      // Nobody needs it. A lookup cannot be cancelled and would keep the process alive.
+      // The result is not needed. A lookup cannot be cancelled and would keep the process alive.
       if (waiters.size === 0 && now - askedAt >= wantedMs) this.#wanted.delete(name);
     }
     const names = [...this.#wanted.keys()];

@@ -13,7 +13,7 @@ export interface ReachedAddress {
 export type ReachOutcome =
   | ({ readonly kind: 'reached' } & ReachedAddress)
   | Exclude<ProbeOutcome, { readonly kind: 'reached' }>
-  /** Somebody answers there, but is not trusted, or the connection would have to be unencrypted. */
+  /** A server answers there, but is not trusted, or the connection would have to be unencrypted. */
   | { readonly kind: 'distrusted'; readonly text: string };
 
 export interface ReachOptions {

@@ -43,7 +43,7 @@ export interface ExpectedServer {
 
 /**
  * How to connect; without `server`, unencrypted. Each connection is checked, although another one to the same address has
- * just been: somebody on the way could pass on the first and answer the second.
+ * just been: an attacker in between could pass on the first and answer the second.
  */
 export const channelCredentials = (server: ExpectedServer | undefined): ChannelCredentials =>
   server === undefined

@@ -103,7 +103,7 @@ export interface PeerHandlers {
 export interface PeerTransport {
   /** Sets the peers to which this node maintains connections. Peers whose `address` is unchanged keep theirs. */
   setPeers(peers: readonly PeerAddress[]): void;
-  /** Ends the connections that this node has opened. When it connects again, its handshake is judged anew. */
+  /** Ends the connections that this node has opened. When it connects again, its handshake is checked again. */
   disconnect(nodeId: string): void;
   /**
    * Never blocks, and never throws because of network problems. Packets are dropped if there is no open stream or the

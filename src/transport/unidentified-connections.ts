@@ -13,8 +13,8 @@ export interface UnidentifiedConnectionsOptions {
 const pollMs = 25;
 
 /**
- * Connections on which nobody has introduced himself yet. They cannot fill the memory, and make room for others when there
- * are too many connections.
+ * Tracks connections whose peer has not sent its handshake yet. It limits the bytes that they may send, and closes them
+ * first when there are too many connections.
  */
 export class UnidentifiedConnections {
   readonly #options: UnidentifiedConnectionsOptions;

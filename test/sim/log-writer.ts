@@ -55,7 +55,7 @@ export class LogWriter {
 
   #durable(batch: readonly Persist[], table: Table | undefined): void {
     this.#underway.splice(0, batch.length);
-    // As in the real node: entries that a later part of the same write replaced are not acknowledged (S32).
+    // As in the real node: entries that a later part of the same write replaced are not acknowledged.
     const term = batch.reduce((highest, { write }) => Math.max(highest, write.hardState?.term ?? 0), 0);
     for (const { id, thenSend } of batch) {
       for (const message of thenSend) {

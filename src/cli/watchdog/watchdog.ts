@@ -80,7 +80,7 @@ export class Watchdog {
     }
   }
 
-  /** The parent has ended: nobody extends the deadline or reads the reports. */
+  /** The parent has ended, so the deadline is not extended and the reports are not read any more. */
   orphaned(): void {
     if (this.#group === undefined) this.#finish();
     else this.#end('orphaned', this.#graceMs);

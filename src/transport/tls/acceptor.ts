@@ -28,7 +28,7 @@ export interface TlsAcceptorEvents {
 
 /**
  * Makes TLS handshakes with accepted connections. Clients may have no certificate, because a token is enough for them. So
- * nobody is refused here; that happens after the introduction, with a reason.
+ * no peer is refused here; that happens after the introduction, with a reason.
  */
 export class TlsAcceptor {
   readonly #server: Server;
