@@ -46,7 +46,10 @@ export interface HoldfastOptions {
    * holder gives up its locks earlier, by a tenth of this time and at least 200 ms.
    */
   readonly sessionTtl?: number | undefined;
-  /** Interval of the leader's heartbeats, 10 to 60,000. Default 100. */
+  /**
+   * Time between heartbeats of a busy leader, 10 to 60,000. Default 100. An idle leader waits a fifth of
+   * `electionTimeout`.
+   */
   readonly heartbeatInterval?: number | undefined;
   /**
    * Followers start an election after one to two times this period without a heartbeat. At least 5 heartbeat intervals,
