@@ -19,7 +19,7 @@ async function application() {
 }
 
 describe('a route with a lock', () => {
-  it('holds it until the answer is sent, also with a callback and after an error', async () => {
+  it('holds the lock until the response is sent, also with a callback or an error', async () => {
     const app = await application();
     const config = { lock: 'orders/:id' };
     const seen: unknown[] = [];
@@ -42,7 +42,7 @@ describe('a route with a lock', () => {
     await app.close();
   });
 
-  it('answers 503 while another process has it', async () => {
+  it('responds 503 while another process holds the lock', async () => {
     const app = await application();
     app.get('/', { config: { lock: { name: 'taken', timeout: 0 } } }, async () => 'never');
     const held = await cluster.node('b').acquireLock('taken');
@@ -55,7 +55,7 @@ describe('a route with a lock', () => {
     expect(cluster.node('a').status().role).not.toBe('stopped');
   });
 
-  it('never runs without it if it was declared before the plugin was loaded', async () => {
+  it('never runs unlocked if it was declared before the plugin was loaded', async () => {
     const app = Fastify();
     const config = { lock: 'early' };
     let runs = 0;
@@ -80,7 +80,7 @@ describe('a route with a lock', () => {
     await app.close();
   });
 
-  it('answers when an async handler returns nothing', async () => {
+  it('responds when an async handler returns nothing', async () => {
     const app = await application();
     app.get('/', { config: { lock: 'empty' } }, async (_request, reply) => void reply.code(204));
 
@@ -107,7 +107,7 @@ describe('a route with a lock', () => {
     await app.close();
   });
 
-  it('answers 400 if a parameter cannot be part of a name', async () => {
+  it('responds 400 if a parameter is not valid in a lock name', async () => {
     const app = await application();
     app.get('/:id', { config: { lock: 'orders/:id' } }, async () => 'never');
 
@@ -138,7 +138,7 @@ describe('a handler whose client has disconnected', () => {
     ['has a callback', () => undefined, send],
     ['returns its reply', async (reply: FastifyReply) => reply, send],
     ['ends the raw response', () => undefined, (reply: FastifyReply) => void reply.raw.end()],
-  ])('holds the lock until it answers, if it %s', async (name, handler, answer) => {
+  ])('holds the lock until it responds, if it %s', async (name, handler, answer) => {
     const app = await application();
     const { reply } = await abandoned(app, name, handler);
 
@@ -148,7 +148,7 @@ describe('a handler whose client has disconnected', () => {
     await app.close();
   });
 
-  it('can end its work when the application closes', async () => {
+  it('can finish its work when the application closes', async () => {
     await using directory = await temporaryDirectory();
     const app = Fastify();
     await app.register(holdfastPlugin, { ...quick, dataDir: directory.path });

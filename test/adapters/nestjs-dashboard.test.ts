@@ -11,7 +11,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-it('the dashboard works behind Nest on Fastify, with its changes', async () => {
+it('the dashboard works behind Nest on Fastify, including operator actions', async () => {
   class App {}
   Module({})(App);
   const app = await NestFactory.create(App, new FastifyAdapter(), { logger: false });

@@ -19,7 +19,7 @@ beforeAll(() => {
   writeFileSync(`${root}/.programs/examples/nestjs.mjs`, outputText);
 });
 
-it.each(['express', 'fastify'])('the example of NestJS works with %s', async (server) => {
+it.each(['express', 'fastify'])('the NestJS example works with %s', async (server) => {
   const { stdout, stderr } = await promisify(execFile)(process.execPath, ['.programs/examples/nestjs.mjs', server], {
     cwd: root,
   });

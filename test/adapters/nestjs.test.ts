@@ -32,7 +32,7 @@ async function applicationWith(provider: new () => object) {
 }
 
 describe('a method with a lock', () => {
-  it('names it by a parameter, a field or a function, and knows its handle', async () => {
+  it('takes the lock name from a parameter, a field or a function, and can access the handle', async () => {
     class Invoices {
       byParameter(_amount: number, id: string) {
         return [id, currentLock()?.name];
@@ -69,7 +69,7 @@ describe('a method with a lock', () => {
     await expect(new Invoices().byParameter(5, '7')).rejects.toThrow('needs an instance that Nest has made');
   });
 
-  it('is no property, and no class', () => {
+  it('must be a method: the decorator throws without one', () => {
     const broken = (): unknown => Reflect.apply(WithLock('x'), undefined, [class {}, undefined, undefined]);
 
     expect(broken).toThrow('@WithLock is for methods, and needs the compiler option experimentalDecorators');

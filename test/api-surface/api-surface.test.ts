@@ -14,10 +14,10 @@ import { expectKept } from './released.ts';
 // - An exit code keeps its number.
 // Only the package makes instances of its classes and of the interfaces that they implement, so these may grow.
 //
-// Whoever means to break something edits `released.txt` by hand, where a reviewer sees it.
+// For an intended breaking change, edit `released.txt` by hand, so that it shows in review.
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-it('keeps all that the release exports, accepts and answers', { timeout: 120_000 }, async () => {
+it('keeps the exports, parameter types and return types of the last release', { timeout: 120_000 }, async () => {
   const { entries, types } = declaredSurface(root);
   const errorCodes = (types['LockErrorCode']?.values ?? []).map((code): string => JSON.parse(code));
   expect(errorCodes).toContain('TIMEOUT');

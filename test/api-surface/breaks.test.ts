@@ -17,7 +17,7 @@ const call = (takes: readonly (readonly string[])[], gives: readonly string[]): 
   calls: [{ takes, gives }],
 });
 
-describe('a break of the surface', () => {
+describe('a breaking API change', () => {
   it.each<[string, Direction, Member | undefined, Member | undefined]>([
     ['an option that disappears', 'taken', ['absent', 'number'], undefined],
     ['an option that becomes required', 'taken', ['absent', 'number'], ['number']],
@@ -47,7 +47,7 @@ describe('a break of the surface', () => {
     expect(between(direction, released, present)).toEqual([]);
   });
 
-  it('is an entry, an export or a type that disappears', () => {
+  it('is a removed entry point, export or type', () => {
     const released = surface('given', {});
 
     expect(breaks(released, { entries: {}, types: released.types })).toHaveLength(1);

@@ -56,7 +56,7 @@ describe('a hold that is taken over', () => {
     expect(outcomes).toMatchObject([{ kind: 'lost', error: { reason: 'handed-over' } }]);
   });
 
-  it('stays where it is when it comes too late: it was held before, and its ticket is good', () => {
+  it('stays with the new session if the takeover is granted too late, and its ticket remains valid', () => {
     const { clock, cluster, process, holders } = simulatedProcesses();
     const [a, b] = [process(), process()];
     acquireWith(a, 'x', { secret });
@@ -75,7 +75,7 @@ describe('a hold that is taken over', () => {
     expect(holders('x')).toEqual([again.hold.token]);
   });
 
-  it('takes nothing from a later one of the same process', () => {
+  it('is not affected when an earlier, timed-out takeover of the same process arrives late', () => {
     const { clock, process, holders } = simulatedProcesses();
     const [a, b] = [process(), process()];
     acquireWith(a, 'x', { secret });
@@ -94,7 +94,7 @@ describe('a hold that is taken over', () => {
     expect(holders('x')).toEqual([second.hold.token]);
   });
 
-  it('that comes too late for a bounded hold is counted by the leader all the same', () => {
+  it('too late still has its maximum hold time tracked in the lock table', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const [a, b] = [process(), process()];
     acquireWith(a, 'x', { secret, holdMsMax: 4_000 });
@@ -109,7 +109,7 @@ describe('a hold that is taken over', () => {
     expect([...cluster.table.views.bounds()]).toMatchObject([{ name: 'x', holdMsMax: 4_000 }]);
   });
 
-  it('again and again by the same process, too late, leaves nothing for the cluster to remember', () => {
+  it('too late, repeatedly by one process, leaves no revocation records in the cluster', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const [a, b] = [process(), process()];
     acquireWith(a, 'x', { secret });
@@ -126,7 +126,7 @@ describe('a hold that is taken over', () => {
     expect(cluster.table.views.takenFrom(2)).toEqual([]);
   });
 
-  it('does not happen after it was given up before it arrived', () => {
+  it('is not transferred if the request was abandoned before it arrived', () => {
     const { clock, process, holders } = simulatedProcesses();
     const [a, b] = [process(), process()];
     const had = acquireWith(a, 'x', { secret });

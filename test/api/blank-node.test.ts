@@ -14,7 +14,7 @@ const asking = (requireLeader: boolean, readyTimeout = 5_000): Promise<HoldfastC
   cluster.connect([cluster.members['a'] ?? ''], { requireLeader, readyTimeout });
 
 describe('a blank node', () => {
-  it('tells its status to a client that asks for no leader, and keeps others out', async () => {
+  it('reports its status to a client that requires no leader, and refuses other clients', async () => {
     const opening = cluster.open('a');
     const curious = await asking(false);
 
@@ -26,7 +26,7 @@ describe('a blank node', () => {
     await Promise.all([opening, cluster.open('b'), cluster.open('c')]);
   });
 
-  it('goes on telling it when it belongs to a cluster, and locks then', async () => {
+  it('still reports its status to that client after it joins a cluster, and then grants locks', async () => {
     const opening = cluster.open('a');
     const curious = await asking(false);
     const before = await curious.status();

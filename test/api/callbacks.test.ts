@@ -81,7 +81,7 @@ describe('without a logger', () => {
   });
   afterAll(() => cluster.close());
 
-  it.each(callbacks)('what %s throws is a warning of the process, and the node goes on', async (_name, provoke) => {
+  it.each(callbacks)('an error thrown by %s becomes a process warning; the node continues', async (_name, provoke) => {
     await cluster.settle(provoke(cluster));
 
     await expect.poll(() => warnings.length).toBe(1);
@@ -95,7 +95,7 @@ describe('without a logger', () => {
   });
 });
 
-it.each(callbacks.slice(0, 3))('with a logger, it is told what %s throws', async (_name, provoke) => {
+it.each(callbacks.slice(0, 3))('with a logger, an error thrown by %s is logged', async (_name, provoke) => {
   const errors: object[] = [];
   const quiet = (): void => undefined;
   const logger: Logger = { debug: quiet, info: quiet, warn: quiet, error: (context) => errors.push(context) };

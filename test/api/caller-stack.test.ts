@@ -84,7 +84,7 @@ async function callerOf(call: () => PromiseLike<unknown>): Promise<unknown> {
   return await call();
 }
 
-describe('the stack of an error has the line of the caller, of', () => {
+describe('the stack of an error includes the calling line, for', () => {
   it.each(Object.entries(calls))('%s', async (_name, call) => {
     const error = await cluster.settle(outcomeOf(callerOf(call)));
 

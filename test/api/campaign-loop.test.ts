@@ -96,7 +96,7 @@ describe('a candidate', () => {
     expect(rests).toEqual([1, 2, 4, 8, 16, 30, 30, 30]);
   });
 
-  it('forgets its failures once a term went well', () => {
+  it('resets its backoff after a successful term', () => {
     const { clock, leader } = furnished();
     for (const failure of [{ error: 1 }, { error: 2 }, undefined, { error: 3 }]) {
       leader.end(failure);
@@ -110,7 +110,7 @@ describe('a candidate', () => {
     expect(leader.lived.at(-1)).toBe('leads');
   });
 
-  it('is told to stop, and resigns once it has', () => {
+  it('signals its work to stop, and resigns once the work has ended', () => {
     const { clock, other, leader } = furnished();
     const next = other.acquire('x');
     clock.pass(10);
@@ -126,7 +126,7 @@ describe('a candidate', () => {
     expect(next.summary).toBe('granted');
   });
 
-  it('gives up its campaign when it is stopped', () => {
+  it('cancels its campaign when it is stopped', () => {
     const { clock, other, process, leader, holders } = furnished();
     const second = new Leader(process(), clock);
     clock.pass(10);
@@ -141,7 +141,7 @@ describe('a candidate', () => {
     expect(other.events).toEqual([]);
   });
 
-  it('ends its delay when it is stopped', () => {
+  it('cancels its retry delay when it is stopped', () => {
     const { clock, leader } = furnished();
     leader.end();
     clock.pass(10);
@@ -176,7 +176,7 @@ describe('a candidate', () => {
     expect(leader.hold?.token).toBeGreaterThan(former?.token ?? 0);
   });
 
-  it('campaigns again after an error that may pass, and says so', () => {
+  it('reports a retryable error and campaigns again', () => {
     const { clock, process } = simulatedProcesses();
     const one = process();
     one.gateway.openingRefusal = { ok: false, failure: { code: 'CONNECTION', text: 'nobody there' } };
@@ -188,7 +188,7 @@ describe('a candidate', () => {
     expect(leader.lived).toEqual(['failed: CONNECTION', 'leads']);
   });
 
-  it('ends with an error that will not pass, or that its listener calls the end', () => {
+  it('ends on a non-retryable error, or on one that its listener declares fatal', () => {
     const { clock, process } = simulatedProcesses();
     const [one, other] = [process(), process()];
     one.gateway.openingRefusal = { ok: false, failure: { code: 'BACKEND', text: 'gone' } };
@@ -202,7 +202,7 @@ describe('a candidate', () => {
     expect(second.lived).toEqual(['leads', 'failed: a failure', 'over: the end']);
   });
 
-  it('that is not to campaign again ends after one term, with its error or its loss', () => {
+  it('that is set not to repeat ends after one term, with its error or its loss', () => {
     const well = furnished(false);
     well.leader.end();
     well.clock.pass(10 * retryDelayMs);
@@ -220,7 +220,7 @@ describe('a candidate', () => {
     expect(lost.leader.lived).toEqual(['leads', 'over: LOCK_LOST']);
   });
 
-  it('does not wait once its process asks nothing any more, and ends with the reason', () => {
+  it('skips the retry delay once its provider is closed, and ends with SHUTTING_DOWN', () => {
     const resting = furnished();
     resting.leader.end({ error: 'a failure' });
     resting.clock.pass(10);

@@ -91,7 +91,7 @@ const acquire = (session: number, sequence: number, name: string): ClientMessage
   request: { kind: 'acquire', session, sequence, mark: 0, name, mode: 'X', waits: true },
 });
 
-describe('a client that takes any node', () => {
+describe('a client that accepts any node', () => {
   it('gets the reason from a node that has failed', async () => {
     const [port = 0] = await freePorts(1);
     const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
@@ -128,8 +128,8 @@ describe('a client that takes any node', () => {
   });
 });
 
-describe('the protocol of clients', () => {
-  it('reads back what it writes', () => {
+describe('the client protocol', () => {
+  it('decodes the messages that it encodes', () => {
     const messages: readonly ClientMessage[] = [
       { kind: 'open', id: 1, nonce: nonce('a'), ttlMs: 5_000, label: 'l' },
       { kind: 'attach', session: 3, nonce: nonce('a') },
@@ -157,7 +157,7 @@ describe('the protocol of clients', () => {
     expect(messages.map((message) => parseClientMessage(clientTuple(message)))).toEqual(messages);
   });
 
-  it('reads back every answer', () => {
+  it('decodes every answer', () => {
     const answers = [
       { kind: 'queued' },
       { kind: 'granted', token: 5, grantedAt: 1.5 },
@@ -170,7 +170,7 @@ describe('the protocol of clients', () => {
     expect(messages.map((message) => parseServerMessage(serverTuple(message)))).toEqual(messages);
   });
 
-  it('throws for nothing that could come, from either side', () => {
+  it('never throws on arbitrary input, from either side', () => {
     const leaf = fc.oneof(
       fc.string(),
       fc.integer(),
@@ -203,7 +203,7 @@ describe('the protocol of clients', () => {
     ['a name that is none', ['submit', [5, 1, 1, 0, '', 'X', true]]],
     ['a nonce that is none', ['open', 1, 'zz', 5_000, 'l']],
     ['a TTL of ten years', ['open', 1, nonce('b'), 315_360_000_000, 'l']],
-  ])('ends the stream of a client that says %s, and the others go on', async (_, body) => {
+  ])('ends the stream of a client that sends %s, and keeps serving other clients', async (_, body) => {
     const client = new RawClient();
     const neighbour = new RawClient();
     await eventually(() => [client.of('cluster').length * neighbour.of('cluster').length]).toEqual([1]);
@@ -242,7 +242,7 @@ describe('the protocol of clients', () => {
     thief.close();
   });
 
-  it('goes on with a session on another stream, and gives the first answer again', async () => {
+  it('resumes a session on another stream, and repeats the original answer', async () => {
     const first = new RawClient();
     const session = await first.open(nonce('3'));
     first.say(acquire(session, 1, 'carried'));
@@ -258,7 +258,7 @@ describe('the protocol of clients', () => {
     second.close();
   });
 
-  it('passes on the newest of a flood of heartbeats, not each', async () => {
+  it('forwards only the newest of a flood of heartbeats', async () => {
     const client = new RawClient();
     const session = await client.open(nonce('4'));
 

@@ -34,8 +34,8 @@ const list: Query = { kind: 'list', prefix: '', limit: 2_500, after: undefined, 
 
 const rows = (from: number, count: number) => Array.from({ length: count }, (_, at) => ({ name: `l${from + at}` }));
 
-describe('what a client asks', () => {
-  it('goes to the node 32 at a time, and on as answers come', () => {
+describe('queries of a client', () => {
+  it('are sent to the node 32 at a time, and more follow as answers arrive', () => {
     const { sent, questions, answer } = scene();
     const outcomes: QueryOutcome[] = [];
 
@@ -47,7 +47,7 @@ describe('what a client asks', () => {
     expect(outcomes.filter(({ ok }) => ok)).toHaveLength(100);
   });
 
-  it('is asked again, in its order, at the next node', () => {
+  it('are resent in order to the next node', () => {
     const { sent, questions, answer } = scene();
     for (let at = 1; at <= 40; at += 1) questions.ask(inspect(at), () => undefined);
     answer(2, null);
@@ -58,7 +58,7 @@ describe('what a client asks', () => {
     expect(sent.map(({ id }) => id)).toEqual([1, ...Array.from({ length: 31 }, (_, at) => at + 3)]);
   });
 
-  it('of many locks comes in pages of 1,000, one under way at a time', () => {
+  it('about many locks are fetched in pages of 1,000, one page at a time', () => {
     const { sent, questions, answer } = scene();
     const outcomes: QueryOutcome[] = [];
     questions.ask(list, (outcome) => outcomes.push(outcome));
@@ -78,7 +78,7 @@ describe('what a client asks', () => {
     expect(outcomes).toEqual([{ ok: true, value: rows(0, 2_500), appliedIndex: 7 }]);
   });
 
-  it('is not blocked by any number of polls for events', () => {
+  it('are not blocked by any number of polls for events', () => {
     const { sent, questions } = scene();
     const events: Query = { kind: 'events', prefix: '', after: { index: 1, place: 0 } };
 

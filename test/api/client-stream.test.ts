@@ -65,7 +65,7 @@ describe('the queries of one client', () => {
 });
 
 describe('the sessions of one client', () => {
-  it('are 1,024 at most; the next is overloaded until one of them has ended', () => {
+  it('are limited to 1,024; the next is refused as overloaded until one has ended', () => {
     const harness = new StreamHarness();
     for (let n = 1; n <= 1_024; n += 1) harness.open(n);
 
@@ -80,8 +80,8 @@ describe('the sessions of one client', () => {
   });
 });
 
-describe('a node that has no room', () => {
-  it('puts off acquires, but neither cancels nor releases', () => {
+describe('a node at its limit of open requests', () => {
+  it('defers acquires, but not cancels or releases', () => {
     const harness = new StreamHarness();
     harness.open(1);
     harness.say(acquire(1, 'x'), acquire(2, 'x'));
@@ -101,7 +101,7 @@ describe('a node that has no room', () => {
     expect(harness.cluster.table.views.inspect('x')).toBeUndefined();
   });
 
-  it('does the same behind a guard', () => {
+  it('does the same for guarded requests', () => {
     const harness = new StreamHarness();
     harness.open(1);
     harness.say(acquire(1, 'x'));

@@ -35,7 +35,7 @@ const acquireBoth = (process: Process) => {
   return { acquisition, asked, handle };
 };
 
-it('a composite that is granted when it is given up is put back whole', () => {
+it('a composite that is granted while it is being abandoned is released entirely', () => {
   const { clock, process, holders } = simulatedProcesses();
   const [holder, waiter] = [process(), process()];
   const held = holder.acquire('b');
@@ -95,7 +95,7 @@ describe('useAll', () => {
     return { clock, gateway, provider, logged, endSession, holders, ownerOf };
   };
 
-  it('rejects with the loss when the function came to its end unprotected', async () => {
+  it('rejects with the loss if a lock was lost before the function finished', async () => {
     const { clock, provider, endSession } = scene();
     const using = provider.useAll(requests, () => {
       endSession();
@@ -106,7 +106,7 @@ describe('useAll', () => {
     await expect(using).rejects.toMatchObject({ code: 'LOCK_LOST' });
   });
 
-  it('passes the error of the function even when the locks were lost as well', async () => {
+  it('propagates the error of the function even when the locks were lost as well', async () => {
     const { clock, provider, endSession, logged } = scene();
     const mine = new Error('mine');
     const using = provider.useAll(requests, () => {
@@ -119,7 +119,7 @@ describe('useAll', () => {
     expect(logged).toEqual(['some locks were not released in an orderly way']);
   });
 
-  it('asks as its options say, and releases the other locks when the function has released one', async () => {
+  it('applies its options, and releases the other locks when the function has released one', async () => {
     const { clock, provider, holders, ownerOf } = scene();
     let owner: string | null | undefined;
     const using = provider.useAll(requests, { owner: 'ann' }, (handle) => {
@@ -139,7 +139,7 @@ describe('useAll', () => {
     expect(owner).toBe('ann');
   });
 
-  it('passes the result though the releases are not confirmed', async () => {
+  it('returns the result even if the releases are not confirmed', async () => {
     const { clock, gateway, provider, logged } = scene();
     let isInside = false;
     const using = provider.useAll(requests, () => {

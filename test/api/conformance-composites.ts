@@ -10,7 +10,7 @@ import { freshName, outcomeOf, type Pair } from './pair.ts';
 
 /** Requests for several locks. */
 export const combining = (pair: () => Pair): void => {
-  it('gives all of them, whatever their kinds, each with a token of its own', async () => {
+  it('acquires all locks, of any kind, each with its own token', async () => {
     const { subject, other } = pair();
     const [exclusive, shared, counted] = [freshName(), freshName(), freshName()];
     const semaphore = subject.createSemaphore(counted, 3);
@@ -87,7 +87,7 @@ export const combining = (pair: () => Pair): void => {
     await Promise.all([held.release(), beside?.release()]);
   });
 
-  it('leaves all queues when its time is up or its signal aborts', async () => {
+  it('leaves all queues when it times out or its signal aborts', async () => {
     const { subject, other } = pair();
     const [free, taken] = [freshName(), freshName()];
     const held = await other.acquireLock(taken);
@@ -130,7 +130,7 @@ export const combining = (pair: () => Pair): void => {
     await handle.release();
   });
 
-  it('refuses an empty list, wrong requests, and one name as two things', () => {
+  it('refuses an empty list, invalid requests, and one name with conflicting kinds', () => {
     const { subject } = pair();
     const name = freshName();
     const semaphore = subject.createSemaphore(name, 2);
@@ -191,7 +191,7 @@ export const combining = (pair: () => Pair): void => {
 
 /** Callbacks that run while several locks are held. */
 export const combiningInScope = (pair: () => Pair): void => {
-  it('holds all of them while the function runs, passes its result, and releases them', async () => {
+  it('holds all locks while the function runs, returns its result, and releases them', async () => {
     const { subject, other } = pair();
     const [exclusive, shared] = [freshName(), freshName()];
     let handle: CompositeHandle | undefined;
@@ -210,7 +210,7 @@ export const combiningInScope = (pair: () => Pair): void => {
     for (const name of [exclusive, shared]) expect((await other.inspect(name)).holders).toEqual([]);
   });
 
-  it('passes the error of the function untouched, after all are released', async () => {
+  it('rethrows the error of the function unchanged, after all locks are released', async () => {
     const { subject, other } = pair();
     const names = [freshName(), freshName()];
     const failure = new Error('mine');
@@ -246,7 +246,7 @@ export const combiningInScope = (pair: () => Pair): void => {
     expect(runs).toBe(0);
   });
 
-  it('refuses at once what is no function, no list and no options, and then asks nobody', async () => {
+  it('refuses an invalid function, list or options at once, without sending a request', async () => {
     const { subject } = pair();
     const name = freshName();
     const wrong = (call: () => unknown) => expect(call).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }));

@@ -132,7 +132,7 @@ export const contending = (pair: () => Pair): void => {
     await own.reaches(1);
     await Promise.all([reader.release(), mine.release()]);
     await upgrade;
-    // After the upgrade, the holder is told again of requests that still wait.
+    // After the upgrade, the holder is notified again of requests that still wait.
     await own.reaches(2);
 
     expect(before).toBe(0);

@@ -34,7 +34,7 @@ export const electing = (pair: () => Pair): void => {
     expect(await other.createElection(name).leader()).toMatchObject({ leader: null, value: null, token: null });
   });
 
-  it('shows what the leader proclaims, to whoever asks afterwards', async () => {
+  it('shows the value that the leader proclaims to later queries', async () => {
     const { subject, other } = pair();
     const name = freshName();
     await using leadership = await subject.createElection(name).campaign('');
@@ -53,7 +53,7 @@ export const electing = (pair: () => Pair): void => {
     expect(leadership.value).toBe('');
   });
 
-  it('takes many proclamations at once: the last one counts, for all of them', async () => {
+  it('accepts many concurrent proclamations: all succeed, and the last value wins', async () => {
     const { subject, other } = pair();
     const name = freshName();
     await using leadership = await subject.createElection(name).campaign('0');
@@ -63,7 +63,7 @@ export const electing = (pair: () => Pair): void => {
     expect((await other.createElection(name).leader()).value).toBe('50');
   });
 
-  it('proclaims nothing any more once it was resigned', async () => {
+  it('refuses to proclaim after resigning', async () => {
     const { subject } = pair();
     const leadership = await subject.createElection(freshName()).campaign('x');
     await leadership.resign();
@@ -71,7 +71,7 @@ export const electing = (pair: () => Pair): void => {
     expect(await outcomeOf(leadership.proclaim('y'))).toMatchObject({ code: 'NOT_HELD', outcome: 'not-applied' });
   });
 
-  it('leaves nothing of a campaign behind that was given up', async () => {
+  it('leaves nothing behind after an abandoned campaign', async () => {
     const { subject, other } = pair();
     const name = freshName();
     await using _leader = await other.createElection(name).campaign('x');
@@ -102,7 +102,7 @@ export const electing = (pair: () => Pair): void => {
 
 /** Observers of an election. */
 export const observing = (pair: () => Pair): void => {
-  it('shows who leads at first, then each change, and that nobody does', async () => {
+  it('yields the current leader first, then each change, including a vacancy', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const leaders = subject.createElection(name).observe();
@@ -123,7 +123,7 @@ export const observing = (pair: () => Pair): void => {
     expect(await leaders.next()).toEqual({ done: true, value: undefined });
   });
 
-  it('waits for a change, and is told at once', async () => {
+  it('waits for a change, and yields it at once', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const leaders = subject.createElection(name).observe();
@@ -136,7 +136,7 @@ export const observing = (pair: () => Pair): void => {
     await leaders.return();
   });
 
-  it('tells a slow reader the latest, and does not mistake longer names for its own', async () => {
+  it('gives a slow reader the latest state, and ignores longer names with the same prefix', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const leaders = subject.createElection(name).observe();
@@ -253,7 +253,7 @@ export const refusingElections = (subject: () => LockProvider): void => {
     },
   );
 
-  it('refuses what is no name', () => {
+  it('refuses an invalid election name', () => {
     expect(() => subject().createElection('$x')).toThrow(expect.objectContaining({ code: 'INVALID_NAME' }));
   });
 };

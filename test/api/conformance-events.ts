@@ -20,7 +20,7 @@ const positionsOf = (events: readonly ClusterEvent[]): readonly string[] =>
 
 /** The event stream. */
 export const watching = (pair: () => Pair): void => {
-  it('tells what happens to a lock from the call on, in order', async () => {
+  it('report what happens to a lock from the call on, in order', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const events = subject.events({ prefix: name });
@@ -41,7 +41,7 @@ export const watching = (pair: () => Pair): void => {
     await second.release();
   });
 
-  it('has the same events at the same positions for every provider', async () => {
+  it('are the same, at the same positions, for every provider', async () => {
     const { subject, other } = pair();
     const prefix = `${freshName()}/`;
     const { appliedIndex } = await other.list();
@@ -54,7 +54,7 @@ export const watching = (pair: () => Pair): void => {
     expect(new Set(positionsOf(here)).size).toBe(6);
   });
 
-  it('goes on behind any event, and neither misses nor repeats one', async () => {
+  it('resume after any event without missing or repeating one', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const { appliedIndex } = await subject.list();
@@ -74,7 +74,7 @@ export const watching = (pair: () => Pair): void => {
     expect(rests).toEqual([all.slice(1), all.slice(2), all.slice(3), all.slice(4)]);
   });
 
-  it('tells more than fit into one page, and leaves other prefixes out', async () => {
+  it('span several pages, and exclude other prefixes', async () => {
     const { subject, other } = pair();
     const prefix = `${freshName()}/`;
     const events = subject.events({ prefix });
@@ -88,7 +88,7 @@ export const watching = (pair: () => Pair): void => {
     expect(new Set(positionsOf(seen)).size).toBe(1_200);
   });
 
-  it('tells of sessions and members when no prefix is given', async () => {
+  it('include sessions and members when no prefix is given', async () => {
     const { subject } = pair();
     const kinds = new Set<string>();
 
@@ -101,7 +101,7 @@ export const watching = (pair: () => Pair): void => {
     expect(kinds).toContain('session-opened');
   });
 
-  it('waits for later events, and ends when the reader leaves', async () => {
+  it('are awaited by a reader that has caught up, and end when it stops iterating', async () => {
     const { subject } = pair();
     const events = subject.events({ prefix: freshName() });
     const step = events.next();
@@ -112,7 +112,7 @@ export const watching = (pair: () => Pair): void => {
     expect(await events.next()).toEqual({ done: true, value: undefined });
   });
 
-  it('ends with the reason of an abort, once', async () => {
+  it('end with the reason of an abort, once', async () => {
     const { subject } = pair();
     const controller = new AbortController();
     const events = subject.events({ prefix: freshName(), signal: controller.signal });

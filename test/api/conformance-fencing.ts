@@ -17,7 +17,7 @@ export const verifying = (pair: () => Pair): void => {
     expect(after).toEqual([false, false, false]);
   });
 
-  it('tells a former hold from the next one, and one lock from another', async () => {
+  it('distinguishes a former hold from the next one, and one lock from another', async () => {
     const { subject, other } = pair();
     const [name, another] = [freshName(), freshName()];
     const first = await subject.acquireLock(name);
@@ -32,7 +32,7 @@ export const verifying = (pair: () => Pair): void => {
     await Promise.all([second.release(), elsewhere.release()]);
   });
 
-  it('judges each permit and each reader by itself, where one maximum would not do', async () => {
+  it('checks each permit and each reader separately, not against the highest token', async () => {
     const { subject, other } = pair();
     const [permits, shared] = [freshName(), freshName()];
     const low = await subject.acquireSemaphore(permits, 2);
@@ -48,7 +48,7 @@ export const verifying = (pair: () => Pair): void => {
     await Promise.all([low.release(), two.release()]);
   });
 
-  it('finds the hold under its last token alone once it was upgraded', async () => {
+  it('accepts only the new token after an upgrade', async () => {
     const { subject, other } = pair();
     const held = await subject.acquireUpgradeableReadLock(freshName());
     const before = { name: held.name, token: held.fencingToken };
@@ -58,7 +58,7 @@ export const verifying = (pair: () => Pair): void => {
     await held.release();
   });
 
-  it('asks for several locks at once whether all of them are held', async () => {
+  it('checks whether all locks of a composite are held', async () => {
     const { subject } = pair();
     const held = await subject.acquireAll([{ lock: freshName() }, { lock: freshName() }]);
     const all = await held.verify();
@@ -68,7 +68,7 @@ export const verifying = (pair: () => Pair): void => {
     await held.release();
   });
 
-  it('answers at once from the table of one node, if that is enough', async () => {
+  it('confirms a hold with local consistency', async () => {
     const { subject } = pair();
     const held = await subject.acquireLock(freshName());
 
@@ -76,7 +76,7 @@ export const verifying = (pair: () => Pair): void => {
     await held.release();
   });
 
-  it('refuses what names no hold', async () => {
+  it('refuses an argument that identifies no hold', async () => {
     const { subject } = pair();
     const verify = (hold: unknown): Promise<unknown> => outcomeOf(subject.verify(hold as never));
     const wrong = expect.objectContaining({ code: 'INVALID_ARGUMENT' });

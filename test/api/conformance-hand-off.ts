@@ -4,7 +4,7 @@ import { freshName, type Pair } from './pair.ts';
 
 /** Callers of one process that hand a lock to each other. */
 export const handingOff = (pair: () => Pair): void => {
-  it('gives each caller the lock alone, also beside another process that does the same', async () => {
+  it('gives each caller exclusive access, even while another process also uses hand-off', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const turns: { readonly who: string; readonly caller: number; readonly token: number; readonly turn: number }[] =
@@ -40,7 +40,7 @@ export const handingOff = (pair: () => Pair): void => {
     expect((await subject.inspect(name)).holders).toEqual([]);
   });
 
-  it('is refused for locks that others can hold at the same time, and for several at once', () => {
+  it('is refused for shared locks and for requests for several locks', () => {
     const { subject } = pair();
     const [name, options] = [freshName(), { localHandOff: true }];
 

@@ -26,7 +26,7 @@ async function endHolder(provider: LockProvider, held: LockHandle): Promise<void
 
 /** Transfers with tickets. */
 export const handingOn = (pair: () => Pair): void => {
-  it('takes over what another process holds, before all who wait, under a new token', async () => {
+  it('takes over the hold of another process, ahead of all waiters, under a new token', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await other.acquireLock(name, { transferable: true, metadata: 'job 7' });
@@ -48,7 +48,7 @@ export const handingOn = (pair: () => Pair): void => {
     await (await waiting).release();
   });
 
-  it('stays held by nobody once the session of a sticky hold has ended, until somebody attaches it', async () => {
+  it('can attach a sticky hold, which stays held after its session has ended', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await other.acquireLock(name, { sticky: true });
@@ -65,7 +65,7 @@ export const handingOn = (pair: () => Pair): void => {
     expect((await subject.inspect(name)).holders).toEqual([]);
   });
 
-  it('ends a sticky hold that nobody has by force', async () => {
+  it('is invalid after a forced release of a sticky hold without a session', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await other.acquireLock(name, { sticky: true });
@@ -75,7 +75,7 @@ export const handingOn = (pair: () => Pair): void => {
     expect(await outcomeOf(other.attachLock(ticketOf(held)))).toMatchObject({ code: 'NOT_HELD' });
   });
 
-  it('is not sticky by itself: what can be handed on still ends with its session', async () => {
+  it('does not make a hold sticky: a transferable hold still ends with its session', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await other.acquireLock(name, { transferable: true });
@@ -100,7 +100,7 @@ export const handingOn = (pair: () => Pair): void => {
     await refused(ticket);
   });
 
-  it('with a token is good once, however often it is delivered', async () => {
+  it('with a token can be used only once', async () => {
     const { subject, other } = pair();
     const held = await other.acquireLock(freshName(), { transferable: true });
     const ticket = { ...ticketOf(held), token: held.fencingToken };
@@ -112,7 +112,7 @@ export const handingOn = (pair: () => Pair): void => {
     await taken.release();
   });
 
-  it('gives the handle of the lock’s own kind, with what was held', async () => {
+  it('returns a handle of the same lock kind, with what was held', async () => {
     const { subject, other } = pair();
     const [lock, semaphore] = [freshName(), freshName()];
     const read = await other.acquireUpgradeableReadLock(lock, { transferable: true });
@@ -128,7 +128,7 @@ export const handingOn = (pair: () => Pair): void => {
     await Promise.all([reader.release(), permits.release()]);
   });
 
-  it('takes one of several that were acquired at once', async () => {
+  it('transfers one of several locks that were acquired together', async () => {
     const { subject, other } = pair();
     const [one, two] = [freshName(), freshName()];
     const both = await other.acquireAll([{ lock: one }, { lock: two }], { transferable: true });
@@ -163,7 +163,7 @@ export const handingOn = (pair: () => Pair): void => {
     ]);
   });
 
-  it('is given with nothing that was not asked to be handed on', async () => {
+  it('is issued only for transferable holds, each with its own secret', async () => {
     const { subject } = pair();
     const held = await subject.acquireLock(freshName(), { metadata: 'mine' });
     const others = [1, 2].map(() => subject.acquireLock(freshName(), { transferable: true }));
@@ -217,7 +217,7 @@ export const refusingTickets = (subject: () => LockProvider): void => {
     });
   });
 
-  it('refuses what is no name', async () => {
+  it('refuses an invalid name in a ticket', async () => {
     expect(await outcomeOf(subject().attachLock({ name: '', secret }))).toMatchObject({ code: 'INVALID_NAME' });
   });
 

@@ -33,7 +33,7 @@ const tokenAt = (taken: Taken, name: string): number | undefined =>
 
 /** Rules that hold for all kinds of locks. */
 export const keepingWord = (pair: () => Pair): void => {
-  it.each(kinds)('%s is waited for, not shared with what it excludes', async (_kind, take, rival) => {
+  it.each(kinds)('%s makes a conflicting request wait until it is released', async (_kind, take, rival) => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await take(subject, name);
@@ -60,25 +60,22 @@ export const keepingWord = (pair: () => Pair): void => {
     await (await rival(other, name, { timeout: 15_000 })).release();
   });
 
-  it.each(kinds)(
-    '%s is not said to be lost when others ask for it, nor when it is let go',
-    async (_kind, take, rival) => {
-      const { subject, other } = pair();
-      const name = freshName();
-      const held = await take(subject, name);
-      const { signal } = held;
+  it.each(kinds)('%s is not reported as lost on contention or on release', async (_kind, take, rival) => {
+    const { subject, other } = pair();
+    const name = freshName();
+    const held = await take(subject, name);
+    const { signal } = held;
 
-      const late = await outcomeOf(rival(other, name, { timeout: 20 }));
-      const abortedWhileHeld = signal.aborted;
-      await held.release();
-      await (await rival(other, name)).release();
+    const late = await outcomeOf(rival(other, name, { timeout: 20 }));
+    const abortedWhileHeld = signal.aborted;
+    await held.release();
+    await (await rival(other, name)).release();
 
-      expect(late).toMatchObject({ code: 'TIMEOUT' });
-      expect([abortedWhileHeld, signal.aborted]).toEqual([false, false]);
-    },
-  );
+    expect(late).toMatchObject({ code: 'TIMEOUT' });
+    expect([abortedWhileHeld, signal.aborted]).toEqual([false, false]);
+  });
 
-  it.each(kinds)('%s that was let go cannot let go what the same process holds by now', async (_kind, take, rival) => {
+  it.each(kinds)('%s that was released cannot release a newer hold of the same process', async (_kind, take, rival) => {
     const { subject, other } = pair();
     const name = freshName();
     const former = await take(subject, name);
@@ -96,7 +93,7 @@ export const keepingWord = (pair: () => Pair): void => {
   it.each([
     ['reads', (of: LockProvider, name: string) => of.acquireReadLock(name)],
     ['permits', (of: LockProvider, name: string) => of.acquireSemaphore(name, 2)],
-  ] as const)('two %s of one process are two: letting go of one leaves the other', async (_kind, take) => {
+  ] as const)('two %s of one process are independent: releasing one keeps the other', async (_kind, take) => {
     const { subject, other } = pair();
     const name = freshName();
     const [one, two] = [await take(subject, name), await take(subject, name)];
@@ -109,7 +106,7 @@ export const keepingWord = (pair: () => Pair): void => {
     await two.release();
   });
 
-  it('several locks that were given up, refused or tried in vain are not acquired later', async () => {
+  it('a request for several locks that was abandoned, refused or tried once is not granted later', async () => {
     const { subject, other } = pair();
     const [free, taken] = [freshName(), freshName()];
     const held = await other.acquireLock(taken);
@@ -127,7 +124,7 @@ export const keepingWord = (pair: () => Pair): void => {
     for (const name of [free, taken]) expect(await other.inspect(name)).toMatchObject({ holders: [], waiting: 0 });
   });
 
-  it('a downgrade of what is not held, or not so strongly, changes nothing', async () => {
+  it('a downgrade of a released hold, or to a mode that is not weaker, changes nothing', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const handle = await subject.acquireUpgradeableReadLock(name);

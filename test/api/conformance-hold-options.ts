@@ -25,7 +25,7 @@ export const describing = (pair: () => Pair): void => {
     await second.release();
   });
 
-  it('gives every lock of several, of any kind, the same metadata, and none to whoever gave none', async () => {
+  it('gives all locks of a composite, of any kind, the same metadata, and none by default', async () => {
     const { subject } = pair();
     const [shared, counted, exclusive] = [freshName(), freshName(), freshName()];
     const semaphore = subject.createSemaphore(counted, 2);
@@ -41,7 +41,7 @@ export const describing = (pair: () => Pair): void => {
     expect(await metadataOf(exclusive)).toEqual(['m']);
   });
 
-  it('keeps the metadata over an upgrade, a downgrade and a second entry', async () => {
+  it('keeps the metadata across an upgrade, a downgrade and a re-entry', async () => {
     const { subject } = pair();
     const [shared, exclusive, owner] = [freshName(), freshName(), freshName()];
     await using reader = await subject.acquireUpgradeableReadLock(shared, { metadata: 'm' });
@@ -56,7 +56,7 @@ export const describing = (pair: () => Pair): void => {
     expect(again.fencingToken).toBe(first.fencingToken);
   });
 
-  it('takes 1,024 bytes of metadata and refuses more, or what is no text, at once', async () => {
+  it('accepts 1,024 bytes of metadata, and refuses more or a non-string at once', async () => {
     const { subject } = pair();
     const lock = subject.createLock(freshName());
     const longest = '\u00e9'.repeat(512);
@@ -74,7 +74,7 @@ export const describing = (pair: () => Pair): void => {
 
 /** The maximum length of a queue, and the position in it. */
 export const queueing = (pair: () => Pair): void => {
-  it('refuses a request that would wait behind too many, and grants or queues it else', async () => {
+  it('refuses a request that would exceed its maximum queue length, and otherwise grants or queues it', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const handle = await subject.acquireLock(name, { maxQueueLength: 0 });
@@ -93,7 +93,7 @@ export const queueing = (pair: () => Pair): void => {
     await (await next).release();
   });
 
-  it('tells a waiter its place once, and again when it asks', async () => {
+  it('reports the queue position to a waiter once, and again on request', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const told: QueuePlace[] = [];
@@ -113,7 +113,7 @@ export const queueing = (pair: () => Pair): void => {
     await held.release();
   });
 
-  it('tells a place that has fallen, in the longest queue of several locks', async () => {
+  it('reports the position in the longest queue of several locks, and refreshes it', async () => {
     const { subject, other } = pair();
     const [one, two] = [freshName(), freshName()];
     const handle = await other.acquireLock(two);
@@ -131,7 +131,7 @@ export const queueing = (pair: () => Pair): void => {
     await (await both).release();
   });
 
-  it('takes no wrong limit or listener, and goes on when a listener throws', async () => {
+  it('refuses an invalid limit or listener, and continues when a listener throws', async () => {
     const { subject, other } = pair();
     const lock = subject.createLock(freshName());
     expect(() => lock.acquire({ maxQueueLength: -1 })).toThrow(RangeError);
@@ -156,7 +156,7 @@ export const queueing = (pair: () => Pair): void => {
 
 /** The maximum hold time. These tests run at the same time, so each has its own `expect`. */
 export const bounding = (pair: () => Pair): void => {
-  it('loses a hold before its maximum is over, however well its session is, and grants the next one after that', async ({
+  it('loses a hold before its maximum hold time, even with a healthy session, and then grants the next waiter', async ({
     expect,
   }) => {
     const { subject, other } = pair();

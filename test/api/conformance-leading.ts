@@ -13,7 +13,7 @@ const gate = (): { readonly opened: Promise<void>; readonly open: () => void } =
 
 /** Repeated campaigns. */
 export const leading = (pair: () => Pair): void => {
-  it('resigns only once its work has ended, and nobody else is elected before', async () => {
+  it('resigns only after its work has ended, and no other candidate is elected before', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const stop = new AbortController();
@@ -45,7 +45,7 @@ export const leading = (pair: () => Pair): void => {
     await successor.resign();
   });
 
-  it('campaigns again when its work has ended, behind those who wait', async () => {
+  it('campaigns again when its work has ended, behind the waiting candidates', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const stop = new AbortController();
@@ -73,7 +73,7 @@ export const leading = (pair: () => Pair): void => {
     await expect.poll(async () => (await other.createElection(name).leader()).leader).toBeNull();
   });
 
-  it('resigns when its work fails, says so, and campaigns again', async () => {
+  it('resigns when its work fails, reports the error, and campaigns again', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const stop = new AbortController();
@@ -99,7 +99,7 @@ export const leading = (pair: () => Pair): void => {
     expect([terms, seen.length]).toEqual([3, 1]);
   });
 
-  it('ends with what its onError throws, and resigns before', async () => {
+  it('resigns, and then rejects with the error that its onError throws', async () => {
     const { subject } = pair();
     const name = freshName();
     const fatal = new Error('fatal');
@@ -114,7 +114,7 @@ export const leading = (pair: () => Pair): void => {
     expect((await subject.createElection(name).leader()).leader).toBeNull();
   });
 
-  it('ends after one term if it is not to campaign again: well, or with the error', async () => {
+  it('ends after one term if it is set not to repeat, successfully or with the error', async () => {
     const { subject } = pair();
     const election = subject.createElection(freshName());
     const error = new Error('mine');
@@ -127,7 +127,7 @@ export const leading = (pair: () => Pair): void => {
     expect((await election.leader()).leader).toBeNull();
   });
 
-  it('does not take for an error what came of its stop', async () => {
+  it('does not report an error that was caused by stopping it', async () => {
     const { subject } = pair();
     const stop = new AbortController();
     const told: unknown[] = [];
@@ -149,7 +149,7 @@ export const leading = (pair: () => Pair): void => {
     expect(told).toEqual([]);
   });
 
-  it('gives a campaign up when it is stopped, and asks nobody when it was before', async () => {
+  it('cancels its campaign when it is stopped, and sends no request if it was stopped before', async () => {
     const { subject, other } = pair();
     const name = freshName();
     await using _leader = await other.createElection(name).campaign('x');

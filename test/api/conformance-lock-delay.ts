@@ -36,7 +36,7 @@ export const delaying = (pair: () => Pair): void => {
     expect(await subject.inspect(name)).toMatchObject({ kind: null, lockDelay: null });
   });
 
-  it('leaves one behind a hold whose maximum was over, and an operator ends it at once', async ({ expect }) => {
+  it('follows a hold that exceeded its maximum hold time, and a forced release ends it', async ({ expect }) => {
     const { subject, other } = pair();
     const [name, second] = [freshName(), freshName()];
     const handle = await subject.acquireLock(name, { maxHold: 2_000, lockDelay: 600_000 });
@@ -77,7 +77,7 @@ export const delaying = (pair: () => Pair): void => {
     await Promise.all([kept.release(), upgradeable.release()]);
   });
 
-  it('refuses a delay that is none, at once', ({ expect }) => {
+  it('refuses an invalid delay at once', ({ expect }) => {
     const { subject } = pair();
 
     expect(() => subject.createLock(freshName()).acquire({ lockDelay: 3_600_001 })).toThrow(RangeError);

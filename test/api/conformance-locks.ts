@@ -5,7 +5,7 @@ import { freshName, outcomeOf, type Pair } from './pair.ts';
 
 /** Requests for exclusive locks. */
 export const acquiring = (pair: () => Pair): void => {
-  it('gives a held lock with a token above all earlier ones', async () => {
+  it('returns a held lock with a token above all earlier ones', async () => {
     const { subject, other } = pair();
     const first = await other.acquireLock(freshName());
     const second = await subject.acquireLock(freshName());
@@ -36,7 +36,7 @@ export const acquiring = (pair: () => Pair): void => {
     await handle.release();
   });
 
-  it('serves waiters in the order in which they came', async () => {
+  it('serves waiters in arrival order', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const order: number[] = [];
@@ -57,7 +57,7 @@ export const acquiring = (pair: () => Pair): void => {
     expect(order).toEqual([0, 1, 2]);
   });
 
-  it('never lets two hold one lock, whoever contends', async () => {
+  it('never grants one lock to two holders under contention', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const tokens: number[] = [];
@@ -80,7 +80,7 @@ export const acquiring = (pair: () => Pair): void => {
     expect(tokens).toEqual([...tokens].sort((a, b) => a - b));
   });
 
-  it('tries once without queueing: null when somebody holds the lock', async () => {
+  it('tries once without queueing: null when the lock is held', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await other.acquireLock(name);
@@ -95,7 +95,7 @@ export const acquiring = (pair: () => Pair): void => {
     await afterwards?.release();
   });
 
-  it('tries without barging: null when somebody waits', async () => {
+  it('tries without barging: null when the lock has waiters', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await other.acquireLock(name);
@@ -151,7 +151,7 @@ export const givingUp = (pair: () => Pair): void => {
     await (await waiting).release();
   });
 
-  it('passes the reason of an abort untouched and leaves the queue', async () => {
+  it('rejects with the unchanged abort reason and leaves the queue', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await other.acquireLock(name);
@@ -169,7 +169,7 @@ export const givingUp = (pair: () => Pair): void => {
     await held.release();
   });
 
-  it('asks nobody when the signal has aborted before', async () => {
+  it('sends no request if the signal is already aborted', async () => {
     const { subject } = pair();
     const name = freshName();
 
@@ -179,7 +179,7 @@ export const givingUp = (pair: () => Pair): void => {
     expect((await subject.inspect(name)).holders).toEqual([]);
   });
 
-  it('takes its listener off the signal however it ends', async () => {
+  it('removes its listener from the signal, whatever the outcome', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const { signal } = new AbortController();
@@ -195,7 +195,7 @@ export const givingUp = (pair: () => Pair): void => {
 
 /** Releases. */
 export const releasing = (pair: () => Pair): void => {
-  it('is felt at the call, hands the lock on, and does not abort the signal', async () => {
+  it('clears isHeld at the call, passes the lock to the next waiter, and does not abort the signal', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const handle = await subject.acquireLock(name);
@@ -227,7 +227,7 @@ export const releasing = (pair: () => Pair): void => {
     await successor.release();
   });
 
-  it('comes with the end of the scope that disposes of the handle', async () => {
+  it('happens at the end of the scope that disposes of the handle', async () => {
     const { subject } = pair();
     const name = freshName();
     const handle = await subject.acquireLock(name);
@@ -237,7 +237,7 @@ export const releasing = (pair: () => Pair): void => {
     expect((await subject.inspect(name)).holders).toEqual([]);
   });
 
-  it('comes with the end of use, whose result passes', async () => {
+  it('happens at the end of use(), which returns the result of the callback', async () => {
     const { subject } = pair();
     const name = freshName();
     let handle: LockHandle | undefined;
@@ -252,7 +252,7 @@ export const releasing = (pair: () => Pair): void => {
     expect((await subject.inspect(name)).holders).toEqual([]);
   });
 
-  it('comes with the end of use, whose error passes untouched', async () => {
+  it('happens at the end of use(), which rethrows the error of the callback unchanged', async () => {
     const { subject } = pair();
     const name = freshName();
     const failure = new Error('mine');

@@ -6,7 +6,7 @@ const outOfRange = { name: 'RangeError', code: 'INVALID_ARGUMENT' };
 
 /** Members of the cluster, and requests that change nothing. */
 export const administering = (pair: () => Pair): void => {
-  it('tells who the members are, and accepts again what is so already', async () => {
+  it('lists the members, and accepts changes that are already in effect', async () => {
     const subject = fullyTyped(pair().subject);
     const before = await subject.members();
     const voters = before.filter(({ role }) => role === 'leader' || role === 'voter');
@@ -21,7 +21,7 @@ export const administering = (pair: () => Pair): void => {
     );
   });
 
-  it('refuses what would harm the cluster, and what it does not understand', async () => {
+  it('refuses unsafe changes and invalid arguments', async () => {
     const subject = fullyTyped(pair().subject);
     const members = (await subject.members()).map(({ id }) => id);
 

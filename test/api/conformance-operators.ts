@@ -25,7 +25,7 @@ async function happened(provider: LockProvider, prefix: string, last: string, wo
 
 /** Requests of operators. */
 export const operating = (pair: () => Pair): void => {
-  it('releases a lock by force: its holder hears who did it and why, and the next one has it', async () => {
+  it('releases a lock by force: the holder gets the actor and reason, and the next waiter gets the lock', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await other.acquireLock(name);
@@ -47,7 +47,7 @@ export const operating = (pair: () => Pair): void => {
     await next.release();
   });
 
-  it('is told by others, too, who hold on to all else', async () => {
+  it('reports a forced release by another provider to the holder, which keeps its other locks', async () => {
     const { subject, other } = pair();
     const [name, kept] = [freshName(), freshName()];
     const [held, others] = [await subject.acquireLock(name), await subject.acquireLock(kept)];
@@ -59,7 +59,7 @@ export const operating = (pair: () => Pair): void => {
     await others.release();
   });
 
-  it('ends a part of several locks, and so the whole', async () => {
+  it('ends a whole composite when one of its locks is released by force', async () => {
     const { subject, other } = pair();
     const [one, two] = [freshName(), freshName()];
     const held = await subject.acquireAll([{ lock: one }, { lock: two, mode: 'write' }]);
@@ -83,7 +83,7 @@ export const operating = (pair: () => Pair): void => {
     await Promise.all(handles.map(lossOf));
   });
 
-  it('changes nothing where nobody holds', async () => {
+  it('changes nothing if the lock is not held', async () => {
     const { subject, other } = pair();
     const name = freshName();
 
@@ -127,7 +127,7 @@ export const operating = (pair: () => Pair): void => {
     await held.release();
   });
 
-  it('steals a lock, ahead of all who wait', async () => {
+  it('steals a lock, ahead of all waiters', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await other.acquireLock(name);
@@ -142,7 +142,7 @@ export const operating = (pair: () => Pair): void => {
     await (await waiting).release();
   });
 
-  it('steals a reader-writer lock from all its readers, and nothing of another kind', async () => {
+  it('steals a reader-writer lock from all its readers, but not a lock of another kind', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const readers = [await other.acquireReadLock(name), await subject.acquireReadLock(name)];
@@ -155,7 +155,7 @@ export const operating = (pair: () => Pair): void => {
     await stolen.release();
   });
 
-  it('closes the session of another, which hears of it and opens a new one', async () => {
+  it('closes the session of another provider, which is notified and opens a new one', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await other.acquireLock(name);
@@ -200,7 +200,7 @@ export const refusingOperators = (subject: () => LockProvider): void => {
     });
   });
 
-  it('refuses what is no name and no session', async () => {
+  it('refuses an invalid lock name or session', async () => {
     expect(await outcomeOf(subject().forceRelease('', by))).toMatchObject({ code: 'INVALID_NAME' });
     expect(await outcomeOf(subject().stealLock('', by))).toMatchObject({ code: 'INVALID_NAME' });
     expect(await outcomeOf(subject().closeSession(1.5, by))).toBeInstanceOf(RangeError);

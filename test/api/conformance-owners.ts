@@ -4,7 +4,7 @@ import { freshName, outcomeOf, type Pair } from './pair.ts';
 
 /** Owners and deadlocks. */
 export const owning = (pair: () => Pair): void => {
-  it('gives an owner who asks again a DeadlockError at once, and null to its try', async () => {
+  it('gives an owner that acquires its own lock again a DeadlockError at once, or null for a try', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const owner = `${name}/owner`;
@@ -22,7 +22,7 @@ export const owning = (pair: () => Pair): void => {
     await handle.release();
   });
 
-  it('refuses the request that closes a circle of owners, names it, and lets the others go on', async () => {
+  it('refuses the request that closes a cycle of owners, names the cycle, and lets the others continue', async () => {
     const { subject, other } = pair();
     const [a, b] = [freshName(), freshName()];
     const [ann, bob] = [`${a}/ann`, `${a}/bob`];
@@ -47,7 +47,7 @@ export const owning = (pair: () => Pair): void => {
     await Promise.all([ofAnn, second].map((handle) => handle.release()));
   });
 
-  it('sees a circle through readers, permits and several locks at once', async () => {
+  it('detects a cycle through readers, permits and composites', async () => {
     const { subject, other } = pair();
     const [shared, counted, exclusive] = [freshName(), freshName(), freshName()];
     const owners = ['ann', 'bob', 'cy'].map((who) => `${shared}/${who}`);
@@ -73,7 +73,7 @@ export const owning = (pair: () => Pair): void => {
     await Promise.all([rest[0]?.release(), rest[2]?.release(), held[2]?.release()]);
   });
 
-  it('does not mistake a queue for a circle: requests without an owner wait like everybody', async () => {
+  it('does not mistake a queue for a cycle: requests without an owner wait normally', async () => {
     const { subject } = pair();
     const name = freshName();
     const handle = await subject.acquireLock(name);
@@ -85,7 +85,7 @@ export const owning = (pair: () => Pair): void => {
     await (await second).release();
   });
 
-  it('lets an upgrade wait for a reader that waits for somebody else', async () => {
+  it('lets an upgrade wait for a reader that waits for a third owner', async () => {
     const { subject, other } = pair();
     const [shared, exclusive] = [freshName(), freshName()];
     const owner = `${shared}/reader`;
@@ -108,7 +108,7 @@ export const owning = (pair: () => Pair): void => {
     await upgradeable.release();
   });
 
-  it('lets a re-entrant owner in again under the same token, and nobody else before it has left as often', async () => {
+  it('lets a re-entrant owner re-enter under the same token, and excludes others until its last release', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const owner = `${name}/owner`;
@@ -133,7 +133,7 @@ export const owning = (pair: () => Pair): void => {
     await next?.release();
   });
 
-  it('follows what runs inside withOwner, however it awaits, and nothing else', async () => {
+  it('applies withOwner to the code inside it, across awaits, and to nothing else', async () => {
     const { subject, other } = pair();
     const [a, b] = [freshName(), freshName()];
     const owner = `${a}/scope`;
@@ -157,7 +157,7 @@ export const owning = (pair: () => Pair): void => {
     await Promise.all([outside, elsewhere].map((handle) => handle.release()));
   });
 
-  it('refuses wrong owners and impossible re-entries at once', async () => {
+  it('refuses invalid owners and impossible re-entries at once', async () => {
     const { subject } = pair();
     const wrong = (call: () => unknown) => expect(call).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }));
     const lock = subject.createLock(freshName());

@@ -20,7 +20,7 @@ export const querying = (pair: () => Pair): void => {
     await (await waiting).release();
   });
 
-  it('shows a lock that nobody holds as idle', async () => {
+  it('shows a lock without holders as idle', async () => {
     const { subject } = pair();
 
     const view = await subject.inspect(freshName());
@@ -37,7 +37,7 @@ export const querying = (pair: () => Pair): void => {
     expect(views.map(({ name }) => name)).toEqual(names);
   });
 
-  it('lists more locks than fit into one page, each once, several times at once', async () => {
+  it('lists each lock once across several pages, also in concurrent calls', async () => {
     const { subject, other } = pair();
     const prefix = `${freshName()}/`;
     const names = Array.from({ length: 1_500 }, (_, at) => `${prefix}${String(at).padStart(4, '0')}`);
@@ -64,7 +64,7 @@ export const querying = (pair: () => Pair): void => {
     await Promise.all(handles.map((handle) => handle.release()));
   });
 
-  it('lists the sessions, without what would let one act for them', async () => {
+  it('lists the sessions without their secrets', async () => {
     const { subject } = pair();
     const handle = await subject.acquireLock(freshName());
 
@@ -75,7 +75,7 @@ export const querying = (pair: () => Pair): void => {
     await handle.release();
   });
 
-  it('answers from the local table when asked to, and says as of when', async () => {
+  it('answers from the local table on request, and reports how current the answer is', async () => {
     const { subject } = pair();
     const handle = await subject.acquireLock(freshName());
 
@@ -102,7 +102,7 @@ export const refusing = (subject: () => LockProvider): void => {
     expect(() => subject().createLock(name)).toThrow(InvalidNameError);
   });
 
-  it('refuses names that are no strings', () => {
+  it('refuses names that are not strings', () => {
     const create: (name: never) => unknown = (name) => subject().createLock(name);
 
     for (const name of [undefined, null, 7, {}, ['x']]) {
@@ -122,7 +122,7 @@ export const refusing = (subject: () => LockProvider): void => {
     },
   );
 
-  it('tells apart names that only look alike', async () => {
+  it('distinguishes names that only look alike', async () => {
     const base = freshName();
     const lookalikes = [`${base}/\u00e9`, `${base}/e\u0301`, `${base}/E\u0301`, `${base}/\u00e9 `];
 
@@ -142,7 +142,7 @@ export const refusing = (subject: () => LockProvider): void => {
     },
   );
 
-  it('throws at once for what is no option', () => {
+  it('throws at once for invalid options', () => {
     const lock = subject().createLock(freshName());
     const acquire: (options: never) => unknown = (options) => lock.acquire(options);
 

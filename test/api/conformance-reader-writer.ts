@@ -4,7 +4,7 @@ import { freshName, outcomeOf, type Pair } from './pair.ts';
 
 /** Holds of reader-writer locks. */
 export const readingAndWriting = (pair: () => Pair): void => {
-  it('are read by many at once, each with a token of its own', async () => {
+  it('admit many readers at once, each with its own token', async () => {
     const { subject, other } = pair();
     const name = freshName();
 
@@ -19,7 +19,7 @@ export const readingAndWriting = (pair: () => Pair): void => {
     await Promise.all([...handles, upgradeable].map((handle) => handle.release()));
   });
 
-  it('are written by one alone, and upgradeable to one at a time', async () => {
+  it('admit only one writer, and one upgradeable reader at a time', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const upgradeable = await subject.acquireUpgradeableReadLock(name);
@@ -38,7 +38,7 @@ export const readingAndWriting = (pair: () => Pair): void => {
     await writer.release();
   });
 
-  it('let no reader slip past a waiting writer, and serve the run of readers behind it together', async () => {
+  it('let no reader overtake a waiting writer, and grant the consecutive readers behind it together', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const order: string[] = [];
@@ -67,7 +67,7 @@ export const readingAndWriting = (pair: () => Pair): void => {
     await Promise.all(readers.map((handle) => handle.release()));
   });
 
-  it('let the readers behind a writer in when it gives up', async () => {
+  it('admit the readers behind a writer when it gives up', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const reader = await subject.acquireReadLock(name);
@@ -99,7 +99,7 @@ export const readingAndWriting = (pair: () => Pair): void => {
     await (await writing).release();
   });
 
-  it('have one kind while they are used: another one is refused, and changes nothing', async () => {
+  it('keep their kind while in use: a request for another kind is refused, and changes nothing', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const reader = await subject.acquireReadLock(name);
@@ -118,7 +118,7 @@ export const readingAndWriting = (pair: () => Pair): void => {
     await exclusive.release();
   });
 
-  it('are released by their scopes, whose errors pass untouched', async () => {
+  it('are released at the end of their scopes, whose errors propagate unchanged', async () => {
     const { subject } = pair();
     const name = freshName();
     const lock = subject.createReaderWriterLock(name);
@@ -135,7 +135,7 @@ export const readingAndWriting = (pair: () => Pair): void => {
 
 /** Upgrades and downgrades. */
 export const converting = (pair: () => Pair): void => {
-  it('make a write of an upgradeable read once the readers have left, ahead of all who wait', async () => {
+  it('turn an upgradeable read into a write once the readers have left, ahead of all waiters', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const reader = await other.acquireReadLock(name);
@@ -158,7 +158,7 @@ export const converting = (pair: () => Pair): void => {
   });
 
   it.each([{ sticky: true }, { transferable: true }, { metadata: 'm' }, { owner: 'ann' }])(
-    'take no options of a hold, such as %o: it keeps what it has',
+    'accept no hold options such as %o: the hold keeps its own',
     async (options) => {
       const handle = await pair().subject.acquireUpgradeableReadLock(freshName());
 
@@ -168,7 +168,7 @@ export const converting = (pair: () => Pair): void => {
     },
   );
 
-  it('leave an upgradeable read what it was when the upgrade times out or is aborted', async () => {
+  it('leave an upgradeable read unchanged when the upgrade times out or is aborted', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const reader = await other.acquireReadLock(name);
@@ -194,7 +194,7 @@ export const converting = (pair: () => Pair): void => {
     await handle.release();
   });
 
-  it('are refused to whoever does not hold an upgradeable read', async () => {
+  it('are refused to a handle that does not hold an upgradeable read', async () => {
     const { subject } = pair();
     const name = freshName();
     const reader = await subject.acquireReadLock(name);
@@ -230,7 +230,7 @@ export const converting = (pair: () => Pair): void => {
     await Promise.all([handle, reader, upgradeable].map((each) => each.release()));
   });
 
-  it('end with the hold: a release takes its pending upgrade along', async () => {
+  it('end with the hold: a release cancels its pending upgrade', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const reader = await other.acquireReadLock(name);

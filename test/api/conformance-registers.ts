@@ -25,7 +25,7 @@ export const guarding = (pair: () => Pair): void => {
     await guard.release();
   });
 
-  it('change nothing under one that is over, and say so', async () => {
+  it('refuse a request with FENCED if the guarding hold has ended, and change nothing', async () => {
     const { subject, other } = pair();
     const [name, semaphore] = [freshName(), freshName()];
     const former = await other.acquireLock(freshName());
@@ -60,7 +60,7 @@ export const guarding = (pair: () => Pair): void => {
     await next.release();
   });
 
-  it('wait in the queue as others do, and can be given up', async () => {
+  it('let guarded requests queue and be abandoned like any other', async () => {
     const { subject, other } = pair();
     const [guard, held] = [await subject.acquireLock(freshName()), await other.acquireLock(freshName())];
 
@@ -76,7 +76,7 @@ export const guarding = (pair: () => Pair): void => {
     await guard.release();
   });
 
-  it('refuse what is no guard at once', async () => {
+  it('refuse an invalid guard at once', async () => {
     const { subject } = pair();
     const held = await subject.acquireUpgradeableReadLock(freshName());
     const several = await subject.acquireAll([{ lock: freshName() }]);
@@ -94,7 +94,7 @@ export const guarding = (pair: () => Pair): void => {
 
 /** Registers. */
 export const registering = (pair: () => Pair): void => {
-  it('keep what was written under a lock, for everybody to read', async () => {
+  it('keep a value written under a lock, and any client can read it', async () => {
     const { subject, other } = pair();
     const guard = await subject.acquireLock(freshName());
     const register = subject.createRegister(freshName());
@@ -158,7 +158,7 @@ export const registering = (pair: () => Pair): void => {
     await Promise.all([low.release(), high.release()]);
   });
 
-  it('let one of many win who compare and set', async () => {
+  it('let only one of many concurrent compare-and-set calls succeed', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const guards = await Promise.all(
@@ -179,7 +179,7 @@ export const registering = (pair: () => Pair): void => {
     await Promise.all(guards.map((guard) => guard.release()));
   });
 
-  it('are taken away, and never have a version twice', async () => {
+  it('can be deleted, and never reuse a version', async () => {
     const { subject } = pair();
     const guard = await subject.acquireLock(freshName());
     const register = subject.createRegister(freshName());
@@ -196,7 +196,7 @@ export const registering = (pair: () => Pair): void => {
     await guard.release();
   });
 
-  it('have names of their own, and refuse what is none', async () => {
+  it('have their own namespace, and refuse invalid names', async () => {
     const { subject } = pair();
     const guard = await subject.acquireLock(freshName());
     const register = subject.createRegister(guard.name);
@@ -209,7 +209,7 @@ export const registering = (pair: () => Pair): void => {
     expect((await register.get())?.value).toBe('v');
   });
 
-  it('take text of at most 4 KiB, and nothing else', async () => {
+  it('accept only strings of at most 4 KiB', async () => {
     const { subject, other } = pair();
     const guard = await subject.acquireLock(freshName());
     const register = subject.createRegister(freshName());

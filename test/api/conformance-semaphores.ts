@@ -9,7 +9,7 @@ const abortable = (): { readonly signal: AbortSignal; readonly abort: () => void
 
 /** Semaphores. */
 export const counting = (pair: () => Pair): void => {
-  it('give out as many permits as they have, each with a token of its own', async () => {
+  it('grant as many permits as their limit, each with its own token', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const [one, two] = [await subject.acquireSemaphore(name, 3), await other.acquireSemaphore(name, 3, { permits: 2 })];
@@ -48,7 +48,7 @@ export const counting = (pair: () => Pair): void => {
     expect((await subject.inspect(name)).holders).toEqual([]);
   });
 
-  it('grant several permits at once or none, and let nobody smaller overtake', async () => {
+  it('grant all requested permits or none, and let no smaller request overtake', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const order: number[] = [];
@@ -106,7 +106,7 @@ export const counting = (pair: () => Pair): void => {
     wrong(() => semaphore.acquire(null as never));
   });
 
-  it('have the limit of their first user while they are used: another one is refused', async () => {
+  it('keep the limit of their first user while in use, and refuse a different limit', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await subject.acquireSemaphore(name, 2);
@@ -124,7 +124,7 @@ export const counting = (pair: () => Pair): void => {
     await another.release();
   });
 
-  it('keep a limit that was changed: holders stay, waiters who want more are refused, all others count anew', async () => {
+  it('keep a changed limit: holders stay, waiters above it are refused, and others use the new limit', async () => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await subject.acquireSemaphore(name, 3, { permits: 2 });
@@ -148,7 +148,7 @@ export const counting = (pair: () => Pair): void => {
     await (await subject.acquireSemaphore(name, 2, { permits: 2 })).release();
   });
 
-  it('cannot have the limit of another kind of lock changed', async () => {
+  it('refuse to change the limit of another kind of lock', async () => {
     const { subject } = pair();
     const name = freshName();
     const held = await subject.acquireReadLock(name);

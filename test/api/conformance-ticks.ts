@@ -8,7 +8,7 @@ const bothOf = ({ subject, other }: Pair) => [fullyTyped(subject), fullyTyped(ot
 
 /** Jobs that run once for each scheduled time. */
 export const scheduling = (pair: () => Pair): void => {
-  it.each(['start', 'end'] as const)('run once for each slot, whoever calls, and recorded at the %s', async (at) => {
+  it.each(['start', 'end'] as const)('run once per slot across all callers, recorded at the %s', async (at) => {
     const [subject, other] = bothOf(pair());
     const name = freshName();
     const ran: number[] = [];
@@ -25,7 +25,7 @@ export const scheduling = (pair: () => Pair): void => {
     expect(await subject.oncePerTick(name, new Date(midnight), () => ran.push(0), { at })).toEqual({ ran: false });
   });
 
-  it('that fail are repeated only if they count as done at their end', async () => {
+  it('that fail are repeated only if they are recorded at their end', async () => {
     const [subject, other] = bothOf(pair());
     const runs = async (at: 'start' | 'end'): Promise<readonly unknown[]> => {
       const name = freshName();
@@ -39,7 +39,7 @@ export const scheduling = (pair: () => Pair): void => {
     expect(await runs('end')).toEqual([new Error('x'), { ran: true, value: 'again' }]);
   });
 
-  it('that are under way are not repeated, and others learn that within a second or so', async () => {
+  it('that are running are not repeated, and other callers learn that within about a second', async () => {
     const [subject, other] = bothOf(pair());
     const name = freshName();
     let finish = (): void => undefined;

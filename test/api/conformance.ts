@@ -43,12 +43,12 @@ const aboveGateway: readonly (readonly [string, Suite])[] = [
   ['upgrades and downgrades', converting],
   ['semaphores', counting],
   ['several locks at once', combining],
-  ['several locks while something runs', combiningInScope],
+  ['several locks held during a callback', combiningInScope],
   ['options of a hold', describing],
   ['queues', queueing],
   ['a ticket', handingOn],
   ['owners', owning],
-  ['what is held', keepingWord],
+  ['holds of every kind', keepingWord],
   ['guards', guarding],
   ['registers', registering],
   ['scheduled jobs', scheduling],
@@ -63,7 +63,7 @@ export const conformance = (name: string, start: () => Promise<Pair>): void => {
   describeWith(name, start, (pair) => {
     // These tests mostly wait, so they run at the same time. The maximum hold time comes first, because a lock delay
     // that has ended early changes how it is counted.
-    describe('bounds', { concurrent: true }, () => bounding(pair));
+    describe('maximum hold time', { concurrent: true }, () => bounding(pair));
     describe('lock-delay', { concurrent: true }, () => delaying(pair));
     for (const [title, suite] of [...throughGateway, ...aboveGateway]) describe(title, () => suite(pair));
     describe('arguments', () => {

@@ -78,7 +78,7 @@ it.each<[string, Value]>([
   ['a name that is none', [3, 7, 1]],
   ['a name that is too long', [3, 'n'.repeat(601), 1]],
   ['more than that', [3, 'x', 1, 1]],
-])('but not with %s', (_, rest) => {
+])('a message about contention is refused with %s', (_, rest) => {
   const cells = Array.isArray(rest) ? rest : [];
   for (const kind of ['watch-hold', 'unwatch-hold']) {
     expect(parseClientMessage([kind, ...cells])).toMatchObject({ kind: 'bad' });
@@ -86,7 +86,7 @@ it.each<[string, Value]>([
   expect(parseServerMessage(['contended', ...cells])).toMatchObject({ kind: 'bad' });
 });
 
-it('neither side takes what is for the other', () => {
+it('each side refuses contention messages that are meant for the other', () => {
   expect(parseClientMessage(['contended', 3, 'x', 1])).toMatchObject({ kind: 'bad' });
   expect(parseServerMessage(['watch-hold', 3, 'x', 1])).toMatchObject({ kind: 'bad' });
 });

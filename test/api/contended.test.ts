@@ -50,7 +50,7 @@ describe('a handle', () => {
     expect(told).toEqual(['one', 'two']);
   });
 
-  it('asks once for all its listeners, so that a second one does not make the first hear again', () => {
+  it('registers one watch for all listeners, so a second listener does not notify the first again', () => {
     const { clock, b, hold, told, tell, waitsOn } = scene();
     const handle = handleOf(hold).on('contended', tell('one'));
     waitsOn(b);
@@ -102,7 +102,7 @@ describe('a handle', () => {
     expect(cluster.table.views.inspect('x')?.holders.map(({ token }) => token)).toEqual([hold.token + 1]);
   });
 
-  it('goes on hearing while another one of the same owner has left', () => {
+  it('still reports contention after another re-entrant handle of the same owner is released', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const [a, b] = [process(), process()];
     const holds: Hold[] = [];
@@ -161,7 +161,7 @@ describe('a handle', () => {
     expect(a.gateway.watched).toEqual(a.gateway.unwatched);
   });
 
-  it('wants nothing any more of a lock that is lost', () => {
+  it('cancels its watch when the lock is lost', () => {
     const { clock, a, b, hold, tell } = scene();
     handleOf(hold).on('contended', tell('one'));
     const body = { kind: 'force-release', name: 'x', token: undefined, actor: 'ann', reason: '' } as const;

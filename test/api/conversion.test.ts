@@ -40,7 +40,7 @@ const furnished = () => {
 };
 
 describe('an upgrade', () => {
-  it('that was granted when it was given up is taken back: the hold stays upgradeable, under the new token', () => {
+  it('that was granted while being abandoned is undone: the hold stays upgradeable, under the new token', () => {
     const { clock, one, reader, hold, told, holders } = furnished();
     const former = hold.token;
     one.gateway.losesAnswersTo = 2;
@@ -58,7 +58,7 @@ describe('an upgrade', () => {
     expect(holders()).toEqual([['U', hold.token]]);
   });
 
-  it('that is given up without an answer stays unknown, and is taken back once the cluster is heard again', () => {
+  it('that is abandoned without an answer has an unknown outcome, and is undone once the cluster is reachable', () => {
     const { clock, one, reader, hold, told, holders } = furnished();
     const conversion = hold.convert(upgrade, (outcome) => told.push(wordFor(outcome)));
     clock.pass(10);
@@ -94,7 +94,7 @@ describe('an upgrade', () => {
     expect(holders()).toEqual([['W', held(next).token]]);
   });
 
-  it('is asked for after the one before is settled, and a release after both', () => {
+  it('is sent only after the previous conversion has settled, and a release only after both', () => {
     const { clock, one, third, reader, hold, told, holders } = furnished();
     one.gateway.cut();
     hold.convert(upgrade, (outcome) => told.push(wordFor(outcome))).giveUp({ kind: 'timeout' });
@@ -116,7 +116,7 @@ describe('an upgrade', () => {
     expect(holders()).toEqual([['W', held(next).token]]);
   });
 
-  it('ends with its session: the loss of the hold is what it comes to', () => {
+  it('fails with the loss of the hold when its session ends', () => {
     const { clock, one, hold, told } = furnished();
     hold.convert(upgrade, (outcome) => told.push(outcome.kind === 'failed' ? outcome.error.message : outcome.kind));
     clock.pass(10);
@@ -130,7 +130,7 @@ describe('an upgrade', () => {
 });
 
 describe('a downgrade', () => {
-  it('gives up an upgrade that waits', () => {
+  it('cancels a pending upgrade', () => {
     const { clock, reader, hold, told, holders } = furnished();
     hold.convert(upgrade, (outcome) => told.push(wordFor(outcome)));
     clock.pass(10);

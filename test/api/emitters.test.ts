@@ -11,7 +11,7 @@ afterAll(() => cluster.close());
 
 const by = { actor: 'a test', reason: 'to see' };
 
-describe('a handle, as an emitter of Node', () => {
+describe('a handle, as a Node.js event emitter', () => {
   it('can be awaited with events.once, which leaves no listener behind', async () => {
     const handle = await cluster.node('a').acquireLock('once');
     // The compiler checks here that the types of Node accept a handle.
@@ -33,7 +33,7 @@ describe('a handle, as an emitter of Node', () => {
     await handle.release();
   });
 
-  it('calls a listener of once one time, and none that was removed', async () => {
+  it('calls a once listener one time, and never a removed listener', async () => {
     const handle = await cluster.node('a').acquireLock('listeners');
     const called: string[] = [];
     const removed = (): void => void called.push('removed');
@@ -54,7 +54,7 @@ describe('a handle, as an emitter of Node', () => {
     await handle.release();
   });
 
-  it('watches the queue only while somebody listens for it', async () => {
+  it('watches the queue only while it has a contention listener', async () => {
     const handle = await cluster.node('a').acquireLock('wanted');
     const told = once(handle, 'contended');
     const next = cluster.node('b').acquireLock('wanted');
@@ -66,7 +66,7 @@ describe('a handle, as an emitter of Node', () => {
 });
 
 describe('a client', () => {
-  it('tells when its node is gone, when another serves it, and which', async () => {
+  it('emits events when it loses its node and when another node serves it, and names that node', async () => {
     const client = cluster.client();
     await once(client, 'connected');
     const { nodeId: former } = await client.status();
@@ -85,7 +85,7 @@ describe('a client', () => {
     await cluster.restart(former);
   });
 
-  it('refuses the names that other libraries use, and names its own', () => {
+  it('refuses the event names of other libraries, and lists its own', () => {
     const ready: string = 'ready';
     const listen = (): unknown => Reflect.apply(cluster.client().on, cluster.client(), [ready, () => undefined]);
 

@@ -13,7 +13,7 @@ describe.each<readonly [string, () => LockProvider]>([
   ['node', () => cluster.node('a')],
   ['client', () => cluster.client()],
 ])('a reader at a %s', (_who, providerOf) => {
-  it('whose position lies behind the end of the log is told so, and can begin anew', async () => {
+  it('whose position is past the end of the log gets EVENTS_LOST, and can start over', async () => {
     const provider = providerOf();
     const { appliedIndex } = await provider.list();
 
@@ -28,7 +28,7 @@ describe.each<readonly [string, () => LockProvider]>([
   });
 });
 
-it('a reader that comes to a node that lags goes on there', async () => {
+it('a reader at a lagging node continues once that node has caught up', async () => {
   const behind = cluster.nodeIds.find((id) => id !== cluster.leader) ?? '';
   const ahead = cluster.node(cluster.leader ?? '');
   cluster.isolate(behind);

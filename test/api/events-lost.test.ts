@@ -19,7 +19,7 @@ afterAll(async () => {
 });
 
 it.each(['node', 'client'])(
-  'a slow reader at a %s gets an error rather than a queue, and can begin anew',
+  'a slow reader at a %s gets an error instead of a backlog, and can start over',
   async (who) => {
     const provider = who === 'node' ? node : client;
     const prefix = `${freshName()}/`;
@@ -46,7 +46,7 @@ it.each(['node', 'client'])(
   },
 );
 
-it('from the index that the error names on, there are events', async () => {
+it('events are available from the index that the error names', async () => {
   const prefix = freshName();
   const handles = await Promise.all(Array.from({ length: 700 }, (_, at) => node.acquireLock(`${prefix}${at}`)));
   await Promise.all(handles.map((handle) => handle.release()));

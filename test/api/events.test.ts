@@ -39,7 +39,7 @@ it('asks for the current position before the first step, and reads from there', 
   expect(questions.map(({ query }) => query.after)).toEqual([undefined, at(7)]);
 });
 
-it('asks for a page only when somebody reads on, and for one at a time', async () => {
+it('requests a page only on demand, and one at a time', async () => {
   const { questions, ask } = asked();
   const events = new EventReader(ask, { after: at(1) });
   await turn();
@@ -58,7 +58,7 @@ it('asks for a page only when somebody reads on, and for one at a time', async (
   expect(questions.map(({ query }) => query.after)).toEqual([at(1), at(3)]);
 });
 
-it('says once which events are lost, and from where on there are some', async () => {
+it('reports once which events are lost, and where the available ones begin', async () => {
   const { questions, ask } = asked();
   const { signal } = new AbortController();
   const events = new EventReader(ask, { after: 1, signal });
@@ -84,7 +84,7 @@ it('refuses an answer in a form that it does not know', async () => {
   expect(await step).toMatchObject({ code: 'BACKEND' });
 });
 
-it('asks nobody when the signal has aborted before', async () => {
+it('sends no request if the signal is already aborted', async () => {
   const { questions, ask } = asked();
   const events = new EventReader(ask, { signal: AbortSignal.abort('early') });
 
@@ -92,7 +92,7 @@ it('asks nobody when the signal has aborted before', async () => {
   expect(questions).toEqual([]);
 });
 
-it('takes its listener off the signal when its scope ends', async () => {
+it('removes its listener from the signal when its scope ends', async () => {
   const { ask } = asked();
   const { signal } = new AbortController();
   const events = new EventReader(ask, { after: 1, signal });
@@ -104,7 +104,7 @@ it('takes its listener off the signal when its scope ends', async () => {
 });
 
 it.each([undefined, { index: 7, place: 2 }, { index: 7, place: wholeEntry }])(
-  'travels to a node: behind %j',
+  'an events query survives encoding and decoding: after %j',
   (after) => {
     const question = { kind: 'query', id: 2, query: { kind: 'events', prefix: 'a/', after } } as const;
 
@@ -117,6 +117,6 @@ it.each([
   ['an index that is none', ['', -1, 0]],
   ['a place that is none', ['', 1, 0.5]],
   ['no place', ['', 1]],
-])('is refused by a node with %s', (_, words) => {
+])('an events query is refused by a node with %s', (_, words) => {
   expect(parseClientMessage(['query', 2, ['events', ...words]])).toMatchObject({ kind: 'bad' });
 });

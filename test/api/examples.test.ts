@@ -24,7 +24,7 @@ const run = (file: string): Promise<{ readonly code: number | null; readonly err
 
 /** They use the package as its users do: built, and by its name. */
 describe('the examples', () => {
-  it('are there', () => {
+  it('exist', () => {
     expect(examples.length).toBeGreaterThanOrEqual(3);
   });
 

@@ -42,7 +42,7 @@ describe('a remote client', () => {
     await Promise.all([held.release(), granted.release()]);
   });
 
-  it('is told again by the next node that somebody waits for what it holds', async () => {
+  it('gets the contention on its holds reported again by the next node', async () => {
     const client = await world.connect();
     const held = await client.acquireLock('wanted');
     let told = 0;
@@ -64,13 +64,13 @@ describe('a remote client', () => {
     await (await waiting).release();
   });
 
-  it('is served by the leader, wherever it knocked', async () => {
+  it('is served by the leader, whichever node it contacted first', async () => {
     const client = await world.connect([addressOf(world.follower)]);
 
     await expect.poll(async () => (await client.status()).role).toBe('leader');
   });
 
-  it('says whom it tried when it reaches nobody', async () => {
+  it('lists the endpoints that it tried when it reaches no node', async () => {
     const [port] = await freePorts(1);
 
     const connecting = Holdfast.connect({ endpoints: [`127.0.0.1:${port}`], readyTimeout: 300 });
@@ -78,7 +78,7 @@ describe('a remote client', () => {
     await expect(connecting).rejects.toMatchObject({ code: 'CONNECTION', message: expect.stringContaining(`${port}`) });
   });
 
-  it('gives up on a server that accepts and says nothing', async () => {
+  it('gives up on a server that accepts the connection but never answers', async () => {
     const sockets = new Set<Socket>();
     const mute = createServer((socket) => void sockets.add(socket.on('error', () => undefined)));
     const [port] = await freePorts(1);
@@ -91,7 +91,7 @@ describe('a remote client', () => {
     await new Promise((resolve) => mute.close(resolve));
   });
 
-  it('is turned away by a cluster that it did not ask for', async () => {
+  it('is refused by a cluster other than the one it expects', async () => {
     const connecting = Holdfast.connect({ endpoints: world.endpoints, clusterId: 'another', readyTimeout: 400 });
 
     await expect(connecting).rejects.toMatchObject({ code: 'WRONG_CLUSTER' });
@@ -132,7 +132,7 @@ describe('a node that closes', () => {
     await expect(node.close()).resolves.toBeUndefined();
   });
 
-  it('may do so together with all others, and all of them go on from their data', async () => {
+  it('can close together with all other nodes, and all of them restart from their data', async () => {
     const first = await world.leader.acquireLock('x');
     const before = performance.now();
 
@@ -169,7 +169,7 @@ describe('without a quorum', () => {
     await world.close(last);
   });
 
-  it('open gives up as NOT_READY, says whom it misses, and leaves nothing open', async () => {
+  it('open fails with NOT_READY, names the missing members, and leaves nothing open', async () => {
     const [one, two, three] = world.nodes;
     if (one === undefined || two === undefined || three === undefined) throw new Error('three nodes were started');
     const id = await world.close(one);

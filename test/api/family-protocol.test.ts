@@ -79,13 +79,13 @@ const answers: readonly Answer[] = [
   },
 ];
 
-it('what a client asks of locks of all kinds is read back', () => {
+it('requests for all lock kinds survive encoding and decoding', () => {
   const messages = family.map((request) => ({ kind: 'submit', request }) as const);
 
   expect(messages.map((message) => parseClientMessage(clientTuple(message)))).toEqual(messages);
 });
 
-it('what a client asks about a hold and of a register is read back', () => {
+it('requests about a hold or a register survive encoding and decoding', () => {
   const queries: readonly Query[] = [
     { kind: 'verify', name: 'x', token: 2 ** 40, consistency: 'local' },
     { kind: 'register', name: 'k', consistency: 'linearizable' },
@@ -95,11 +95,11 @@ it('what a client asks about a hold and of a register is read back', () => {
   expect(messages.map((message) => parseClientMessage(clientTuple(message)))).toEqual(messages);
 });
 
-it('a write without a guard is no message', () => {
+it('a write without a guard is not a valid message', () => {
   expect(parseClientMessage(['submit', [41, 3, 2, 1, 'k', 'v', null]])).toMatchObject({ kind: 'bad' });
 });
 
-it('what it is answered is read back', () => {
+it('answers survive encoding and decoding', () => {
   const messages = answers.map((answer) => ({ kind: 'answer', session: 1, sequence: 2, answer }) as const);
 
   expect(messages.map((message) => parseServerMessage(serverTuple(message)))).toEqual(messages);
@@ -113,7 +113,7 @@ it('a query for a queue position survives encoding and decoding', () => {
   expect(parseClientMessage(['query', 2, ['position', 3, -4, 'local']])).toMatchObject({ kind: 'bad' });
 });
 
-it('no client says that a hold is overdue, or a delay over: that is for the leader', () => {
+it('a client cannot send the expiry of a maximum hold time or lock delay: only the leader can', () => {
   expect(parseClientMessage(['submit', [16, 'x', 7]])).toMatchObject({
     kind: 'bad',
     bad: expect.stringContaining('delay-over'),
@@ -124,7 +124,7 @@ it('no client says that a hold is overdue, or a delay over: that is for the lead
   });
 });
 
-it('what it hears of operators is read back', () => {
+it('notices of operator actions survive encoding and decoding', () => {
   const messages = [
     { kind: 'taken', session: 1, taken: { name: 'x', token: 7, by } },
     { kind: 'taken', session: 1, taken: { name: 'x', token: 7, by, isHandedOver: true } },
@@ -146,6 +146,6 @@ it.each([
   [['ended', 1, 'closed', 4]],
   [['answer', 1, 2, ['force-released', 1, ['7']]]],
   [['answer', 1, 2, ['not-closed', 'tired']]],
-])('but not what is no such message: %j', (message) => {
+])('a malformed notice is refused: %j', (message) => {
   expect(parseServerMessage(message)).toMatchObject({ kind: 'bad' });
 });

@@ -29,7 +29,7 @@ const releasedBy = (hold: Hold): ReleaseOutcome[] => {
 const lossOf = ([outcome]: readonly ReleaseOutcome[]): unknown => (outcome?.kind === 'lost' ? outcome.error : outcome);
 
 describe('a hold that is ended by force', () => {
-  it('is lost at once, with who did it and why, and its session goes on', () => {
+  it('is lost at once, with the actor and reason, and its session continues', () => {
     const { clock, process, holders } = simulatedProcesses();
     const a = process();
     const [asked, kept] = [a.acquire('x'), a.acquire('y')];
@@ -72,7 +72,7 @@ describe('a hold that is ended by force', () => {
     expect(a.events).toEqual([]);
   });
 
-  it('is remembered by the cluster until its holder has heard, and no longer', () => {
+  it('is remembered by the cluster only until its holder has been notified', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const a = process();
     const asked = a.acquire('x');
@@ -137,7 +137,7 @@ describe('a hold that is ended by force', () => {
     ]);
   });
 
-  it('takes an upgrade along that waits, and says why', () => {
+  it('fails its pending upgrade, with the reason', () => {
     const { clock, process } = simulatedProcesses();
     const [a, b] = [process(), process()];
     const holds: Hold[] = [];
@@ -164,7 +164,7 @@ describe('a hold that is ended by force', () => {
 });
 
 describe('a session that is closed by another', () => {
-  it('is over with who did it and why; the next acquire opens a new one', () => {
+  it('ends with the actor and reason; the next acquire opens a new one', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const [a, b] = [process(), process()];
     const asked = a.acquire('x');
@@ -187,8 +187,8 @@ describe('a session that is closed by another', () => {
   });
 });
 
-describe('an order', () => {
-  it('that nobody confirms is over after a TTL, with an unknown outcome', () => {
+describe('an operator request', () => {
+  it('that is not confirmed fails after a TTL, with an unknown outcome', () => {
     const { clock, process } = simulatedProcesses();
     const a = process();
     a.acquire('x');

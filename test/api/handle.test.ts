@@ -48,7 +48,7 @@ describe('a handle', () => {
 });
 
 describe('a handle whose lock is lost', () => {
-  it('aborts its signal with the LockLostError before it tells its listeners', async () => {
+  it('aborts its signal with the LockLostError before it calls its listeners', async () => {
     const { acquired, endSession } = scene();
     const handle = await acquired();
     const { signal } = handle;
@@ -72,7 +72,7 @@ describe('a handle whose lock is lost', () => {
     expect([before, await handle.verify()]).toEqual([true, false]);
   });
 
-  it('has an aborted signal also for whoever asks for it only then', async () => {
+  it('has an aborted signal even if the signal is first read after the loss', async () => {
     const { acquired, endSession } = scene();
     const handle = await acquired();
 
@@ -81,7 +81,7 @@ describe('a handle whose lock is lost', () => {
     expect(handle.signal.aborted).toBe(true);
   });
 
-  it('goes on telling the other listeners, and other handles, when a listener throws', async () => {
+  it('still notifies the other listeners, and other handles, when a listener throws', async () => {
     const { acquired, endSession, logged } = scene();
     const handle = await acquired();
     const heard: string[] = [];
@@ -139,7 +139,7 @@ describe('a handle whose lock is lost', () => {
 });
 
 describe('use', () => {
-  it('rejects with the loss when the callback came to its end unprotected', async () => {
+  it('rejects with the loss if the lock was lost before the callback finished', async () => {
     const { lock, clock, endSession } = scene();
     const using = lock.use(() => {
       endSession();
@@ -150,7 +150,7 @@ describe('use', () => {
     await expect(using).rejects.toMatchObject({ code: 'LOCK_LOST' });
   });
 
-  it('passes the error of the callback even when the lock was lost as well', async () => {
+  it('propagates the error of the callback even when the lock was lost as well', async () => {
     const { lock, clock, endSession } = scene();
     const mine = new Error('mine');
     const using = lock.use(() => {
@@ -162,7 +162,7 @@ describe('use', () => {
     await expect(using).rejects.toBe(mine);
   });
 
-  it('passes the result though the release is not confirmed', async () => {
+  it('returns the result even if the release is not confirmed', async () => {
     const { lock, clock, process, logged } = scene();
     let isInside = false;
     const using = lock.use(() => {
@@ -180,7 +180,7 @@ describe('use', () => {
     expect(logged).toEqual(['the release of a lock is not confirmed yet']);
   });
 
-  it('without a function, or with the options behind it, is a TypeError', () => {
+  it('is a TypeError without a function, or with the options after the function', () => {
     const { lock } = scene();
 
     const wrong = expect.objectContaining({ name: 'TypeError', code: 'INVALID_ARGUMENT' });
@@ -190,7 +190,7 @@ describe('use', () => {
   });
 });
 
-describe('an acquire that is given up by the signal of a lost lock', () => {
+describe('an acquire that is aborted by the signal of a lost lock', () => {
   it.each(['end', 'close'] as const)('rejects, and nothing is thrown into the signal (%s)', async (how) => {
     const { clock, cluster } = simulatedProcesses();
     const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };

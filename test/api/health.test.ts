@@ -45,7 +45,7 @@ const alone = async (): Promise<{ readonly node: HoldfastNode; readonly port: nu
 };
 
 describe('health', () => {
-  it('is good, in both ways, at a node that serves', async () => {
+  it('is alive and ready at a serving node', async () => {
     const { port } = await alone();
 
     const live = await ask(port, '/livez');
@@ -147,14 +147,14 @@ describe('health', () => {
     expect((await ask(port, '/livez')).code).toBe(200);
   });
 
-  it('has no other pages and no other verbs', async () => {
+  it('serves no other paths and no other methods', async () => {
     const { port } = await alone();
 
     expect((await ask(port, '/nowhere')).code).toBe(404);
     expect((await ask(port, '/livez', 'POST')).code).toBe(405);
   });
 
-  it('survives what is no HTTP', async () => {
+  it('survives input that is not HTTP', async () => {
     const { port } = await alone();
     const socket = connect({ host: '127.0.0.1', port });
     const closed = new Promise((resolve) => socket.on('close', resolve).on('error', () => undefined));
@@ -165,7 +165,7 @@ describe('health', () => {
     expect((await ask(port, '/livez')).code).toBe(200);
   });
 
-  it('answers at once though more connections are open and idle than it keeps', async () => {
+  it('answers at once even when idle connections exceed its limit', async () => {
     const { port } = await alone();
     const idle = Array.from({ length: 100 }, () => connect({ host: '127.0.0.1', port }).on('error', () => undefined));
     closing.push(async () => {
@@ -176,7 +176,7 @@ describe('health', () => {
     expect((await ask(port, '/livez')).code).toBe(200);
   });
 
-  it('is off when nobody asked for it, and gone after close', async () => {
+  it('is off by default, and stops on close', async () => {
     const { node, port } = await alone();
 
     await node.close();

@@ -44,7 +44,7 @@ it('ends with its work, and with its error', async () => {
   expect(badly.told).toEqual([expect.objectContaining({ message: 'mine' })]);
 });
 
-it('tells its work to stop when the leadership is lost, with the reason', async () => {
+it('signals its work to stop when the leadership is lost, with the reason', async () => {
   const reasons: unknown[] = [];
   const { told, run, lose } = furnished(async (leadership, stop) => {
     stop.addEventListener('abort', () => reasons.push(stop.reason, leadership.isHeld));
@@ -60,7 +60,7 @@ it('tells its work to stop when the leadership is lost, with the reason', async 
   expect(told).toEqual([undefined]);
 });
 
-it('does not begin what was lost or stopped before', async () => {
+it('does not start its work if the leadership was already lost or stopped', async () => {
   let begun = 0;
   const lead: Lead = () => {
     begun += 1;
@@ -80,7 +80,7 @@ it.each([
   ['an abort error', new DOMException('aborted', 'AbortError')],
   ['an error that has the reason as its cause', new Error('cancelled', { cause: 'the reason' })],
   ['the reason itself', 'the reason'],
-])('takes %s for the end that it asked for', async (_, error) => {
+])('treats %s after a stop as a normal end', async (_, error) => {
   const { term, told, run } = furnished(
     (_leadership, stop) => new Promise((_resolve, reject) => stop.addEventListener('abort', () => reject(error))),
   );
@@ -93,7 +93,7 @@ it.each([
   expect(told).toEqual([undefined]);
 });
 
-it('takes no other error for it, and none before it asked', async () => {
+it('reports any other error after a stop, and an abort error before a stop', async () => {
   const early = furnished(() => Promise.reject(new DOMException('aborted', 'AbortError')));
   const late = furnished(
     (_leadership, stop) =>

@@ -39,7 +39,7 @@ const failed = (error: Error): QueryResult => ({ ok: false, error });
 const tokensOf = (told: readonly WatchResult[]): readonly unknown[] =>
   told.map((sighting) => (sighting.ok ? sighting.view.token : sighting.error));
 
-it('looks, then waits behind what it saw, then looks again', () => {
+it('inspects the lock, waits for events after that index, and inspects it again', () => {
   const { questions, told, next, answer } = asked();
   next();
   answer(vacant(7));
@@ -55,7 +55,7 @@ it('looks, then waits behind what it saw, then looks again', () => {
   ]);
 });
 
-it('asks nobody while nobody reads', () => {
+it('sends no query until the next value is requested', () => {
   const { questions, next, answer } = asked();
   next();
   answer(vacant(7));
@@ -63,7 +63,7 @@ it('asks nobody while nobody reads', () => {
   expect(questions.length).toBe(1);
 });
 
-it('does not look for events of longer names, or of those who wait', () => {
+it('does not inspect again for events of longer names, or of waiters', () => {
   const { questions, next, answer } = asked();
   next();
   answer(vacant(7));
@@ -94,7 +94,7 @@ it('does not report the same state twice', () => {
   expect(questions.at(-1)?.query).toMatchObject({ kind: 'events', after: { index: 9 } });
 });
 
-it('looks again when events were lost', () => {
+it('inspects again when events were lost', () => {
   const { told, next, answer } = asked();
   next();
   answer(led(7, 3));
@@ -105,7 +105,7 @@ it('looks again when events were lost', () => {
   expect(tokensOf(told)).toEqual([3, 12]);
 });
 
-it('does not believe a node that is behind what it saw', () => {
+it('ignores the answer of a node that is behind the last seen index', () => {
   const { clock, told, next, answer } = asked();
   next();
   answer(led(7, 3));
@@ -134,7 +134,7 @@ it('repeats the query after retryable errors', () => {
   expect(questions.map(({ query }) => query.kind)).toEqual(['inspect', 'inspect', 'events', 'events', 'inspect']);
 });
 
-it('ends with an error that does not pass, and with an answer that it cannot read', () => {
+it('ends on a non-retryable error, and on an answer that it cannot parse', () => {
   const { told, next, answer } = asked();
   const closed = new ShuttingDownError('closed');
   next();
@@ -145,7 +145,7 @@ it('ends with an error that does not pass, and with an answer that it cannot rea
   expect(tokensOf(told)).toEqual([closed, expect.objectContaining({ code: 'BACKEND' })]);
 });
 
-it('hears nothing any more once it is closed', () => {
+it('ignores answers once it is closed', () => {
   const { clock, watch, questions, told, next, answer } = asked();
   next();
   watch.close();
@@ -155,7 +155,7 @@ it('hears nothing any more once it is closed', () => {
   expect([told, questions.length]).toEqual([[], 1]);
 });
 
-it('takes a holder without metadata for one with an empty value', () => {
+it('treats a holder without metadata as a leader with an empty value', () => {
   const { told, next, answer } = asked();
   next();
   answer(led(7, 3, null));

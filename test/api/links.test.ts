@@ -93,7 +93,7 @@ describe('a client whose link', () => {
     expect(held.signal.aborted).toBe(false);
   });
 
-  it('falls silent notices it and takes another before its lock is lost', async () => {
+  it('goes silent detects that and reconnects before its lock is lost', async () => {
     const { client, proxy } = await scene();
     const held = await client.acquireLock('kept');
 

@@ -3,7 +3,7 @@ import type { ReentrantOptions } from '../../src/locks/acquire-options.ts';
 import { callers, pairsOf } from './local-callers.ts';
 
 describe('with localHandOff, a time limit or an abort', () => {
-  it('ends the wait of its caller alone, wherever the queue is', async () => {
+  it('ends only the wait of its own caller, whether it is queued locally or in the cluster', async () => {
     const { settle, got, call, other, waiting, releaseAll, taken } = callers();
     const theirs = await taken(other.acquire());
     const abort = new AbortController();
@@ -41,7 +41,7 @@ describe('with localHandOff, a time limit or an abort', () => {
     expect(holders('x')).toEqual([]);
   });
 
-  it('says to every caller that the cluster was away', async () => {
+  it('reports to every caller that the cluster was unreachable', async () => {
     const { settle, call, here, holders } = callers({ code: 'NOT_READY', text: 'no leader' });
     here.gateway.cut();
     const outcomes = [call({ timeout: 50 }), call({ timeout: 50 })];
@@ -58,8 +58,8 @@ describe('with localHandOff, a time limit or an abort', () => {
   });
 });
 
-describe('with localHandOff, the cluster answers for itself', () => {
-  it('to one attempt, an owner, a guard and a longest queue', async () => {
+describe('with localHandOff, a request goes directly to the cluster', () => {
+  it('for a single attempt, an owner, a guard or a maximum queue length', async () => {
     const { settle, got, call, lock, cluster, here } = callers();
     const attempts = [lock.tryAcquire({ localHandOff: true }), lock.tryAcquire({ localHandOff: true })];
     await settle();
@@ -85,7 +85,7 @@ describe('with localHandOff, the cluster answers for itself', () => {
 });
 
 describe('callers with other options for the hold', () => {
-  it('do not share it, so that everyone sees the metadata of the holder', async () => {
+  it('do not share it, so that the metadata shown is always that of the holder', async () => {
     const { settle, got, call, cluster, releaseAll } = callers();
     const shown: unknown[] = [];
     for (const metadata of ['a', 'b', 'a', 'b']) void call({ metadata });
@@ -100,7 +100,7 @@ describe('callers with other options for the hold', () => {
     expect(pairsOf(got)).toBe('1/1 1/2 2/1 2/2');
   });
 
-  it('with a maximum hold have nearly all of it in each turn, and are told once by the cluster', async () => {
+  it('with a maximum hold time share a hold only while nearly all of that time remains', async () => {
     const { settle, got, call, clock, cluster } = callers();
     const maxHold = 20_000;
     for (let caller = 0; caller < 4; caller += 1) void call({ maxHold });
@@ -122,7 +122,7 @@ describe('callers with other options for the hold', () => {
 });
 
 describe('a turn', () => {
-  it('is told by contended that others wait, in this process or elsewhere', async () => {
+  it('emits contended when others wait, in this process or elsewhere', async () => {
     const { settle, got, call, other } = callers();
     const told: number[] = [];
     void call();
@@ -163,7 +163,7 @@ describe('a turn', () => {
     expect(asked).toEqual(['ann']);
   });
 
-  it('that has ended guards nothing any more, though its token is current', async () => {
+  it('that has ended is refused as a guard, though its token is current', async () => {
     const { settle, got, call, lock } = callers();
     void call();
     void call();
@@ -178,7 +178,7 @@ describe('a turn', () => {
     expect(got[1]).toMatchObject({ fencingToken: 1, isHeld: true });
   });
 
-  it('is asked for with its place in the queue', async () => {
+  it('that is still queued has its position reported to onQueued', async () => {
     const { settle, call, other, taken } = callers();
     const theirs = await taken(other.acquire());
     void other.acquire().then((handle) => handle.release());

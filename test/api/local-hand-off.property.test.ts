@@ -38,7 +38,7 @@ interface Caller {
 class Actor {
   readonly process: Process;
   readonly callers: Caller[] = [];
-  /** Who had the lock, in this order. */
+  /** The callers that held the lock, in order. */
   readonly turns: { readonly id: number; readonly hold: Hold }[] = [];
 
   constructor(process: Process) {
@@ -81,7 +81,7 @@ const by = { actor: 'test', reason: '' };
 class Scene {
   readonly #simulated = simulatedProcesses(ttlMs);
   readonly actors: readonly Actor[];
-  /** Tokens of holds that were released by force. Their holders hear of it late. */
+  /** Tokens of holds that were released by force. Their holders are notified late. */
   readonly #forced = new Set<number>();
 
   constructor() {
@@ -148,8 +148,8 @@ class Scene {
   }
 }
 
-describe('callers who hand a lock to each other, under any sequence of cuts, losses and givings up', () => {
-  it('have it one at a time and in their order, and none of them is forgotten', () => {
+describe('callers that use local hand-off, under any sequence of disconnections, losses and cancellations', () => {
+  it('hold the lock one at a time and in order, and no caller is left waiting', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const scene = new Scene();

@@ -5,7 +5,7 @@ import { type Callers, callers, pairsOf } from './local-callers.ts';
 import { ttlMs } from './process.ts';
 
 describe('callers of one process with localHandOff', () => {
-  it('have the lock one after the other, under one token and without a request to the cluster', async () => {
+  it('hold the lock one after the other, under one token and without a request to the cluster', async () => {
     const { cluster, settle, got, call, holders } = callers();
     for (let caller = 0; caller < 3; caller += 1) void call();
     await settle();
@@ -30,7 +30,7 @@ describe('callers of one process with localHandOff', () => {
 });
 
 describe('while another session waits', () => {
-  it('they hand the lock on for 32 turns, and those who still wait queue behind the other session', async () => {
+  it('local callers hand the lock off for 32 turns, and the rest queue behind the other session', async () => {
     const { settle, got, call, other, releaseAll } = callers();
     for (let caller = 0; caller < 40; caller += 1) void call();
     await settle();
@@ -49,7 +49,7 @@ describe('while another session waits', () => {
     expect(got[32]).toMatchObject({ fencingToken: 3, turn: 1, isHeld: true });
   });
 
-  it('they hand it on for 100 ms', async () => {
+  it('local callers hand the lock off for 100 ms', async () => {
     const { settle, got, call, other } = callers();
     for (let caller = 0; caller < 4; caller += 1) void call();
     await settle();
@@ -65,7 +65,7 @@ describe('while another session waits', () => {
     expect((await theirs).fencingToken).toBe(2);
   });
 
-  it('the limit counts from the first turn if the lock had to be waited for, though nobody was told', async () => {
+  it('the limit counts from the first turn if the request had to queue, even without a contention notice', async () => {
     const { settle, got, call, other, here, releaseAll, taken } = callers();
     const first = await taken(other.acquire());
     for (let caller = 0; caller < 40; caller += 1) void call();
@@ -83,7 +83,7 @@ describe('while another session waits', () => {
     expect((await theirs).isHeld).toBe(true);
   });
 
-  it('a second is the longest time that they keep it, even if they are not told', async () => {
+  it('local callers keep the lock for at most a second, even without a contention notice', async () => {
     const { settle, got, call, other, here, taken } = callers();
     for (let caller = 0; caller < 4; caller += 1) void call();
     await settle();
@@ -99,8 +99,8 @@ describe('while another session waits', () => {
   });
 });
 
-describe('while nobody else waits', () => {
-  it('they hand it on for longer than 32 turns', async () => {
+describe('while no other session waits', () => {
+  it('local callers hand the lock off for more than 32 turns', async () => {
     const { got, call, settle, releaseAll } = callers();
     for (let caller = 0; caller < 40; caller += 1) void call();
     await settle();
@@ -144,7 +144,7 @@ describe('a shared hold that is lost', () => {
   ];
 
   it.each(losses)(
-    'since it %s ends the turn alone, and the others queue again in their order',
+    'because it %s ends only the current turn, and the other callers queue again in order',
     async (_, reason, lose) => {
       const here = callers();
       const { settle, got, call } = here;
@@ -169,7 +169,7 @@ describe('a shared hold that is lost', () => {
     },
   );
 
-  it('between two turns goes to nobody', async () => {
+  it('between two turns is not handed to the next caller, which gets a new hold', async () => {
     const { settle, got, call, cluster, clock } = callers();
     void call();
     void call();
@@ -183,7 +183,7 @@ describe('a shared hold that is lost', () => {
     expect(got[1]?.isHeld).toBe(true);
   });
 
-  it('by the end of its provider leaves nobody waiting, and the lock free', async () => {
+  it('because its provider closes rejects all waiting callers, and frees the lock', async () => {
     const { settle, got, call, here, holders, clock } = callers();
     const outcomes = [call(), call(), call()];
     await settle();
@@ -198,7 +198,7 @@ describe('a shared hold that is lost', () => {
   });
 });
 
-it('they ask again when their hold was lost before its grant arrived', () => {
+it('local callers request the lock again if their hold was lost before its grant arrived', () => {
   const answers: Parameters<LocalQueueDeps['acquire']>[1][] = [];
   const queue = new LocalQueue(
     { kind: 'acquire', name: 'x', mode: 'X', waits: true },

@@ -45,7 +45,7 @@ describe('a hold with a lock-delay that its process has lost', () => {
     expect(seen()).toEqual({ holders: 0, delayMs: lockDelay });
   });
 
-  it('to its maximum is not given back: the leader ends it, and so it leaves the delay', async () => {
+  it('at its maximum hold time is not released: the leader ends it, which starts the delay', async () => {
     const { clock, acquired, seen } = scene();
     const handle = await acquired({ lockDelay, maxHold });
 
@@ -71,7 +71,7 @@ describe('a hold without a lock-delay', () => {
     expect(seen()).toEqual({ holders: 0, delayMs: null });
   });
 
-  it('is asked for like any other if it says that the delay is 0', async () => {
+  it('is requested with a plain acquire if its delay is 0', async () => {
     const { gateway, acquired } = scene();
 
     await acquired({ lockDelay: 0 });

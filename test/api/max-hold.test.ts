@@ -28,7 +28,7 @@ const scene = () => {
 };
 
 describe('a handle with a maximum hold', () => {
-  it('is lost a margin before its time has passed, and gives the lock back', async () => {
+  it('is lost one margin before its maximum hold time, and releases the lock', async () => {
     const { clock, acquired, holders } = scene();
     const grantedAt = clock.now();
     const handle = await acquired();
@@ -43,7 +43,7 @@ describe('a handle with a maximum hold', () => {
     await expect(handle.release()).rejects.toBe(handle.signal.reason);
   });
 
-  it('begins in the cluster only after it has begun here', async () => {
+  it('registers its maximum hold time in the cluster, unlike a handle without one', async () => {
     const { cluster, acquired } = scene();
     const bounds = () => [...cluster.table.views.bounds()].map(({ holdMsMax }) => holdMsMax);
     const plain = await acquired({ metadata: 'm' });
@@ -68,7 +68,7 @@ describe('a handle with a maximum hold', () => {
     expect(() => handle.assertHeld()).toThrow('its maximum hold has passed');
   });
 
-  it('is lost when the clocks jump, since nobody knows how much of its time has passed', async () => {
+  it('is lost when the clocks jump, because the elapsed time is unknown', async () => {
     const { clock, acquired } = scene();
     const handle = await acquired();
 
@@ -79,7 +79,7 @@ describe('a handle with a maximum hold', () => {
     expect(handle.signal.reason).toMatchObject({ reason: 'overdue' });
   });
 
-  it('tells nothing of a bound once it is released, and asks nothing more', async () => {
+  it('reports no loss and sends no request after it is released', async () => {
     const { clock, cluster, acquired } = scene();
     const handle = await acquired();
     const releasing = handle.release();
@@ -93,7 +93,7 @@ describe('a handle with a maximum hold', () => {
     expect(cluster.table.appliedIndex).toBe(appliedIndex);
   });
 
-  it('shares it with every further entry of its owner, and all know before anybody is told', async () => {
+  it('shares the deadline with re-entries of its owner, and all are lost before any listener runs', async () => {
     const { clock, acquired } = scene();
     const first = await acquired({ owner: 'ann', maxHold });
     clock.pass(5_000);
@@ -107,7 +107,7 @@ describe('a handle with a maximum hold', () => {
     expect(seen).toEqual([false, false, false, false]);
   });
 
-  it('takes no bound that leaves no room for the margin', () => {
+  it('refuses a maximum hold time that leaves no room for the margin', () => {
     const { lock } = scene();
 
     expect(() => lock.acquire({ maxHold: 999 })).toThrow(RangeError);

@@ -8,7 +8,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.stop());
 
-it('a node whose peers are not there says that nobody listens', async () => {
+it('a node whose peers are down reports that nothing listens at their addresses', async () => {
   const error = await outcomeOf(cluster.open('a', { readyTimeout: 1_000 }));
 
   expect(error).toMatchObject({
@@ -18,7 +18,7 @@ it('a node whose peers are not there says that nobody listens', async () => {
   });
 });
 
-it('nodes that were given different members say so', async () => {
+it('nodes that were given different members report the mismatch', async () => {
   const { a = '', b = '', c = '' } = cluster.members;
 
   const errors = await Promise.all([
@@ -30,7 +30,7 @@ it('nodes that were given different members say so', async () => {
   expect(errors).toEqual(errors.map(() => expect.objectContaining({ code: 'NOT_READY', message })));
 });
 
-it('a new node that listens elsewhere than its members look for it says so', async () => {
+it('a new node reports that it listens at another address than the members expect', async () => {
   const [port = 0] = await freePorts(1);
   const { a = '' } = cluster.members;
 

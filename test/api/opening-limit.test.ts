@@ -12,7 +12,7 @@ const opening = (readyTimeout: number) => {
   return { clock, told, timer };
 };
 
-it('a call that waits for its cluster says why after five seconds, and fails in the end', () => {
+it('a call that waits for its cluster reports the cause after five seconds, and finally fails', () => {
   const { clock, told } = opening(30_000);
 
   clock.pass(4_900);
@@ -25,7 +25,7 @@ it('a call that waits for its cluster says why after five seconds, and fails in 
   ]);
 });
 
-it('a call that is given up sooner says why only once, and one that has ended says nothing', () => {
+it('a call that is abandoned sooner reports the cause only once, and a finished call reports nothing', () => {
   const short = opening(1_000);
   const ended = opening(30_000);
 

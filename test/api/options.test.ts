@@ -14,7 +14,7 @@ afterAll(() => directory[Symbol.asyncDispose]());
 
 const members = { a: '127.0.0.1:7401', b: '127.0.0.1:7402', c: '127.0.0.1:7403' };
 
-/** As somebody without types would write it. */
+/** As an untyped caller would write it. */
 const openWith = (options: object): Promise<unknown> => Reflect.apply(Holdfast.open, Holdfast, [options]);
 const connectWith = (options: object): Promise<unknown> => Reflect.apply(Holdfast.connect, Holdfast, [options]);
 
@@ -79,7 +79,7 @@ describe('the options of a node', () => {
     await expect(openWith({ ...good(), sessionTtl: value })).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
   });
 
-  it('that are no object are refused', async () => {
+  it('that are not an object are refused', async () => {
     const refused = { name: 'TypeError', message: 'options must be an object, got undefined' };
     await expect(Reflect.apply(Holdfast.open, Holdfast, [undefined])).rejects.toMatchObject(refused);
   });
@@ -112,7 +112,7 @@ describe('the options of a client', () => {
   });
 });
 
-describe('a node alone', () => {
+describe('a single node', () => {
   it('needs nothing but a data directory', async () => {
     const node = await Holdfast.open({ dataDir: join(directory.path, 'alone') });
 
@@ -123,7 +123,7 @@ describe('a node alone', () => {
     await node.close();
   });
 
-  it('goes on from its data, with tokens above the last one', async () => {
+  it('restarts from its data, with tokens above the last one', async () => {
     const dataDir = join(directory.path, 'again');
     const first = await Holdfast.open({ ...quick, dataDir });
     const held = await first.acquireLock('x');
@@ -148,7 +148,7 @@ describe('a node alone', () => {
     expect(first.status()).toMatchObject({ role: 'stopped', leader: undefined });
   });
 
-  it('waits for a data directory that is in use, with its ports, or says who uses it', async () => {
+  it('waits for a data directory that is in use, and for its ports, or names the process that uses it', async () => {
     const options = { ...quick, dataDir: join(directory.path, 'handed-on'), listen: '127.0.0.1:0' };
     const first = await Holdfast.open(options);
     const [{ address = '' } = {}] = first.status().members;
@@ -204,7 +204,7 @@ describe('a node alone', () => {
     });
   });
 
-  it('says so when its port is taken, and leaves the data directory free', async () => {
+  it('reports that its port is in use, and leaves the data directory free', async () => {
     const squatter = createServer();
     const port = await new Promise<number>((resolve) => {
       squatter.listen({ host: '127.0.0.1', port: 0 }, () => {

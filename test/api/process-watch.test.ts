@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { ProcessWatch } from '../../src/host/process-watch.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-it('a process that was paused or blocked says for how long, and short delays are only counted', () => {
+it('a pause or block of the process is reported with its duration, and short delays are only counted', () => {
   const clock = new VirtualClock();
   const told: string[] = [];
   const quiet = (): void => undefined;

@@ -26,7 +26,7 @@ it('a value is visible to queries once it is confirmed', () => {
   expect([before, told, shown()]).toEqual([[], ['a'], ['a']]);
 });
 
-it('values never arrive in another order, whatever is lost on the way, and those in between are left out', () => {
+it('values are never reordered, whatever messages are lost, and intermediate values are skipped', () => {
   const { clock, one, told, proclaim, shown } = furnished();
   one.gateway.cut();
   for (const value of ['a', 'b', 'c', 'd']) proclaim(value);
@@ -50,7 +50,7 @@ it('sends one request at a time', () => {
   expect(cluster.table.appliedIndex - before).toBe(2);
 });
 
-it('a value that nobody confirms is unknown, and one behind it was never sent', () => {
+it('an unconfirmed value has an unknown outcome, and a value queued behind it is never sent', () => {
   const { clock, one, told, proclaim } = furnished();
   one.gateway.losesAnswersTo = 2;
   proclaim('a');
@@ -81,7 +81,7 @@ it('a value that is in flight at the release is applied first, or refused', () =
   expect(told).toEqual(['a', expect.any(NotHeldError)]);
 });
 
-it('ends with its session: the loss of the hold is what it comes to', () => {
+it('proclamations fail with the loss of the hold when its session ends', () => {
   const { clock, one, hold, told, proclaim } = furnished();
   one.gateway.cut();
   clock.pass(ttlMs / 2);

@@ -70,7 +70,7 @@ const scene = ({ requireLeader = true } = {}) => {
   return { gateway, said, endpoints, hear, accept, lose, pass };
 };
 
-it('a client that comes to another node names the sessions that it has before it opens more', () => {
+it('a client that reconnects attaches its existing sessions before it opens new ones', () => {
   const { gateway, said, hear, accept, lose } = scene();
   accept();
   gateway.open({ nonce: '1'.repeat(32), ttlMs: 5_000, label: 'l', isHome: false }, listener, () => {});
@@ -83,7 +83,7 @@ it('a client that comes to another node names the sessions that it has before it
   expect(said.map(({ kind }) => kind).filter((kind) => kind !== 'ping')).toEqual(['attach', 'open']);
 });
 
-it('a client that is told of members at no address dials none of them, and goes on', () => {
+it('a client does not dial members that are reported with an invalid address, and continues', () => {
   const { endpoints, hear, accept, lose } = scene();
   const wrong = ['', 'nowhere', 'b:99999', '[::1:1', 'c:1'];
   const members = wrong.map((address, at) => ({ id: `m${at}`, address }));
@@ -135,7 +135,7 @@ it('a client registers its watches on each new stream, once its session is attac
 it.each([
   [true, ['l:1']],
   [false, []],
-])('a client that requires a leader: %s, goes on from the node that serves it to %j', (requireLeader, expected) => {
+])('a client with requireLeader %s, served by a follower, then dials %j', (requireLeader, expected) => {
   const { endpoints, hear, accept } = scene({ requireLeader });
   accept();
   const before = endpoints().length;
@@ -145,7 +145,7 @@ it.each([
   expect(endpoints().slice(before)).toEqual(expected);
 });
 
-it('a client dials another endpoint beside one that says nothing, and none beside one that answers', () => {
+it('a client dials a second endpoint in parallel if the first is silent, but not if it answers', () => {
   const { endpoints, hear, pass } = scene();
   const first = endpoints();
   pass(250);

@@ -133,8 +133,8 @@ class SimulatedProcesses {
   }
 }
 
-describe('sessions under any sequence of cuts, losses and givings up', () => {
-  it('never claim one lock twice at one time, and leave no grant that nobody knows of', () => {
+describe('sessions under any sequence of disconnections, losses and cancellations', () => {
+  it('never hold one lock twice at the same time, and leave no orphaned grant', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const processes = new SimulatedProcesses();
@@ -151,7 +151,7 @@ describe('sessions under any sequence of cuts, losses and givings up', () => {
     );
   });
 
-  it('settle every acquire that has a limit', () => {
+  it('settle every acquire that has a timeout', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const processes = new SimulatedProcesses();

@@ -4,7 +4,7 @@ import { Process, simulatedProcesses, ttlMs } from './process.ts';
 import { drifting } from './virtual-clock.ts';
 
 describe('one session', () => {
-  it('is opened once, by the first acquire, for all that come meanwhile', () => {
+  it('is opened once, by the first acquire, and is shared by concurrent acquires', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const a = process();
 
@@ -15,7 +15,7 @@ describe('one session', () => {
     expect(cluster.table.views.sessions()).toHaveLength(1);
   });
 
-  it('is not opened before anybody acquires', () => {
+  it('is not opened before the first acquire', () => {
     const { clock, cluster, process } = simulatedProcesses();
 
     process();
@@ -24,7 +24,7 @@ describe('one session', () => {
     expect(cluster.table.views.sessions()).toHaveLength(0);
   });
 
-  it('lives on by its heartbeats for many TTLs', () => {
+  it('is kept alive by its heartbeats for many TTLs', () => {
     const { clock, process } = simulatedProcesses();
     const a = process();
     const asked = a.acquire('x');
@@ -35,7 +35,7 @@ describe('one session', () => {
     expect(a.events).toEqual([]);
   });
 
-  it('lets the cluster forget the answers it has', () => {
+  it('lets the cluster forget the answers that it has received', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const a = process();
     for (let round = 0; round < 50; round += 1) {
@@ -50,7 +50,7 @@ describe('one session', () => {
     expect(cluster.table.views.session(session)?.mark).toBeGreaterThanOrEqual(98);
   });
 
-  it('that could not be opened refuses whoever waited for it, and the next acquire tries again', () => {
+  it('that could not be opened fails the waiting acquires, and the next acquire tries again', () => {
     const { clock, process } = simulatedProcesses();
     const a = process();
     a.gateway.openingRefusal = { ok: false, failure: { code: 'LIMIT_EXCEEDED', text: 'full' } };
@@ -106,7 +106,7 @@ describe('a deadline', () => {
     expect(overlapped).toBe(true);
   });
 
-  it('is told of at its very moment, though no heartbeat is due then and nobody asks', () => {
+  it('is reported exactly on time, even if no heartbeat is due and isHeld is not read', () => {
     const { clock, process } = simulatedProcesses(1_500);
     const a = process();
     a.acquire('x');
@@ -147,7 +147,7 @@ describe('a deadline', () => {
     expect(a.events).toEqual(['lost:deadline']);
   });
 
-  it('that passes while nothing is held leaves those who wait in the queue', () => {
+  it('that passes while nothing is held leaves the waiters in the queue', () => {
     const { clock, cluster, process } = simulatedProcesses(ttlMs, three);
     const holder = process();
     const held = holder.acquire('x');
@@ -168,7 +168,7 @@ describe('a deadline', () => {
     expect(waiting.hold.isHeld).toBe(true);
   });
 
-  it('that has passed keeps a grant back until a heartbeat is acknowledged', () => {
+  it('that has passed defers a grant until a heartbeat is acknowledged', () => {
     const { clock, cluster, process } = simulatedProcesses(ttlMs, three);
     const held = process().acquire('x');
     const waiter = process();
@@ -189,7 +189,7 @@ describe('a deadline', () => {
     expect([before, waiting.summary]).toEqual(['open', 'granted']);
   });
 
-  it('that has passed leaves the lock to the next, when the grant that it keeps back is given up', () => {
+  it('that has passed lets the next waiter have the lock when the deferred grant is abandoned', () => {
     const { clock, cluster, process } = simulatedProcesses(ttlMs, three);
     const held = process().acquire('x');
     const waiter = process();
@@ -213,7 +213,7 @@ describe('a deadline', () => {
 });
 
 describe('jeopardy', () => {
-  it('is told when a heartbeat is overdue, and recovery when one gets through', () => {
+  it('is reported when a heartbeat is overdue, and recovery when one is acknowledged', () => {
     const { clock, process } = simulatedProcesses();
     const a = process();
     const asked = a.acquire('x');
@@ -232,7 +232,7 @@ describe('jeopardy', () => {
   it.each([
     ['wall clock', { wallMs: 1_500 }],
     ['uptime', { uptimeMs: 1_500 }],
-  ])('is told at a forward jump of the %s, and nothing is held until a later heartbeat is acknowledged', (_, step) => {
+  ])('starts at a forward jump of the %s, and nothing is held until a later heartbeat is acknowledged', (_, step) => {
     const { clock, process } = simulatedProcesses();
     const a = process();
     const asked = a.acquire('x');
@@ -264,7 +264,7 @@ describe('jeopardy', () => {
     expect(asked.hold.isHeld).toBe(false);
   });
 
-  it('is no matter of backward jumps and small corrections', () => {
+  it('is not caused by backward clock jumps or small corrections', () => {
     const { clock, process } = simulatedProcesses();
     const a = process();
     const asked = a.acquire('x');

@@ -43,7 +43,7 @@ describe('a session with a request that stays open', () => {
     expect(cluster.table.views.session(session)?.mark).toBeGreaterThan(20);
   });
 
-  it('makes way for another when a long wait keeps the cluster from forgetting answers', () => {
+  it('is rotated out when a long wait keeps the cluster from forgetting answers', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const holder = process().acquire('long');
     const a = process();
@@ -63,7 +63,7 @@ describe('a session with a request that stays open', () => {
     expect(a.events).toEqual([]);
   });
 
-  it('that made way is where its owner enters a hold once more', () => {
+  it('that was rotated out still handles re-entries of its holds', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const holder = process().acquire('long');
     const a = process();
@@ -94,7 +94,7 @@ describe('a session with a request that stays open', () => {
     expect(holder.summary).toBe('granted');
   });
 
-  it('that made way is used again once what it waited for has been granted, instead of opening another', () => {
+  it('that was rotated out is reused once its waiting request is granted, instead of opening another', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const [first, second, third] = ['first', 'second', 'third'].map((name) => process().acquire(name));
     const a = process();
@@ -116,7 +116,7 @@ describe('a session with a request that stays open', () => {
     expect([second, third].map((each) => each?.hold.isHeld)).toEqual([true, true]);
   });
 
-  it('that made way counts among what one process may have open at a time', () => {
+  it('that was rotated out counts toward the limit of open requests per process', () => {
     const { clock, process } = simulatedProcesses();
     process().acquire('long');
     const a = process();

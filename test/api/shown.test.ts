@@ -22,7 +22,7 @@ describe('console.log shows', () => {
     expect(inspect(lost)).toMatch(/state: 'lost \(\w+\)'/);
   });
 
-  it('what other handles have beside that', async () => {
+  it('the additional fields of other kinds of handles', async () => {
     const node = cluster.node('b');
     const [writer, permits, leadership] = await Promise.all([
       node.acquireWriteLock('rates'),
@@ -39,7 +39,7 @@ describe('console.log shows', () => {
     await Promise.all([writer, permits, leadership, both].map((each) => each.release()));
   });
 
-  it('locks, nodes and clients in a line, without what is inside', async () => {
+  it('locks, nodes and clients on one line, without their internals', async () => {
     const node = cluster.node('a');
     const client = cluster.client('worker');
     await client.status();

@@ -82,7 +82,7 @@ describe('a signal that many calls share', () => {
     await held.release();
   });
 
-  it('keeps nothing of the calls that are over', async () => {
+  it('retains nothing of finished calls', async () => {
     setFlagsFromString('--expose-gc');
     const collect: () => void = runInNewContext('gc');
     const { signal } = new AbortController();
@@ -111,7 +111,7 @@ const keptBy = (signal: AbortSignal): number => {
   return kept instanceof Set ? kept.size : 0;
 };
 
-describe('a signal of another origin', () => {
+describe('a foreign signal', () => {
   it('of another VM context ends a wait', async () => {
     const controller: AbortController = runInNewContext('new AbortController()', {
       AbortController: runInNewContext('(Base) => class extends Base {}')(AbortController),
@@ -138,7 +138,7 @@ describe('a signal of another origin', () => {
     await held.release();
   });
 
-  it.each([[new AbortController()], [{}], ['x'], [null], [{ aborted: false }]])('%o is none', (signal) => {
+  it.each([[new AbortController()], [{}], ['x'], [null], [{ aborted: false }]])('is refused if it is %o', (signal) => {
     expect(() => checkSignal(signal)).toThrow(TypeError);
   });
 });

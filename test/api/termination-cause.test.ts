@@ -3,7 +3,7 @@ import type { ReleaseOutcome } from '../../src/session/reply-handler.ts';
 import { type PendingAcquire, simulatedProcesses, ttlMs } from './process.ts';
 
 describe('loss', () => {
-  it('makes all holds of the session lost before the first listener hears of it', () => {
+  it('marks all holds of the session as lost before the first listener is called', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const a = process();
     const asked = [a.acquire('x'), a.acquire('y')];
@@ -23,7 +23,7 @@ describe('loss', () => {
     expect(heldDuring).toEqual([false]);
   });
 
-  it('refuses waits as SESSION_EXPIRED, and the next acquire has a new session', () => {
+  it('fails waiting requests with SESSION_EXPIRED, and the next acquire has a new session', () => {
     const { clock, process } = simulatedProcesses();
     const other = process();
     const taken = other.acquire('taken');
@@ -64,7 +64,7 @@ describe('loss', () => {
     expect(again?.summary).toBe('granted');
   });
 
-  it('by the deadline ends the session in the cluster as soon as that is reached', () => {
+  it('by the deadline ends the session in the cluster as soon as the cluster is reachable', () => {
     const { clock, process, holders } = simulatedProcesses();
     const a = process();
     a.acquire('x');
@@ -126,7 +126,7 @@ describe('giving up', () => {
     expect(holders('x')).toEqual([]);
   });
 
-  it('without a quorum is over 10 ms after the deadline, and cleans up once there is one', () => {
+  it('without a quorum settles 10 ms after the deadline, and cleans up once there is a quorum', () => {
     const { clock, process, holders } = simulatedProcesses();
     const a = process();
     a.acquire('warm');
@@ -180,7 +180,7 @@ describe('a release', () => {
     expect(holders('x')).toEqual([]);
   });
 
-  it('is unknown after a TTL without a quorum, and goes on behind', () => {
+  it('has an unknown outcome after a TTL without a quorum, and continues in the background', () => {
     const { clock, process, holders } = simulatedProcesses();
     const a = process();
     const asked = a.acquire('x');
@@ -197,7 +197,7 @@ describe('a release', () => {
     expect(holders('x')).toEqual([]);
   });
 
-  it('of a hold that the session took with it says so', () => {
+  it('of a hold that ended with its session reports the loss', () => {
     const { clock, cluster, process } = simulatedProcesses();
     const asked = process().acquire('x');
     clock.pass(10);
@@ -250,7 +250,7 @@ describe('closing', () => {
     expect(cluster.table.views.sessions()).toEqual([]);
   });
 
-  it('by failure of the node below ends everything with that failure', () => {
+  it('because the underlying node failed ends everything with that failure', () => {
     const { clock, process } = simulatedProcesses();
     const a = process();
     const held = a.acquire('x');

@@ -38,7 +38,7 @@ describe.each(providers)('a TimeoutError of %s', (_name, provider) => {
     await (await before).release();
   });
 
-  it('names the holder also if no time was given to wait', async () => {
+  it('names the holder even with a timeout of 0', async () => {
     const caller = provider();
     const held = await cluster.node('b').acquireLock('deploy');
     const error = await cluster.settle(outcomeOf(caller.acquireLock('deploy', { timeout: 0 })));
@@ -47,7 +47,7 @@ describe.each(providers)('a TimeoutError of %s', (_name, provider) => {
     await held.release();
   });
 
-  it('names those of several locks, and no more than three', async () => {
+  it('names the holders of several locks, three at most', async () => {
     const caller = provider();
     const names = ['1', '2', '3', '4', '5'].map((each) => `shard/${each}`);
     const held = await cluster.node('b').acquireAll(names.map((lock) => ({ lock })));
@@ -60,7 +60,7 @@ describe.each(providers)('a TimeoutError of %s', (_name, provider) => {
   });
 });
 
-it('a caller that waits behind others of its process is told the holder as well', async () => {
+it('a caller that waits behind others of its process also gets the holder in its error', async () => {
   const node = cluster.node('a');
   const held = await node.acquireLock('here');
   const error = await cluster.settle(outcomeOf(node.acquireLock('here', { timeout: 50 })));

@@ -21,7 +21,7 @@ async function used(name: string, journal: string): Promise<HoldfastNode> {
 }
 
 describe('the journal of a node', () => {
-  it('goes on after a restart, and both runs agree', async () => {
+  it('continues after a restart, and both runs agree', async () => {
     const path = inside('two-runs.jsonl');
 
     await (await used('two-runs', path)).close();
@@ -47,7 +47,7 @@ describe('the journal of a node', () => {
     await expect(opening).rejects.toMatchObject({ name: 'TypeError', message: expect.stringMatching(words) });
   });
 
-  it('never cuts off what is no journal', async () => {
+  it('never truncates a file that is not a journal', async () => {
     const path = inside('precious.txt');
     writeFileSync(path, 'a line\nno line');
 

@@ -39,8 +39,8 @@ const cutOff = async (
 
 const known = { node: /knows no leader/, client: /no node that serves could be reached \(.+\)/ };
 
-describe.each(['node', 'client'] as const)('a %s that reaches nobody', (who) => {
-  it.each(calls)('says so in the error of %s', async (_name, call) => {
+describe.each(['node', 'client'] as const)('a %s that cannot reach the cluster', (who) => {
+  it.each(calls)('reports that in the error of %s', async (_name, call) => {
     const { all, provider } = await cutOff(who);
 
     const error: unknown = await all.settle(call(provider).catch((thrown: unknown) => thrown));
@@ -51,7 +51,7 @@ describe.each(['node', 'client'] as const)('a %s that reaches nobody', (who) => 
   });
 });
 
-it.each(['node', 'client'] as const)('a lock that is lost because its %s reaches nobody says so', async (who) => {
+it.each(['node', 'client'] as const)('a lock lost because its %s is cut off names that cause', async (who) => {
   const all = await createTestCluster();
   cluster = all;
   const provider = who === 'node' ? all.node('a') : all.client('shop');
@@ -115,7 +115,7 @@ describe('a request without a timeout', () => {
     ['a leader', (provider) => provider.createElection('x').observe().next()],
   ];
 
-  it.each(waits)('for %s of a cluster that is gone is heard, once, and served later', async (_what, wait) => {
+  it.each(waits)('for %s of an unreachable cluster logs one warning, and is served later', async (_what, wait) => {
     const { logger, warnings } = warned();
     const all = await createTestCluster({ logger });
     cluster = all;
@@ -133,7 +133,7 @@ describe('a request without a timeout', () => {
     expect(await all.settle(waiting)).toBeDefined();
   });
 
-  it('for a lock that others hold is not', async () => {
+  it('for a lock that others hold logs no warning', async () => {
     const { logger, warnings } = warned();
     const all = await createTestCluster({ logger });
     cluster = all;

@@ -61,7 +61,7 @@ describe('a client that was never restarted', () => {
   it.each([
     ['deadline', 15_000],
     ['session', 0],
-  ])('loses its lock by its %s, follows to the restored cluster, and gets a higher token there', (reason, waitMs) => {
+  ])('loses its lock (reason: %s), reconnects to the restored cluster, and gets a higher token', (reason, waitMs) => {
     const { cluster, told, acquire } = scene();
     const before = acquire();
     const former = idOf(cluster);
@@ -88,7 +88,7 @@ describe('a client that was never restarted', () => {
     expect(holds[0]?.isHeld).toBe(isHeld);
   });
 
-  it('is told that its events are lost, whether it was waiting for them or not', () => {
+  it('is notified of lost events, whether or not it was waiting for them', () => {
     const { cluster, gateway, acquire } = scene();
     acquire();
     const [first] = eventsAfter(cluster, gateway, undefined);
@@ -106,7 +106,7 @@ describe('a client that was never restarted', () => {
     expect(eventsAfter(cluster, gateway, undefined)).toMatchObject([{ events: [] }]);
   });
 
-  it('does not follow to a cluster that does not succeed its own', () => {
+  it('does not switch to a cluster that is not the successor of its own', () => {
     const { cluster, acquire } = scene();
     acquire();
 

@@ -8,7 +8,7 @@ const lines = readFileSync(new URL('format-1.jsonl', import.meta.url), 'utf8')
   .trimEnd()
   .split('\n');
 
-it('a backup of format 1 is read, and written again in the same way', async () => {
+it('a backup in format 1 is read and written back unchanged', async () => {
   const { head, facts } = await readBackup(lines);
 
   expect([...backupLines(head, facts.map(factText))]).toEqual(lines);

@@ -45,12 +45,12 @@ it('a backup is read as it was written', async () => {
   expect(backup).toMatchObject({ head, facts: [counters, limit, register('a'), register('é 🔒'), hold] });
 });
 
-describe('a damaged backup is refused with the number of the line:', () => {
-  it.each(lines.map((_, at) => at))('cut after %i lines', async (count) => {
+describe('a damaged backup is refused with the line number:', () => {
+  it.each(lines.map((_, at) => at))('truncated after %i lines', async (count) => {
     expect(await refused(lines.slice(0, count))).toMatch(new RegExp(`^line ${count + 1} of the backup is missing`));
   });
 
-  it.each(lines.map((_, at) => at))('line %i (from 0) is missing, repeated, or has another character', async (at) => {
+  it.each(lines.map((_, at) => at))('line %i (from 0) is missing, repeated, or has a changed character', async (at) => {
     const line = lines[at] ?? '';
     const middle = Math.floor(line.length / 2);
     const changed = `${line.slice(0, middle)}${line[middle] === 'a' ? 'b' : 'a'}${line.slice(middle + 1)}`;
@@ -105,7 +105,7 @@ describe('a damaged backup is refused with the number of the line:', () => {
   });
 });
 
-it('a restore has parts of limited size, and succeeds the cluster of the backup', async () => {
+it('a restore is split into parts of limited size, and names the old cluster as predecessor', async () => {
   const many = Array.from({ length: 2_500 }, (_, at) => register(`r${at}`));
   const backup = await readBackup(linesOf([counters, ...many]));
   const nowMs = Date.parse(head.time);
@@ -119,7 +119,7 @@ it('a restore has parts of limited size, and succeeds the cluster of the backup'
   expect(parts[0]?.facts[0]).toMatchObject({ kind: 'counters', succeeds: [nonceOf(3), nonceOf(2)] });
 });
 
-it('a later restore of the same backup begins above all that an earlier one can have granted', async () => {
+it('a later restore of the same backup starts above any token that an earlier one can have granted', async () => {
   const backup = await readBackup(linesOf([counters]));
   const first = (ms: number): Fact | undefined =>
     restoreParts(backup, { restore: nonceOf(1), nowMs: Date.parse(head.time) + ms })[0]?.facts[0];
@@ -129,7 +129,7 @@ it('a later restore of the same backup begins above all that an earlier one can 
   expect(first(60_000)).toMatchObject({ tokens: floor + 60 * 2 ** 20, versions: floor + 60 * 2 ** 20 });
 });
 
-it('a restore begins above tokens that an administrator has raised', async () => {
+it('a restore starts above tokens that an administrator has raised', async () => {
   const backup = await readBackup(
     linesOf([{ ...counters, kind: 'counters', tokens: 2 ** 50, versions: 4, succeeds: [] }]),
   );

@@ -15,8 +15,8 @@ const facts = [counters, register('a'), register('b')];
 const opening = (cluster: SimulatedCluster, at: string): TestClient =>
   new TestClient(cluster.runtime(at), { nonce: nonceOf(77), isHome: false, ttlMs: 600_000 });
 
-describe('a cluster whose nodes start with sealed', () => {
-  it('opens no session until it is unsealed, whoever leads', () => {
+describe('a cluster whose nodes start with the sealed option', () => {
+  it('opens no session until it is unsealed, whichever node leads', () => {
     const cluster = sealedCluster();
     const client = opening(cluster, cluster.followers()[0] ?? '');
     cluster.time.advance(10_000);
@@ -104,7 +104,7 @@ describe('a restore', () => {
     expect(token).toBe(51);
   });
 
-  it('begins above the time, however old the backup is', () => {
+  it('starts tokens above the time-based floor, however old the backup is', () => {
     const cluster = new SimulatedCluster(ids);
     cluster.hasTimedTokens = true;
     cluster.startAll();
@@ -187,7 +187,7 @@ it('a register cannot be read while the cluster is sealed', () => {
   expect(failures).toEqual([expect.stringContaining('sealed')]);
 });
 
-it('a node that lags behind the beginning of its cluster is not backed up', () => {
+it('a local backup is refused on a node that knows of no session yet', () => {
   const cluster = new SimulatedCluster(ids);
   cluster.startAll();
   const runtime = cluster.runtime(cluster.untilReady());
@@ -197,7 +197,7 @@ it('a node that lags behind the beginning of its cluster is not backed up', () =
 });
 
 describe('the pages of a backup', () => {
-  it('show the table as of the first, and are gone after a time', () => {
+  it('show the table as of the first page, and expire', () => {
     const cluster = sealedCluster();
     const long = 'x'.repeat(4_000);
     const many = Array.from(

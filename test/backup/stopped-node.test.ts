@@ -17,8 +17,8 @@ const filesOf = (dataDir: string): readonly string[] =>
     .sort()
     .map((path) => `${path} ${createHash('sha256').update(readFileSync(path)).digest('hex')}`);
 
-describe('a backup from the disk', () => {
-  it('has everything that was acknowledged, and changes nothing there', async () => {
+describe('a backup from disk', () => {
+  it('contains everything that was acknowledged, and leaves the directory unchanged', async () => {
     await using directory = await temporaryDirectory();
     const dataDir = join(directory.path, 'data');
     const node = await Holdfast.open({ ...quick, dataDir });
@@ -52,7 +52,7 @@ describe('a backup from the disk', () => {
     expect(page.facts.length).toBeGreaterThan(1);
   });
 
-  it('needs the directory of a node', async () => {
+  it('needs the data directory of a node', async () => {
     await using directory = await temporaryDirectory();
     const empty = join(directory.path, 'empty');
     await mkdir(empty);

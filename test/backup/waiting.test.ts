@@ -30,7 +30,7 @@ it.each([
   expect((await cluster.settle(waiting)).isHeld).toBe(true);
 });
 
-it.each(['a node', 'a client'])('%s whose requests wait for a sealed cluster says so, once', async (who) => {
+it.each(['a node', 'a client'])('%s whose requests wait for a sealed cluster reports it once', async (who) => {
   await using lost = await createTestCluster({ sessionTtl: 60_000 });
   await lost.settle(lost.node('a').acquireLock('money'));
   const lines = await lost.settle(collected(lost.client().backup()));

@@ -13,7 +13,7 @@ describe('alternating slots', () => {
     }
   });
 
-  it('find a change of 5 % although the machine gets slower by a half meanwhile', () => {
+  it('detect a change of 5 % although the machine slows down by half meanwhile', () => {
     const slots = slotsOf(200, (slot) => (2 + slot / 200) * (isOnIn(slot) ? 0.95 : 1));
 
     const { ratio, standardError } = ratioOf(slots, pairMedian);
@@ -22,7 +22,7 @@ describe('alternating slots', () => {
     expect(standardError).toBeLessThan(0.01);
   });
 
-  it('report a standard error that is larger than a difference by chance', () => {
+  it('report a standard error that is larger than a random difference', () => {
     const slots = slotsOf(200, (slot) => 2 + ((slot * 7919) % 13) / 10);
 
     const { ratio, standardError } = ratioOf(slots, pairMedian);

@@ -18,7 +18,7 @@ describe('a chart', () => {
     ]);
   });
 
-  it('shows latency of one at a time only, since of many at once it is throughput again', () => {
+  it('shows latency only for sequential requests, since concurrent latency just mirrors throughput', () => {
     const [panel] = panelsOf([
       figure({ figure: 'pair p50', point: 'leader x 1' }),
       figure({ figure: 'pair p50', point: 'leader x 16' }),
@@ -27,7 +27,7 @@ describe('a chart', () => {
     expect(panel?.bars.map(({ label }) => label)).toEqual(['leader x 1']);
   });
 
-  it('draws no shape that is not finite, and escapes what it is told', () => {
+  it('draws only finite shapes, and escapes its labels', () => {
     const text = chart('a < b & c', [{ title: 'none', bars: [{ label: '>', median: 0, min: 0, max: 0, hue: 9 }] }]);
 
     expect(text).toContain('a &lt; b &amp; c');

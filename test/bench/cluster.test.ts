@@ -19,7 +19,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-describe('the bench', () => {
+describe('the benchmark', () => {
   it('turns a change on and off, and compares both', async () => {
     const short = [
       '--window-ms',
@@ -44,7 +44,7 @@ describe('the bench', () => {
     expect(Number(off)).toBeGreaterThan(0);
   });
 
-  it('measures real processes, prints a table and leaves every sample in a file', async () => {
+  it('measures real processes, prints a table and saves every sample to a file', async () => {
     const out = join(folder, 'results.jsonl');
     const short = [
       '--rounds',

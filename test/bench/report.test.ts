@@ -21,7 +21,7 @@ const figuresOf = (bySubject: Readonly<Record<string, readonly number[]>>): Figu
 };
 
 describe('a text table', () => {
-  it('is as wide as its widest cells, names left and numbers right', () => {
+  it('is as wide as its widest cells, with names left-aligned and numbers right-aligned', () => {
     expect(
       textTable(
         ['', 'n'],
@@ -33,7 +33,7 @@ describe('a text table', () => {
     ).toEqual(['      n', '---  --', 'a     1', 'bbb  22']);
   });
 
-  it('shows three digits that count', () => {
+  it('shows three significant digits', () => {
     expect([12_345.6, 999.7, 123.4, 12.34, 1.234, 0.1234, undefined].map(figureText)).toEqual([
       ...['12,346', '1,000', '123', '12.3', '1.23', '0.123', '-'],
     ]);
@@ -41,27 +41,27 @@ describe('a text table', () => {
 });
 
 describe('the table of figures', () => {
-  it('of one subject shows median, least and largest, and marks noise', () => {
+  it('for one subject shows median, minimum and maximum, and marks noise', () => {
     const text = figuresTable(figuresOf({ ours: [100, 300, 200] }), ['ours']);
 
     expect(text).toContain('leader x 1: pairs/s [/s]');
     expect(text).toMatch(/200 +100 +300 +3 +~ 100 %/);
   });
 
-  it('of several has a column each, and a dash for what was not measured', () => {
+  it('for several subjects has a column each, and a dash for missing measurements', () => {
     const figures = figuresOf({ ours: [100], theirs: [50] });
     figures.add({ ...sample('ours', 0, 1), figure: 'pair p50' });
 
     expect(figuresTable(figures, ['ours', 'theirs'])).toMatch(/pair p50.* -$/m);
   });
 
-  it('leaves out what is no number', () => {
+  it('omits values that are not numbers', () => {
     expect(figuresOf({ ours: [Number.NaN] }).metrics).toEqual([]);
   });
 });
 
 describe('ratios', () => {
-  it('are taken round by round, so that what drifts alike cancels out', () => {
+  it('are computed per round, so that common drift cancels out', () => {
     const figures = figuresOf({ head: [110, 220, 440], base: [100, 200, 400] });
 
     const [metric] = figures.metrics;
@@ -71,7 +71,7 @@ describe('ratios', () => {
     ]);
   });
 
-  it('call it a change only when all of at least five rounds agree', () => {
+  it('report a change only when there are at least five rounds and all agree', () => {
     const verdict = (head: readonly number[]): string =>
       ratiosTable(figuresOf({ head, base: [100, 100, 100, 100, 100] }), 'head', 'base');
 
@@ -82,13 +82,13 @@ describe('ratios', () => {
   });
 });
 
-describe('ours against others', () => {
+describe('the comparison with other systems', () => {
   const other = (name: string, isReplicated: boolean): Subject => ({
     ...{ name, isReplicated, places: [] },
     start: () => Promise.reject(new Error('nothing to start')),
   });
 
-  it('is held against the best that is replicated, whichever that is in this figure', () => {
+  it('uses the best replicated system for each figure', () => {
     const figures = figuresOf({ ours: [300, 330], slow: [50, 50], fast: [100, 110], alone: [1_000, 1_100] });
 
     const text = comparisonTable(figures, 'ours', [other('slow', true), other('fast', true), other('alone', false)]);
@@ -97,7 +97,7 @@ describe('ours against others', () => {
     expect(text).toContain('0.300 (0.300..0.300) alone');
   });
 
-  it('holds a remote client against theirs that talks to a follower', () => {
+  it('pairs our remote client with their client of a follower', () => {
     const figures = new Figures();
     figures.add({ ...sample('ours', 0, 20), point: 'remote x 1' });
     figures.add({ ...sample('theirs', 0, 10), point: 'follower x 1' });

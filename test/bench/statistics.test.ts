@@ -3,25 +3,25 @@ import { growth, jainIndex, latencyOf, median, percentile, summaryOf } from '../
 import { share } from '../../bench/workloads/contended.ts';
 
 describe('the median', () => {
-  it('is the middle, whatever the order', () => {
+  it('is the middle value, whatever the order', () => {
     expect(median([9, 1, 5])).toBe(5);
   });
 
-  it('is the mean of the two in the middle', () => {
+  it('is the mean of the two middle values', () => {
     expect(median([4, 1, 3, 2])).toBe(2.5);
   });
 
-  it('of nothing is no number', () => {
+  it('of an empty list is NaN', () => {
     expect(median([])).toBeNaN();
   });
 });
 
 describe('a percentile', () => {
-  it('lies between its neighbours in proportion', () => {
+  it('is interpolated linearly between its neighbours', () => {
     expect(percentile([10, 20, 30, 40, 50], 90)).toBeCloseTo(46);
   });
 
-  it('of 100 is the largest and of 0 the least', () => {
+  it('of 100 is the maximum, and of 0 the minimum', () => {
     expect([percentile([1, 2, 7], 0), percentile([1, 2, 7], 100)]).toEqual([1, 7]);
   });
 });
@@ -32,22 +32,22 @@ describe('a summary', () => {
     expect(summaryOf([100, 90, 115])).toMatchObject({ spread: 0.25, isNoisy: false });
   });
 
-  it('of zeros is quiet, and of something around zero is not', () => {
+  it('of zeros is not noisy, but one of values around zero is', () => {
     expect(summaryOf([0, 0]).isNoisy).toBe(false);
     expect(summaryOf([-1, 0, 1]).isNoisy).toBe(true);
   });
 });
 
 describe("Jain's index", () => {
-  it('is 1 when all get the same', () => {
+  it('is 1 when all shares are equal', () => {
     expect(jainIndex([7, 7, 7, 7])).toBe(1);
   });
 
-  it('is 1/n when one gets everything', () => {
+  it('is 1/n when one client gets everything', () => {
     expect(jainIndex([12, 0, 0, 0])).toBe(0.25);
   });
 
-  it('lies between, and nobody who got nothing is left out', () => {
+  it('lies in between otherwise, and counts clients that got nothing', () => {
     expect(jainIndex([1, 1, 0])).toBeCloseTo(2 / 3);
     expect(jainIndex([0, 0])).toBe(1);
     expect(jainIndex([])).toBeNaN();
@@ -55,24 +55,24 @@ describe("Jain's index", () => {
 });
 
 describe('latencies', () => {
-  it('of a window without any are zeros, for a message carries no NaN', () => {
+  it('of an empty window are zeros, because a message cannot carry NaN', () => {
     expect(latencyOf([])).toEqual({ count: 0, p50: 0, p99: 0, max: 0 });
   });
 
-  it('are sorted by number, not by text', () => {
+  it('are sorted numerically, not as text', () => {
     expect(latencyOf([100, 9, 20])).toMatchObject({ p50: 20, max: 100 });
   });
 });
 
 describe('growth', () => {
-  it('holds the last third against the first', () => {
+  it('compares the last third with the first', () => {
     expect(growth([10, 10, 50, 20, 20])).toBe(2);
     expect(growth([5, 5, 5, 5, 5, 5])).toBe(1);
   });
 });
 
 describe('a number of waiters', () => {
-  it('is spread evenly, and nobody is lost', () => {
+  it('is spread evenly, and keeps its total', () => {
     expect([0, 1, 2].map((at) => share(16, 3, at))).toEqual([6, 5, 5]);
   });
 });

@@ -6,14 +6,14 @@ import { visibleMutants } from './mutants.ts';
 
 const fileOf = mutantFiles(fileURLToPath(new URL('../../', import.meta.url)));
 
-describe('the bugs that a real cluster must show', () => {
-  it.each(visibleMutants)('$id fits the sources as they are', (mutant) => {
+describe('the mutants that a real cluster must detect', () => {
+  it.each(visibleMutants)('$id applies to the current sources', (mutant) => {
     const source = readFileSync(fileOf(mutant), 'utf8');
 
     expect(planted(mutant, source)).not.toBe(source);
   });
 
-  it('are at least five, each once', () => {
+  it('number at least five, without duplicates', () => {
     expect(new Set(visibleMutants.map(({ id }) => id)).size).toBe(visibleMutants.length);
     expect(visibleMutants.length).toBeGreaterThanOrEqual(5);
   });

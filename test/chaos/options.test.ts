@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { parseOptions, usage } from './options.ts';
 
 describe('the options of a chaos run', () => {
-  it('choose proxies where nothing is said of the network', () => {
+  it('default to proxies when no network is given', () => {
     expect(parseOptions([]).network).toBe('proxy');
   });
 
@@ -10,7 +10,7 @@ describe('the options of a chaos run', () => {
     expect(parseOptions(['--network', 'namespaces']).network).toBe('namespaces');
   });
 
-  it('refuse a network that does not exist, and say which do', () => {
+  it('refuse an unknown network, and list the valid ones', () => {
     expect(() => parseOptions(['--network', 'pigeons'])).toThrow('--network takes proxy or namespaces, not "pigeons"');
   });
 

@@ -84,7 +84,7 @@ async function talking(): Promise<{ readonly near: Near; readonly back: Socket }
 }
 
 describe('a link', () => {
-  it('passes bytes and the end of a connection both ways', async () => {
+  it('forwards data and connection close in both directions', async () => {
     const { near, back } = await talking();
 
     near.socket.end();
@@ -94,7 +94,7 @@ describe('a link', () => {
     expect(link.affected).toBe(0);
   });
 
-  it('that holds one direction lets the other through, and delivers late', async () => {
+  it('that stalls one direction lets the other through, and delivers late', async () => {
     const { near, back } = await talking();
 
     link.hold('up');
@@ -108,7 +108,7 @@ describe('a link', () => {
     await until('the late byte', () => far.heard === '12');
   });
 
-  it('that holds answers keeps them until it is healed, in order', async () => {
+  it('that stalls replies delivers them in order once healed', async () => {
     const { near, back } = await talking();
 
     link.hold('down');
@@ -123,7 +123,7 @@ describe('a link', () => {
     await until('the late answers', () => near.heard === 'abc');
   });
 
-  it('that holds tells nobody of a connection that was given up, until it is healed', async () => {
+  it('that stalls does not forward a connection close until it is healed', async () => {
     const { near, back } = await talking();
 
     link.hold('up');
@@ -136,7 +136,7 @@ describe('a link', () => {
     await once(back, 'close');
   });
 
-  it('delays what passes', async () => {
+  it('delays traffic', async () => {
     const { near } = await talking();
 
     link.delay(100);
@@ -148,7 +148,7 @@ describe('a link', () => {
     expect(link.affected).toBe(1);
   });
 
-  it('that resets breaks what is there and lets new connections through', async () => {
+  it('that resets breaks existing connections and lets new ones through', async () => {
     const { near } = await talking();
 
     link.reset();
@@ -173,7 +173,7 @@ describe('a link', () => {
     expect(link.affected).toBe(2);
   });
 
-  it('breaks the connection when nobody listens behind it', async () => {
+  it('breaks the connection when nothing listens at the target', async () => {
     far.close();
 
     const near = dial();
@@ -184,7 +184,7 @@ describe('a link', () => {
 });
 
 describe('a network of proxies', () => {
-  it('cut from one to another holds what the one sends, whoever dialled, and nothing else', async () => {
+  it('with a one-way cut stalls only the data in that direction', async () => {
     const other = new Far();
     const port = await other.listen();
     const network = await ProxyNetwork.of({ a: link.port, b: port }, ['c']);

@@ -34,7 +34,7 @@ it('blank lines within a backup stay, so that errors name the right line', async
   expect(await linesIn('a\n\n\nb\n')).toEqual(['a', '', '', 'b']);
 });
 
-it('a missing directory is named, not the temporary file in it', async () => {
+it('the error names a missing directory, not the temporary file in it', async () => {
   const missing = join(folder, 'missing');
   await expect(writeBackupFile(join(missing, 'backup'), [])).rejects.toThrow(`the directory ${missing} does not exist`);
 });

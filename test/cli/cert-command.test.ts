@@ -37,13 +37,13 @@ it('a certificate is renewed only on request, for the same hosts, and keeps the 
   ).not.toThrow();
 });
 
-it('--renew also makes a first certificate, but not of a node without hosts', () => {
+it('--renew also issues a first certificate, except for a node without hosts', () => {
   makeClientCertificate('billing', { dir, days: 1, renew: true });
   expect(certificateOf('billing').subject).toBe('CN=billing');
   expect(() => makeNodeCertificate('a', [], { dir, days: 1, renew: true })).toThrow('hosts: expected names');
 });
 
-it('a certificate is not replaced by one of an authority that its owner does not trust', () => {
+it('a certificate is not replaced by one from an authority that its owner does not trust', () => {
   const flags = { dir, days: 1, renew: true };
   makeNodeCertificate('a', ['10.0.0.1'], flags);
   const former = certificateOf('a').fingerprint256;
@@ -60,7 +60,7 @@ it('a certificate is not replaced by one of an authority that its owner does not
   expect(certificateOf('a').verify(new X509Certificate(readFileSync(join(dir, 'ca.crt'))).publicKey)).toBe(true);
 });
 
-it('renewing turns no node into a client, and no client into a node', () => {
+it('renewal never turns a node certificate into a client certificate, or the reverse', () => {
   const flags = { dir, days: 1, renew: true };
   makeNodeCertificate('a', ['10.0.0.1'], flags);
   makeClientCertificate('billing', flags);
@@ -74,7 +74,7 @@ it('the name of a client can have a plus sign', () => {
   expect(certificateOf('ops+ci@example.test').toLegacyObject().subject.CN).toBe('ops+ci@example.test');
 });
 
-it('a damaged certificate and a wrong directory are mistakes of usage', () => {
+it('a damaged certificate and a wrong directory are usage errors', () => {
   const flags = { dir, days: 1, renew: true };
   makeNodeCertificate('a', ['10.0.0.1'], flags);
   writeFileSync(join(dir, 'a', 'tls.crt'), 'damaged');

@@ -4,7 +4,7 @@ import type { NodeStatus } from '../../src/gateway/index.ts';
 
 const members = ['a', 'b', 'c'].map((id) => ({ id, address: `${id}:7400`, voter: true, matchIndex: undefined }));
 
-/** What a member says, or `down` if nobody answers at its address. */
+/** The status of a member, or `down` if it is unreachable. */
 const answerOf = (id: string, role: NodeStatus['role'] | 'down', leader?: string): Answer => {
   const endpoint = `${id}:7400`;
   if (role === 'down') return { endpoint, error: 'nobody listens there' };

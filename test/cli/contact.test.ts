@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { mayContact } from '../../src/cli/client.ts';
 
-it('a command contacts other machines only with encryption, or if that is allowed', () => {
+it('a command contacts other machines only with encryption, unless plaintext is allowed', () => {
   const flags = { connectTimeout: 1 };
 
   expect(mayContact('127.0.0.1:7400', flags)).toBe(true);

@@ -6,7 +6,7 @@ it.each([
   ['listen', {}, '127.0.0.1:7400', '--listen'],
   ['healthListen', {}, '127.0.0.1:8400, the health port for 127.0.0.1:7400,', '--listen'],
   ['healthListen', { healthListen: '127.0.0.1:9000' }, '127.0.0.1:9000', '--health-listen'],
-])('a port in use is one sentence that says where the port comes from: %s %j', (option, flags, port, flag) => {
+])('a port in use is reported in one sentence that names its source: %s %j', (option, flags, port, flag) => {
   const cause = Object.assign(new Error('in use'), { code: 'EADDRINUSE', syscall: 'listen' });
   const error = Object.assign(new Error(`${option}: in use`, { cause }), { code: 'CONNECTION' });
 

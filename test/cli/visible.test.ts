@@ -23,7 +23,7 @@ it('events and leaders are printed without characters that could control the ter
   }
 });
 
-it('JSON is printed without them, and means the same', () => {
+it('JSON is printed without control characters, and keeps its value', () => {
   const texts = fc.string({
     unit: fc.oneof(fc.constantFrom('\u009b', '\u202e', '\u{e0001}', '\n', '\\'), fc.string()),
   });

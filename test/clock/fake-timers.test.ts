@@ -27,7 +27,7 @@ afterEach(() => {
 });
 
 describe('while a test fakes the timers of its process', () => {
-  it('the clock of a node goes on, and so do its timers', async () => {
+  it('the clock and the timers of a node keep running', async () => {
     const wall = Date.now();
     const before = systemClock.now();
     fake();
@@ -40,7 +40,7 @@ describe('while a test fakes the timers of its process', () => {
     expect([Date.now(), performance.now()]).toEqual([0, 0]);
   });
 
-  it.each(['before', 'after'])('a node serves whose timers were faked %s it was opened', async (when) => {
+  it.each(['before', 'after'])('a node works if timers were faked %s it was opened', async (when) => {
     if (when === 'before') fake();
     const node = await Holdfast.open({ dataDir: folder() });
     if (when === 'after') fake();

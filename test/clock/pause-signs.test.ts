@@ -13,8 +13,8 @@ const rounded = (clock: VirtualClock, digits: () => number): Clock => ({
   soon: (run) => clock.soon(run),
 });
 
-describe('an uptime in whole seconds, as macOS tells it', () => {
-  it('is no jump when it steps by one', () => {
+describe('an uptime in whole seconds, as macOS reports it', () => {
+  it('does not count as a clock jump when it advances by one second', () => {
     const clock = new VirtualClock();
     const liveness = new SessionLease(
       rounded(clock, () => 0),
@@ -30,7 +30,7 @@ describe('an uptime in whole seconds, as macOS tells it', () => {
     expect(jumps).not.toContain(true);
   });
 
-  it('shows a suspend that is longer than the margin and its step', () => {
+  it('reveals a suspend that is longer than the margin plus one step', () => {
     const clock = new VirtualClock();
     const liveness = new SessionLease(
       rounded(clock, () => 0),
@@ -44,7 +44,7 @@ describe('an uptime in whole seconds, as macOS tells it', () => {
     expect(liveness.observe()).toBe(true);
   });
 
-  it('is told apart from one with fractions that is whole by chance', () => {
+  it('is distinguished from a fractional uptime that happens to be whole', () => {
     const clock = new VirtualClock();
     let digits = 2;
     const liveness = new SessionLease(

@@ -17,7 +17,7 @@ it('counts requests that had to wait, and those that ended without the lock', ()
   expect(sketch.isPartial).toBe(false);
 });
 
-it('forgets what is older than five minutes and a half', () => {
+it('discards data older than five and a half minutes', () => {
   const sketch = new ContentionSketch();
   sketch.queued('old', start);
   sketch.queued('young', start + 200_000);
@@ -25,7 +25,7 @@ it('forgets what is older than five minutes and a half', () => {
   expect(sketch.top(10, start + 330_000)).toEqual([{ name: 'young', queued: 1, cancelled: 0 }]);
 });
 
-it('finds the contended locks among 20,000 others, never counts too much, and says that counts are partial', () => {
+it('finds the contended locks among 20,000 others, never overcounts, and marks counts as partial', () => {
   const sketch = new ContentionSketch();
   for (let at = 0; at < 20_000; at += 1) {
     sketch.queued(`rare/${at}`, start);

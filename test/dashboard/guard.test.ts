@@ -37,7 +37,7 @@ describe('a request for another host', () => {
   );
 });
 
-describe('a change', () => {
+describe('a mutating request', () => {
   const json = { 'content-type': 'application/json' };
   const change = async (headers: Readonly<Record<string, string>>, method = 'POST') => {
     const handle = await cluster.node('a').acquireLock('guarded');
@@ -48,7 +48,7 @@ describe('a change', () => {
     return { status: answer.status, isHeld };
   };
 
-  it('is made for the page itself', async () => {
+  it('is accepted from the origin of the page', async () => {
     expect(await change({ ...json, origin: operating })).toEqual({ status: 200, isHeld: false });
   });
 
@@ -63,7 +63,7 @@ describe('a change', () => {
     expect(await change(headers)).toEqual({ status, isHeld: true });
   });
 
-  it('is refused if the browser calls it cross-site', async () => {
+  it('is refused if the browser marks it as cross-site', async () => {
     const headers = { ...json, origin: operating, 'sec-fetch-site': 'cross-site' };
 
     expect(await change(headers)).toEqual({ status: 403, isHeld: true });

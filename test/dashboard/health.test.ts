@@ -61,18 +61,18 @@ it.each<readonly [string, Case, string]>([
     'a, c, d and e do not answer: nothing is granted until two of them are back.',
   ],
   ['there is an election', {}, 'The members elect a leader: nothing is granted until then.'],
-])('says how the cluster is when %s', (_when, given, sentence) => {
+])('reports the cluster state when %s', (_when, given, sentence) => {
   expect(healthOf(statusOf(given), 0).sentence).toBe(sentence);
 });
 
-it('does not call it an election when connections are open but nobody was elected for long', () => {
+it('does not report an election when connections are open but there has long been no leader', () => {
   expect(healthOf(statusOf({}), 30_000)).toMatchObject({
     level: 'bad',
     sentence: 'There is no leader: nothing is granted until two of a, b and c reach each other.',
   });
 });
 
-it('says why a node in quarantine sees nothing', () => {
+it('explains why a quarantined node has no data', () => {
   const status = { ...statusOf({}), role: 'quarantined', reason: 'the log is damaged' } as const;
 
   expect(healthOf(status, 0)).toMatchObject({ level: 'bad', detail: 'the log is damaged' });

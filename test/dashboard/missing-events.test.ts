@@ -50,7 +50,7 @@ it('a wait that is older than the stored events is found, and the timeline says 
   // That the past is unknown at the begin is no incident.
   expect(record.incidents.newest(9)).toEqual([]);
 
-  // Nobody looks for a minute.
+  // No page polls for a minute.
   await vi.waitFor(() => expect(events.mock.lastCall?.[0]?.signal?.aborted).toBe(true), patience);
   await flood(node);
 

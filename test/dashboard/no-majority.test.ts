@@ -7,7 +7,7 @@ afterAll(closeAll);
 
 const patience = { timeout: 15_000, interval: 50 };
 
-it('a cluster without a majority is shown as it last was, with the time, and the end of the outage too', async () => {
+it('a cluster without a quorum is shown in its last known state, with the time, until it recovers', async () => {
   const cluster = await startCluster();
   const base = await serve(uiHandler(cluster.node('b')));
   await cluster.node('b').acquireLock('ledger');

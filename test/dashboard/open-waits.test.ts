@@ -66,7 +66,7 @@ it('keeps the wait of a session that steals the lock for another request', () =>
   expect(waits.oldest(9)).toEqual([{ name: 'a', since: 10 }]);
 });
 
-it('prefers the queue that was read to events that are older than it', () => {
+it('ignores events that are older than the queue it has read', () => {
   const [first, late] = [queued('a', 1, 1, 10), granted('a', 1, 12)];
   const waits = waitsAfter(first);
 
@@ -78,7 +78,7 @@ it('prefers the queue that was read to events that are older than it', () => {
   expect(waits.oldest(9)).toEqual([]);
 });
 
-it('says so when more requests wait than it remembers', () => {
+it('reports when more requests wait than it can track', () => {
   const waits = new OpenWaits();
   for (let sequence = 1; sequence <= 20_001; sequence += 1)
     waits.take(queued(`lock/${sequence}`, 1, sequence, sequence));

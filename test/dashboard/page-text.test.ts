@@ -7,7 +7,7 @@ const shown = (text: string): string =>
     .map((run) => (run.isEscape ? `[${run.text}]` : run.text))
     .join('');
 
-describe('a text that a user chose', () => {
+describe('user-supplied text', () => {
   it.each([
     ['order/7', 'order/7'],
     ['<script>alert(1)</script>', '<script>alert(1)</script>'],
@@ -39,7 +39,7 @@ describe('a duration', () => {
   });
 });
 
-it('a time of another day has its date', () => {
+it('a time on another day includes the date', () => {
   const noon = new Date(2026, 4, 3, 12, 5, 9).getTime();
 
   expect(clockTime(noon, noon + 60_000)).toBe('12:05:09');

@@ -66,7 +66,7 @@ describe.skipIf(browserPath === undefined)(
       await page.close();
     });
 
-    it('releases a lock by force, after it has named who is affected', async () => {
+    it('force-releases a lock after showing the affected clients', async () => {
       const { page, complaints } = await openPage(browser, `${url}/#/lock/ledger%2Feu`);
       const lost = new Promise((resolve) => ledger.on('lost', resolve));
 
@@ -86,14 +86,14 @@ describe.skipIf(browserPath === undefined)(
       await page.close();
     });
 
-    it('cannot be made to insert markup, because its policy forbids that', async () => {
+    it('cannot insert markup, because its content security policy forbids it', async () => {
       const { page } = await openPage(browser, url);
 
       await expect(page.evaluate("document.body.innerHTML = '<b>markup</b>'")).rejects.toThrow('TrustedHTML');
       await page.close();
     });
 
-    it('says so when its server does not answer any more', async () => {
+    it('reports when its server stops responding', async () => {
       const server = await serveUi(cluster.node('a'), { listen: '127.0.0.1:0' });
       const { page } = await openPage(browser, server.url);
       await page.getByRole('heading', { name: '3 of 3 members' }).waitFor();

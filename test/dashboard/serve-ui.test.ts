@@ -53,7 +53,7 @@ describe('options', () => {
     await expect(Reflect.apply(serveUi, undefined, [node, options])).rejects.toThrow(message);
   });
 
-  it('name a port that is in use: the error of the system is thrown', async () => {
+  it('with a port in use throw the system error', async () => {
     const server = await serveUi(node, { listen: '127.0.0.1:0' });
     closeAtEnd(() => server.close());
 

@@ -34,11 +34,11 @@ describe('the page', () => {
     expect(page?.text).not.toMatch(/<style|<script>| on\w+=| style=|https?:/);
   });
 
-  it('is found without the last slash', async () => {
+  it('is found without the trailing slash', async () => {
     expect(await send(`${base}/locks`)).toMatchObject({ status: 302, headers: { location: './locks/' } });
   });
 
-  it('allows only its own scripts and styles, and no frame around it', async () => {
+  it('allows only its own scripts and styles, and forbids framing', async () => {
     const { headers } = await send(`${base}/`);
 
     expect(headers['content-security-policy']).toMatch(/^default-src 'none'; script-src 'self'; style-src 'self';/);
@@ -70,13 +70,13 @@ describe('a lock with any name', () => {
     }
   });
 
-  it('is found by the begin of its name', async () => {
+  it('is found by a prefix of its name', async () => {
     const { locks } = await ask<LockPage>(base, 'locks', { prefix: '<script' });
 
     expect(locks.map(({ name }) => name)).toEqual(['<script>alert(1)</script>']);
   });
 
-  it('that no lock can have is refused with the reason', async () => {
+  it('is refused with the reason if the name is invalid', async () => {
     const { status, text } = await send(`${base}/api/lock?name=a%00b`);
 
     expect(status).toBe(400);
@@ -140,7 +140,7 @@ it('a long wait is shown with its cause and the chain of owners', async () => {
   });
 });
 
-it('a wait for a free lock is explained by the other locks of the request that is first', async () => {
+it('a wait for a free lock is explained by the other locks that its first waiter requested', async () => {
   const node = cluster.node('b');
   await node.acquireLock('account/1');
   const both = cluster.client('transfer').acquireAll([{ lock: 'account/1' }, { lock: 'account/2' }]);

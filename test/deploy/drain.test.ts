@@ -17,7 +17,7 @@ async function start(drain: string): Promise<{ serving: Serving; readiness: () =
   return { serving, readiness };
 }
 
-it('a node that is stopped is not ready any more, but serves until the drain is over', async () => {
+it('a stopping node is no longer ready, but serves until the drain ends', async () => {
   const { serving, readiness } = await start('3s');
   await using _ = serving;
   await using client = await serving.connect();

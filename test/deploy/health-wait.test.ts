@@ -26,7 +26,7 @@ const check = (wait?: number): Promise<void> =>
   checkHealth({ address: `127.0.0.1:${port}`, timeout: 1_000, ...(wait === undefined ? {} : { wait }) });
 
 describe('a health check that waits', () => {
-  it('ends when the node is ready, though it was not there at first', async () => {
+  it('exits when the node is ready, even if it was not running at first', async () => {
     answers = [503, 503, 200];
     const checked = check(30_000);
     await listen();
@@ -40,7 +40,7 @@ describe('a health check that waits', () => {
     ['has no port', [], /cannot be reached/, false],
     ['is not ready', [503], /answered 503/, true],
     ['does not answer', [], /no answer within/, true],
-  ])('ends with 69 after this time if the node %s', async (_, codes, message, isListening) => {
+  ])('exits with 69 after the timeout if the node %s', async (_, codes, message, isListening) => {
     answers = [...codes];
     if (isListening) await listen();
     const since = performance.now();
@@ -53,7 +53,7 @@ describe('a health check that waits', () => {
     expect(performance.now() - since).toBeGreaterThan(400);
   });
 
-  it('ends at once if the port is that of another service', async () => {
+  it('exits at once if the port belongs to another service', async () => {
     answers = [404, 200];
     await listen();
 
@@ -61,7 +61,7 @@ describe('a health check that waits', () => {
   });
 });
 
-it('a health check without a time asks once', async () => {
+it('a health check without a wait time makes one attempt', async () => {
   answers = [503, 200];
   await listen();
 

@@ -46,7 +46,7 @@ describe('deploy/kubernetes/holdfast.yaml', () => {
     }
   });
 
-  it('never lets an eviction stop the majority', () => {
+  it('never lets an eviction break the quorum', () => {
     const budget = manifest.object('PodDisruptionBudget', 'holdfast');
 
     expect(at(budget, 'spec.maxUnavailable')).toBe('1');
@@ -72,7 +72,7 @@ describe('deploy/kubernetes/embedded', () => {
   const object = manifest.object('StatefulSet', 'shop');
   const app = fileURLToPath(new URL('../../deploy/kubernetes/embedded/app.mjs', import.meta.url));
 
-  it('answers requests under a lock, and goes on when a pod is stopped', async () => {
+  it('handles requests under a lock, and keeps working when a pod is stopped', async () => {
     expect(at(object, 'spec.template.spec.containers.0.command')).toEqual(['node', 'app.mjs']);
     await using set = await StatefulSet.of(object, [process.execPath, app]);
     const readiness = at(set.container, 'readinessProbe');

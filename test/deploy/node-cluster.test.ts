@@ -25,7 +25,7 @@ const answerFrom = (port: number | undefined): Promise<string> =>
     request.on('error', () => resolve(''));
   });
 
-it('workers of node:cluster lock through the node of their primary, also after one was killed, and end with it', async () => {
+it('node:cluster workers lock through the node of their primary, survive a worker kill, and exit with it', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-workers-'));
   const [listen, port] = await freePorts(2);
   const { PATH } = process.env;

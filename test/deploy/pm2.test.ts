@@ -53,7 +53,7 @@ async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<number 
   return child.exitCode;
 }
 
-it('the apps of the PM2 file tell PM2 when they are ready, work together, and end well at its signal', async () => {
+it('the apps of the PM2 file report readiness, work together, and exit cleanly on the stop signal', async () => {
   const [node, app] = apps;
   const [listen = 0, health = 0, port = 0] = await freePorts(3);
   const address = `127.0.0.1:${listen}`;

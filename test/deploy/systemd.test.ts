@@ -79,7 +79,7 @@ describe('holdfast.service', () => {
     expect(messages()).toEqual([]);
   });
 
-  it('goes on when systemd-notify fails, and logs what is wrong', async () => {
+  it('keeps running when systemd-notify fails, and logs the error', async () => {
     standIn('exit 1');
     await using node = await start({ nodeId: 'a' });
 
@@ -95,7 +95,7 @@ describe('holdfast.service', () => {
   });
 });
 
-describe('the notifier of systemd', () => {
+describe('the systemd notifier', () => {
   const warn = (error: unknown): void => {
     throw error;
   };
@@ -124,7 +124,7 @@ describe('the notifier of systemd', () => {
   it.each([
     ['a process without a watchdog', {}],
     ['the child of a service', { WATCHDOG_USEC: '30000', WATCHDOG_PID: '1' }],
-  ])('never asks for the health of %s', async (_, variables) => {
+  ])('never checks the health of %s', async (_, variables) => {
     standIn();
     const isHealthy = vi.fn(async () => true);
     const notifier = new SystemdNotifier({ environment: { ...environment, ...variables }, isHealthy, warn });

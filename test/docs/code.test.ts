@@ -54,7 +54,7 @@ const transpiled = ({ language, code }: Block): string =>
 
 let folder = '';
 
-/** A project of somebody who has installed the package. */
+/** A project that has installed the package. */
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'holdfast-readme-'));
   await mkdir(join(folder, 'node_modules'));
@@ -142,7 +142,7 @@ async function servedAt<T>(address: string, work: () => Promise<T>): Promise<T> 
 }
 
 describe('code in documents', () => {
-  it('is there', () => {
+  it('is found', () => {
     expect(runnable.filter(({ path }) => path === 'README.md').length).toBeGreaterThanOrEqual(4);
     expect(new Set(runnable.map(({ path }) => path)).size).toBeGreaterThan(1);
   });

@@ -49,8 +49,8 @@ const commands: ReadonlyMap<string, ReadonlySet<string>> = new Map(
   }),
 );
 
-describe('documents tell people to type', () => {
-  it('scripts that package.json has', () => {
+describe('the documents mention', () => {
+  it('only scripts that package.json has', () => {
     const { scripts }: { readonly scripts: Readonly<Record<string, string>> } = JSON.parse(textAt('package.json'));
     const told = typed.flatMap(({ path, line }) => {
       const script = scriptIn(line);
@@ -61,7 +61,7 @@ describe('documents tell people to type', () => {
     expect(told.filter(({ script }) => scripts[script] === undefined)).toEqual([]);
   });
 
-  it('commands and flags that holdfast has', () => {
+  it('only commands and flags that holdfast has', () => {
     const told = typed.flatMap(({ path, line }) => {
       const command = commandIn(line);
       return command === undefined ? [] : [{ path, line, command }];
@@ -87,7 +87,7 @@ describe('documents tell people to type', () => {
     expect(untold).toEqual([]);
   });
 
-  it('and see it when one is not there', () => {
+  it('commands, flags and scripts in a form that the check can parse', () => {
     expect(commandIn('holdfast seize x --now')).toBe('seize');
     expect(commands.has('seize')).toBe(false);
     expect(flagsIn('holdfast lock x --timeout 5s -- rm --force')).toEqual(['--timeout']);

@@ -29,7 +29,7 @@ describe('the table of errors', () => {
     expect([...told].sort(byCode)).toEqual([...exported].sort(byCode));
   });
 
-  it('says of each code which outcomes it may have', () => {
+  it('lists the possible outcomes of each code', () => {
     const cells = rows.filter(([code]) => /^`[A-Z_]+`$/.test(code ?? '')).map((row) => row[2] ?? '');
 
     for (const cell of cells) {
@@ -40,7 +40,7 @@ describe('the table of errors', () => {
     }
   });
 
-  it('knows every code that the command line ends with', () => {
+  it('lists every exit code of the command line', () => {
     const { text } = document('docs/cli.md');
     const codes = [...textAt('src/cli/exit-codes.ts').matchAll(/^ {2}\w+: (\d+),$/gm)].map((match) => match[1] ?? '');
 

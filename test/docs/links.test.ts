@@ -15,13 +15,13 @@ describe('documents', () => {
     expect(documents.length).toBeGreaterThan(30);
   });
 
-  it.each(named)('$path links to files that are there', ({ document: from }) => {
+  it.each(named)('$path links to existing files', ({ document: from }) => {
     const broken = linksOf(from).filter((link) => !isThere(resolved(from, link)));
 
     expect(broken).toEqual([]);
   });
 
-  it.each(named)('$path links to headings that are there', ({ document: from }) => {
+  it.each(named)('$path links to existing headings', ({ document: from }) => {
     const broken = linksOf(from).filter((link) => {
       const target = resolved(from, link);
       return link.anchor !== undefined && target.endsWith('.md') && !anchorsOf(document(target)).includes(link.anchor);
@@ -30,11 +30,11 @@ describe('documents', () => {
     expect(broken).toEqual([]);
   });
 
-  it.each(named)('$path names files that are there', ({ document: from }) => {
+  it.each(named)('$path names existing files', ({ document: from }) => {
     expect(filesIn(from).filter((path) => !exists(from, path))).toEqual([]);
   });
 
-  it('see it when a link, an anchor or a name leads nowhere', () => {
+  it('fail the check with a broken link, anchor or file name', () => {
     const prose = '# One title\n[a](nowhere.md) [b](#another-title) `src/nowhere.ts`\n';
     const planted: Document = { path: 'planted.md', text: prose, prose };
 

@@ -28,13 +28,13 @@ const ours = rowsOf(document('docs/migration.md'))
   .filter((row) => row.length === 2)
   .flatMap(([, here = '']) => callsIn(here));
 
-describe('whoever comes from another lock', () => {
-  it('is told calls that there are', () => {
+describe('the migration guide', () => {
+  it('mentions only calls that exist', () => {
     expect(ours.length).toBeGreaterThan(30);
     expect(ours.filter((call) => !isThere(call))).toEqual([]);
   });
 
-  it('would be told of one that there is not', () => {
+  it('would fail the check with a call that does not exist', () => {
     expect(callsIn('`lock.seize(5)`').map(isThere)).toEqual([false]);
   });
 });

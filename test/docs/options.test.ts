@@ -74,7 +74,7 @@ describe('the configuration page', () => {
     expect(clients.map(({ option }) => option).sort()).toEqual([...membersOf('ConnectOptions')].sort());
   });
 
-  it('has flag, variable and file key of each setting of the program', () => {
+  it('has the flag, variable and file key of each setting of the program', () => {
     const told = nodes.filter(({ fileKey }) => fileKey !== '');
 
     expect(settingKeys.length).toBeGreaterThan(10);
@@ -117,7 +117,7 @@ describe('the configuration page', () => {
     }
   });
 
-  it('would be found out with a wrong range', () => {
+  it('would fail the check with a wrong range', () => {
     expect(boundsOf({ ...(nodes[0] as Row), range: '10 to 60,000' })).toEqual([10, 60_000]);
     expect(() => withNodeOption('heartbeatInterval', 9)).toThrow(RangeError);
   });

@@ -19,13 +19,13 @@ describe('the table', () => {
     expect(sorted(told)).toEqual(sorted([...membersOf('AcquireOptions'), ...membersOf('ReentrantOptions')]));
   });
 
-  it('of options of an election has each of them, and no other', () => {
+  it('of election options has each of them, and no other', () => {
     const told = firstCells('docs/leader-election.md', '## `run`: lead again and again');
 
     expect(sorted(told)).toEqual(sorted(membersOf('RunOptions')));
   });
 
-  it('of reasons for a loss has each of them, and no other', () => {
+  it('of loss reasons has each of them, and no other', () => {
     expect(sorted(firstCells('docs/errors.md', '## Why a lock was lost'))).toEqual(sorted(textsOf('LossReason')));
   });
 
@@ -44,7 +44,7 @@ describe('the table', () => {
     expect(told.filter((kind) => complaintOf(kind) === complaintOf('no-such-kind'))).toEqual([]);
   });
 
-  it('of limits gives the numbers of the code', () => {
+  it('of limits matches the values in the code', () => {
     const { text } = sectionOf(document('docs/configuration.md'), '## Cluster limits');
     const { holdsPerSessionMax, waitersPerSessionMax, sessionsMax, locksMax, stickyMax, registersMax } =
       defaultTableLimits;

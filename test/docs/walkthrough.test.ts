@@ -23,7 +23,7 @@ function isDeclared(file: string, name: string): boolean {
 const { prose } = document('docs/internals/walkthrough.md');
 
 describe('the walkthrough', () => {
-  it('names functions that are where it says', () => {
+  it('names functions that exist in the stated files', () => {
     const places = placesIn(prose);
     const lost = places.filter(({ file, name }) => !isThere(file) || !isDeclared(file, name));
 
@@ -31,7 +31,7 @@ describe('the walkthrough', () => {
     expect(lost).toEqual([]);
   });
 
-  it('would be found out if it did not', () => {
+  it('would fail the check with a wrong reference', () => {
     expect(isDeclared('src/locks/lock.ts', 'DistributedLock.acquire')).toBe(true);
     expect(isDeclared('src/locks/lock.ts', 'DistributedLock.seize')).toBe(false);
     expect(isDeclared('raft/quorum.ts', 'reachedByNobody')).toBe(false);

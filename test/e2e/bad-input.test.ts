@@ -27,7 +27,7 @@ const garbage: readonly (readonly [string, Uint8Array])[] = [
 ];
 
 describe('a serving node', () => {
-  it('lives through garbage on both of its ports', async () => {
+  it('survives garbage on both of its ports', async () => {
     const [health = 0] = await freePorts(1);
     await using serving = await Serving.of(['a'], ['--health-listen', `127.0.0.1:${health}`]);
 
@@ -44,7 +44,7 @@ describe('a serving node', () => {
     expect((await run(['health', '--address', serving.addressOf('a')])).code).toBe(69);
   });
 
-  it('says 69 when its port is taken, and leaves the other node alone', async () => {
+  it('exits with 69 when its port is taken, without affecting the other node', async () => {
     await using serving = await Serving.of(['a']);
     const args = ['serve', '--listen', serving.addressOf('a'), '--data-dir', serving.dataDir('other')];
 
@@ -62,7 +62,7 @@ describe('a serving node', () => {
     ['a node that is no member', ['--node-id', 'x', '--members', 'a=h:1'], /--members/],
     ['a node id that is none', ['--node-id', 'a/b'], /--node-id/],
     ['two members on one address', ['--node-id', 'a', '--members', 'a=127.0.0.1:1,b=127.0.0.1:1'], /127\.0\.0\.1:1/],
-  ])('is not started with %s: 64', async (_name, args, complaint) => {
+  ])('refuses to start with %s: 64', async (_name, args, complaint) => {
     const { code, complaint: said, out } = await run(['serve', '--data-dir', '/nowhere/at-all', ...args]);
 
     expect(said).toMatch(complaint);
@@ -70,14 +70,14 @@ describe('a serving node', () => {
     expect(`${said}${out}`).not.toMatch(/ starts|\n +at /);
   });
 
-  it('says with --json on one stream only why it does not start', async () => {
+  it('reports a failed start on only one stream with --json', async () => {
     const { code, complaint, out } = await run(['serve', '--json', '--data-dir', '/nowhere', '--node-id', 'a/b']);
 
     expect({ code, complaint }).toEqual({ code: 64, complaint: '' });
     expect(JSON.parse(out)).toMatchObject({ level: 'fatal', reason: expect.stringContaining('nodeId') });
   });
 
-  it('outlives the reader of its log lines', async () => {
+  it('keeps running when the reader of its log exits', async () => {
     await using serving = await Serving.of(['a'], ['--log-level', 'debug']);
     const { child } = serving.node('a');
     child.stdout?.destroy();
@@ -92,7 +92,7 @@ describe('a serving node', () => {
     expect(await serving.node('a').kill('SIGTERM')).toBe(0);
   });
 
-  it('ends at once, and well, at a signal while it still looks for the others', async () => {
+  it('exits at once and cleanly on a signal while it still looks for its peers', async () => {
     await using serving = await Serving.of(['a']);
     const [own = 0, other = 0] = await freePorts(2);
     const members = `b=127.0.0.1:${own},c=127.0.0.1:${other}`;

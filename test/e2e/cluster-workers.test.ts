@@ -30,7 +30,7 @@ if (cluster.isPrimary) {
 `;
 
 it.each(['listen', 'healthListen'])(
-  'of two workers of node:cluster one alone has the address of %s',
+  'only one of two node:cluster workers can bind the address of %s',
   async (option) => {
     const folder = mkdtempSync(join(tmpdir(), 'holdfast-workers-'));
     const [port = 0] = await freePorts(1);

@@ -5,7 +5,7 @@ import { monotonicNow, until } from './waiting.ts';
 const three = ['a', 'b', 'c'] as const;
 
 describe('three nodes', () => {
-  it('remember every acknowledged grant and release when all of them are killed at once, and free what a client held that died with them', async () => {
+  it('keep every acknowledged grant and release when all are killed, and free the locks of a dead client', async () => {
     await using serving = await Serving.of(three);
     await using client = await serving.connect(30_000);
     const kept = await Promise.all(['one', 'two', 'three'].map((name) => client.acquireLock(name)));
@@ -55,7 +55,7 @@ describe('three nodes', () => {
     expect(left).toMatchObject({ code: 0, out: expect.stringContaining('orphan') });
   });
 
-  it('hand leadership over when the leader is asked to stop, without waiting for an election', async () => {
+  it('transfer leadership when the leader is asked to stop, without waiting for an election', async () => {
     const electionTimeout = 4_000;
     await using serving = await Serving.of(three, ['--election-timeout', `${electionTimeout}ms`]);
     await using client = await serving.connect(60_000);

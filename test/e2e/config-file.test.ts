@@ -62,11 +62,11 @@ describe('a configuration file', () => {
     ['with a wrong value', '{\n  "sessionTtl": "soon" }', 'line 2, column 17: sessionTtl: expected a duration'],
     ['that ends early', '{ "nodeId": "a"', 'line 1, column 16: expected a closing brace, got the end of the file'],
     ['that is empty', '', 'line 1, column 1: expected a value, got the end of the file'],
-  ])('is refused with the place and the reason %s', (_name, content, message) => {
+  ])('is refused with the location and the reason %s', (_name, content, message) => {
     expect(() => settingsOf(content)).toThrow(message);
   });
 
-  it('is needed only once, so it can be a pipe', () => {
+  it('is read only once, so it can be a pipe', () => {
     const flags = { config: path };
     writeFileSync(path, plain);
     const file = configFileOf(flags, {});
@@ -76,7 +76,7 @@ describe('a configuration file', () => {
     expect(typedNames(flags, {}, file)('sessionTtl')).toContain('line 4');
   });
 
-  it('cannot hide a setting behind the name of an object', () => {
+  it('cannot hide a setting under __proto__', () => {
     expect(() => settingsOf('{ "__proto__": { "nodeId": "b" } }')).toThrow('unknown setting "__proto__"');
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { run, Serving } from './serving.ts';
 
 describe('a data directory', () => {
-  it('that another process has open, or of another node, is refused with 73', async () => {
+  it('that another process has open, or that belongs to another node, is refused with 73', async () => {
     await using serving = await Serving.of(['a']);
     const serve = (id: string) =>
       run([

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { CriticalSectionLog } from '../../src/cli/demo/critical-section-log.ts';
 import { GuardedCounter } from '../../src/cli/demo/guarded-counter.ts';
 
-it('the ledger of the demo sees an overlap, a token that falls, and a gap', () => {
+it('the demo log detects an overlap, a decreasing token, and a gap', () => {
   const ledger = new CriticalSectionLog();
   ledger.entered('a', { lock: 'till', token: 2, at: 0 });
   ledger.entered('b', { lock: 'till', token: 1, at: 5 });
@@ -17,7 +17,7 @@ it('the ledger of the demo sees an overlap, a token that falls, and a gap', () =
   expect(ledger.longestGapMs()).toBe(995);
 });
 
-it('the ledger of the demo ends what a killed process was doing', () => {
+it('the demo log ends the critical section of a killed process', () => {
   const ledger = new CriticalSectionLog();
   ledger.entered('a', { lock: 'till', token: 1, at: 0 });
   ledger.died('a', 10);
@@ -27,7 +27,7 @@ it('the ledger of the demo ends what a killed process was doing', () => {
   expect(ledger.tokensRise).toBe(true);
 });
 
-it('the counter of the demo refuses an older token, and takes the same one again', () => {
+it('the demo counter refuses an older token, and accepts the same one again', () => {
   const folder = mkdtempSync(`${tmpdir()}/holdfast-counter-`);
   const counter = new GuardedCounter(`${folder}/till`);
 
@@ -37,7 +37,7 @@ it('the counter of the demo refuses an older token, and takes the same one again
   rmSync(folder, { recursive: true });
 });
 
-it('the ledger of the demo tells grants on their way at a kill from the first that was requested after it', () => {
+it('the demo log distinguishes grants in flight at a kill from the first one requested after it', () => {
   const ledger = new CriticalSectionLog();
   ledger.entered('a', { lock: 'till', token: 1, requestedAt: 90, at: 101 });
   ledger.entered('b', { lock: 'mail', token: 2, requestedAt: 102, at: 1_300 });

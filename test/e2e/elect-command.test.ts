@@ -31,7 +31,7 @@ const firstTickOf = (cli: Cli): number => JSON.parse(cli.out[0] ?? '{}').at;
 const tokenOf = async (name: string): Promise<number | undefined> => (await inspect(name)).holders[0]?.token;
 
 describe('holdfast elect', () => {
-  it('gives its command the name, the value and a token, and ends with its code after one term', async () => {
+  it('passes name, value and token to its command, and exits with its code after one term', async () => {
     const script = 'echo "$HOLDFAST_LOCK_NAME $HOLDFAST_ELECTION_VALUE $HOLDFAST_LOCK_TOKEN"; exit 9';
 
     const first = await elect('one', '--value', 'here', '--once', '--json', '--', 'sh', '-c', script);
@@ -44,7 +44,7 @@ describe('holdfast elect', () => {
     expect(complaint).toContain('the command ended with exit code 9');
   });
 
-  it('campaigns again when its command has ended, and says what failed', async () => {
+  it('campaigns again when its command has exited, and reports the failure', async () => {
     const script = 'echo "$HOLDFAST_LOCK_TOKEN"; exit 3';
     await using cli = electing('again', '--retry-delay', '10ms', '--', 'sh', '-c', script);
 
@@ -54,7 +54,7 @@ describe('holdfast elect', () => {
     expect(cli.complaint).toContain('the command ended with exit code 3; it campaigns again');
   });
 
-  it('passes a signal on, and nobody else leads before the command has ended', async () => {
+  it('forwards a signal, and no other candidate leads until the command has exited', async () => {
     await using first = electing('drained', ...ticks());
     const pid = await processOf(first);
     await using second = electing('drained', ...ticks());
@@ -68,7 +68,7 @@ describe('holdfast elect', () => {
     expect(lastTickOf(first, pid)).toBeLessThan(firstTickOf(second));
   });
 
-  it('gives up campaigning at a signal, leaving no trace', async () => {
+  it('stops campaigning on a signal, leaving no trace', async () => {
     await using leader = electing('waited', ...ticks());
     await processOf(leader);
     await using waiter = electing('waited', '--', 'true');
@@ -80,7 +80,7 @@ describe('holdfast elect', () => {
     expect([await waiting(), waiter.out]).toEqual([0, []]);
   });
 
-  it('kills its command when the leadership is lost, campaigns again, and leads on', async () => {
+  it('kills its command when leadership is lost, campaigns again, and is re-elected', async () => {
     await using cli = electing('lost', '--ttl', '2s', '--retry-delay', '10ms', ...ticks('SIGTERM'));
     const pid = await processOf(cli);
     const token = await tokenOf('lost');
@@ -95,7 +95,7 @@ describe('holdfast elect', () => {
     expect(cli.complaint).toContain('was lost; the command was killed');
   });
 
-  it('ends with 76 after one term that was lost', async () => {
+  it('exits with 76 when its single term is lost', async () => {
     await using cli = electing('lost/once', '--once', '--ttl', '2s', ...ticks('SIGTERM'));
     await processOf(cli);
     cli.child.kill('SIGSTOP');
@@ -105,7 +105,7 @@ describe('holdfast elect', () => {
     expect(await cli.end()).toBe(76);
   });
 
-  it('shows who leads, as lines for people and for programs', async () => {
+  it('shows the leader, in human-readable and machine-readable form', async () => {
     await using people = electing('shown', '--observe');
     await using programs = electing('shown', '--observe', '--json');
     await Promise.all([lines(people, 1), lines(programs, 1)]);
@@ -136,13 +136,13 @@ describe('holdfast elect', () => {
     expect(code).toBe(64);
   });
 
-  it('ends with 69 when nobody is there', async () => {
+  it('exits with 69 when no node is reachable', async () => {
     const args = ['elect', 'x', '--endpoints', '127.0.0.1:1', '--connect-timeout', '200ms', '--', 'true'];
 
     expect((await run(args)).code).toBe(69);
   });
 
-  it('says 127 for a command that is not there', async () => {
+  it('exits with 127 for a command that does not exist', async () => {
     expect((await elect('absent', '--once', '--', '/nowhere/at-all')).code).toBe(127);
   });
 });

@@ -33,8 +33,8 @@ function voting(path: string, blocks: number | 'unlimited'): readonly string[] {
   return JSON.parse(stdout);
 }
 
-describe('a journal that cannot be written any more', () => {
-  it.skipIf(process.platform === 'win32')('says so once, and throws nothing', () => {
+describe('a journal that can no longer be written', () => {
+  it.skipIf(process.platform === 'win32')('reports it once, and does not throw', () => {
     const path = join(folder, 'full.jsonl');
 
     const said = voting(path, 1);
@@ -46,7 +46,7 @@ describe('a journal that cannot be written any more', () => {
     expect(checkJournals([text])).toMatchObject({ passed: true });
   });
 
-  it.skipIf(process.platform === 'win32')('goes on, when there is room again, without the half line', () => {
+  it.skipIf(process.platform === 'win32')('resumes without the partial line when there is space again', () => {
     const path = join(folder, 'room.jsonl');
     voting(path, 1);
 

@@ -17,7 +17,7 @@ const linesOf = (text: string): readonly object[] =>
     .filter((line) => line.startsWith('{'))
     .map((line) => JSON.parse(line));
 
-it('prints the JSON fields and sets the variables that the release does', async () => {
+it('prints the same JSON fields and sets the same variables as the release', async () => {
   const [health = 0] = await freePorts(1);
   const healthListen = `127.0.0.1:${health}`;
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-json-'));

@@ -31,7 +31,7 @@ export class Load {
   constructor(client: HoldfastClient, { callers, locks }: LoadOptions) {
     this.#client = client;
     this.#running = Promise.all(Array.from({ length: callers }, (_, at) => this.#call(at, `load/${at % locks}`)));
-    // Whoever ends it hears of an error.
+    // An error is reported to the caller that ends it.
     this.#running.catch(() => undefined);
   }
 

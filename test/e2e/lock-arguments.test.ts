@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { acquireByKind, type KindFlags, locksOf, shown, splitWords } from '../../src/cli/lock-kind.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
 
-describe('the words of holdfast lock', () => {
+describe('the arguments of holdfast lock', () => {
   const split = (...typed: readonly string[]) => {
     const at = typed.indexOf('--');
     const words = at === -1 ? typed : [...typed.slice(0, at), ...typed.slice(at + 1)];
@@ -18,7 +18,7 @@ describe('the words of holdfast lock', () => {
     expect(split(...typed)).toEqual(expected);
   });
 
-  it('without a name or a command are refused, and so is a flag that swallowed the dashes', () => {
+  it('are refused without a name or a command, or if a flag takes -- as its value', () => {
     expect(() => split('--', 'true')).toThrow('expected the name of a lock');
     expect(() => split('x', '--')).toThrow('expected a command');
     expect(() => split('x')).toThrow('expected a command');

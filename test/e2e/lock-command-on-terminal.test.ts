@@ -22,7 +22,7 @@ const asking = `sh -c 'printf "who? " > /dev/tty; read -r name < /dev/tty; echo 
 
 const quoted = (args: readonly string[]): string => args.map((arg) => `'${arg}'`).join(' ');
 
-/** A command that says its process, and lives until it is killed. */
+/** A command that prints its process id, and runs until it is killed. */
 const stubborn = quoted(tickingArgs('SIGTERM', 'SIGINT'));
 
 /** The process of such a command, once it runs. */
@@ -57,13 +57,13 @@ describe('a command under a lock, on a terminal', () => {
     expect(await shell.run('read -r word < /dev/tty; echo "$word"\nagain')).toContain('again');
   });
 
-  it('runs without the terminal where there is no perl to give it', async () => {
+  it('runs without the terminal if perl is not available', async () => {
     await using shell = await terminal();
 
     expect(await shell.run(`PATH=/nowhere holdfast lock plain -- /bin/echo "it runs"`)).toContain('it runs');
   });
 
-  it('gets its environment as it is, whatever perl would make of it', async () => {
+  it('gets its environment unchanged, even variables that affect perl', async () => {
     await using shell = await terminal();
     const shown = await shell.run(`env PERL5OPT=-Mnothing LC_ALL=xx a.b=c "$NODE" "$CLI" lock own -- env -u PS1`);
 
@@ -84,7 +84,7 @@ describe('a command under a lock, on a terminal', () => {
     expect(await isFree('interrupted', '0')).toBe(true);
   });
 
-  it('ends its election at Ctrl-C, rather than campaigning again', async () => {
+  it('ends its election on Ctrl-C, rather than campaigning again', async () => {
     await using shell = await terminal();
 
     shell.line(`holdfast elect served -- sh -c 'trap "exit 0" INT; echo begun; while :; do sleep 0.1; done'`);
@@ -94,7 +94,7 @@ describe('a command under a lock, on a terminal', () => {
     expect(await shell.prompts()).not.toContain('begun');
   });
 
-  it('is stopped by Ctrl-Z together with holdfast, and goes on with it', async () => {
+  it('is stopped by Ctrl-Z together with holdfast, and resumes with it', async () => {
     await using shell = await terminal();
 
     shell.line(`holdfast lock paused --ttl 60s -- ${asking}`);
@@ -108,7 +108,7 @@ describe('a command under a lock, on a terminal', () => {
     expect(await shell.prompts()).toContain('hello you');
   });
 
-  it('writes from the background, and can ask once it is in the foreground', async () => {
+  it('writes from the background, and can prompt once it is in the foreground', async () => {
     await using shell = await terminal();
 
     shell.line(`holdfast lock behind --ttl 60s -- sh -c 'echo written; ${asking.slice(7)} &`);
@@ -130,7 +130,7 @@ describe('a command under a lock, on a terminal', () => {
       return { shell, job: Number(await shell.shows(';')) };
     };
 
-    it('takes its jobs along when the lock is taken from it', async () => {
+    it('is killed with its jobs when the lock is revoked', async () => {
       const { shell, job } = await shellUnder('jobs');
       await using _ = shell;
 
@@ -141,7 +141,7 @@ describe('a command under a lock, on a terminal', () => {
       expect(isAlive(job)).toBe(false);
     });
 
-    it('leaves none of them behind when it ends', async () => {
+    it('leaves no jobs behind when it exits', async () => {
       const { shell, job } = await shellUnder('left');
       await using _ = shell;
 
@@ -153,7 +153,7 @@ describe('a command under a lock, on a terminal', () => {
     });
   });
 
-  it('is dead before the lock passes on when its whole job was killed', async () => {
+  it('is dead before the next grant when its whole job was killed', async () => {
     await using shell = await terminal();
     shell.line(`holdfast lock killed --ttl 2s ${stubborn}`);
     const pid = await processOn(shell);
@@ -165,7 +165,7 @@ describe('a command under a lock, on a terminal', () => {
     expect(isAlive(pid)).toBe(false);
   });
 
-  it('is dead before the lock passes on when its job stays stopped, and 76 says so later', async () => {
+  it('is dead before the next grant when its job stays stopped, and exit code 76 follows', async () => {
     await using shell = await terminal();
     shell.line(`holdfast lock forgotten --ttl 2s ${stubborn}`);
     const pid = await processOn(shell);

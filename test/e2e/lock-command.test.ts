@@ -13,7 +13,7 @@ const entering =
   'console.log(JSON.stringify({ at: Number(process.hrtime.bigint()) / 1e6, token: Number(token) }));';
 
 describe('holdfast lock', () => {
-  it('gives its command the name, a rising token and a deadline ahead, and ends with its code', async () => {
+  it('passes the name, a rising token and a future deadline to its command, and exits with its code', async () => {
     const script = 'echo "$HOLDFAST_LOCK_NAME $HOLDFAST_LOCK_TOKEN $HOLDFAST_LOCK_DEADLINE_MS"; exit 9';
 
     const first = await lock('jobs/nightly', '--', 'sh', '-c', script);
@@ -26,7 +26,7 @@ describe('holdfast lock', () => {
     expect(Number(second.out.split(' ')[2]) - Number(deadline)).toBeGreaterThan(8_000);
   });
 
-  it('tells as JSON lines what happens to the lock, if asked', async () => {
+  it('prints lock events as JSON lines on request', async () => {
     const { code, complaint } = await lock('told', '--json', '--', 'true');
 
     const [acquired, released, ...more] = complaint.split('\n').map((line): unknown => JSON.parse(line));
@@ -37,7 +37,7 @@ describe('holdfast lock', () => {
     expect({ code, more }).toEqual({ code: 0, more: [] });
   });
 
-  it('releases when the command ends, so that the next one need not wait for the TTL', async () => {
+  it('releases when the command exits, so that the next waiter need not wait for the TTL', async () => {
     await lock('brief', '--ttl', '60s', '--', 'true');
 
     const next = await lock('brief', '--timeout', '10s', '--', 'true');
@@ -45,7 +45,7 @@ describe('holdfast lock', () => {
     expect(next.code).toBe(0);
   });
 
-  it('ends with 75 when the lock is not free in time, and never starts the command', async () => {
+  it('exits with 75 when the lock is not free in time, and never starts the command', async () => {
     await using holder = locking('busy', ...tickingArgs());
     await processOf(holder);
 
@@ -55,7 +55,7 @@ describe('holdfast lock', () => {
     expect(late.complaint).toContain('"busy" was not acquired in time');
   });
 
-  it('passes SIGINT on and ends as the command does', async () => {
+  it('forwards SIGINT and exits as the command does', async () => {
     await using holder = locking('stoppable', ...tickingArgs());
     await processOf(holder);
 
@@ -63,7 +63,7 @@ describe('holdfast lock', () => {
     expect((await lock('stoppable', '--timeout', '0', '--', 'true')).code).toBe(0);
   });
 
-  it('gives up waiting at a signal, leaving no trace in the queue', async () => {
+  it('stops waiting on a signal, leaving no trace in the queue', async () => {
     await using holder = locking('queued', ...tickingArgs());
     await processOf(holder);
     await using waiter = locking('queued', '--', 'true');
@@ -75,7 +75,7 @@ describe('holdfast lock', () => {
     expect(await waiting()).toBe(0);
   });
 
-  it('says 127 for a command that is not there, and 126 for one that cannot run', async () => {
+  it('exits with 127 for a missing command, and 126 for one that cannot be executed', async () => {
     expect((await lock('x', '--', '/nowhere/at-all')).code).toBe(127);
     expect((await lock('x', '--', '/etc/passwd')).code).toBe(126);
   });
@@ -111,14 +111,14 @@ describe('holdfast lock', () => {
     expect(code).toBe(64);
   });
 
-  it('says 73 for a wipe where no node ever was', async () => {
+  it('exits with 73 for a wipe of a path that never held a node', async () => {
     const { code, complaint } = await run(['wipe', '/nowhere/at-all', '--yes']);
 
     expect(complaint).toContain('/nowhere/at-all holds no data of a node');
     expect(code).toBe(73);
   });
 
-  it('says 69 when nobody is there', async () => {
+  it('exits with 69 when no node is reachable', async () => {
     const args = ['lock', 'x', '--endpoints', '127.0.0.1:1', '--connect-timeout', '300ms', '--', 'true'];
 
     const { code, complaint } = await run(args);
@@ -129,7 +129,7 @@ describe('holdfast lock', () => {
 });
 
 describe('the command of a holdfast lock that is killed', () => {
-  it('is dead before another one gets the lock, which has a higher token', async () => {
+  it('is dead before another client gets the lock, with a higher token', async () => {
     await using holder = locking('fragile', '--ttl', '2s', ...tickingArgs('SIGTERM'));
     const pid = await processOf(holder);
     await using client = await connect();
@@ -145,7 +145,7 @@ describe('the command of a holdfast lock that is killed', () => {
     expect(entered.token).toBeGreaterThan(held?.token ?? Number.NaN);
   });
 
-  it('is dead too when it is only stopped, and holdfast says 76 when it goes on', async () => {
+  it('also dies when holdfast is only stopped, which exits with 76 once resumed', async () => {
     await using holder = locking('frozen', '--ttl', '2s', ...tickingArgs('SIGTERM'));
     const pid = await processOf(holder);
     holder.child.kill('SIGSTOP');
@@ -162,7 +162,7 @@ describe('the command of a holdfast lock that is killed', () => {
 });
 
 describe('a cluster that is gone', () => {
-  it('ends the command in time, with 76', async () => {
+  it('terminates the command in time, with exit code 76', async () => {
     await using other = await Serving.of(['a']);
     const args = ['lock', 'x', '--ttl', '2s', '--endpoints', other.addressOf('a'), ...tickingArgs('SIGTERM')];
     await using holder = new Cli(args);

@@ -17,8 +17,8 @@ const telling = [
 
 const inspected = async (name: string) => JSON.parse((await run(['locks', name, '--json'], environment())).out);
 
-describe('holdfast lock, of other kinds', () => {
-  it('shares a lock with readers, and with --write shuts them out', async () => {
+describe('holdfast lock with other lock kinds', () => {
+  it('shares a lock with readers, and excludes them with --write', async () => {
     await using reader = locking('ledger', '--shared', ...tickingArgs());
     await processOf(reader);
 
@@ -32,7 +32,7 @@ describe('holdfast lock, of other kinds', () => {
     expect([beside.code, write.code, shutOut.code]).toEqual([0, 75, 75]);
   });
 
-  it('gives out as many permits of a semaphore as there are', async () => {
+  it('grants semaphore permits up to the limit', async () => {
     await using two = locking('slots', '--semaphore', '3', '--permits', '2', ...tickingArgs());
     await processOf(two);
 
@@ -55,7 +55,7 @@ describe('holdfast lock, of other kinds', () => {
     expect(other.complaint).toContain('3');
   });
 
-  it('holds for an owner, and says 75 at once when that one would wait for itself', async () => {
+  it('acquires for an owner, and exits with 75 at once when that owner would wait for itself', async () => {
     await using holder = locking('own', '--owner', 'order/42', ...tickingArgs());
     await processOf(holder);
 
@@ -68,7 +68,7 @@ describe('holdfast lock, of other kinds', () => {
 });
 
 describe('holdfast lock with several names', () => {
-  it('holds all of them, tells the command each name and token, and releases all', async () => {
+  it('holds all of them, passes each name and token to the command, and releases all', async () => {
     const { code, out, complaint } = await lock('b', 'a', '--json', ...telling);
 
     const told = JSON.parse(out);
@@ -84,7 +84,7 @@ describe('holdfast lock with several names', () => {
     expect((await lock('a', 'b', '--timeout', '0', '--', 'true')).code).toBe(0);
   });
 
-  it('holds none while one of them is held by another, and never starts the command', async () => {
+  it('holds none while another client holds one of them, and never starts the command', async () => {
     await using holder = locking('taken', ...tickingArgs());
     await processOf(holder);
 
@@ -95,14 +95,14 @@ describe('holdfast lock with several names', () => {
     expect(spare.code).toBe(0);
   });
 
-  it('takes the dashes of the command for its own, and a name given twice for one', async () => {
+  it('passes a second -- to the command, and treats a repeated name as one', async () => {
     const { code, out } = await lock('same', 'same', '--', 'sh', '-c', 'echo "$HOLDFAST_LOCKS $1"', 'sh', '--');
 
     expect(code).toBe(0);
     expect(out).toMatch(/^\[\{"name":"same","token":\d+\}\] --$/);
   });
 
-  it('takes the first word for the name when there are no dashes, as it always did', async () => {
+  it('treats the first argument as the name when there is no --', async () => {
     expect(await lock('x', 'echo', 'y')).toMatchObject({ code: 0, out: 'y' });
   });
 

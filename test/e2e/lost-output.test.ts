@@ -61,8 +61,8 @@ async function codeWithoutTerminal(
 
 const isTaken = async (name: string): Promise<boolean> => (await client.inspect(name)).holders.length > 0;
 
-describe('a terminal that is gone', () => {
-  it('ends a program that writes to it, though nobody says that it went', async () => {
+describe('a closed terminal', () => {
+  it('terminates a program that writes to it, even without a SIGHUP', async () => {
     const act = async () => await client.acquireLock('seen');
 
     const code = await codeWithoutTerminal(
@@ -77,7 +77,7 @@ describe('a terminal that is gone', () => {
   it.each([
     ['while it waits for the lock', ''],
     ['before it begins', `until ! test -t 1; do sleep 0.1; done;`],
-  ])('hangs up on the command under a lock, and releases the lock: %s', async (name, first) => {
+  ])('ends holdfast lock as SIGHUP does, and releases the lock: %s', async (name, first) => {
     const before = await client.acquireLock(name);
     const isQueued = async () => (await client.inspect(name)).queue.length > 0;
     const queued = async () => await until('holdfast to wait for the lock', isQueued);
@@ -95,7 +95,7 @@ describe('a terminal that is gone', () => {
     await until('the release', async () => !(await isTaken(name)), releaseMsMax);
   });
 
-  it('ends the command under a lock when the system tells of it, without a crash of our own', async () => {
+  it('terminates the command under a lock on SIGHUP, without crashing holdfast', async () => {
     const code = await codeWithoutTerminal(
       '$HOLDFAST lock told -- sleep 1000',
       async () => await until('the lock to be held', async () => await isTaken('told')),
@@ -117,20 +117,20 @@ async function shell(line: string): Promise<{ readonly code: number | null; read
 }
 
 describe.skipIf(!existsSync('/dev/full'))('a full disk', () => {
-  it.each(['locks', 'watch --after 1', 'demo --seconds 600'])('ends with 74 and one line: %s', async (args) => {
+  it.each(['locks', 'watch --after 1', 'demo --seconds 600'])('gives exit code 74 and one line: %s', async (args) => {
     const { code, complaint } = await shell(`holdfast ${args} > /dev/full`);
 
     expect(complaint).toMatch(/^holdfast: standard output cannot be written: ENOSPC.*\n$/);
     expect(code).toBe(74);
   });
 
-  it('below the messages leaves the command under a lock alone', async () => {
+  it('for messages does not affect the command under a lock', async () => {
     const { code } = await shell('holdfast lock noted --json -- sh -c "exit 7" 2> /dev/full');
 
     expect(code).toBe(7);
   });
 
-  it('below the log of a node lets it serve on, and close when it is told to', async () => {
+  it('for log output lets a node keep serving, and close on request', async () => {
     const [port] = await freePorts(1);
     const address = `127.0.0.1:${port}`;
     const args = [cli, 'serve', '--data-dir', join(folder, 'node'), '--listen', address, '--health-listen', 'off'];

@@ -31,7 +31,7 @@ const names: readonly DirectoriesName[] = [
 ];
 
 describe('nodes on the data of release 0.1.0', () => {
-  it.each(names)('hold what it held, and go on with higher tokens: %s', async (name) => {
+  it.each(names)('keep its holds, and continue with higher tokens: %s', async (name) => {
     using copy = new DirectoriesCopy(name);
     const { answers, ...cluster } = recorded(name);
     const nodes = await open({ answers, ...cluster }, copy);

@@ -24,7 +24,7 @@ const lossOf = (signal: AbortSignal): Promise<unknown> =>
   });
 
 describe('holdfast release --force', () => {
-  it('releases a lock, and its holder hears who did it and why', async () => {
+  it('releases a lock, and reports actor and reason to the holder', async () => {
     const held = await client.acquireLock('job');
 
     const { code, out } = await run(['release', 'job', '--force', '--reason', 'it hangs'], environment());
@@ -49,7 +49,7 @@ describe('holdfast release --force', () => {
     await held.release();
   });
 
-  it('ends with 1 when nobody holds it, or not under that token, and says so', async () => {
+  it('exits with 1 and a message when the lock is not held, or not with that token', async () => {
     const held = await client.acquireLock('kept');
     const nobody = await run(['release', 'free', '--force'], environment());
     const other = await run(['release', 'kept', '--force', '--token', '1', '--json'], environment());
@@ -76,7 +76,7 @@ describe('holdfast release --force', () => {
 });
 
 describe('holdfast sessions --close', () => {
-  it('closes the session of another, once', async () => {
+  it('closes the session of another client, once', async () => {
     const held = await client.acquireLock('mine');
     const session = String((await client.inspect('mine')).holders[0]?.session);
 

@@ -20,7 +20,7 @@ const span = (token: number, times: readonly [number, number], rest: Partial<Spa
 const mode = (mode: string): Partial<Span> => ({ name: 'crossing/1', mode });
 const permits = (permits: number): Partial<Span> => ({ name: 'crossing/2', permits });
 
-describe('what that program takes for wrong', () => {
+describe('the overlap check reports', () => {
   it.each([
     ['two exclusive holds at once', [span(1, [0, 5]), span(2, [4, 9])]],
     ['a higher token before a lower one', [span(2, [0, 5]), span(1, [6, 9])]],
@@ -32,7 +32,7 @@ describe('what that program takes for wrong', () => {
     expect(overlapsIn(spans)).toHaveLength(1);
   });
 
-  it('is no more than that', () => {
+  it('nothing for compatible or consecutive holds', () => {
     const spans = [
       ...[span(1, [0, 5]), span(2, [5, 9])],
       ...[span(3, [0, 5], mode('read')), span(4, [4, 9], mode('upgradeable')), span(5, [9, 10], mode('write'))],

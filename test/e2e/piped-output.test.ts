@@ -41,7 +41,7 @@ async function bash(line: string): Promise<{ readonly out: string; readonly comp
 }
 
 describe('output to a pipe', () => {
-  it('arrives whole when its reader does other things first', async () => {
+  it('arrives complete when its reader is slow to start', async () => {
     // Two such commands, one after the other, take longer than the first one needs for everything but its output.
     const reader = '{ holdfast locks >&2; holdfast locks >&2; cat; }';
 
@@ -52,7 +52,7 @@ describe('output to a pipe', () => {
     expect(code).toBe('0');
   });
 
-  it('of the command under a lock arrives whole, too', async () => {
+  it('of the command under a lock also arrives complete', async () => {
     const { out } = await bash('holdfast lock big -- head -c 1000000 /dev/zero | (read -r -n 1 -d ""; wc -c)');
 
     expect(Number(out)).toBe(1_000_000 - 1);
@@ -62,7 +62,7 @@ describe('output to a pipe', () => {
     ['a table', 'holdfast locks | head -n 1', /^LOCK/],
     ['a help text', 'holdfast --help | head -n 1', /^Usage/],
     ['events without end', 'holdfast watch --after 1 --json | head -n 1', /"kind"/],
-  ])('ends without a word when its reader has seen enough: %s', async (_name, line, first) => {
+  ])('ends silently when its reader closes early: %s', async (_name, line, first) => {
     const { out, complaint } = await bash(`${line}; ${codeOfFirst}`);
 
     expect(complaint).toBe('');
@@ -70,7 +70,7 @@ describe('output to a pipe', () => {
     expect(out.split('\n').at(-1)).toBe('0');
   });
 
-  it('whose reader leaves ends the demo, with all its processes and files', async () => {
+  it('whose reader exits stops the demo, and leaves no processes or files', async () => {
     const demoFolders = (): readonly string[] =>
       readdirSync(tmpdir()).filter((name) => name.startsWith('holdfast-demo-'));
     const before = demoFolders();

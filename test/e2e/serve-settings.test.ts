@@ -14,8 +14,8 @@ function fileWith(content: string): string {
   return path;
 }
 
-describe('what serve is told', () => {
-  it('comes from flags before the environment before the file before the defaults', () => {
+describe('the configuration of serve', () => {
+  it('has this precedence: flags, environment, file, defaults', () => {
     const config = fileWith('{"nodeId":"file","dataDir":"file","sessionTtl":"30s","members":{"flag":"127.0.0.1:1"}}');
 
     const settings = serveSettings(
@@ -27,7 +27,7 @@ describe('what serve is told', () => {
     expect(settings).toMatchObject({ listen: '127.0.0.1:7400', healthListen: '127.0.0.1:8400', insecure: false });
   });
 
-  it('may be the environment alone, as in a container', () => {
+  it('can come from the environment alone, as in a container', () => {
     const settings = serveSettings(
       {},
       {
@@ -49,14 +49,14 @@ describe('what serve is told', () => {
     });
   });
 
-  it('names the file of a journal, or none', () => {
+  it('names a journal file, or none', () => {
     expect(serveSettings({}, {}).journal).toBeUndefined();
     expect(serveSettings({ journal: 'flag' }, { HOLDFAST_JOURNAL: 'variable' }).journal).toBe('flag');
     expect(serveSettings({}, { HOLDFAST_JOURNAL: 'variable' }).journal).toBe('variable');
     expect(serveSettings({ config: fileWith('{"journal":"file"}') }, {}).journal).toBe('file');
   });
 
-  it('bounds what is kept, as a flag, a variable or a number of the file', () => {
+  it('sets retention limits by flag, variable or file', () => {
     const config = fileWith('{"keptEvents":1024,"keptEntries":7}');
 
     expect(serveSettings({}, {})).toMatchObject({ keptEvents: undefined, keptEntries: undefined });
@@ -65,7 +65,7 @@ describe('what serve is told', () => {
     expect(serveSettings({ config, keptEvents: '4096' }, { HOLDFAST_KEPT_EVENTS: '2048' }).keptEvents).toBe(4_096);
   });
 
-  it('has no health port when told so, and any free one beside any free one', () => {
+  it('can turn the health port off, and uses a free one if the listen port is 0', () => {
     expect(serveSettings({ healthListen: 'off' }, {}).healthListen).toBeUndefined();
     expect(serveSettings({ listen: '127.0.0.1:0' }, {}).healthListen).toBe('127.0.0.1:0');
   });
@@ -82,7 +82,7 @@ describe('what serve is told', () => {
     ['events that are no number', {}, { HOLDFAST_KEPT_EVENTS: '1e3' }, 'HOLDFAST_KEPT_EVENTS: expected a whole number'],
     ['a log level of its own', { logLevel: 'loud' }, {}, '--log-level: expected one of fatal'],
     ['a switch that is neither on nor off', {}, { HOLDFAST_INSECURE: 'maybe' }, 'HOLDFAST_INSECURE: expected true'],
-  ])('is refused with its place: %s', (_name, flags, environment, message) => {
+  ])('is refused with its source: %s', (_name, flags, environment, message) => {
     expect(() => serveSettings(flags, environment)).toThrow(message);
   });
 
@@ -91,13 +91,13 @@ describe('what serve is told', () => {
     ['a wrong type', '{"dataDir":7}', 'line 1, column 12: dataDir: expected a path'],
     ['a list', '[]', 'expected a JSON object of settings'],
     ['no JSON', 'nodeId=a', 'cannot be read as a JSON configuration file'],
-  ])('is refused with its place in the file: %s', (_name, content, message) => {
+  ])('is refused with its location in the file: %s', (_name, content, message) => {
     const path = fileWith(content);
 
     expect(() => serveSettings({ config: path }, {})).toThrow(`${path}: ${message}`);
   });
 
-  it('is refused when the file is not there', () => {
+  it('is refused when the file does not exist', () => {
     expect(() => serveSettings({}, { HOLDFAST_CONFIG: '/nowhere.json' })).toThrow('/nowhere.json: cannot be read');
   });
 });
@@ -113,7 +113,7 @@ describe('a duration', () => {
     expect(durationMs(text)).toBe(ms);
   });
 
-  it.each(['', '5', '-1s', '1e3s', 's', 'NaN', '1s2', ' ', '1 s', '99999999999999999999s'])('"%s" is none', (text) => {
+  it.each(['', '5', '-1s', '1e3s', 's', 'NaN', '1s2', ' ', '1 s', '99999999999999999999s'])('"%s" is bad', (text) => {
     expect(durationMs(text)).toBeUndefined();
   });
 });

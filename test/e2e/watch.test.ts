@@ -21,7 +21,7 @@ const lines = async (cli: Cli, count: number): Promise<readonly string[]> =>
   await until(`${count} lines`, () => cli.out.length >= count && cli.out.slice(0, count));
 
 describe('holdfast watch', () => {
-  it('prints an event a line, and goes on behind the position that it printed', async () => {
+  it('prints one event per line, and resumes after a printed position', async () => {
     await lock('job/1');
     await using all = new Cli(['watch', '--prefix', 'job/', '--after', '0'], environment());
     const [granted = '', released = ''] = await lines(all, 2);
@@ -35,7 +35,7 @@ describe('holdfast watch', () => {
     expect(released).toContain(`${JSON.parse(next).index}.${JSON.parse(next).place}  `);
   });
 
-  it('ends by the signal that interrupts it', async () => {
+  it('exits by the signal that interrupts it', async () => {
     await using cli = new Cli(['watch', '--after', '0'], environment());
     await lines(cli, 1);
 
@@ -49,13 +49,13 @@ describe('holdfast watch', () => {
     expect(complaint).toContain('--after: expected a position');
   });
 
-  it('ends with 69 when nobody is there', async () => {
+  it('exits with 69 when no node is reachable', async () => {
     const { code } = await run(['watch', '--endpoints', '127.0.0.1:1', '--connect-timeout', '200ms']);
 
     expect(code).toBe(69);
   });
 
-  it('ends with 69 for events that a node keeps no more, because it was told to keep few', async () => {
+  it('exits with 69 for events that are beyond the retention limit of the node', async () => {
     await using frugal = await Serving.of(['a'], ['--kept-events', '1024']);
     await using client = await frugal.connect();
     const handles = await Promise.all(Array.from({ length: 600 }, (_, at) => client.acquireLock(`x/${at}`)));

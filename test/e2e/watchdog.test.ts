@@ -9,8 +9,8 @@ const parentOf = (pid: number): number =>
 
 const longMs = 60_000;
 
-describe('a guarded command', () => {
-  it('gets its arguments, its environment and no pipe of ours, and its exit code is passed on', async () => {
+describe('a supervised command', () => {
+  it('gets its arguments and environment but no internal pipe, and its exit code is passed on', async () => {
     const script = 'echo "$1 $HELD"; [ -e /proc/$$/fd/3 -o -e /proc/$$/fd/4 ] && echo leaked || echo closed; exit 7';
     const environment = { ...process.env, HELD: 'yes' };
     await using guarded = new Guarded({
@@ -26,7 +26,7 @@ describe('a guarded command', () => {
     expect(guarded.lines).toEqual(['a  b yes', 'closed']);
   });
 
-  it('that dies of a signal is reported with it', async () => {
+  it('that is killed by a signal is reported with that signal', async () => {
     await using guarded = new Guarded({ command: 'sh', args: ['-c', 'kill -QUIT $$'], heldMs: longMs });
 
     const end = await guarded.ended();
@@ -34,7 +34,7 @@ describe('a guarded command', () => {
     expect(end).toEqual({ kind: 'exited', signal: 'SIGQUIT', cause: 'itself' });
   });
 
-  it('that does not exist is reported with the system code', async () => {
+  it('that does not exist is reported with the system error code', async () => {
     await using guarded = new Guarded({ command: '/nowhere/at-all', args: [], heldMs: longMs });
 
     const end = await guarded.ended();
@@ -57,7 +57,7 @@ describe('a guarded command', () => {
     expect(gotten()).toEqual(['SIGINT', 'SIGTERM']);
   });
 
-  it('takes what it left running with it', async () => {
+  it('has its leftover processes killed when it exits', async () => {
     await using guarded = new Guarded({ ...ticking('child', 'leave', 'SIGTERM'), heldMs: longMs });
     const pids = await guarded.pids(2);
 
@@ -69,7 +69,7 @@ describe('a guarded command', () => {
 });
 
 describe('a lock that is not extended', () => {
-  it('ends a command that ignores SIGTERM, and its children, before the deadline', async () => {
+  it('kills a command that ignores SIGTERM, and its children, before the deadline', async () => {
     // Time for two processes to start on a busy machine: what is not there yet cannot be ended.
     await using guarded = new Guarded({ ...ticking('SIGTERM', 'child'), heldMs: 4_000 });
     const pids = await guarded.pids(2);
@@ -82,7 +82,7 @@ describe('a lock that is not extended', () => {
     expect(pids.filter(isAlive)).toEqual([]);
   });
 
-  it('ends a command that obeys SIGTERM without a kill', async () => {
+  it('terminates a command that obeys SIGTERM without SIGKILL', async () => {
     await using guarded = new Guarded({ ...ticking(), heldMs: 1_500 });
 
     const end = await guarded.ended();
@@ -99,7 +99,7 @@ describe('a lock that is not extended', () => {
     expect(guarded.lines).toEqual([]);
   });
 
-  it('would have ended a command that one extension lets run on', async () => {
+  it('is the contrast: one extension lets the command run past the first deadline', async () => {
     await using guarded = new Guarded({ ...ticking(), heldMs: 1_500 });
     const first = await until('the lease', () => !Number.isNaN(guarded.heldUntil) && guarded.heldUntil);
 
@@ -125,7 +125,7 @@ describe('a lock that is lost', () => {
 });
 
 describe('a parent that fails', () => {
-  it('by SIGKILL, takes the command and its children with it, grace and all, long before the deadline', async () => {
+  it('by SIGKILL ends the command and its children, with SIGTERM first, long before the deadline', async () => {
     await using guarded = new Guarded({ ...ticking('SIGTERM', 'child'), heldMs: longMs });
     const pids = await guarded.pids(2);
 
@@ -137,7 +137,7 @@ describe('a parent that fails', () => {
     expect(guarded.lastTickAt).toBeLessThan(guarded.heldUntil - longMs / 2);
   });
 
-  it('by SIGSTOP, does not keep the command past the deadline, and hears of it when it goes on', async () => {
+  it('by SIGSTOP does not keep the command past the deadline, and is notified when it resumes', async () => {
     await using guarded = new Guarded({ ...ticking('SIGTERM'), heldMs: 4_000 });
     const pids = await guarded.pids();
 
@@ -162,7 +162,7 @@ describe('a watchdog that is killed', () => {
     await until('the end of the command', () => !pids.some(isAlive));
   });
 
-  it('stays when somebody else sends its whole family a signal', async () => {
+  it('is not ended by a SIGTERM sent to both it and its command', async () => {
     await using guarded = new Guarded({ ...ticking(), heldMs: longMs });
     const [leader = 0] = await guarded.pids();
 

@@ -37,7 +37,7 @@ export const errorOf = (promise: Promise<unknown>): Promise<unknown> =>
     (error: unknown) => error,
   );
 
-/** Somebody elsewhere holds the lock until `release` is called. */
+/** Another process holds the lock until `release` is called. */
 export const heldElsewhere = async (
   { elsewhere }: FacadeHarness,
   name: string,

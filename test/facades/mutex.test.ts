@@ -28,7 +28,7 @@ const whenWaiting = (mutex: Mutex, count: number): Promise<void> =>
   expect.poll(async () => (await cluster.node('c').inspect(mutex.name)).waiting).toBe(count);
 
 describe('a mutex', () => {
-  it('gives a function that releases, once', async () => {
+  it('returns a releaser that works once', async () => {
     const [here, there] = pair();
     const release = await here.acquire();
     const lockedBefore = await there.isLocked();
@@ -41,7 +41,7 @@ describe('a mutex', () => {
     expect(release.handle.fencingToken).toBeGreaterThan(0);
   });
 
-  it('does not release what somebody else holds by then', async () => {
+  it('does not release a lock that another caller has acquired since', async () => {
     const [here, there] = pair();
     const release = await here.acquire();
     await release();
@@ -62,7 +62,7 @@ describe('a mutex', () => {
     expect(await there.isLocked()).toBe(false);
   });
 
-  it('runs one at a time, in the order in which they came, whatever process they are in', async () => {
+  it('runs callbacks one at a time, in arrival order, across processes', async () => {
     const [here, there] = pair();
     const release = await here.acquire();
     const order: string[] = [];
@@ -83,7 +83,7 @@ describe('a mutex', () => {
     expect(order).toEqual(['first in', 'first out', 'second in', 'second out']);
   });
 
-  it('passes the error of what it ran, and is free afterwards', async () => {
+  it('propagates the error of the callback, and is free afterwards', async () => {
     const [here] = pair();
     const failure = new Error('mine');
 
@@ -93,7 +93,7 @@ describe('a mutex', () => {
     expect(await here.isLocked()).toBe(false);
   });
 
-  it('gives nothing when it is held and only an attempt is made', async () => {
+  it('returns no releaser for a single attempt while it is held', async () => {
     const [here, there] = pair();
     const release = await here.acquire();
 
@@ -166,7 +166,7 @@ describe('a mutex', () => {
     expect(await waiting).toMatchObject({ code: 'CANCELLED', cause: 'mine' });
   });
 
-  it('lets a hundred wait without a warning of Node', async () => {
+  it('allows a hundred waiters without a Node.js warning', async () => {
     const [here, there] = pair();
     const release = await here.acquire();
     const warnings: unknown[] = [];
@@ -183,7 +183,7 @@ describe('a mutex', () => {
     expect(warnings).toEqual([]);
   });
 
-  it('refuses what makes no sense', async () => {
+  it('refuses invalid arguments', async () => {
     const [here] = pair();
 
     expect(() => new Mutex(cluster.node('a'), '')).toThrow(InvalidNameError);

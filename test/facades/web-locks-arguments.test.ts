@@ -58,11 +58,11 @@ describe('arguments', () => {
     ['the other mode', [{ mode: 'shared' }, (lock: WebLock) => lock.mode], 'shared'],
     ['others', [{ colour: 'red' }, (lock: WebLock) => lock.mode], 'exclusive'],
     ['a hyphen inside', [{}, (lock: WebLock) => lock.name.startsWith('resource-')], true],
-  ] as const)('are taken as options: %s', async (_, args, expected) => {
+  ] as const)('are accepted as options: %s', async (_, args, expected) => {
     expect(await call(freshName(), ...args)).toBe(expected);
   });
 
-  it('of names follow the rules of the cluster', async () => {
+  it('that are names follow the naming rules of the cluster', async () => {
     for (const name of ['', 'abc\0def', '\ud800', '$x']) {
       expect(await errorOf(harness().locks.request(name, unreached))).toMatchObject({ code: 'INVALID_NAME' });
     }

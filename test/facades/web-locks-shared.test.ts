@@ -67,7 +67,7 @@ describe('shared web locks', () => {
     expect(before).toEqual({ held: [first], pending: [second] });
   });
 
-  it('are not overtaken by those who could share with the holder', async () => {
+  it('queue behind a waiting exclusive request, even if compatible with the holder', async () => {
     const name = freshName();
     const { locks, elsewhere } = harness();
     const reader = requested(locks, name, 'shared');
@@ -93,7 +93,7 @@ describe('shared web locks', () => {
     ['shared', 'exclusive', null],
     ['exclusive', 'shared', null],
     ['exclusive', 'exclusive', null],
-  ] as const)('held as %s, asked for as %s if available: %s', async (first, second, expected) => {
+  ] as const)('held as %s, requested as %s with ifAvailable: %s', async (first, second, expected) => {
     const name = freshName();
     const { locks, elsewhere } = harness();
     const holder = requested(elsewhere, name, first);

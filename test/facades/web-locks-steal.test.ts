@@ -43,7 +43,7 @@ it.each(['exclusive', 'shared'] as const)(
   },
 );
 
-it('steal goes ahead of all who wait, and they get the lock after it', async () => {
+it('steal goes ahead of all waiters, which get the lock afterwards', async () => {
   const name = freshName();
   const { request, finish } = await holding(harness().locks, name, 'exclusive');
   const order: string[] = [];

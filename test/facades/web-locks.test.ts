@@ -5,7 +5,7 @@ import { errorOf, freshName, heldElsewhere, modesOf, unreached, useHarness, when
 const harness = useHarness();
 
 describe('the promise of a request', () => {
-  it('comes to what the callback returns, after the lock is released', async () => {
+  it('resolves to the result of the callback, after the lock is released', async () => {
     const name = freshName();
 
     const result = await harness().locks.request(name, async (lock) => {
@@ -28,7 +28,7 @@ describe('the promise of a request', () => {
       },
     ],
     ['asynchronously', () => Promise.reject(failure)],
-  ])('comes to what the callback throws %s, untouched', async (_, callback) => {
+  ])('rejects with what the callback throws %s, unchanged', async (_, callback) => {
     const name = freshName();
     let caught: unknown;
 
@@ -68,7 +68,7 @@ describe('the promise of a request', () => {
 });
 
 describe('exclusion', () => {
-  it('is between all processes, in the order of the requests', async () => {
+  it('applies across processes, in request order', async () => {
     const name = freshName();
     const { release } = await heldElsewhere(harness(), name);
     const order: number[] = [];
@@ -83,7 +83,7 @@ describe('exclusion', () => {
     expect(order).toEqual([1, 2, 3]);
   });
 
-  it('does not concern other names', async () => {
+  it('does not affect other names', async () => {
     const { release } = await heldElsewhere(harness(), freshName());
 
     expect(await harness().locks.request(freshName(), () => 'granted')).toBe('granted');
@@ -119,7 +119,7 @@ describe('ifAvailable', () => {
     release();
   });
 
-  it('finds the lock free once a request before has settled', async () => {
+  it('finds the lock free once the previous request has settled', async () => {
     const name = freshName();
     await harness().locks.request(name, () => undefined);
 
@@ -131,7 +131,7 @@ describe('signal', () => {
   it.each([
     ['the default reason', undefined],
     ['a reason of its own', 'My dog ate it.'],
-  ])('that has aborted before rejects with %s', async (_, reason) => {
+  ])('that is already aborted rejects with %s', async (_, reason) => {
     const controller = new AbortController();
     controller.abort(reason);
 
@@ -162,7 +162,7 @@ describe('signal', () => {
     expect(await next).toBe('next');
   });
 
-  it('that aborts at once takes a lock that is free from nobody', async () => {
+  it('that aborts right after the request rejects it, and leaves the lock free', async () => {
     const name = freshName();
     const controller = new AbortController();
     const promise = errorOf(harness().locks.request(name, { signal: controller.signal }, unreached));
@@ -186,7 +186,7 @@ describe('signal', () => {
 });
 
 describe('query', () => {
-  it('tells holders and waiters, each with one id for all that one process has', async () => {
+  it('lists holders and waiters, with one client id per process', async () => {
     const [one, two] = [freshName(), freshName()];
     const first = await heldElsewhere(harness(), one);
     const second = await heldElsewhere(harness(), two);
@@ -204,14 +204,14 @@ describe('query', () => {
     expect(pending.find(({ name }) => name === one)?.clientId).not.toBe(holders[0]?.clientId);
   });
 
-  it('is empty when nobody holds anything under the prefix', async () => {
+  it('is empty when no lock under the prefix is held', async () => {
     expect(await new WebLocks(harness().cluster.node('b'), { prefix: 'nobody/' }).query()).toEqual({
       held: [],
       pending: [],
     });
   });
 
-  it('sees only the own prefix, without it', async () => {
+  it('lists only locks under its own prefix, with the prefix removed', async () => {
     const scoped = new WebLocks(harness().cluster.node('b'), { prefix: 'app/' });
     const { release } = await heldElsewhere(harness(), 'outside');
 

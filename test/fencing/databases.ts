@@ -34,7 +34,7 @@ interface Program {
   readonly cwd: string;
 }
 
-/** What a program answers to what it is told; its complaint as an error. */
+/** The output of a program for the given input; its error output becomes an error. */
 const told = ({ path, args, cwd }: Program, input: string): Promise<readonly string[]> =>
   new Promise((resolve, reject) => {
     const child = spawn(path, args, { cwd, stdio: ['pipe', 'pipe', 'pipe'] });

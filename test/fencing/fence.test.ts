@@ -30,7 +30,7 @@ describe('a fence', () => {
     expect(fence.highest('account')).toBe(Math.max(...tokens));
   });
 
-  it('says what it refused, and over what', () => {
+  it('reports the refused token and the highest token seen', () => {
     const fence = createFence({ seen: [['account/7', 12]] });
 
     const error = errorOf(() => fence.admit('account/7', 9));
@@ -60,7 +60,7 @@ describe('a fence', () => {
     ]);
   });
 
-  it('goes on in its next life where it was', () => {
+  it('can be restored from its saved entries', () => {
     const before = createFence();
     before.admit('account', 7);
 
@@ -69,7 +69,7 @@ describe('a fence', () => {
     expect(errorOf(() => after.admit('account', 6))).toBeInstanceOf(FencedError);
   });
 
-  it('has a limit, at which nothing is forgotten by itself', () => {
+  it('has a size limit, and evicts nothing when it is reached', () => {
     const fence = createFence({ resourcesMax: 2 });
     fence.admit('a', 2);
     fence.admit('b', 2);
@@ -81,7 +81,7 @@ describe('a fence', () => {
     fence.admit('c', 3);
   });
 
-  it.each([0, -1, 1.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53])('takes %d for no token', (token) => {
+  it.each([0, -1, 1.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53])('refuses %d as a token', (token) => {
     const error = errorOf(() => createFence().admit('account', token));
 
     expect(error).toBeInstanceOf(RangeError);
@@ -104,7 +104,7 @@ describe('a fence', () => {
     }
   });
 
-  it('stops a holder that slept through the loss of its lock, where nothing else does', async () => {
+  it('stops a holder that was paused while it lost its lock, which nothing else would stop', async () => {
     const cluster = await createTestCluster();
     const sleeper = cluster.client('sleeper');
     const fence = createFence();
@@ -128,7 +128,7 @@ describe('a fence', () => {
 });
 
 describe('turns under one token', () => {
-  it('are refused below the highest one, and begin anew with a higher token', () => {
+  it('are refused below the highest turn, and start over with a higher token', () => {
     const fence = createFence();
     fence.admit('account', 5, 2);
     fence.admit('account', 5, 2);

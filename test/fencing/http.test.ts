@@ -19,7 +19,7 @@ const errorOf = (act: () => unknown): unknown => {
 };
 
 describe('the header of a token', () => {
-  it.each([1, 42, 2 ** 53 - 1])('carries %d there and back', (token) => {
+  it.each([1, 42, 2 ** 53 - 1])('round-trips %d', (token) => {
     const headers = fencingHeaders(token);
 
     expect(readFencingToken(headers)).toBe(token);
@@ -27,11 +27,11 @@ describe('the header of a token', () => {
     expect(fencingHeaders({ fencingToken: token })).toEqual(headers);
   });
 
-  it.each([0, -1, 1.5, Number.NaN, 2 ** 53])('is not made of %d', (token) => {
+  it.each([0, -1, 1.5, Number.NaN, 2 ** 53])('cannot be created from %d', (token) => {
     expect(() => fencingHeaders(token)).toThrow(RangeError);
   });
 
-  it.each(['1', null, undefined, {}])('is not made of another type: %j', (from) => {
+  it.each(['1', null, undefined, {}])('cannot be created from another type: %j', (from) => {
     expect(() => Reflect.apply(fencingHeaders, undefined, [from])).toThrow(TypeError);
   });
 
@@ -69,7 +69,7 @@ describe('the header of a token', () => {
     expect(String(error).length).toBeLessThan(200);
   });
 
-  it('is refused when it is too low, with what has been there', () => {
+  it('is refused when it is too low, with the highest token seen', () => {
     const fence = createFence();
     admitRequest(fence, 'account', fencingHeaders(7));
 
@@ -95,7 +95,7 @@ const served = async <T>(answer: RequestListener, work: (url: string) => Promise
 };
 
 describe('over the network', () => {
-  it('a server admits, refuses, and says why by its status', async () => {
+  it('a server admits or refuses requests, and gives the reason as its status code', async () => {
     const fence = createFence();
     const statusOf = ({ headers }: IncomingMessage): number => {
       try {

@@ -57,7 +57,7 @@ const guarding = (kind: DatabaseKind): void => {
       expect(await rowsOf(table)).toEqual(rows);
     });
 
-    it('counts a row that no token has touched as one with the lowest', async () => {
+    it('treats a row without a token as having the lowest token', async () => {
       const table = await freshTable();
       await database.query(`INSERT INTO ${table} (id, balance) VALUES (1, 10), (2, 10)`);
 
@@ -71,7 +71,7 @@ const guarding = (kind: DatabaseKind): void => {
       expect([update, upsert]).toEqual([1, 1]);
     });
 
-    it('takes the guard into a statement of one’s own', async () => {
+    it('supports the guard in a custom statement', async () => {
       const table = await freshTable();
       await database.run(guardedUpsert({ dialect, table, key: { id: 1 }, set: { balance: 10 }, token: 4 }));
       const deposit = (token: number): Promise<number> => {
@@ -95,7 +95,7 @@ const guarding = (kind: DatabaseKind): void => {
       expect(await rowsOf(table)).toEqual([`1|||${token}`]);
     });
 
-    it('takes names and values as they are, whatever they look like', async () => {
+    it('treats names and values literally, whatever characters they contain', async () => {
       const table = 'a"b`c; DROP TABLE users; --';
       const owner = "Robert'); DROP TABLE users; --";
       const quoted = dialect === 'sqlite' ? '`a"b``c; DROP TABLE users; --`' : '"a""b`c; DROP TABLE users; --"';
@@ -111,14 +111,14 @@ const guarding = (kind: DatabaseKind): void => {
       expect(await database.query('SELECT COUNT(*) FROM users')).toEqual(['0']);
     });
 
-    it('fails for a column that there is not, rather than compare with its name', async () => {
+    it('fails for an unknown column, instead of treating its name as a string', async () => {
       const table = await freshTable();
       const misspelt = guardedUpdate({ dialect, table, set: { balance: 5 }, where: { ownr: 'ownr' }, token: 1 });
 
       await expect(database.run(misspelt)).rejects.toThrow('ownr');
     });
 
-    it('tells a refusal by the number of changed rows', async () => {
+    it('detects a refusal from the number of changed rows', async () => {
       const table = await freshTable();
       const upsert = (token: number): Promise<number> =>
         database.run(guardedUpsert({ dialect, table, key: { id: 1 }, set: {}, token }));

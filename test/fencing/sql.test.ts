@@ -34,7 +34,7 @@ describe('the text of a guarded statement', () => {
     });
   });
 
-  it('has parts for a statement of one’s own', () => {
+  it('is available in parts for a custom statement', () => {
     expect(fenceParts({ dialect: 'postgresql', token: 3 }, [4, 5])).toEqual({
       set: '"fence" = $4',
       where: 'COALESCE("fence", 0) <= $5',
@@ -43,7 +43,7 @@ describe('the text of a guarded statement', () => {
     expect(fenceParts({ dialect: 'sqlite', token: 3, fenceColumn: 'seen' }).set).toBe('`seen` = ?');
   });
 
-  it('has no value in it', () => {
+  it('contains no values', () => {
     const { text, values } = guardedUpdate({ ...update, set: { name: "'; DROP TABLE account; --" } });
 
     expect(text).not.toContain('DROP');
@@ -61,7 +61,7 @@ describe('the text of a guarded statement', () => {
   });
 });
 
-describe('a guarded statement is not made', () => {
+describe('a guarded statement is refused', () => {
   it.each([
     ['of another dialect', { ...update, dialect: 'mysql' }, TypeError],
     ['without a table', { ...update, table: [] }, TypeError],
@@ -88,18 +88,18 @@ describe('a guarded statement is not made', () => {
     expect(error).toMatchObject({ code: 'INVALID_ARGUMENT' });
   });
 
-  it('that upserts without a key, or writes a column of it twice', () => {
+  it('if it upserts without a key, or writes a key column twice', () => {
     expect(errorOf(() => guardedUpsert({ ...upsert, key: {} }))).toBeInstanceOf(TypeError);
     expect(errorOf(() => guardedUpsert({ ...upsert, set: { id: 8 } }))).toBeInstanceOf(TypeError);
   });
 
-  it('from parts with placeholders that cannot be', () => {
+  it('if its parts have invalid placeholder numbers', () => {
     expect(errorOf(() => fenceParts({ dialect: 'postgresql', token: 1 }, [0, 1]))).toBeInstanceOf(RangeError);
   });
 });
 
 describe('the number of changed rows', () => {
-  it('tells whether the token was admitted', () => {
+  it('shows whether the token was admitted', () => {
     expect(errorOf(() => assertAdmitted(1, { token: 3 }))).toBeUndefined();
     expect(errorOf(() => assertAdmitted(0, { token: 3 }))).toMatchObject({ code: 'FENCED', token: 3 });
     expect(errorOf(() => Reflect.apply(assertAdmitted, undefined, ['1', { token: 3 }]))).toBeInstanceOf(TypeError);

@@ -46,7 +46,7 @@ function scene() {
   return { cluster, connection, provider, settle, hosted };
 }
 
-it('a process keeps its locks and its place in queues when it begins to host a node, and when that node ends', async () => {
+it('a process keeps its locks and queue positions when it starts to host a node, and when that stops', async () => {
   const { cluster, connection, provider, settle, hosted } = scene();
   const roles: string[] = [];
   provider.on('role', (role) => roles.push(role));
@@ -91,7 +91,7 @@ it('a process whose list names one node waits for that node, although others cou
   expect(held.isHeld).toBe(true);
 });
 
-it('a process whose own node fails ends its locks and says why, unless it goes on as a client', async () => {
+it('a process whose own node fails loses its locks with the reason, unless it continues as a client', async () => {
   const { connection, provider, settle, hosted } = scene();
   connection.host(hosted('a'));
   const held = await settle(provider.acquireLock('held'));
@@ -110,7 +110,7 @@ it('a process whose own node fails ends its locks and says why, unless it goes o
   }
 });
 
-it('a process that its own node has refused for long is served as soon as it says that the node is ready', async () => {
+it('a process that its own node has long refused connects as soon as the node is reported ready', async () => {
   const { connection, hosted } = scene();
   const { service, ...rest } = hosted('a');
   let refusals = 0;
@@ -129,7 +129,7 @@ it('a process that its own node has refused for long is served as soon as it say
   expect(connection.gateway.isConnected).toBe(true);
 });
 
-it('a listener of a role must be a function, and the event must exist', () => {
+it('a role listener must be a function, and the event must exist', () => {
   const { provider } = scene();
   expect(() => provider.on('role', undefined as never)).toThrow(TypeError);
   expect(() => provider.on('leader' as never, () => undefined)).toThrow('role, failed, not "leader"');

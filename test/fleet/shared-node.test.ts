@@ -27,7 +27,7 @@ async function share(options: Partial<SharedNodeOptions> = {}): Promise<FleetPro
 
 const inPlace = async (): Promise<readonly string[]> => (await readdir(join(directory.path, 'data'))).sort();
 
-it('one of several hosts the node, and when it closes another does, without the loss of a lock', async () => {
+it('one of several processes hosts the node, and another takes over when it closes, losing no lock', async () => {
   const first = await share();
   const others = [await share(), await share()];
   const roles = [first, ...others].map(({ role }) => role);
@@ -52,7 +52,7 @@ it('one of several hosts the node, and when it closes another does, without the 
   expect(others.map((each) => each.metrics().includes('holdfast_node_info')).sort()).toEqual([false, true]);
 });
 
-it('the table is written early, so that the next host has few entries to execute', async () => {
+it('the table is checkpointed early, so that the next host has few entries to apply', async () => {
   const checkpoint = vi.spyOn(LevelStore.prototype, 'checkpoint');
   onTestFinished(() => checkpoint.mockRestore());
   const lock = (await share()).createLock('job');
@@ -62,7 +62,7 @@ it('the table is written early, so that the next host has few entries to execute
   expect(checkpoint).toHaveBeenCalledOnce();
 });
 
-it('the socket is for one user, lies in the directory or where its path is short enough, and goes with its node', async () => {
+it('the socket is private to one user, is in the directory or at a shorter path, and is removed on close', async () => {
   const long = join(directory.path, 'x'.repeat(100), 'data');
   const provider = await share();
   const near = (await inPlace()).filter((name) => name.startsWith('.socket-'));
@@ -81,7 +81,7 @@ it('the socket is for one user, lies in the directory or where its path is short
   await expect(stat(join(socket, '..'))).rejects.toMatchObject({ code: 'ENOENT' });
 });
 
-it('no place for a socket is an error that says what to change', async () => {
+it('having no usable socket path is an error that says what to change', async () => {
   const { TMPDIR } = process.env;
   process.env['TMPDIR'] = join('/', 'y'.repeat(100));
   try {
@@ -93,7 +93,7 @@ it('no place for a socket is an error that says what to change', async () => {
   }
 });
 
-it('what a killed host has left disturbs nobody, and a copy of a directory does not lead to its original', async () => {
+it('leftover files of a killed host are harmless, and a copied directory does not point to the original', async () => {
   const dataDir = join(directory.path, 'data');
   const original = await share();
   const copy = join(directory.path, 'copy');
@@ -158,7 +158,7 @@ async function blockedClient() {
   return { dataDir, client, held, unblock: () => rmdir(join(dataDir, '.host.new')) };
 }
 
-it('passing errors of the disk delay a take-over, and cost no lock', async () => {
+it('transient disk errors delay a takeover, and lose no lock', async () => {
   const { client, held, unblock } = await blockedClient();
   const whileBlocked = client.role;
   const roles: string[] = [];
@@ -174,7 +174,7 @@ it('passing errors of the disk delay a take-over, and cost no lock', async () =>
   expect(await held.verify()).toBe(true);
 });
 
-it('a process whose node is quarantined fails for good, and leaves the directory alone', async () => {
+it('a process whose node is quarantined fails permanently, and leaves the directory untouched', async () => {
   const { dataDir, client, held, unblock } = await blockedClient();
   const failed = vi.fn();
   client.on('failed', failed);
@@ -190,7 +190,7 @@ it('a process whose node is quarantined fails for good, and leaves the directory
   expect(failed).toHaveBeenCalledTimes(1);
 });
 
-it('a host that does not answer is named, with what to do', async () => {
+it('an unresponsive host is named in the error, with advice', async () => {
   const dataDir = join(directory.path, 'data');
   const lock = await lockDataDir(dataDir, { waitMs: 0 });
   const socket = join(dataDir, '.socket-silent');

@@ -13,7 +13,7 @@ const names: readonly DirectoriesName[] = [
 
 describe('a data directory of release 0.1.0', () => {
   it.each(names)(
-    'holds the same log and the same table, also after the move into segments: %s',
+    'holds the same log and table, also after the migration to segments: %s',
     { timeout: 60_000 },
     async (name) => {
       using copy = new DirectoriesCopy(name);

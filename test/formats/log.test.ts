@@ -7,7 +7,7 @@ import { chainOf } from '../../storage/index.ts';
 import { loggedEntries } from './golden.ts';
 import { applyEntry } from './stored-state.ts';
 
-it('makes of each entry of the release what the release made of it', () => {
+it('applies each entry of the release with the same result as the release', () => {
   const table = new Table(defaultTableLimits);
   let chain = 0;
 

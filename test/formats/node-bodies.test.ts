@@ -39,7 +39,7 @@ class Sent implements PeerTransport {
   }
 }
 
-it('takes in what the release forwarded, forwards it alike, and answers in its words', () => {
+it('reads the forwarded requests of the release, and forwards and replies in the same format', () => {
   const heard: { commands: readonly Command[] } = { commands: [] };
   const refuse = (_from: string, reason: string): void => {
     throw new Error(reason);
@@ -99,7 +99,7 @@ function sentFrom(store: LevelStore): Promise<readonly Value[]> {
   });
 }
 
-it('sends a snapshot of the release as the release did, and takes in one that the release sent', async () => {
+it('sends a snapshot in the format of the release, and receives one that the release sent', async () => {
   using copy = new DirectoriesCopy('one-node-stopped');
   const member = new LevelStore({ dataDir: copy.of('a'), nodeId: 'a', chainOf });
   await settled<Opened>((done) => member.open(() => undefined, done));

@@ -89,7 +89,7 @@ const codecs: Readonly<Record<string, Codec>> = {
 const samples = wireSamples();
 
 describe('a message of release 0.1.0', () => {
-  it.each([...new Set(samples.map(({ kind }) => kind))])('is read as it was meant, and written alike: %s', (kind) => {
+  it.each([...new Set(samples.map(({ kind }) => kind))])('is decoded, and encoded identically: %s', (kind) => {
     const codec = codecs[kind];
     if (codec === undefined) throw new Error(`nothing reads samples of kind ${kind}`);
 

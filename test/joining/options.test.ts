@@ -56,17 +56,17 @@ describe('the options of a process that joins by itself', () => {
     ['a shared node', { shared: true }, "shared contradicts join: 'auto'"],
     ['null instead of founders', { founders: null }, "join: 'auto' needs the nodes that found the cluster"],
     ['an option that does not exist', { founder: 'a' }, 'unknown option "founder"'],
-  ])('are refused with the next step: %s', (_name, changed, text) => {
+  ])('are refused with advice: %s', (_name, changed, text) => {
     expect(check(changed)).toThrow(text);
   });
 
-  it('are refused for any other node', async () => {
+  it('are refused for a node without automatic joining', async () => {
     const options = { dataDir: 'data', founders };
     await expect(Holdfast.open(options)).rejects.toThrow("founders is only for join: 'auto'");
   });
 });
 
-it('a process without any founder says after readyTimeout who can found a cluster', async () => {
+it('a process that finds no founder reports after readyTimeout which nodes can found a cluster', async () => {
   const alone = Holdfast.open({
     ...valid,
     founders: { a: '127.0.0.1:1', b: '127.0.0.1:2', c: '127.0.0.1:3' },

@@ -9,7 +9,7 @@ const cluster = (clusterId: string, changed: Partial<FleetCluster> = {}): FleetC
   ...changed,
 });
 
-describe('of two clusters with common founders, the one goes on', () => {
+describe('of two clusters with common founders, the one that survives is the one', () => {
   it.each<[string, FleetCluster, FleetCluster]>([
     ['that the same founders have founded later', cluster('x', { firstToken: 200 }), cluster('y')],
     [
@@ -45,7 +45,7 @@ describe('the data of a former cluster', () => {
     expect(replacedBy(leaderless)).toContain('but has no leader: start its other members');
   });
 
-  it('are opened beside a cluster without a leader, as long as nobody knows which is the later one', () => {
+  it('are opened beside a leaderless cluster while it is unknown which is newer', () => {
     expect(successorOfData({ clusterId: 'old' }, [cluster('x', { hasLeader: false })], three)).toBeUndefined();
   });
 

@@ -16,12 +16,12 @@ const later = 1_000_000_000;
 
 /** Each makes a history that no correct lock can have. */
 export const corruptions: Readonly<Record<string, Corruption>> = {
-  'a hold of somebody who never asked is read': ({ events, end }) => [
+  'a read shows a holder that never acquired': ({ events, end }) => [
     ...events,
     holdersRead([end, end + 1], ['Z', later]),
   ],
-  'a request is refused before anybody asked': ({ events }) => [...events, acquireRefused('Z', [3, 4])],
-  'one token is granted to two': ({ events, knownHolds, end, kind }) => {
+  'a request is refused before any other acquire': ({ events }) => [...events, acquireRefused('Z', [3, 4])],
+  'one token is granted to two clients': ({ events, knownHolds, end, kind }) => {
     const [first] = knownHolds.filter(({ heardAt }) => heardAt !== undefined);
     return first === undefined ? undefined : [...events, acquired('Z', [end, end + 1], first.token, requestOf(kind))];
   },
@@ -31,7 +31,7 @@ export const corruptions: Readonly<Record<string, Corruption>> = {
       ? undefined
       : [...events, acquired('Z', [end, end + 1], first.token - 1, requestOf(kind))];
   },
-  'somebody is granted the lock during the hold of another': (generated) => {
+  'the lock is granted while another client holds it': (generated) => {
     const hold = standing(generated);
     if (hold?.heardAt === undefined) return undefined;
     return [
@@ -49,7 +49,7 @@ export const corruptions: Readonly<Record<string, Corruption>> = {
     if (hold?.heardAt === undefined) return undefined;
     return [...generated.events, holdersRead([hold.heardAt + 0.1, hold.heardAt + 0.2])];
   },
-  'somebody else releases it': (generated) => {
+  'another client releases the hold': (generated) => {
     const hold = generated.knownHolds.find(({ heardAt }) => heardAt !== undefined);
     return hold === undefined
       ? undefined

@@ -37,7 +37,7 @@ describe('a run without enough events does not pass', () => {
     ['contended', 2, 'contended requests,'],
     ['faults', 1, 'faults,'],
     ['recovery', 1, 'grants after the last healing,'],
-  ] as const)('for want of %s', (gate, enough, words) => {
+  ] as const)('with too few events for the gate %s', (gate, enough, words) => {
     const text = historyText(run, endlessHolds);
 
     const good = checkHistory(text, { gates: { [gate]: enough } });

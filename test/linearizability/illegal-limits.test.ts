@@ -25,7 +25,7 @@ const limits: readonly InvalidCase[] = [
     [acquired('A', [0, 1], 1, two), limitChanged('C', [2, 3], 1), acquired('B', [4, 5], 2, { permits: 1, limit: 1 })],
   ],
   [
-    'permits refused that a raised limit has',
+    'permits refused although the raised limit has room',
     'refusal',
     changing,
     [
@@ -36,19 +36,19 @@ const limits: readonly InvalidCase[] = [
     ],
   ],
   [
-    'granted to whom came after the change and believes in the former limit',
+    'a later request with the former limit is granted',
     'grant',
     changing,
     [limitChanged('C', [0, 1], 3), acquired('A', [2, 3], 1, two)],
   ],
   [
-    'told a limit that it never had',
+    'a limit is reported that was never set',
     'semaphore-limit',
     changing,
     [acquired('A', [0, 1], 1, two), wrongLimit('B', [2, 3], 4, three)],
   ],
   [
-    'told the former limit after the change',
+    'the former limit is reported after the change',
     'semaphore-limit',
     changing,
     [acquired('A', [0, 1], 1, two), limitChanged('C', [2, 3], 3), wrongLimit('B', [4, 5], 2, three)],

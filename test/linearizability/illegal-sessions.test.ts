@@ -32,7 +32,7 @@ const sessions: readonly HistoryCase[] = [
     {},
     [opened('A', [0, 1]), acquired('A', [2, 3], 1), keptAlive('A', [800, 801]), acquired('B', [1_500, 1_501], 2)],
   ],
-  ['a session said to be dead before the TTL is over', 'early-expiry', {}, [opened('A', [0, 1]), expired('A', 999)]],
+  ['a session reported expired before the TTL is over', 'early-expiry', {}, [opened('A', [0, 1]), expired('A', 999)]],
   [
     'a session refused before the TTL is over',
     'early-expiry',
@@ -45,9 +45,9 @@ const sessions: readonly HistoryCase[] = [
     {},
     [opened('A', [0, 1]), keepaliveRefused('A', [500, 501])],
   ],
-  ['more than the slack is missing', 'early-expiry', { ttl_slack_ms: 100 }, [opened('A', [0, 1]), expired('A', 899)]],
+  ['an expiry beyond the clock slack', 'early-expiry', { ttl_slack_ms: 100 }, [opened('A', [0, 1]), expired('A', 899)]],
   [
-    'a heartbeat acknowledged after the notice',
+    'a heartbeat acknowledged after the expiry notice',
     'zombie-session',
     {},
     [opened('A', [0, 1]), expired('A', 1_001), keptAlive('A', [1_002, 1_003])],
@@ -82,7 +82,7 @@ const sessions: readonly HistoryCase[] = [
     [opened('A', [0, 1]), acquired('A', [2, 3], 1), expired('A', 1_100), holdersRead([1_200, 1_201], ['A', 1])],
   ],
   [
-    'a refusal in favour of a dead session',
+    'a refusal because of the hold of a dead session',
     'refusal',
     {},
     [opened('A', [0, 1]), acquired('A', [2, 3], 1), expired('A', 1_100), acquireRefused('B', [1_200, 1_201])],
@@ -94,7 +94,7 @@ const sessions: readonly HistoryCase[] = [
     [opened('A', [0, 1]), acquired('A', [2, 3], 1), closed('A', [4, 5]), acquireRefused('B', [6, 7])],
   ],
   [
-    'one of two holds of a dead session',
+    'only one of two holds of a session ends',
     'read',
     { default: { kind: 'semaphore', permits: 2 } },
     [
@@ -139,7 +139,7 @@ const resource: readonly HistoryCase[] = [
     ],
   ],
   [
-    "a write with somebody else's token",
+    'a write with the token of another client',
     'stolen-token',
     endlessHolds,
     [acquired('A', [0, 1], 1), guardedWrite('B', [2, 3], 1)],
@@ -151,7 +151,7 @@ const resource: readonly HistoryCase[] = [
     [acquired('A', [0, 1], 1), guardedWrite('A', [2, 3], 2)],
   ],
   [
-    'a write with a token before it is asked for',
+    'a write with a token before its acquire',
     'stolen-token',
     endlessHolds,
     [guardedWrite('A', [0, 1], 1), acquired('A', [2, 3], 1)],

@@ -47,7 +47,7 @@ const conversions: readonly InvalidCase[] = [
     [acquired('A', [0, 1], 1, upgradeable), upgraded('A', [2, 5], [1, 2]), upgraded('A', [3, 6], [1, 3])],
   ],
   [
-    'an upgrade beside a reader',
+    'an upgrade while another client reads',
     'two-holders',
     rw,
     [
@@ -58,7 +58,7 @@ const conversions: readonly InvalidCase[] = [
     ],
   ],
   [
-    'an upgrade under the token that it had',
+    'an upgrade that keeps its token',
     'token-reuse',
     rw,
     [acquired('A', [0, 1], 1, upgradeable), upgraded('A', [2, 3], [1, 1])],
@@ -71,43 +71,43 @@ const conversions: readonly InvalidCase[] = [
   ],
   ['an upgrade of a plain read', 'conversion', rw, [acquired('A', [0, 1], 1, read), upgraded('A', [2, 3], [1, 2])]],
   [
-    'an upgrade of what was released',
+    'an upgrade of a released hold',
     'conversion',
     rw,
     [acquired('A', [0, 1], 1, upgradeable), releasedLock('A', [2, 3], 1), upgraded('A', [4, 5], [1, 2])],
   ],
   [
-    'an upgrade refused although nobody else reads',
+    'an upgrade refused although there is no other reader',
     'conversion',
     rw,
     [acquired('A', [0, 1], 1, upgradeable), upgradeRefused('A', [2, 3], 1)],
   ],
   [
-    'an upgrade that is told that there is no such hold',
+    'an upgrade of a current hold refused as not held',
     'conversion',
     rw,
     [acquired('A', [0, 1], 1, upgradeable), upgradeRefused('A', [2, 3], 1, 'gone')],
   ],
   [
-    'the token of before the upgrade is still held',
+    'the old token is still held after an upgrade',
     'read',
     rw,
     [acquired('A', [0, 1], 1, upgradeable), upgraded('A', [2, 3], [1, 2]), holdersRead([4, 5], ['A', 1])],
   ],
   [
-    'a release under the token of before the upgrade',
+    'a release with the old token after an upgrade',
     'release',
     rw,
     [acquired('A', [0, 1], 1, upgradeable), upgraded('A', [2, 3], [1, 2]), releasedLock('A', [4, 5], 1)],
   ],
   [
-    'a release refused under the token that the upgrade brought',
+    'a release with the new token refused after an upgrade',
     'release',
     rw,
     [acquired('A', [0, 1], 1, upgradeable), upgraded('A', [2, 3], [1, 2]), releaseRefused('A', [4, 5], 2)],
   ],
   [
-    'a reader beside a write that was upgraded',
+    'a reader granted during an upgraded write',
     'two-holders',
     rw,
     [acquired('A', [0, 1], 1, upgradeable), upgraded('A', [2, 3], [1, 2]), acquired('B', [4, 5], 3, read)],
@@ -119,13 +119,13 @@ const conversions: readonly InvalidCase[] = [
     [acquired('A', [0, 1], 1), downgraded('A', [2, 3], 1, 'r'), acquireRefused('B', [4, 5], 'held', read)],
   ],
   [
-    'a downgrade that frees all: a writer is let in',
+    'a downgrade that frees the lock: a writer is granted',
     'two-holders',
     rw,
     [acquired('A', [0, 1], 1), downgraded('A', [2, 3], 1, 'r'), acquired('B', [4, 5], 2)],
   ],
   [
-    'a downgrade to an upgradeable read lets in a second one',
+    'a second upgradeable read after a downgrade to one',
     'two-holders',
     rw,
     [acquired('A', [0, 1], 1), downgraded('A', [2, 3], 1, 'u'), acquired('B', [4, 5], 2, upgradeable)],
@@ -135,13 +135,13 @@ const conversions: readonly InvalidCase[] = [
 
 const together: readonly InvalidCase[] = [
   [
-    'several granted although one of them is held',
+    'several locks granted although one of them is held',
     'two-holders',
     one,
     [acquired('A', [0, 1], 1, atM), acquiredAll('B', [2, 3], 2, pair)],
   ],
   [
-    'one of several granted apart: the other was free between',
+    'one of several locks granted before the other is free',
     'read',
     one,
     [
@@ -152,7 +152,7 @@ const together: readonly InvalidCase[] = [
     ],
   ],
   [
-    'half of several seen, the other half granted to somebody else and released besides',
+    'one lock of a pair is seen held while the other is granted to another client',
     'release',
     one,
     [
@@ -164,13 +164,13 @@ const together: readonly InvalidCase[] = [
     ],
   ],
   [
-    'several refused although all of them were free',
+    'several locks refused although all of them were free',
     'refusal',
     one,
     [acquired('A', [0, 1], 1), releasedLock('A', [2, 3], 1), acquireAllRefused('B', [4, 5], pair)],
   ],
   [
-    'several refused because of a lock that is not among them',
+    'several locks refused because of an unrelated lock',
     'refusal',
     one,
     [acquired('A', [0, 1], 1, { name: 'n' }), acquireAllRefused('B', [2, 3], pair)],
@@ -213,7 +213,7 @@ const owners: readonly InvalidCase[] = [
     ],
   ],
   [
-    'a hold that stays although it was left as often as it was entered',
+    'a hold that remains after as many releases as acquires',
     'refusal',
     endlessHolds,
     [
@@ -237,19 +237,19 @@ const owners: readonly InvalidCase[] = [
     [acquired('A', [0, 1], 1, again), acquired('B', [2, 3], 1, again)],
   ],
   [
-    'an owner that did not ask to re-enter does',
+    'an owner re-enters without asking to',
     'token-reuse',
     endlessHolds,
     [acquired('A', [0, 1], 1, again), acquired('A', [2, 3], 1, ann)],
   ],
   [
-    'a deadlock told to a request without an owner',
+    'a deadlock reported to a request without an owner',
     'deadlock',
     endlessHolds,
     [acquired('A', [0, 1], 1), deadlocked('B', [2, 3], [{ owner: null, lock: 'l' }], {})],
   ],
   [
-    'a deadlock told to somebody who is not in the circle',
+    'a deadlock reported to an owner outside the cycle',
     'deadlock',
     endlessHolds,
     [acquired('A', [0, 1], 1, ann), deadlocked('B', [2, 3], [{ owner: 'ann', lock: 'l' }], { owner: 'bob' })],
@@ -261,7 +261,7 @@ const owners: readonly InvalidCase[] = [
     [acquired('A', [0, 1], 1), deadlocked('B', [2, 3], [{ owner: 'bob', lock: 'l' }], { owner: 'bob' })],
   ],
   [
-    'a deadlock of two, the other of whom waits for nothing',
+    'a deadlock of two owners, one of which waits for nothing',
     'deadlock',
     one,
     [
@@ -279,7 +279,7 @@ const owners: readonly InvalidCase[] = [
     ],
   ],
   [
-    'a deadlock of two after one of them has let go',
+    'a deadlock of two owners after one has released',
     'deadlock',
     one,
     [

@@ -46,7 +46,7 @@ const tokens: readonly HistoryCase[] = [
     [acquired('A', [0, 1], 5), releasedLock('A', [2, 3], 5), acquired('B', [4, 5], 4)],
   ],
   [
-    'a token of one lock again at another',
+    'a token of one lock reused for another',
     'token-reuse',
     global,
     [acquired('A', [0, 1], 1), acquired('B', [2, 3], 1, { name: 'm' })],
@@ -58,7 +58,7 @@ const tokens: readonly HistoryCase[] = [
     [acquired('A', [0, 1], 5), acquired('B', [2, 3], 4, { name: 'm' })],
   ],
   [
-    'a write token at that of shared readers',
+    'a write token below a shared read token',
     'token-backwards',
     shared,
     [acquired('A', [0, 1], 5, read), releasedLock('A', [2, 3], 5), acquired('W', [4, 5], 4)],
@@ -70,7 +70,7 @@ const tokens: readonly HistoryCase[] = [
     [acquired('W', [0, 1], 5), releasedLock('W', [2, 3], 5), acquired('A', [4, 5], 4, read)],
   ],
   [
-    'unique read tokens that fall',
+    'unique read tokens that decrease',
     'token-backwards',
     rw,
     [acquired('A', [0, 1], 5, read), acquired('B', [2, 3], 4, read)],
@@ -108,13 +108,13 @@ const exclusion: readonly HistoryCase[] = [
     [acquired('A', [0, 1], 1), acquired('B', [2, 3], 2)],
   ],
   [
-    'a grant that no release can have come before',
+    'a grant that completes before the release starts',
     'two-holders',
     endlessHolds,
     [acquired('A', [0, 1], 1), acquired('B', [2, 3], 2), releasedLock('A', [3.5, 4], 1)],
   ],
   [
-    'a grant in time, but a read between says otherwise',
+    'a read that shows the former holder after the next grant',
     'read',
     endlessHolds,
     [acquired('A', [0, 1], 1), releasedLock('A', [2, 9], 1), acquired('B', [2, 3], 2), holdersRead([4, 5], ['A', 1])],
@@ -129,23 +129,23 @@ const exclusion: readonly HistoryCase[] = [
       acquired('B', [4, 5], 2),
     ],
   ],
-  ['a writer beside a reader', 'two-holders', rw, [acquired('A', [0, 1], 1, read), acquired('W', [2, 3], 2)]],
-  ['a reader beside a writer', 'two-holders', rw, [acquired('W', [0, 1], 1), acquired('A', [2, 3], 2, read)]],
+  ['a writer despite a reader', 'two-holders', rw, [acquired('A', [0, 1], 1, read), acquired('W', [2, 3], 2)]],
+  ['a reader despite a writer', 'two-holders', rw, [acquired('W', [0, 1], 1), acquired('A', [2, 3], 2, read)]],
   ['two writers', 'two-holders', rw, [acquired('V', [0, 1], 1), acquired('W', [2, 3], 2)]],
   [
-    'more permits than there are',
+    'more permits than the limit',
     'too-many-permits',
     three,
     [acquired('A', [0, 1], 1, { permits: 2 }), acquired('B', [2, 3], 2, { permits: 2 })],
   ],
   [
-    'more permits than there are at once',
+    'more permits than the limit in one grant',
     'grant',
     three,
     [acquired('A', [0, 1], 1, { permits: 4 }), releasedLock('A', [1, 2], 1)],
   ],
   [
-    'permits that a part release did not free',
+    'permits that a partial release did not free',
     'grant',
     three,
     [
@@ -188,7 +188,7 @@ const exclusion: readonly HistoryCase[] = [
 ];
 
 const answers: readonly HistoryCase[] = [
-  ['a refusal although nobody ever held it', 'refusal', endlessHolds, [acquireRefused('A', [0, 1])]],
+  ['a refusal although the lock was never held', 'refusal', endlessHolds, [acquireRefused('A', [0, 1])]],
   [
     'a refusal after the release',
     'refusal',
@@ -196,13 +196,13 @@ const answers: readonly HistoryCase[] = [
     [acquired('A', [0, 1], 1), releasedLock('A', [2, 3], 1), acquireRefused('B', [4, 5])],
   ],
   [
-    'a refusal in favour of a request that was told a time-out',
+    'a refusal because of a request that timed out',
     'refusal',
     endlessHolds,
     [acquireRefused('A', [0, 1], 'timeout'), acquireRefused('B', [2, 3])],
   ],
   [
-    'one unknown request explains no two refusals apart',
+    'one unknown request cannot explain two separate refusals',
     'refusal',
     endlessHolds,
     [
@@ -214,13 +214,13 @@ const answers: readonly HistoryCase[] = [
     ],
   ],
   [
-    'the holder is refused what it may enter again',
+    'the holder is refused a permitted re-entry',
     'refusal',
     idempotent,
     [acquired('A', [0, 1], 1), acquireRefused('A', [2, 3])],
   ],
   [
-    'a read refused beside readers, nobody waiting',
+    'a read refused with only readers and no waiter',
     'refusal',
     rw,
     [acquired('A', [0, 1], 1, read), acquireRefused('B', [2, 3], 'held', read)],
@@ -237,19 +237,19 @@ const answers: readonly HistoryCase[] = [
     ],
   ],
   [
-    'permits refused that were there',
+    'available permits are refused',
     'refusal',
     three,
     [acquired('A', [0, 1], 1), acquireRefused('B', [2, 3], 'held', { permits: 2 })],
   ],
   [
-    'released by somebody else',
+    'released by another client',
     'foreign-release',
     endlessHolds,
     [acquired('A', [0, 1], 1), releasedLock('B', [2, 3], 1)],
   ],
   [
-    'released with a token that nobody was granted',
+    'released with a token that was never granted',
     'phantom-holder',
     endlessHolds,
     [acquired('A', [0, 1], 1), releasedLock('A', [2, 3], 2)],
@@ -273,13 +273,13 @@ const answers: readonly HistoryCase[] = [
     [acquired('A', [0, 1], 1, { permits: 2 }), releasedLock('A', [2, 3], 1, 3)],
   ],
   [
-    'held, says the cluster, after the release',
+    'validated as held after the release',
     'validate',
     endlessHolds,
     [acquired('A', [0, 1], 1), releasedLock('A', [2, 3], 1), validated('A', [4, 5], [1, true])],
   ],
   [
-    'not held, says the cluster, before any release',
+    'validated as not held before any release',
     'validate',
     endlessHolds,
     [acquired('A', [0, 1], 1), validated('A', [2, 3], [1, false])],
@@ -297,9 +297,9 @@ const answers: readonly HistoryCase[] = [
     endlessHolds,
     [acquired('A', [0, 9], 1), holdersRead([1, 2], ['A', 1]), holdersRead([3, 4])],
   ],
-  ['a read that shows whom nobody granted anything', 'phantom-holder', endlessHolds, [holdersRead([0, 1], ['A', 1])]],
+  ['a read that shows a holder without a grant', 'phantom-holder', endlessHolds, [holdersRead([0, 1], ['A', 1])]],
   [
-    'a stale read that shows what never was',
+    'a stale read that shows a hold that never existed',
     'phantom-holder',
     endlessHolds,
     [acquired('A', [0, 1], 1), staleHoldersRead([2, 3], ['B', 2])],
@@ -340,7 +340,7 @@ const answers: readonly HistoryCase[] = [
     ],
   ],
   [
-    'a read with permits that came back',
+    'a read that still counts released permits',
     'read',
     three,
     [acquired('A', [0, 1], 1, { permits: 3 }), releasedLock('A', [2, 3], 1, 2), holdersRead([4, 5], ['A', 1, 3])],

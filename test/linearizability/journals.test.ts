@@ -25,7 +25,7 @@ function written(lines: readonly Line[]): readonly string[] {
 }
 
 describe('node journals', () => {
-  it('that agree pass, over restarts, snapshots and states that only some write', () => {
+  it('pass if they agree, across restarts, snapshots and missing state hashes', () => {
     const { state: _, ...bare } = applied('n2', 2);
 
     const verdict = checkJournals(
@@ -60,7 +60,7 @@ describe('node journals', () => {
     ['a gap after a snapshot', 'gap', [snapshot('n1', 5), applied('n1', 7)]],
     ['an index twice in a run', 'repeat', [applied('n1', 1), applied('n1', 1)]],
     ['a snapshot behind what is applied', 'repeat', [applied('n1', 4), snapshot('n1', 2), applied('n1', 3)]],
-    ['terms that fall along the log', 'falling-term', [applied('n1', 1), applied('n2', 2, { term: 1 })]],
+    ['terms that decrease along the log', 'falling-term', [applied('n1', 1), applied('n2', 2, { term: 1 })]],
   ] as const)('are rejected for %s', (_, rule, lines) => {
     const { passed, violations } = checkJournals(written(lines));
 
@@ -68,7 +68,7 @@ describe('node journals', () => {
     expect(violations.map((violation) => violation.rule)).toEqual([rule]);
   });
 
-  it('may end in half a line, and nowhere else have one', () => {
+  it('may have a truncated line only at the end', () => {
     const whole = JSON.stringify(applied('n1', 1));
     const other = JSON.stringify(applied('n2', 1));
     const half = whole.slice(0, 20);

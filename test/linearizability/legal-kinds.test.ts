@@ -52,7 +52,7 @@ const reentries: readonly HistoryCase[] = [
     ],
   ],
   [
-    'an unknown re-entry may be given back unheard',
+    'an unknown re-entry may be released without a recorded call',
     counting,
     [
       acquired('A', [0, 1], 1),
@@ -66,7 +66,7 @@ const reentries: readonly HistoryCase[] = [
 
 const readers: readonly HistoryCase[] = [
   [
-    'readers side by side, then a writer',
+    'concurrent readers, then a writer',
     rw,
     [
       acquired('A', [0, 1], 1, read),
@@ -78,7 +78,7 @@ const readers: readonly HistoryCase[] = [
     ],
   ],
   [
-    'a writer is refused while one reads',
+    'a writer is refused while a reader holds',
     rw,
     [acquired('A', [0, 1], 1, read), acquireRefused('B', [2, 3], 'held', { mode: 'w' })],
   ],
@@ -117,7 +117,7 @@ const readers: readonly HistoryCase[] = [
     ],
   ],
   [
-    'shared read tokens may fall below one another',
+    'shared read tokens need not increase',
     shared,
     [
       acquired('W', [0, 1], 5),
@@ -130,7 +130,7 @@ const readers: readonly HistoryCase[] = [
 
 const semaphores: readonly HistoryCase[] = [
   [
-    'all permits out, one refused, one back',
+    'all permits held, a request refused, then granted after a release',
     three,
     [
       acquired('A', [0, 1], 1, { permits: 2 }),
@@ -192,7 +192,7 @@ const global: readonly HistoryCase[] = [
     { ...endlessHolds, tokens: 'global' },
     [acquired('A', [0, 5], 2), acquired('B', [1, 6], 1, { name: 'm' })],
   ],
-  ['each lock counts for itself', endlessHolds, [acquired('A', [0, 1], 5), acquired('B', [2, 3], 1, { name: 'm' })]],
+  ['a token counter per lock', endlessHolds, [acquired('A', [0, 1], 5), acquired('B', [2, 3], 1, { name: 'm' })]],
 ];
 
 describe('a valid history of another kind of lock is accepted', () => {

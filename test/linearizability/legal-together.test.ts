@@ -38,7 +38,7 @@ const atM = { name: 'm' };
 
 const valid: readonly ValidCase[] = [
   [
-    'an upgradeable read beside reads, a write under a new token once they have left',
+    'an upgradeable read alongside a reader, upgraded under a new token after its release',
     rw,
     [
       acquired('A', [0, 1], 1, upgradeable),
@@ -64,7 +64,7 @@ const valid: readonly ValidCase[] = [
     ],
   ],
   [
-    'an upgrade that nobody heard of is carried out late',
+    'an unanswered upgrade takes effect late',
     rw,
     [
       acquired('A', [0, 1], 1, upgradeable),
@@ -75,7 +75,7 @@ const valid: readonly ValidCase[] = [
     ],
   ],
   [
-    'a read shows the token of an upgrade that nobody heard of',
+    'a read shows the token of an unanswered upgrade',
     rw,
     [acquired('A', [0, 1], 1, upgradeable), upgradeUnanswered('A', 2, 1), holdersRead([3, 4], ['A', 2])],
   ],
@@ -91,7 +91,7 @@ const valid: readonly ValidCase[] = [
     ],
   ],
   [
-    'several at once, their tokens one after the other',
+    'several locks at once, with consecutive tokens',
     one,
     [
       acquiredAll('A', [0, 1], 1, pair),
@@ -100,7 +100,7 @@ const valid: readonly ValidCase[] = [
     ],
   ],
   [
-    'a lock that nobody holds is refused to whom a request for several is ahead of',
+    'a free lock is refused while a request for several locks waits for it',
     one,
     [
       acquired('A', [0, 1], 1, atM),
@@ -110,12 +110,12 @@ const valid: readonly ValidCase[] = [
     ],
   ],
   [
-    'a read shows one lock of a request that nobody heard of, another read the other',
+    'a read shows one lock of an unanswered request, and a refusal shows the other',
     one,
     [acquireAllUnanswered('A', 0, pair), holdersRead([1, 2], ['A', 1]), acquireRefused('B', [3, 4], 'held', atM)],
   ],
   [
-    'an owner enters its hold once more, under the same token, and leaves it twice',
+    'an owner re-enters its hold under the same token, and releases it twice',
     endlessHolds,
     [
       acquired('A', [0, 1], 1, again),
@@ -127,7 +127,7 @@ const valid: readonly ValidCase[] = [
     ],
   ],
   [
-    'an owner is refused what it holds itself',
+    'an owner that requests its own lock gets a deadlock error',
     endlessHolds,
     [
       acquired('A', [0, 1], 1, ann),
@@ -154,7 +154,7 @@ const valid: readonly ValidCase[] = [
     ],
   ],
   [
-    'another limit, and who believes in the former one is told',
+    'after a limit change, a request with the former limit is refused',
     changing,
     [
       acquired('A', [0, 1], 1, two),
@@ -166,7 +166,7 @@ const valid: readonly ValidCase[] = [
     ],
   ],
   [
-    'holders keep what they have above a lower limit, and nobody else gets in',
+    'holders keep their permits above a lowered limit, and new requests are refused',
     changing,
     [
       acquired('A', [0, 1], 1, two),
@@ -179,7 +179,7 @@ const valid: readonly ValidCase[] = [
     ],
   ],
   [
-    'whoever waited when the limit was changed is granted under the new one',
+    'a request that waited during a limit change is granted under the new limit',
     changing,
     [
       acquired('A', [0, 1], 1, { permits: 2, limit: 2 }),

@@ -24,7 +24,7 @@ import { checkHistory, describeVerdict, type MetaToWrite } from './index.ts';
 type HistoryCase = readonly [claim: string, meta: Partial<MetaToWrite>, events: readonly Event[]];
 
 const mutexes: readonly HistoryCase[] = [
-  ['nothing at all', endlessHolds, []],
+  ['an empty history', endlessHolds, []],
   [
     'one hold after another',
     endlessHolds,
@@ -40,19 +40,19 @@ const mutexes: readonly HistoryCase[] = [
     endlessHolds,
     [acquired('A', [0, 1], 7), releasedLock('A', [2, 3], 7), acquired('B', [4, 5], 1_000)],
   ],
-  ['a refusal while somebody holds it', endlessHolds, [acquired('A', [0, 1], 1), acquireRefused('B', [2, 3])]],
+  ['a refusal while the lock is held', endlessHolds, [acquired('A', [0, 1], 1), acquireRefused('B', [2, 3])]],
   [
     'a refusal that only the middle of the call explains',
     endlessHolds,
     [acquireRefused('B', [0, 9]), acquired('A', [1, 2], 1), releasedLock('A', [3, 4], 1)],
   ],
   [
-    'a refusal between two holds that overlap nothing else',
+    'a refusal that overlaps the release',
     endlessHolds,
     [acquired('A', [0, 3], 1), releasedLock('A', [4, 9], 1), acquireRefused('B', [5, 8])],
   ],
   [
-    'a time-out says nothing of the lock',
+    'a timeout implies nothing about the lock',
     endlessHolds,
     [
       acquireRefused('A', [0, 9], 'timeout'),
@@ -117,7 +117,7 @@ const mutexes: readonly HistoryCase[] = [
     [acquired('A', [0, 9], 1), holdersRead([1, 2]), holdersRead([3, 4], ['A', 1])],
   ],
   [
-    'a stale read of long ago',
+    'a stale read of an earlier holder',
     endlessHolds,
     [
       acquired('A', [0, 1], 1),
@@ -132,7 +132,7 @@ const mutexes: readonly HistoryCase[] = [
     [acquired('A', [0, 1], 1), releasedLock('A', [2, 3], 1), releaseRefused('A', [4, 5], 1)],
   ],
   [
-    'validation of a hold and of what is none',
+    'validation of a current and of a released hold',
     endlessHolds,
     [
       acquired('A', [0, 1], 1),
@@ -152,7 +152,7 @@ const mutexes: readonly HistoryCase[] = [
     [acquired('A', [0, 1], 1), forceReleased([2]), acquired('B', [4, 5], 2)],
   ],
   [
-    'everybody at the very same moment',
+    'all calls at the same instant',
     endlessHolds,
     [acquired('A', [5, 5], 1), releasedLock('A', [5, 5], 1), acquired('B', [5, 5], 2), holdersRead([5, 5])],
   ],
@@ -212,7 +212,7 @@ const sessions: readonly HistoryCase[] = [
     [opened('A', [0, 1]), acquired('A', [2, 3], 1), closed('A', [4, 5]), acquired('B', [6, 7], 2)],
   ],
   [
-    'a session perhaps closed may free its locks',
+    'a close with an unknown result may free the locks',
     {},
     [opened('A', [0, 1]), acquired('A', [2, 3], 1), closed('A', [4]), acquired('B', [6, 7], 2)],
   ],
@@ -228,7 +228,7 @@ const sessions: readonly HistoryCase[] = [
     ],
   ],
   [
-    'a session that lives on is no reason to lose a lock',
+    'a renewed session keeps its lock',
     {},
     [opened('A', [0, 1]), acquired('A', [2, 3], 1), keptAlive('A', [800, 801]), holdersRead([1_700, 1_701], ['A', 1])],
   ],

@@ -14,10 +14,10 @@ function longHistory(kind: GeneratedHistory['kind'], length: number): GeneratedH
 }
 
 describe.each(['mutex', 'rw', 'semaphore'] as const)(
-  'many acts on one %s, one in fifty unheard',
+  'many calls on one %s, one in fifty unanswered',
   { timeout: 60_000 },
   (kind) => {
-    it('are accepted after a look at hardly more states than there are acts', () => {
+    it('are accepted after visiting fewer than 20,000 states', () => {
       const { events, meta } = longHistory(kind, 2_500);
 
       const verdict = checkHistory(historyText(events, meta));

@@ -68,7 +68,7 @@ describe('a history is read', () => {
   });
 });
 
-describe('a line that is not as it must be is named', () => {
+describe('an invalid line is reported with its number', () => {
   it.each([
     ['no line at all', [], 'line 0: there is no meta line'],
     ['no meta line', [invoke], 'line 1: the first line is of type "meta", not "invoke"'],
@@ -82,14 +82,14 @@ describe('a line that is not as it must be is named', () => {
     ['a missing name', [meta, invoke.replace(',"name":"l"', '')], 'line 2: name'],
     ['a misspelt field', [meta, invoke.replace('"name"', '"permit":2,"name"')], 'line 2: the line: Unrecognized key'],
     ['a time that is a number', [meta, invoke.replace('"10"', '10')], 'line 2: time'],
-    ['a time that is no decimal', [meta, invoke.replace('"10"', '"1e9"')], 'line 2: time: time is nanoseconds'],
+    ['a time that is not a decimal', [meta, invoke.replace('"10"', '"1e9"')], 'line 2: time: time is nanoseconds'],
     ['a grant without its token', [meta, invoke, granted.replace(',"token":7', '')], 'line 3: '],
     ['an unknown reason', [meta, invoke, granted.replace('true,"token":7', 'false,"reason":"why"')], 'line 3: '],
-    ['a result of something else', [meta, invoke, '{"type":"ok","process":1,"time":"20","released":true}'], 'line 3: '],
-    ['a token that is no safe integer', [meta, invoke, granted.replace('7', '"9007199254740993"')], 'line 3: '],
-    ['a completion of nothing', [meta, granted], 'line 2: process 1 completes what it has not invoked'],
+    ['a result of another call', [meta, invoke, '{"type":"ok","process":1,"time":"20","released":true}'], 'line 3: '],
+    ['a token that is not a safe integer', [meta, invoke, granted.replace('7', '"9007199254740993"')], 'line 3: '],
+    ['a completion without an invocation', [meta, granted], 'line 2: process 1 completes what it has not invoked'],
     ['a second completion', [meta, invoke, granted, granted], 'line 4: process 1 completes what it has not invoked'],
-    ['a completion of something else', [meta, invoke, granted.replace('"time"', '"f":"release","time"')], 'line 3: '],
+    ['a completion of another call', [meta, invoke, granted.replace('"time"', '"f":"release","time"')], 'line 3: '],
     [
       'two open operations',
       [meta, invoke, invoke],

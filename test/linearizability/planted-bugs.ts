@@ -49,7 +49,7 @@ export const plantedBugs: Readonly<Record<string, () => PlantedBug>> = {
     ...noBug,
     answerLocally: (request) => (request.kind === 'release' ? { kind: 'released' } : undefined),
   }),
-  'a release is carried out and denied': () => ({
+  'a release is executed but reported as refused': () => ({
     ...noBug,
     changeAnswer: (_, answer) => (answer.kind === 'released' ? { kind: 'not-held' } : answer),
   }),
@@ -61,7 +61,7 @@ export const plantedBugs: Readonly<Record<string, () => PlantedBug>> = {
     ...noBug,
     answerLocally: (request) => (request.kind === 'cancel' ? { kind: 'cancelled' } : undefined),
   }),
-  'a read shows what the read before should have shown': () => {
+  'a read returns the result of the previous read': () => {
     const before = new Map<string, QueryOutcome>();
     return {
       ...noBug,

@@ -55,7 +55,7 @@ const examples: [seed: number, acts: number, changes: RandomChange[]][] = [
 ];
 
 describe('the search over two locks', { timeout: 3_600_000 }, () => {
-  it('has the same result as a trial of every order', () => {
+  it('has the same result as a brute-force check of every order', () => {
     const numRuns = runs(200);
     const results = { valid: 0, invalid: 0 };
     const twists = fc.array(change, { minLength: 1, maxLength: 3 });

@@ -13,7 +13,7 @@ import { runs } from './runs.ts';
 const timeout = 3_600_000;
 
 describe('generated histories', { timeout }, () => {
-  it('are accepted if a correct lock can have them, whatever calls overlap or lose their answers', () => {
+  it('are accepted if a correct lock can produce them, with any overlaps or lost answers', () => {
     fc.assert(
       fc.property(kinds, steps(60), (kind, all) => {
         const { events, meta } = generateHistory(kind, all);
@@ -70,7 +70,7 @@ function twisted(event: Event, { token, client }: RandomChange): Event {
 }
 
 describe('the search', { timeout }, () => {
-  it('has the same result as a trial of every order', () => {
+  it('has the same result as a brute-force check of every order', () => {
     const results = { valid: 0, invalid: 0 };
     const numRuns = runs(400);
     fc.assert(

@@ -10,7 +10,7 @@ const numRuns = runs(25);
 
 /** Bugs of a cluster that does not check a rule of these locks. */
 const plantedBugs: Readonly<Record<string, () => PlantedBug>> = {
-  'a reader is let in beside a writer': () => {
+  'a reader is granted despite a writer': () => {
     let token = 1_000_000;
     return {
       ...noBug,
@@ -20,7 +20,7 @@ const plantedBugs: Readonly<Record<string, () => PlantedBug>> = {
           : answer,
     };
   },
-  'permits are given out that are not there': () => {
+  'unavailable permits are granted': () => {
     let token = 1_000_000;
     return {
       ...noBug,

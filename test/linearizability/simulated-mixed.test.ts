@@ -42,7 +42,7 @@ const classes: readonly string[] = [
 
 /** Bugs of a cluster that does not check a rule of these locks. */
 const plantedBugs: Readonly<Record<string, () => PlantedBug>> = {
-  'an upgrade is granted beside readers': () => ({
+  'an upgrade is granted while readers hold': () => ({
     ...noBug,
     changeAnswer: grantWaiting(({ kind }) => kind === 'upgrade'),
   }),
@@ -55,11 +55,11 @@ const plantedBugs: Readonly<Record<string, () => PlantedBug>> = {
     ...noBug,
     answerLocally: (request) => (request.kind === 'downgrade' ? { kind: 'downgraded' } : undefined),
   }),
-  'several are granted although one of them is held': () => ({
+  'several locks are granted although one of them is held': () => ({
     ...noBug,
     changeAnswer: grantWaiting((request) => request.kind === 'acquire-all' && request.parts.length > 1),
   }),
-  'whoever waits for an owner is told that he waits for himself': () => ({
+  'a waiting owner gets a false deadlock error': () => ({
     ...noBug,
     changeAnswer: (request, answer) =>
       request.kind === 'acquire-all' && request.owner !== undefined && answer.kind === 'queued'
@@ -84,7 +84,7 @@ function grantWaiting(
   };
 }
 
-describe('conversions, several locks at once, owners and limits of whole nodes under random commands and faults', () => {
+describe('conversions, several locks, owners and limits of whole nodes under random commands and faults', () => {
   it('have only linearizable histories, and reach every class of outcomes', { timeout: 3_600_000 }, () => {
     const outcomes = new Map<string, number>();
     const plays = fc.property(mixedScenarios, (scenario) => {

@@ -22,7 +22,7 @@ function messagesOf<M>(name: string): readonly M[] {
 const ignored = (promise: Promise<unknown>): void => void promise.catch(() => undefined);
 
 describe('holdfast:acquire', () => {
-  it('tells the start and the end of every acquire, with its provider and its result', async () => {
+  it('publishes the start and end of every acquire, with its provider and result', async () => {
     const cluster = await start();
     const [a, b] = [cluster.node('a'), cluster.node('b')];
     const started = messagesOf<AcquireMessage>('tracing:holdfast:acquire:start');
@@ -45,7 +45,7 @@ describe('holdfast:acquire', () => {
     expect(started[1]).toMatchObject({ error: { code: 'TIMEOUT' }, queuedAt: expect.any(Number) });
   });
 
-  it('keeps the listener for the queue that the caller has given', async () => {
+  it('keeps the onQueued listener of the caller', async () => {
     const cluster = await start();
     messagesOf('tracing:holdfast:acquire:start');
     await cluster.node('a').acquireLock('x');
@@ -59,7 +59,7 @@ describe('holdfast:acquire', () => {
 });
 
 describe('holdfast:use', () => {
-  it('tells the start and the end of the function, and lets a subscriber run it in a context of its own', async () => {
+  it('publishes the start and end of the function, and lets a subscriber run it in its own context', async () => {
     const cluster = await start({ nodes: 1 });
     const node = cluster.node('a');
     const order: string[] = [];
@@ -92,7 +92,7 @@ describe('holdfast:use', () => {
   });
 });
 
-it('holdfast:lost tells each loss once, when all locks that are lost together are marked', async () => {
+it('holdfast:lost publishes each loss once, after all locks lost together are marked as lost', async () => {
   const cluster = await start();
   const node = cluster.node('a');
   const handles = [await node.acquireLock('x'), await node.acquireLock('y')];
@@ -112,7 +112,7 @@ it('holdfast:lost tells each loss once, when all locks that are lost together ar
   expect(lost.every(({ provider }) => provider === node)).toBe(true);
 });
 
-it('holdfast:role tells who leads, and that a node has stopped', async () => {
+it('holdfast:role publishes the leader, and that a node has stopped', async () => {
   const roles = messagesOf<RoleMessage>('holdfast:role');
   const cluster = await start();
   const leader = cluster.leader ?? '';

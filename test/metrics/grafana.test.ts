@@ -46,12 +46,12 @@ describe('the dashboard and the alerts', () => {
     expect(expression).not.toMatch(/(?<!(rate|increase)\()\bholdfast_\w+_(total|bucket|count)\b/);
   });
 
-  it('would be found out if they used others', () => {
+  it('would fail the check if they used unknown metrics', () => {
     expect(metricsIn('sum(rate(holdfast_nothing_total[5m]))').filter((name) => !series.has(name))).toHaveLength(1);
   });
 });
 
-it('the dashboard is what its table of panels makes', async () => {
+it('the dashboard matches the one generated from its table of panels', async () => {
   const script = fileURLToPath(new URL('docs/grafana/dashboard.mjs', root));
   const made: { readonly dashboard: unknown } = await import(script);
 

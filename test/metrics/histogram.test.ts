@@ -24,7 +24,7 @@ it('a bucket includes its upper limit, and the last one has everything beyond', 
   expect(histogram.sumSeconds).toBeCloseTo(7_200.005001, 9);
 });
 
-it('a listener hears what comes after it, until it is removed', () => {
+it('a listener receives later observations until it is removed', () => {
   const series = new DurationSeries<'a' | 'b', 'x'>();
   const heard: unknown[] = [];
   series.observe('a', 'x', 1);

@@ -29,7 +29,7 @@ describe('metrics of the cluster', () => {
     for (const seconds of atAll(cluster, 'cluster_oldest_wait_seconds')) expect(seconds).toBeCloseTo(3, 1);
   });
 
-  it('show the wait of the request that waits longest, until nobody waits', async () => {
+  it('show the longest current wait, until there are no waiters', async () => {
     const cluster = await start();
     const first = await cluster.node('a').acquireLock('x');
     const waiting = cluster.node('b').acquireLock('x');
@@ -50,7 +50,7 @@ describe('metrics of the cluster', () => {
     expect(second.isHeld).toBe(true);
   });
 
-  it('count sticky holds that their sessions have left behind', async () => {
+  it('count sticky holds that have outlived their sessions', async () => {
     const cluster = await start();
     await cluster.node('a').acquireLock('x', { sticky: true });
     expect(at(cluster, 'b', 'cluster_orphaned_holds')).toBe(0);
@@ -63,7 +63,7 @@ describe('metrics of the cluster', () => {
 });
 
 describe('metrics of a node', () => {
-  it('show at the leader how many voters may still fail, and who is behind', async () => {
+  it('show at the leader how many voters may still fail, and which members lag', async () => {
     const cluster = await start();
     const leader = cluster.leader ?? '';
     const [first = '', second = ''] = cluster.nodeIds.filter((id) => id !== leader);
@@ -82,7 +82,7 @@ describe('metrics of a node', () => {
     expect(at(cluster, leader, 'node_peer_up', { peer: second })).toBe(1);
   });
 
-  it('show the change of the leader at the nodes that remain', async () => {
+  it('show the leader change at the remaining nodes', async () => {
     const cluster = await start();
     const leader = cluster.leader ?? '';
     const [first = '', second = ''] = cluster.nodeIds.filter((id) => id !== leader);

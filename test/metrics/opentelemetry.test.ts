@@ -39,7 +39,7 @@ const pointsOf = (metrics: Exported, name: string) =>
   metrics.find(({ descriptor }) => descriptor.name === name)?.dataPoints ?? [];
 
 describe('metrics', () => {
-  it('have names from which Prometheus and the collector make ours again', () => {
+  it('have names that Prometheus and the collector convert back to ours', () => {
     const suffixes: Readonly<Record<string, string>> = { s: '_seconds', By: '_bytes', '': '' };
     for (const metric of catalogue) {
       const { name, unit } = instrumentName(metric);
@@ -98,7 +98,7 @@ describe('spans', () => {
   beforeAll(() => void context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable()));
   afterAll(() => context.disable());
 
-  it('of the work in `use` hang below the hold, which hangs below the span of the caller, across every await', async () => {
+  it('of the work in `use` are children of the hold span, a child of the caller span, across awaits', async () => {
     exporter.reset();
     const cluster = await start({ nodes: 1 });
     const node = cluster.node('a');
@@ -136,7 +136,7 @@ describe('spans', () => {
     expect(spans[2]?.attributes).toEqual({ 'holdfast.lock.names': ['x'], 'holdfast.lock.fencing_tokens': [1] });
   });
 
-  it('say that an acquire was queued and why it failed, and are those of the instrumented provider alone', async () => {
+  it('record that an acquire was queued and why it failed, for the instrumented provider only', async () => {
     exporter.reset();
     const cluster = await start();
     const [a, b] = [cluster.node('a'), cluster.node('b')];
@@ -159,7 +159,7 @@ describe('spans', () => {
     expect(spans[0]?.events.map(({ name }) => name)).toEqual(['queued', 'exception']);
   });
 
-  it('do not need a tracer that is registered, and change neither result nor error of the function', async () => {
+  it('need no registered tracer, and change neither result nor error of the function', async () => {
     const cluster = await start({ nodes: 1 });
     const node = cluster.node('a');
     const end = instrument(node, { tracer: trace.getTracer('of nobody') });
@@ -175,7 +175,7 @@ describe('spans', () => {
 });
 
 describe('instrument', () => {
-  it('ends with the provider, so that nothing is published for nobody', async () => {
+  it('unsubscribes from the channels when the provider closes', async () => {
     const cluster = await start({ nodes: 1 });
     const node = cluster.node('a');
     instrument(node, { tracer: trace.getTracer('of nobody') });
@@ -187,7 +187,7 @@ describe('instrument', () => {
     expect(hasSubscribers()).toEqual([false, false]);
   });
 
-  it('refuses what is no open provider, and a call without options', async () => {
+  it('refuses anything but an open provider, and a call without options', async () => {
     const cluster = await start({ nodes: 1 });
     const { meter } = recordingMeter();
     const node = cluster.node('a');

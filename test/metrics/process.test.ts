@@ -11,7 +11,7 @@ import { parseText, totalOf } from './parse-text.ts';
 const authority = new Authority();
 afterAll(() => authority.remove());
 
-it('a node with TLS tells when its certificate expires', async () => {
+it('a node with TLS reports when its certificate expires', async () => {
   await using directory = await temporaryDirectory();
   const { directory: tls, cert } = authority.issue('a', { names: ['URI:holdfast:node:a', 'IP:127.0.0.1'], days: 7 });
   await using node = await Holdfast.open({ ...quick, nodeId: 'a', tls, dataDir: join(directory.path, 'data') });
@@ -21,7 +21,7 @@ it('a node with TLS tells when its certificate expires', async () => {
   expect(expiry).toBe(Date.parse(new X509Certificate(readFileSync(cert)).validTo) / 1_000);
 });
 
-it('a node tells how full the heap of its process is', async () => {
+it('a node reports the heap usage of its process', async () => {
   await using directory = await temporaryDirectory();
   await using node = await Holdfast.open({ ...quick, dataDir: join(directory.path, 'data') });
 

@@ -16,7 +16,7 @@ function registerOf(contentType: RegistryContentType): Registry<RegistryContentT
 
 describe('registerMetrics', () => {
   it.each([Registry.PROMETHEUS_CONTENT_TYPE, Registry.OPENMETRICS_CONTENT_TYPE])(
-    'has two nodes and a client of one process side by side, as %s',
+    'exports two nodes and a client of one process side by side, as %s',
     async (contentType) => {
       const register = registerOf(contentType);
       registerMetrics(register);
@@ -90,7 +90,7 @@ describe('registerMetrics', () => {
     expect(totalOf(merged, 'holdfast_cluster_holds', { node: a })).toBe(1);
   });
 
-  it('refuses what is no registry, and one with another metric of the same name', () => {
+  it('refuses an invalid registry, and one with another metric of the same name', () => {
     const register = new Registry();
     new Counter({ name: 'holdfast_refusals_total', help: 'Of somebody else.', registers: [register] });
 

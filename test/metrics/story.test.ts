@@ -16,7 +16,7 @@ const read = (provider: Measured): readonly ParsedFamily[] => parseText(provider
 const ignored = (promise: Promise<unknown>): void => void promise.catch(() => undefined);
 
 describe('acquires', () => {
-  it('are counted by outcome, in the bucket of the time that they took', async () => {
+  it('are counted by outcome, in the bucket for their duration', async () => {
     const cluster = await start();
     const [a, b, c] = [cluster.node('a'), cluster.node('b'), cluster.node('c')];
     const first = await a.acquireLock('x');
@@ -42,7 +42,7 @@ describe('acquires', () => {
     expect([a, b, c].map((node) => totalOf(read(node), `${acquire}_count`))).toEqual([1, 1, 3]);
   });
 
-  it('are told apart by the kind of lock', async () => {
+  it('are labelled by lock kind', async () => {
     const cluster = await start({ nodes: 1 });
     const node = cluster.node('a');
 
@@ -77,7 +77,7 @@ describe('acquires', () => {
 });
 
 describe('holds', () => {
-  it('are counted by how they ended, in the bucket of the time that they lasted', async () => {
+  it('are counted by how they ended, in the bucket for their duration', async () => {
     const cluster = await start();
     const node = cluster.node('a');
     const [released, lost] = [await node.acquireLock('x'), await node.acquireWriteLock('y')];
@@ -94,7 +94,7 @@ describe('holds', () => {
     expect(totalOf(families, 'holdfast_holds_lost_total')).toBe(1);
   });
 
-  it('that are lost by a network partition are announced by the age of the heartbeat and by jeopardy', async () => {
+  it('that are lost in a partition first show a rising heartbeat age and jeopardy', async () => {
     const cluster = await start();
     const client = cluster.client('worker');
     const handle = await cluster.settle(client.acquireLock('x'));
@@ -114,7 +114,7 @@ describe('holds', () => {
     expect(ageOf()).toBeUndefined();
   });
 
-  it('are in danger while the process is paused, which shows as a delay of heartbeats', async () => {
+  it('are at risk while the process is paused, which shows as heartbeat delay', async () => {
     const cluster = await start();
     const node = cluster.node('a');
     const handle = await node.acquireLock('x');

@@ -24,7 +24,7 @@ function clientNamed(name: string): MetricsSource {
   return { type: 'client', name, clusterId: () => undefined, sessions, node: undefined };
 }
 
-describe('the text', () => {
+describe('the metrics text', () => {
   it('has every metric of a node in both formats, with the same values', async () => {
     const cluster = await start();
     const leader = cluster.node(cluster.leader ?? '');
@@ -52,7 +52,7 @@ describe('the text', () => {
     expect(valuesOf(open)).toEqual(valuesOf(plain));
   });
 
-  it.each(['prometheus', 'openmetrics'] as const)('stays whole whatever a client is called, as %s', (format) => {
+  it.each(['prometheus', 'openmetrics'] as const)('stays well-formed with any client label, as %s', (format) => {
     const families = parseText(metricsText(clientNamed(hostile), format));
 
     const names = families.flatMap(({ samples }) => samples.map(({ labels }) => labels['client']));
@@ -60,7 +60,7 @@ describe('the text', () => {
     expect(totalOf(families, 'holdfast_acquire_duration_seconds_count')).toBe(1);
   });
 
-  it('never has the name of a lock, however strange', async () => {
+  it('never contains a lock name, however unusual', async () => {
     const cluster = await start({ nodes: 1 });
     const node = cluster.node('a');
     for (const name of ['"} 1', '<script>', 'back\\slash', 'NaN', '# TYPE x counter', 'secret/customer']) {
@@ -92,7 +92,7 @@ describe('the name of a metric', () => {
     expect(help).toMatch(/^[A-Z0-9][^"\\\n]+\.$/);
   });
 
-  it('is used once', () => {
+  it('is unique', () => {
     expect(new Set(catalogue.map(({ name }) => name)).size).toBe(catalogue.length);
   });
 });

@@ -8,7 +8,7 @@ const at = (path: string): string => fileURLToPath(new URL(`../../${path}`, impo
 const fileOf = mutantFiles(at(''));
 
 describe('the catalogue of mutants', () => {
-  it.each(catalogue)('$id fits the sources as they are', (mutant) => {
+  it.each(catalogue)('$id applies to the current sources', (mutant) => {
     const source = readFileSync(fileOf(mutant), 'utf8');
 
     // `npm run mutants -- --check` finds code that cannot run.

@@ -49,7 +49,7 @@ describe('a node that comes back at another address', () => {
     untilAllShow(cluster);
   });
 
-  it('is shown there when it is the leader of itself', () => {
+  it('is shown there in a single-node cluster', () => {
     const cluster = new SimulatedCluster(['solo']);
     cluster.startAll();
     cluster.untilReady();
@@ -77,7 +77,7 @@ describe('a node that comes back at another address', () => {
     cluster.untilReady(followers);
   });
 
-  it('serves with another one that moved, when nobody else is left', () => {
+  it('forms a quorum with another node that moved, when the third is down', () => {
     const { cluster, leader, followers } = readyCluster();
     const [first, second] = followers;
     for (const [at, id] of [first, second].entries()) {
@@ -105,7 +105,7 @@ describe('a node that comes back at another address', () => {
     expect(shownBy(cluster, node)[node]).toBe(home);
   });
 
-  it('may take the address of another node, which takes its own', () => {
+  it('may swap addresses with another node', () => {
     const { cluster, followers } = readyCluster();
     const [one, other] = followers;
     const [first = '', second = ''] = followers.map((id) => cluster.addresses.get(id));
@@ -119,7 +119,7 @@ describe('a node that comes back at another address', () => {
     untilAllShow(cluster);
   });
 
-  it('does not fill the log when it goes back and forth', () => {
+  it('does not fill the log when it alternates between addresses', () => {
     const { cluster, followers } = readyCluster();
     const [node, witness] = followers;
 
@@ -152,7 +152,7 @@ describe('two nodes that cannot find each other', () => {
   });
 });
 
-describe('a first member that forms later than the others', () => {
+describe('an initial member that forms the cluster later than the others', () => {
   it('finds the first configuration although another one has moved meanwhile', () => {
     const cluster = new SimulatedCluster(three);
     cluster.diskMs.set('c', 2_000);
@@ -184,7 +184,7 @@ describe('a first member that forms later than the others', () => {
 });
 
 describe('the address of a node that was replaced', () => {
-  it('stays that of the new life when the former one comes back', () => {
+  it('stays that of the new incarnation when the former one comes back', () => {
     const { cluster, leader, followers } = readyCluster();
     const [node] = followers;
     const former = cluster.disks.get(node)?.image;
@@ -213,8 +213,8 @@ describe('the address of a node that was replaced', () => {
   });
 });
 
-describe('a node with an empty disk that is given the first addresses', () => {
-  it('is let into a cluster whose other nodes have all moved', () => {
+describe('a node with an empty disk that is given the initial addresses', () => {
+  it('is admitted to a cluster whose other nodes have all moved', () => {
     const { cluster, leader, followers } = readyCluster();
     const [lost, other] = followers;
     cluster.kill(lost);

@@ -33,11 +33,11 @@ describe('a refusal for an old run', () => {
     return said;
   };
 
-  it('condemns who is told so by a peer', () => {
+  it('quarantines the node that receives it from a peer', () => {
     expect(condemned('peer')).toHaveLength(1);
   });
 
-  it('says nothing of the node that turned an old copy away', () => {
+  it('does not quarantine the node that refused an old copy', () => {
     expect(condemned('us')).toEqual([]);
   });
 });

@@ -60,7 +60,7 @@ describe('the journals of a cluster', () => {
     expect(states).toBeGreaterThanOrEqual(Math.floor(last / stateEvery));
   });
 
-  it('tell the votes and the leader of every term that had one', () => {
+  it('record the votes and the leader of every term that had one', () => {
     const { cluster, written } = eventful();
 
     const lines = [...written.values()].flatMap(linesOf);
@@ -108,7 +108,7 @@ describe('the journals of a cluster', () => {
 });
 
 describe('a journal', () => {
-  it('tells of a ballot that its former process had no time to tell of', () => {
+  it('records a vote that the previous process had no time to record', () => {
     const { cluster, written } = eventful();
     const vote = linesOf(written.get('a')).findLast(({ ev }) => ev === 'vote');
     written.clear();
@@ -120,7 +120,7 @@ describe('a journal', () => {
     expect(linesOf(written.get('a'))[0]).toEqual(vote);
   });
 
-  it('knows no vote before it is durable', () => {
+  it('records no vote before it is durable', () => {
     const cluster = new SimulatedCluster(three);
     const written = journalsOf(cluster);
     cluster.startAll();

@@ -38,7 +38,7 @@ function admit(cluster: SimulatedCluster, ...nodeIds: readonly string[]): void {
 
 const refused = (code: string, text: string) => ({ ok: false, failure: { code, text: expect.stringContaining(text) } });
 
-describe('a cluster that was founded by founders', () => {
+describe('a cluster that was formed by founders', () => {
   it('grants nothing before the longest session of an earlier cluster has certainly ended, and then a higher token', () => {
     const cluster = founded(three);
 
@@ -63,7 +63,7 @@ describe('a cluster that was founded by founders', () => {
     expect(client.opening).toEqual({ ok: true, session: expect.any(Number) });
   });
 
-  it('gives places to five voters and two standbys, and then to nobody but founders', () => {
+  it('admits five voters and two standbys, and after that only founders', () => {
     const cluster = recorded(three);
 
     admit(cluster, 'd', 'e', 'f', 'g');
@@ -89,7 +89,7 @@ describe('voters with other names than the founders', () => {
     expect(ask(cluster, add('f', 'g'))).toMatchObject(refused('INVALID_ARGUMENT', 'start a missing founder'));
   });
 
-  it('take the votes of those that are gone, but not that of a founder too many', () => {
+  it('replace dead voters, but not a founder if the founders would lose their majority', () => {
     const cluster = recorded(three);
     admit(cluster, 'd', 'e', 'f', 'g');
     cluster.time.advance(10_000);
@@ -123,7 +123,7 @@ describe('a founder that has lost its disk', () => {
     expect(cluster.runtime('a').status().clusterId).toBe(clusterId);
   });
 
-  it('founds a cluster together with the others only if all of them have lost theirs', () => {
+  it('forms a new cluster with the other founders only if all of them have lost their disks', () => {
     const cluster = recorded(three);
     const lost = cluster.runtime('a').status().clusterId;
     const last = grantedTo(cluster, openOn(cluster, 'a', 1, { isHome: false, ttlMs: ttlMax }), 'x');
@@ -144,7 +144,7 @@ describe('a founder that has lost its disk', () => {
   });
 });
 
-it('a member of a lost cluster stops when the founders have founded another one, and says what to do', () => {
+it('a member of a lost cluster stops when the founders have formed a new one, and says what to do', () => {
   const cluster = recorded(three);
   admit(cluster, 'd', 'e');
   cluster.time.advance(10_000);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { grantedTo, openOn, readyCluster } from './client.ts';
 
 describe('a leader', () => {
-  it('whose log entries reach nobody gives up, although its heartbeats arrive', () => {
+  it('whose log entries reach no follower steps down, although its heartbeats arrive', () => {
     const { cluster, leader, followers } = readyCluster();
     const client = openOn(cluster, leader, 1);
 
@@ -14,7 +14,7 @@ describe('a leader', () => {
     expect(grantedTo(cluster, next, 'other')).toBeGreaterThan(0);
   });
 
-  it('leads on over gRPC when the connections for log entries are blocked', () => {
+  it('keeps leading over gRPC when the connections for log entries are blocked', () => {
     const { cluster, leader, followers } = readyCluster();
     const client = openOn(cluster, leader, 1);
 

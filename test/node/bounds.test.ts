@@ -14,7 +14,7 @@ import { idleHandlers } from './forward-handlers.ts';
 
 const dayMs = 86_400_000;
 
-describe('a delay beyond what one timer holds (S113)', () => {
+describe('a delay beyond the maximum of one timer (S113)', () => {
   let clock: Clock;
 
   beforeEach(() => {
@@ -42,7 +42,7 @@ describe('a delay beyond what one timer holds (S113)', () => {
     expect(fired).toBe(1);
   });
 
-  it('would pass at once without the chain: the contrast', () => {
+  it('would pass at once with a plain setTimeout (control case)', () => {
     let fired = 0;
     setTimeout(() => {
       fired += 1;
@@ -53,7 +53,7 @@ describe('a delay beyond what one timer holds (S113)', () => {
     expect(fired).toBe(1);
   });
 
-  it('is cancelled for good, also between two links of the chain', () => {
+  it('is cancelled permanently, even between two chained timers', () => {
     let fired = 0;
     const timer = clock.after(60 * dayMs, () => {
       fired += 1;
@@ -67,11 +67,11 @@ describe('a delay beyond what one timer holds (S113)', () => {
   });
 });
 
-describe('messages of a leader with all it could have to send at once (S114)', () => {
+describe('messages of a leader with the largest possible backlog (S114)', () => {
   const fits = (message: Message): boolean => encodeMessage(message).length <= defaultTransportLimits.messageBytesMax;
   const bytesOf = (message: Message): number => encodeMessage(message).length;
 
-  it('stay below what a peer takes in, for many commands and for the longest ones', () => {
+  it('stay below the message size limit of a peer, for many commands and for the longest ones', () => {
     const node = leaderOver([], { limits: defaultCoreLimits }).receive(accepted({ term: 1, match: 1 }));
     const clock = new NodeClock(new VirtualTime());
     const options = { clock, logger: silentLogger, limits: defaultNodeLimits };

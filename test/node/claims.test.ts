@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Claims } from '../../src/node/claims.ts';
 
-it('a founder founds nothing in its first three seconds, nor in the three after a member of a cluster has connected', () => {
+it('a founder forms no cluster in its first three seconds, or for three after a cluster member has connected', () => {
   let now = 1_000;
   const claims = new Claims(() => now);
   const allowed = (at: number): boolean => {
@@ -14,7 +14,7 @@ it('a founder founds nothing in its first three seconds, nor in the three after 
   expect([4_000, 6_999, 7_000].map(allowed)).toEqual([false, false, true]);
 });
 
-it('outside of a fleet, a node founds at once, and claims last for ever', () => {
+it('outside of a fleet, a node may form a cluster at once, and claims never expire', () => {
   const claims = new Claims(undefined);
   const before = claims.allowFounding;
   claims.add('a');

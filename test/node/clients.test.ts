@@ -15,7 +15,7 @@ const clientOf = (cluster: SimulatedCluster, name: string): SessionPool => {
 const request = (name: string) => acquireParams({ name, waits: true, limitMs: undefined });
 
 describe('waiters of one client that fill a node', () => {
-  it('do not keep the holder from the release that they wait for', () => {
+  it('do not block the release that they wait for', () => {
     const { cluster } = readyCluster({ limits: { openRequestsMax: 20 } });
     const holder = clientOf(cluster, 'holder');
     const waiters = clientOf(cluster, 'waiters');
@@ -41,8 +41,8 @@ describe('waiters of one client that fill a node', () => {
   });
 });
 
-describe('a client that changes to a node that has no room', () => {
-  it('hears there of what it was granted meanwhile, for others may fill the node who wait for that', () => {
+describe('a client that moves to a node at its limit of open requests', () => {
+  it('still receives a grant made meanwhile, because the requests that fill the node may wait for that lock', () => {
     const { cluster, leader, followers } = readyCluster({ limits: { openRequestsMax: 4 } });
     const [there] = followers;
     const holder = openOn(cluster, leader, 1, { ttlMs: 600_000 });
@@ -69,8 +69,8 @@ describe('a client that changes to a node that has no room', () => {
   });
 });
 
-describe('a node that may have few requests open', () => {
-  it('has room again as soon as they are answered, however many there were', () => {
+describe('a node with a low limit of open requests', () => {
+  it('accepts requests again as soon as the open ones are answered, however many there were', () => {
     const { cluster, leader } = readyCluster({ limits: { openRequestsMax: 3 } });
     const client = openOn(cluster, leader, 1);
 
@@ -82,7 +82,7 @@ describe('a node that may have few requests open', () => {
 });
 
 describe('a node that fails', () => {
-  it('costs its remote clients nothing: they keep their locks by way of another', () => {
+  it('does not affect its remote clients: they keep their locks through another node', () => {
     const { cluster, leader } = readyCluster();
     const client = clientOf(cluster, 'client');
     const told: string[] = [];
@@ -108,7 +108,7 @@ describe('a node that fails', () => {
   });
 });
 
-describe('an acquire whose grant was told to nobody', () => {
+describe('an acquire whose grant was never delivered', () => {
   it('leaves nothing held once the caller has given up, though other requests were settled after it', () => {
     const { cluster, leader, followers } = readyCluster();
     const holder = openOn(cluster, followers[0], 1, { ttlMs: 600_000 });

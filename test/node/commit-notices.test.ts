@@ -27,7 +27,7 @@ describe('a follower learns of a commit', () => {
     expect(waiter.token(sequence)).toBeGreaterThan(token);
   });
 
-  it('after the delay of notices if only a session of another follower waits', () => {
+  it('after the commit notice delay if only a session of another follower waits', () => {
     const { cluster, followers } = readyCluster({ timings });
     const appliedAt = (nodeId: string): number => cluster.runtime(nodeId).status().appliedIndex;
     grantedTo(cluster, openOn(cluster, followers[0], 1), 'lock');
@@ -40,7 +40,7 @@ describe('a follower learns of a commit', () => {
     expect(behind).toEqual([1, 0]);
   });
 
-  it('after the delay of notices otherwise', () => {
+  it('after the commit notice delay otherwise', () => {
     const { cluster, leader, followers } = readyCluster({ timings });
     const appliedAt = (nodeId: string): number => cluster.runtime(nodeId).status().appliedIndex;
     grantedTo(cluster, openOn(cluster, leader, 1), 'lock');

@@ -31,7 +31,7 @@ describe('the node of a holder', () => {
     return { cluster, runtime, holder, other, hold, waits, leader };
   };
 
-  it('tells its session of those who wait, by way of whatever node, if it wants to hear', () => {
+  it('notifies a watching session of waiters, whichever node they use', () => {
     const { runtime, holder, other, hold, waits, cluster } = scene();
     waits(other);
     const unasked = holder.contentions.length;
@@ -45,7 +45,7 @@ describe('the node of a holder', () => {
     expect(other.contentions).toEqual([]);
   });
 
-  it('does not tell who wants to hear no more', () => {
+  it('does not notify a session that has stopped watching', () => {
     const { runtime, holder, other, hold, waits } = scene();
     runtime.watchHold(holder.session, hold);
     runtime.unwatchHold(holder.session, hold);
@@ -55,7 +55,7 @@ describe('the node of a holder', () => {
     expect(holder.contentions).toEqual([]);
   });
 
-  it('forgets what was wanted when another stream takes the session over, or its stream ends', () => {
+  it('drops the watches when another stream takes the session over, or its stream ends', () => {
     const { runtime, holder, other, hold, waits } = scene();
     const [second, third]: [string[], string[]] = [[], []];
     const [taker, last] = [ear(second), ear(third)];
@@ -72,7 +72,7 @@ describe('the node of a holder', () => {
     expect([holder.contentions, byTaker, second, third]).toEqual([[], [], [], []]);
   });
 
-  it('is not kept from it by the late end of the stream before', () => {
+  it('still notifies the session when its previous stream ends late', () => {
     const { runtime, holder, other, hold, waits } = scene();
     const told: string[] = [];
     runtime.attach(holder.session, nonceOf(1), ear(told));
@@ -84,7 +84,7 @@ describe('the node of a holder', () => {
     expect(told).toEqual(['x']);
   });
 
-  it('tells it once a snapshot brings the news', () => {
+  it('notifies the session of waiters that it learns of from a snapshot', () => {
     const harness = upToDate();
     const { cluster, lagging, client } = harness;
     const holder = openOn(cluster, lagging, 2, { ttlMs: 3_600_000 });

@@ -83,7 +83,7 @@ class WatchedTable {
 const x = { name: 'x', token: 1 } as const;
 
 describe('a hold that is watched', () => {
-  it('is told once when somebody comes to wait, however many come', () => {
+  it('is notified once when waiters arrive, however many', () => {
     const watched = new WatchedTable();
     watched.acquire(1, 'x');
     watched.watch(1, x);
@@ -95,7 +95,7 @@ describe('a hold that is watched', () => {
     expect([before, watched.told]).toEqual([[], ['1:x:1']]);
   });
 
-  it('is told soon, but not inside the call, that somebody waits already', () => {
+  it('is notified asynchronously of a waiter that is already queued', () => {
     const watched = new WatchedTable();
     watched.acquire(1, 'x');
     watched.acquire(2, 'x');
@@ -107,7 +107,7 @@ describe('a hold that is watched', () => {
     expect([inside, watched.told]).toEqual([[], ['1:x:1']]);
   });
 
-  it('is told again only after nobody waited any more', () => {
+  it('is notified again only after the queue was empty', () => {
     const watched = new WatchedTable();
     watched.acquire(1, 'x');
     watched.watch(1, x);
@@ -125,7 +125,7 @@ describe('a hold that is watched', () => {
     expect(watched.told).toEqual(['1:x:1', '1:x:1']);
   });
 
-  it('is not told again by a request that is repeated', () => {
+  it('is not notified again for a repeated request', () => {
     const watched = new WatchedTable();
     watched.acquire(1, 'x');
     watched.watch(1, x);
@@ -138,7 +138,7 @@ describe('a hold that is watched', () => {
     expect(watched.told).toHaveLength(1);
   });
 
-  it('is told of whoever waits for several locks, and of permits', () => {
+  it('is notified of requests for several locks, and for permits', () => {
     const watched = new WatchedTable();
     watched.acquire(1, 'x', 'W');
     watched.acquire(1, 'y', 'S');
@@ -151,7 +151,7 @@ describe('a hold that is watched', () => {
     expect(watched.told).toEqual(['1:y:2', '1:x:1']);
   });
 
-  it('is told of the upgrade of another, and not of its own', () => {
+  it('is notified of an upgrade by another holder, but not of its own', () => {
     const watched = new WatchedTable();
     watched.acquire(1, 'x', 'U');
     watched.acquire(2, 'x', 'R');
@@ -166,7 +166,7 @@ describe('a hold that is watched', () => {
     expect(watched.told).toEqual(['2:x:2', '1:x:1']);
   });
 
-  it('is not told again when an upgrade goes past those who wait', () => {
+  it('is not notified again when an upgrade overtakes the waiters', () => {
     const watched = new WatchedTable();
     watched.acquire(1, 'x', 'U');
     watched.acquire(2, 'x', 'R');
@@ -180,7 +180,7 @@ describe('a hold that is watched', () => {
     expect(watched.told).toEqual(['2:x:2']);
   });
 
-  it('hears of who waits once it is in the table, if this node lags', () => {
+  it('is notified of waiters once it is in the table, if this node lags', () => {
     const watched = new WatchedTable();
     watched.acquire(2, 'x');
     watched.acquire(1, 'x');
@@ -194,7 +194,7 @@ describe('a hold that is watched', () => {
     expect([before, watched.told]).toEqual([[], ['1:x:2']]);
   });
 
-  it('hears under the token of its upgrade, and no more under that which it had', () => {
+  it('is notified under its new token after an upgrade, and no longer under the old one', () => {
     const watched = new WatchedTable();
     watched.acquire(1, 'x', 'U');
     watched.acquire(2, 'x', 'R');
@@ -210,7 +210,7 @@ describe('a hold that is watched', () => {
     expect(watched.told).toEqual(['1:x:1', '1:x:3']);
   });
 
-  it('hears of what a snapshot brings', () => {
+  it('is notified of waiters that arrive in a snapshot', () => {
     const watched = new WatchedTable();
     watched.acquire(1, 'x');
     watched.watch(1, x);
@@ -224,8 +224,8 @@ describe('a hold that is watched', () => {
   });
 });
 
-describe('nobody is told', () => {
-  it('of those who are granted by the very same command', () => {
+describe('no notification is sent', () => {
+  it('for waiters that are granted by the same command', () => {
     const watched = new WatchedTable();
     watched.acquire(2, 'x', 'W');
     for (const session of [1, 3, 4]) watched.acquire(session, 'x', 'R');
@@ -255,7 +255,7 @@ describe('nobody is told', () => {
     expect(watched.told).toEqual([]);
   });
 
-  it('by more watches than a session can have holds', () => {
+  it('for watches beyond the maximum number of holds per session', () => {
     const watched = new WatchedTable();
     for (const [at, name] of ['a', 'b', 'c', 'd'].entries()) {
       watched.acquire(1, name);
@@ -272,7 +272,7 @@ describe('nobody is told', () => {
     ['was taken by force', (watched) => watched.apply(forced(watched))],
     ['is watched no more', (watched) => watched.watches.drop(1, 1)],
     ['belongs to another stream now', (watched) => watched.watches.dropAll(1)],
-  ])('of a hold that %s, and nothing of it is kept', (_, end) => {
+  ])('for a hold that %s, and its watch is dropped', (_, end) => {
     const watched = new WatchedTable();
     watched.acquire(1, 'x');
     watched.watch(1, x);
@@ -285,7 +285,7 @@ describe('nobody is told', () => {
     expect([before, watched.watches.areSome, watched.told]).toEqual([true, false, []]);
   });
 
-  it('who does not want it any more when it would be said', () => {
+  it('if the watch is dropped before the notification is due', () => {
     const watched = new WatchedTable();
     watched.acquire(1, 'x');
     watched.acquire(2, 'x');

@@ -34,7 +34,7 @@ describe('damage and replacement', () => {
     expect(cluster.runtime(lost).status().role).toBe('follower');
   });
 
-  it('replaces by the same new incarnation, when the leader that had let it in was alone in knowing so', () => {
+  it('repeats a replacement with the same new incarnation if only the former leader knew of its admission', () => {
     const cluster = new SimulatedCluster(['a', 'b', 'c', 'd', 'e']);
     cluster.startAll();
     const former = cluster.untilReady();
@@ -65,7 +65,7 @@ describe('damage and replacement', () => {
     cluster.untilReady();
   });
 
-  it('counts a node that comes back with an empty disk for nothing: no vote, no quorum (S53)', () => {
+  it('does not count a node that comes back with an empty disk in votes or quorums (S53)', () => {
     const cluster = new SimulatedCluster(three);
     cluster.startAll();
     cluster.untilReady();
@@ -84,7 +84,7 @@ describe('damage and replacement', () => {
     for (const id of three) expect(cluster.runtime(id).status().term).toBeLessThanOrEqual(term);
   });
 
-  it('lets nobody in who belongs to another cluster, though it has the name and the address of a member (S58)', () => {
+  it('refuses a node of another cluster, even with the name and address of a member (S58)', () => {
     const [ours, theirs] = [new SimulatedCluster(three), new SimulatedCluster(three, { seed: 2 })];
     for (const cluster of [ours, theirs]) {
       cluster.startAll();
@@ -107,7 +107,7 @@ describe('damage and replacement', () => {
     expect(ours.runtime(other).status()).toMatchObject({ term: before.term, leader: before.leader });
   });
 
-  it('answers a replacement that a newer one overtakes', () => {
+  it('fails a replacement that is superseded by a newer one', () => {
     const { cluster, leader, followers } = readyCluster();
     const [, lost] = followers;
     const outcomes = new Map<string, AdminOutcome>();
@@ -136,7 +136,7 @@ describe('damage and replacement', () => {
     expect(cluster.leader()).toBe(leader);
   });
 
-  it('refuses to replace a node that nobody has started anew', () => {
+  it('refuses to replace a node for which no new incarnation was started', () => {
     const cluster = new SimulatedCluster(three);
     cluster.startAll();
     const leader = cluster.untilReady();
@@ -149,7 +149,7 @@ describe('damage and replacement', () => {
     expect(outcome).toMatchObject({ ok: false, failure: { code: 'INVALID_ARGUMENT' } });
   });
 
-  it('condemns an old copy of a directory at the first word of a peer, so that restarts do not make it young (S104)', () => {
+  it('quarantines an old copy of a directory at the first peer contact, and restarts do not undo that (S104)', () => {
     const cluster = new SimulatedCluster(three);
     cluster.startAll();
     cluster.untilReady();
@@ -175,7 +175,7 @@ describe('damage and replacement', () => {
     expect(roles).toEqual(['failed', 'quarantined', 'quarantined', 'quarantined']);
   });
 
-  it('stops for good at a storage error, and the others go on (S38)', () => {
+  it('stops permanently on a storage error, and the other nodes continue (S38)', () => {
     const cluster = new SimulatedCluster(three);
     cluster.startAll();
     const leader = cluster.untilReady();

@@ -11,7 +11,7 @@ const behind = (request: Guarded['request']): Guarded => ({
   request,
 });
 
-it('a guard makes no difference to what a full disk takes in', () => {
+it('a guard does not change which requests are accepted on a full disk', () => {
   const acquire = { ...turn, kind: 'acquire', name: 'x', mode: 'X', waits: true } as const;
   const release = { ...turn, kind: 'release', name: 'x', token: 1 } as const;
 
@@ -19,7 +19,7 @@ it('a guard makes no difference to what a full disk takes in', () => {
   expect([behind(acquire), behind(release)].map(makesTableGrow)).toEqual([true, false]);
 });
 
-it('nothing is stolen on a full disk, but released by force', () => {
+it('a full disk refuses a steal, but allows a forced release', () => {
   const by = { actor: 'ann', reason: '' };
   const steal = { ...turn, ...by, kind: 'steal', name: 'x', mode: 'X' } as const;
   const force = { ...turn, ...by, kind: 'force-release', name: 'x', token: undefined } as const;
@@ -27,14 +27,14 @@ it('nothing is stolen on a full disk, but released by force', () => {
   expect([steal, force].map(makesTableGrow)).toEqual([true, false]);
 });
 
-it('registers are not written on a full disk, but deleted', () => {
+it('a full disk refuses register writes, but allows deletes', () => {
   const write = { ...turn, kind: 'write', register: 'k', expected: undefined } as const;
 
   expect(makesTableGrow(behind({ ...write, value: 'v' }))).toBe(true);
   expect(makesTableGrow(behind({ ...write, value: null }))).toBe(false);
 });
 
-it('what is held is taken over on a full disk, too: it could not be released otherwise', () => {
+it('a full disk allows a takeover, because the hold could not be released otherwise', () => {
   const takeOver = { ...turn, kind: 'take-over', name: 'x', secret: '0'.repeat(32), token: undefined } as const;
 
   expect(makesTableGrow(takeOver)).toBe(false);

@@ -31,7 +31,7 @@ const readAll = (history: EventBuffer, from: EventPosition, prefix = ''): readon
   }
 };
 
-describe('a history', () => {
+describe('an event buffer', () => {
   it('is read from page to page, each event once and in order, however large it has grown', () => {
     const history = historyOf(900);
 
@@ -40,7 +40,7 @@ describe('a history', () => {
     expect(indexes).toEqual(Array.from({ length: 900 }, (_, at) => at + 1));
   });
 
-  it('goes on behind an event in the middle of its entry', () => {
+  it('resumes after an event in the middle of a log entry', () => {
     const history = new EventBuffer(0, { eventsMax: 10, bytesMax: 10_000 });
     history.enter(7);
     for (const token of [1, 2, 3]) history.add(granted(token), 5);
@@ -54,7 +54,7 @@ describe('a history', () => {
     ]);
   });
 
-  it('says nothing twice to who reads while an entry is executed', () => {
+  it('repeats no event to a reader that reads while an entry is being applied', () => {
     const history = new EventBuffer(0, { eventsMax: 10, bytesMax: 10_000 });
     history.enter(1);
     history.add(granted(1), 1);
@@ -67,7 +67,7 @@ describe('a history', () => {
     expect([eventsOf(first), eventsOf(second)].map((events) => events.map(({ place }) => place))).toEqual([[0], [1]]);
   });
 
-  it('drops the oldest, and tells who asks for them what it still has', () => {
+  it('drops the oldest events, and reports the first available index to a reader that asks for them', () => {
     const history = historyOf(30, { eventsMax: 10 });
 
     expect(history.read(behind(19), '')).toEqual({ firstIndex: 21 });
@@ -76,7 +76,7 @@ describe('a history', () => {
     );
   });
 
-  it('keeps no more bytes than its limit, be names as long as they may', () => {
+  it('stays within its byte limit, however long the names are', () => {
     const history = new EventBuffer(0, { eventsMax: 1_000, bytesMax: 12_000 });
     for (let index = 1; index <= 100; index += 1) {
       history.enter(index);
@@ -88,7 +88,7 @@ describe('a history', () => {
     expect(eventsOf(history.read(behind(90), ''))).toHaveLength(10);
   });
 
-  it('gives only locks of the prefix, and leads on past all others', () => {
+  it('returns only lock events under the prefix, and advances the position past all others', () => {
     const history = new EventBuffer(0, { eventsMax: 100, bytesMax: 100_000 });
     history.enter(1);
     history.add(granted(1, 'a/1'), 1);
@@ -100,7 +100,7 @@ describe('a history', () => {
     expect(history.read(behind(0), 'c/')).toEqual({ events: [], next: behind(5) });
   });
 
-  it('does not lead back who is ahead of it', () => {
+  it('does not move back the position of a reader that is ahead of it', () => {
     const history = historyOf(3);
 
     expect(history.read(behind(9), '')).toEqual({ events: [], next: behind(9) });
@@ -114,7 +114,7 @@ describe('a history', () => {
     expect(history.read(behind(50), '')).toEqual({ events: [], next: behind(50) });
   });
 
-  it('knows nothing of what lies before its beginning', () => {
+  it('has no events from before its first index', () => {
     const history = new EventBuffer(40, { eventsMax: 10, bytesMax: 10_000 });
 
     expect(history.read(behind(39), '')).toEqual({ firstIndex: 41 });

@@ -50,8 +50,8 @@ const acquire = (session: number, sequence: number, name = 'x'): Command => ({
 const told = (events: readonly ClusterEvent[]): readonly string[] =>
   events.map((event) => `${event.kind}:${'session' in event ? event.session : ''}`);
 
-describe('what is told of the log', () => {
-  it('has the place, the time and the names of all that happened', () => {
+describe('the event recorder', () => {
+  it('records the position, time and names of every event', () => {
     const table = new RecordedTable().open(2);
 
     const events = table.apply(acquire(1, 1), acquire(2, 1), {
@@ -66,7 +66,7 @@ describe('what is told of the log', () => {
     ]);
   });
 
-  it('tells once what is asked for twice', () => {
+  it('records a repeated request once', () => {
     const table = new RecordedTable().open(2);
 
     const events = table.apply(acquire(1, 1), acquire(2, 1), acquire(2, 1), acquire(1, 1), openAs(1));
@@ -74,7 +74,7 @@ describe('what is told of the log', () => {
     expect(told(events)).toEqual(['granted:1', 'queued:2']);
   });
 
-  it('tells of each lock that one request waits for', () => {
+  it('records each lock that one request waits for', () => {
     const table = new RecordedTable().open(2);
     table.apply(acquire(1, 1, 'x'));
     const parts = ['x', 'y'].map((name) => ({ name, mode: 'X' as const, permits: 1, limit: 0 }));
@@ -102,7 +102,7 @@ describe('what is told of the log', () => {
     expect(named(again)).toEqual(['queued x', 'queued y', 'cancelled x', 'cancelled y', 'session-ended']);
   });
 
-  it('tells of an upgrade, and of one that ends with its hold', () => {
+  it('records an upgrade, and an upgrade that ends with its hold', () => {
     const table = new RecordedTable().open(2);
     const read = (session: number, mode: 'R' | 'U'): Extract<Command, { kind: 'acquire-all' }> => ({
       ...{ kind: 'acquire-all', session, sequence: 1, mark: 0, waits: true, owner: undefined, reenters: false },
@@ -133,7 +133,7 @@ describe('what is told of the log', () => {
     expect(told(ended).toSorted()).toEqual(['cancelled:1', 'queued:1', 'released:1']);
   });
 
-  it('tells who waits no more because a semaphore has become too small', () => {
+  it('records the waiters that a lower semaphore limit removes', () => {
     const table = new RecordedTable().open(3);
     const take = (session: number, permits: number): Command => ({
       ...{ kind: 'acquire-all', session, sequence: 1, mark: 0, waits: true, owner: undefined, reenters: false },
@@ -146,7 +146,7 @@ describe('what is told of the log', () => {
     expect(events.map((event) => [event.kind, 'session' in event ? event.session : 0])).toEqual([['cancelled', 2]]);
   });
 
-  it('tells of what stands behind a guard as of any other, and nothing of what is fenced', () => {
+  it('records guarded requests like any other, and nothing for fenced requests', () => {
     const table = new RecordedTable().open(2);
     const behind = (token: number, request: Guarded['request']): Command => {
       const { session, sequence, mark } = request;
@@ -167,7 +167,7 @@ describe('what is told of the log', () => {
     expect(told(events)).toEqual(['queued:2', 'cancelled:2', 'released:1']);
   });
 
-  it('tells which lock is waited for no more after a cancel, and nothing when nobody waited', () => {
+  it('records the lock of a cancelled wait, and nothing if no request was waiting', () => {
     const table = new RecordedTable().open(2);
     table.apply(acquire(1, 1), acquire(2, 1));
     const cancel = (sequence: number, target: number): Command => ({
@@ -181,7 +181,7 @@ describe('what is told of the log', () => {
     ]);
   });
 
-  it('tells of everything that ends with a session, before it ends, and then who comes next', () => {
+  it('records everything that ends with a session, then the session end, then the next grants', () => {
     const table = new RecordedTable().open(2);
     table.apply(acquire(1, 1, 'held'), acquire(2, 1, 'other'), acquire(1, 2, 'other'), acquire(2, 2, 'held'));
 
@@ -191,14 +191,14 @@ describe('what is told of the log', () => {
     expect(events[1]).toMatchObject({ name: 'other', sequence: 2 });
   });
 
-  it('tells of an expiry that is void nothing', () => {
+  it('records nothing for a stale expiry', () => {
     const table = new RecordedTable().open(2);
     table.apply(acquire(1, 1), acquire(2, 1));
 
     expect(table.apply({ kind: 'expire', session: 2, version: 1 })).toEqual([]);
   });
 
-  it('tells of the waits of all sessions that a new process of their node ends', () => {
+  it('records the cancelled waits of all sessions that end when their node restarts', () => {
     const home = { node: 'a', incarnation: nonceOf(7), run: 1 };
     const start = (run: number): Command => ({ kind: 'started', ...home, run, boot: nonceOf(run) });
     const table = new RecordedTable();
@@ -211,7 +211,7 @@ describe('what is told of the log', () => {
     expect(told(events)).toEqual(['lost:1', 'session-ended:1', 'cancelled:2', 'session-ended:2']);
   });
 
-  it('tells who opened a session, without what would let one act for it', () => {
+  it('records who opened a session, without its secret', () => {
     const events = new RecordedTable().apply(openAs(1));
 
     expect(events).toEqual([

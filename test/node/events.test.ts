@@ -61,7 +61,7 @@ describe('the events of a cluster', () => {
     expect(lists[2]).toEqual(lists[0]);
   });
 
-  it('are told as soon as they are applied', () => {
+  it('are delivered as soon as they are applied', () => {
     const { cluster, leader } = readyCluster();
     const client = openOn(cluster, leader, 1);
     const head = eventsOf(cluster, leader).at(-1) ?? genesis;
@@ -79,7 +79,7 @@ describe('the events of a cluster', () => {
     ]);
   });
 
-  it('are answered for with none after a while, so that nobody waits who has gone', () => {
+  it('are polled with a time limit: an empty answer keeps abandoned polls from piling up', () => {
     const { cluster, leader } = readyCluster();
     const after = { index: 10_000, place: 0 };
     const begun = cluster.time.now;
@@ -91,7 +91,7 @@ describe('the events of a cluster', () => {
     expect((outcomes[0]?.at ?? 0) - begun).toBeCloseTo(2_000, 3);
   });
 
-  it('can be had again, at their places, after a restart', () => {
+  it('can be read again, at the same positions, after a restart', () => {
     const cluster = new SimulatedCluster(['solo'], { limits: { checkpointEntries: 16, keptEntries: 4 } });
     cluster.startAll();
     cluster.untilReady();
@@ -112,7 +112,7 @@ describe('the events of a cluster', () => {
     expect(after.slice(0, old.length)).toEqual(old);
   });
 
-  it('have a gap where a snapshot was installed, and whoever waits there hears of it', () => {
+  it('have a gap where a snapshot was installed, which is reported to readers that wait there', () => {
     const harness = upToDate();
     const { cluster, lagging, leader } = harness;
     cluster.time.advance(1_000);
@@ -130,7 +130,7 @@ describe('the events of a cluster', () => {
     expect(eventsOf(cluster, lagging, behind)).toEqual(eventsOf(cluster, leader, behind));
   });
 
-  it('are lost at once to a reader that waits while a snapshot is installed', () => {
+  it('are reported as lost at once to a reader that waits while a snapshot is installed', () => {
     const { cluster, lagging } = laggingFollower();
     const { appliedIndex } = cluster.runtime(lagging).status();
     cluster.heal();
@@ -149,7 +149,7 @@ describe('the events of a cluster', () => {
     expect(firstIndex).toBeGreaterThan(appliedIndex + 1);
   });
 
-  it('end for all who wait when the node stops', () => {
+  it('end for all waiting readers when the node stops', () => {
     const { cluster, leader } = readyCluster();
     const outcomes = asked(cluster, leader, { index: 10_000, place: 0 });
 
@@ -159,7 +159,7 @@ describe('the events of a cluster', () => {
     expect(outcomes).toMatchObject([{ outcome: { ok: false, failure: { code: 'SHUTTING_DOWN' } } }]);
   });
 
-  it('end with the reason for which the node fails', () => {
+  it('end with the failure reason when the node fails', () => {
     const { cluster, leader } = readyCluster();
     const client = openOn(cluster, leader, 1);
     const outcomes = asked(cluster, leader, { index: 10_000, place: 0 });

@@ -41,7 +41,7 @@ const pair = (outcomes: AdminOutcome[]): { readonly asks: Forwarder; readonly ma
   return { asks, malformed };
 };
 
-it('an order that the leader refuses is answered with its code and its text', () => {
+it('an admin request that the leader refuses is answered with the code and text of the refusal', () => {
   const refusals = failureCodes.map((code): AdminOutcome => ({ ok: false, failure: { code, text: `for ${code}` } }));
   const { asks, malformed } = pair([...refusals]);
   const answers: AdminOutcome[] = [];
@@ -52,7 +52,7 @@ it('an order that the leader refuses is answered with its code and its text', ()
   expect(malformed).toEqual([]);
 });
 
-it('what went into the log is told once in a while, all batches together; what did not, at once', () => {
+it('receipts for accepted batches are sent periodically and together; other receipts are sent at once', () => {
   const receipts: Receipt[] = ['accepted', 'slow-down', 'accepted'];
   const heard: unknown[] = [];
   const frames: number[] = [];
@@ -108,7 +108,7 @@ const largeRequests: Readonly<Record<string, (sequence: number) => Command>> = {
   }),
 };
 
-it.each(Object.entries(largeRequests))('%s travel in messages that a peer reads', (_name, command) => {
+it.each(Object.entries(largeRequests))('%s are sent in messages that a peer can parse', (_name, command) => {
   const tickets = Array.from({ length: 1_000 }, (_, at) => ({ command: command(at + 1), due: 0, attempts: 0 }));
   const sizes: number[] = [];
   const taken: number[] = [];

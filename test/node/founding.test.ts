@@ -3,7 +3,7 @@ import { SimulatedCluster } from '../../src/testing/index.ts';
 import { grantedTo, openOn, three } from './client.ts';
 
 describe('founding a cluster', () => {
-  it('makes the same cluster of three blank nodes and elects one leader', () => {
+  it('forms one cluster from three blank nodes and elects one leader', () => {
     const cluster = new SimulatedCluster(three);
     cluster.startAll();
 
@@ -14,7 +14,7 @@ describe('founding a cluster', () => {
     expect(three.filter((id) => cluster.runtime(id).status().role === 'leader')).toHaveLength(1);
   });
 
-  it('waits for the last first member, however late', () => {
+  it('waits for all initial members, however late the last one is', () => {
     const cluster = new SimulatedCluster(three);
     cluster.start('a');
     cluster.start('b');
@@ -37,7 +37,7 @@ describe('founding a cluster', () => {
     expect(grantedTo(cluster, client, 'x')).toBe(1);
   });
 
-  it('lets in a first member that lost its power before it had formed', () => {
+  it('admits an initial member that lost power before it had formed the cluster', () => {
     const cluster = new SimulatedCluster(three);
     cluster.diskMs.set('c', 2_000);
     cluster.startAll();

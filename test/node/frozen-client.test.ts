@@ -31,7 +31,7 @@ const holding = () => {
 const soonMs = 500;
 
 describe('a remote client whose link broke', () => {
-  it('keeps its locks without a word when another node takes it up', () => {
+  it('keeps its locks, and emits no event, when another node takes over its session', () => {
     const { cluster, leader, told, isHeld } = holding();
 
     cluster.breakStreams(leader);
@@ -40,7 +40,7 @@ describe('a remote client whose link broke', () => {
     expect([isHeld(), told]).toEqual([true, []]);
   });
 
-  it('hears at once of what passed on while its machine was paused together with its clocks', () => {
+  it('learns at once of a loss that happened while its machine and its clocks were paused', () => {
     const { cluster, clock, told } = holding();
 
     clock.freeze();

@@ -24,14 +24,14 @@ const thawed = () => {
 };
 
 describe('a virtual machine that was stopped together with its clocks', () => {
-  it('believes in a lock that others have, for no clock shows it: the limit of G8', () => {
+  it('still considers a lost lock held, because no clock shows the pause: the limit of G8', () => {
     const { holder, next } = thawed();
 
     expect([holder.isHeld, next.isHeld]).toEqual([true, true]);
     expect(next.hold?.token).toBeGreaterThan(holder.hold?.token ?? Number.POSITIVE_INFINITY);
   });
 
-  it('doubts as soon as its wall clock is set right', () => {
+  it('stops considering the lock held as soon as its wall clock is corrected', () => {
     const { cluster, frozen, frozenMs, holder } = thawed();
 
     cluster.clock(frozen).stepWall(frozenMs);
@@ -39,7 +39,7 @@ describe('a virtual machine that was stopped together with its clocks', () => {
     expect(holder.isHeld).toBe(false);
   });
 
-  it('hears of the loss as soon as it hears of anything', () => {
+  it('learns of the loss with the first message that it receives', () => {
     const { cluster, holder } = thawed();
 
     cluster.heal();

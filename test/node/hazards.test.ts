@@ -8,7 +8,7 @@ import { MemoryDisk, type RowReader, type Store } from '../../storage/index.ts';
 import { bound, grantedTo, openOn, readyCluster, three } from './client.ts';
 
 describe('a snapshot transfer', () => {
-  it('that outlives its leader stops nobody', () => {
+  it('that outlives its leader stops no node', () => {
     const limits = { checkpointEntries: 10, keptEntries: 0, snapshotChunkBytes: 100 };
     const { cluster, leader, followers } = readyCluster({ limits });
     const [next, lagging] = followers;
@@ -36,7 +36,7 @@ describe('a snapshot transfer', () => {
     expect(three.flatMap((id) => cluster.failures(id))).toEqual([]);
   });
 
-  it('that comes to a node that has stopped is ignored', () => {
+  it('that arrives at a stopped node is ignored', () => {
     const { cluster, leader, followers } = readyCluster();
     const [stopped] = followers;
     const from = cluster.processes.get(leader)?.handlers?.hello();
@@ -120,7 +120,7 @@ describe('founding with two processes of one name', () => {
     from.judge(to.hello(), true);
   };
 
-  it('founds one cluster at most, whoever meets whom first', () => {
+  it('forms at most one cluster, in whatever order the nodes meet', () => {
     const [a, b1, b2, c] = [node('a', 'a'), node('b', '1'), node('b', '2'), node('c', 'c')];
 
     dial(b2, a);
@@ -142,7 +142,7 @@ describe('founding with two processes of one name', () => {
     expect(founded.size).toBeLessThanOrEqual(1);
   });
 
-  it('founds the one cluster when every name is taken once', () => {
+  it('forms one cluster when every name is used once', () => {
     const nodes = [node('a', 'a'), node('b', 'b'), node('c', 'c')];
 
     for (let round = 0; round < 3; round += 1) {
@@ -154,7 +154,7 @@ describe('founding with two processes of one name', () => {
   });
 });
 
-describe('questions to a leader', () => {
+describe('requests to a leader', () => {
   it('are answered when it dies', () => {
     const { cluster, leader, followers } = readyCluster();
     const [asked, other] = followers;
@@ -169,7 +169,7 @@ describe('questions to a leader', () => {
     expect(outcome?.ok).toBe(false);
   });
 
-  it('are answered when they get lost on the way, and it goes on leading', () => {
+  it('are answered when they are lost in transit and it remains the leader', () => {
     const { cluster, leader, followers } = readyCluster();
     const [asked, other] = followers;
     let outcome: AdminOutcome | undefined;
@@ -208,7 +208,7 @@ describe('questions to a leader', () => {
     expect(outcome).toMatchObject({ ok: false, failure: { code: 'CONNECTION' } });
   });
 
-  it('about the table are answered without one', () => {
+  it('about the table fail with CONNECTION if no leader is reachable', () => {
     const { cluster, followers } = readyCluster();
     const [asked] = followers;
     let outcome: QueryOutcome | undefined;
@@ -223,7 +223,7 @@ describe('questions to a leader', () => {
   });
 });
 
-describe('a question to the cluster that is under way', () => {
+describe('a pending query to the cluster', () => {
   const ends = [
     ['when the node stops', 'SHUTTING_DOWN', (runtime: Runtime) => runtime.stop({ deadlineMs: 100 }, () => {})],
     ['when the node fails', 'BACKEND', (_: Runtime, disk: MemoryDisk) => disk.failNext(broken)],
@@ -249,7 +249,7 @@ describe('a question to the cluster that is under way', () => {
 });
 
 describe('a node whose disk dies', () => {
-  it('says so though its store never finishes closing', () => {
+  it('reports the failure even if its store never finishes closing', () => {
     const cluster = new SimulatedCluster(['solo']);
     cluster.wrapStore = (_, store) =>
       new Proxy(store, { get: (of, key) => (key === 'close' ? () => {} : bound(of, key)) });

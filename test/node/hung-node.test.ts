@@ -7,7 +7,7 @@ import { readyCluster } from './client.ts';
 const clientsCount = 20;
 
 describe('a node that hangs', () => {
-  it.each([2_500, 4_000])('costs none of twenty clients with a session time of %i ms its lock', (ttlMs) => {
+  it.each([2_500, 4_000])('causes no lock loss for twenty clients with a session TTL of %i ms', (ttlMs) => {
     const { cluster, leader } = readyCluster();
     const holds: Hold[] = [];
     for (let at = 0; at < clientsCount; at += 1) {

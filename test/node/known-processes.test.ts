@@ -37,7 +37,7 @@ describe('a peer that met a newer process of a directory, before any leader reco
     expect(refused?.code).toBe('OLD_RUN');
   });
 
-  it('lets the next run in, and the same process again', () => {
+  it('admits the next run, and the same process again', () => {
     const members = formed();
     members.judge(helloOf(3, 'new'), false);
 
@@ -45,7 +45,7 @@ describe('a peer that met a newer process of a directory, before any leader reco
     expect(members.judge(helloOf(4, 'later'), false)).toBeUndefined();
   });
 
-  it('remembers nothing of a process that it turned away', () => {
+  it('remembers nothing of a process that it refused', () => {
     const members = formed();
     members.judge(helloOf(9, 'stranger', 'k'), false);
 

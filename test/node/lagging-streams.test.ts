@@ -29,7 +29,7 @@ class Stream {
 }
 
 describe('a session that a client attaches at a follower', () => {
-  it('which lags behind its opening is not said to have ended, and is attached once the follower knows it', () => {
+  it('that has not applied its opening yet is not reported as ended, and is attached once the follower has', () => {
     const { cluster, leader, followers } = readyCluster();
     const [lagging] = followers;
     cluster.isolate(lagging);
@@ -46,7 +46,7 @@ describe('a session that a client attaches at a follower', () => {
     expect(stream.heard).toEqual([['attached', session]]);
   });
 
-  it('and that the whole cluster does not know is said to have ended', () => {
+  it('is reported as ended if the whole cluster does not know it', () => {
     const { cluster, followers } = readyCluster();
     const stream = new Stream(cluster, followers[0]);
 

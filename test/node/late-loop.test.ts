@@ -13,7 +13,7 @@ function block(cluster: Cluster, nodeId: string, { blockedMs, freeMs, times }: R
   }
 }
 
-it('a leader whose event loop is blocked again and again hands over, and says why', () => {
+it('a leader whose event loop is repeatedly blocked transfers leadership, and reports why', () => {
   const { cluster, leader } = readyCluster();
   const heard: string[] = [];
   cluster.logged = (nodeId, text) => {
@@ -44,7 +44,7 @@ it('leadership does not move around for ever if all processes are busy', () => {
   expect(handOvers).toBeLessThanOrEqual(three.length);
 });
 
-it('a leader that is late now and then goes on leading', () => {
+it('a leader whose event loop is only occasionally late keeps leading', () => {
   const { cluster, leader } = readyCluster();
 
   block(cluster, leader, { blockedMs: 450, freeMs: 2_000, times: 50 });

@@ -33,8 +33,8 @@ class RecordingListener implements SessionListener {
 
 const request = { nonce: 'e'.repeat(32), ttlMs: 5_000, label: 'remote', isHome: false };
 
-describe('a client that gave a stream up and took another, when the first is read later', () => {
-  it('gets an answer to its opening on both', () => {
+describe('a client that replaced its stream, when the node reads the old stream late', () => {
+  it('gets an answer to its open request on both streams', () => {
     const { cluster, leader } = readyCluster();
     const runtime = cluster.runtime(leader);
     const outcomes: OpenOutcome[] = [];
@@ -47,7 +47,7 @@ describe('a client that gave a stream up and took another, when the first is rea
     expect(new Set(outcomes.map((outcome) => outcome.ok && outcome.session)).size).toBe(1);
   });
 
-  it('loses no answer to its opening when the late stream ends before it', () => {
+  it('still gets the answer to its open request if the old stream ends first', () => {
     const { cluster, leader } = readyCluster();
     const runtime = cluster.runtime(leader);
     const late = new RecordingListener();
@@ -61,7 +61,7 @@ describe('a client that gave a stream up and took another, when the first is rea
     expect(outcomes).toMatchObject([{ ok: true }]);
   });
 
-  it('hears that its session was taken over, so that it attaches anew, and is not left without answers for ever', () => {
+  it('is notified that its session was taken over, so that it attaches again instead of waiting forever', () => {
     const { cluster, leader } = readyCluster();
     const runtime = cluster.runtime(leader);
     const [present, late] = [new RecordingListener(), new RecordingListener()];
@@ -81,8 +81,8 @@ describe('a client that gave a stream up and took another, when the first is rea
   });
 });
 
-describe('a client that took another stream', () => {
-  it('is answered on that one, also after the end of the former is noticed late', () => {
+describe('a client that switched to another stream', () => {
+  it('is answered on the new stream, even if the end of the old one is noticed late', () => {
     const { cluster, leader } = readyCluster();
     const runtime = cluster.runtime(leader);
     const [former, present] = [new RecordingListener(), new RecordingListener()];

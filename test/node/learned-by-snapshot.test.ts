@@ -26,7 +26,7 @@ function renew(cluster: SimulatedCluster, nodeId: string): void {
   cluster.time.until(() => isDone, 30_000, 'it is replaced');
 }
 
-describe('a node that slept through a replacement and was brought back by a snapshot', () => {
+describe('a node that missed a replacement and caught up from a snapshot', () => {
   it('writes the members of the snapshot into its own later checkpoints, and starts with them (S67, S73)', () => {
     const cluster = new SimulatedCluster(['a', 'b', 'c', 'd', 'e'], { limits });
     cluster.startAll();
@@ -55,8 +55,8 @@ describe('a node that slept through a replacement and was brought back by a snap
   });
 });
 
-describe('a node that a snapshot brings back', () => {
-  it('answers an opening that was decided in it, without asking again', () => {
+describe('a node that catches up from a snapshot', () => {
+  it('answers an open request that the snapshot includes, without resending it', () => {
     const harness = upToDate();
     const { cluster, leader, lagging, other } = harness;
     for (const id of [leader, other]) cluster.cutOneWay(id, lagging);
@@ -74,7 +74,7 @@ describe('a node that a snapshot brings back', () => {
     expect(client.opening).toMatchObject({ ok: true });
   });
 
-  it('tells a session of its own that it ended meanwhile', () => {
+  it('notifies one of its sessions that it ended meanwhile', () => {
     const harness = upToDate();
     const { cluster, lagging } = harness;
     const client = openOn(cluster, lagging, 2, { ttlMs: 2_000 });

@@ -29,7 +29,7 @@ it('a level is recorded once, before data of it can be written', () => {
   expect(writes.map(({ level }) => level)).toEqual([2]);
 });
 
-it('a higher level that is asked for meanwhile is recorded after the first', () => {
+it('a higher level that is requested meanwhile is recorded after the first', () => {
   const { record, writes, end } = recordAt(1);
   const told: number[] = [];
 
@@ -42,7 +42,7 @@ it('a higher level that is asked for meanwhile is recorded after the first', () 
   expect(writes.map(({ level }) => level)).toEqual([2, 3]);
 });
 
-it('a failed write and an unknown level stop the node, and nobody goes on', () => {
+it('a failed write or an unknown level stops the node, and no waiting callback runs', () => {
   const { record, failures, end } = recordAt(1);
   const told: number[] = [];
 

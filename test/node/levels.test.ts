@@ -78,7 +78,7 @@ describe('a request that needs a new level', () => {
     expect(nextToken(cluster)).toBe(51);
   });
 
-  it('is refused, and named are those who run an earlier version, until they are upgraded', () => {
+  it('is refused until all members are upgraded, and names those that run an earlier version', () => {
     const cluster = clusterOf(['c']);
     if (cluster.leader() === 'c') restart(cluster, 'c', old);
     const at = cluster.leader() ?? '';
@@ -175,7 +175,7 @@ describe('a forwarded raise of the level', () => {
   });
 });
 
-describe('a level that is held', () => {
+describe('a level that is pinned', () => {
   it('is raised only by an administrator, also under another leader', () => {
     const cluster = clusterOf();
     const client = openOn(cluster, cluster.followers()[0] ?? '', 1, { isHome: false, ttlMs: 600_000 });
@@ -283,7 +283,7 @@ function tooEarly(cluster: SimulatedCluster, found: string[]): void {
 }
 
 describe('the identity of a data directory has the level', () => {
-  it('before the first checkpoint with a row of it', () => {
+  it('before the first checkpoint with a row of that level', () => {
     const cluster = new SimulatedCluster(ids, { limits: { checkpointEntries: 1 } });
     const found: string[] = [];
     tooEarly(cluster, found);
@@ -302,7 +302,7 @@ describe('the identity of a data directory has the level', () => {
     expect(rows).toEqual([true, true, true]);
   });
 
-  it('before the installation of a snapshot that was taken at it', () => {
+  it('before the installation of a snapshot that was taken at that level', () => {
     const found: string[] = [];
     const world = upToDate();
     const { cluster, lagging, leader } = world;

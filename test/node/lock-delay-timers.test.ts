@@ -35,8 +35,8 @@ function scene() {
   return { table, timers, proposed, force, tokens };
 }
 
-describe('the leader counts a delay', () => {
-  it('from when it has executed the end of the hold, to its end and not before, once', () => {
+describe('the leader times a lock delay', () => {
+  it('from when it applies the end of the hold, and proposes its expiry once and not early', () => {
     const { timers, force, proposed } = scene();
     timers.lead(true, 0);
     force(1_000, 1);
@@ -50,7 +50,7 @@ describe('the leader counts a delay', () => {
     expect(proposed.map(({ command }) => command)).toEqual([{ kind: 'delay-over', name: 's', token: 1 }]);
   });
 
-  it('anew, and in full, when it comes to lead, and not at all while it does not', () => {
+  it('again in full when it becomes leader, and not at all while it is not the leader', () => {
     const { timers, force, tokens } = scene();
     force(0, 1);
     timers.sweep(10 * delayMs);
@@ -79,7 +79,7 @@ describe('the leader counts a delay', () => {
     expect(proposed).toHaveLength(2);
   });
 
-  it('anew when another hold of the name leaves one, and no more once somebody has ended it', () => {
+  it('from the start when another hold of the name is lost, and stops once an operator ends it', () => {
     const { table, timers, force, tokens } = scene();
     timers.lead(true, 0);
     force(0, 1);
@@ -125,8 +125,8 @@ const untilGranted = (cluster: SimulatedCluster, rival: TestClient, waiting: num
   return cluster.time.now;
 };
 
-describe('a name whose holder was heard of no more', () => {
-  it('is granted to who waits, once the delay has passed and soon after', () => {
+describe('a lock whose holder stopped sending heartbeats', () => {
+  it('is granted to the waiter soon after the delay has passed, and not before', () => {
     const { cluster, followers } = readyCluster();
     const { rival, waiting, lostAt: at } = lostAt(cluster, followers);
 
@@ -136,7 +136,7 @@ describe('a name whose holder was heard of no more', () => {
     expect(passed).toBeLessThan(20_000 + 1_000);
   });
 
-  it('is in delay for the whole time again after a change of leader, and no longer', () => {
+  it('restarts its full delay after a change of leader, and is delayed no longer than that', () => {
     const { cluster, leader, followers } = readyCluster();
     const { rival, waiting } = lostAt(cluster, followers);
     cluster.time.advance(15_000);

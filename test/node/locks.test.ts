@@ -38,7 +38,7 @@ describe('locks over three nodes', () => {
     expect(rival.token(waiting)).toBeGreaterThan(token);
   });
 
-  it('executes a request once, however often it is carried in', () => {
+  it('executes a request once, however often it is submitted', () => {
     const cluster = new SimulatedCluster(three);
     cluster.startAll();
     const leader = cluster.untilReady();

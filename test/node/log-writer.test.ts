@@ -10,7 +10,7 @@ const accepted = (term: number, match: number): Message => ({
   ...{ accepted: true, request: match, match },
 });
 
-it('what a later term overwrote in the same write is not acknowledged, for it was never on this disk (S32)', () => {
+it('entries that a later term overwrote in the same write never reach the disk and are not acknowledged (S32)', () => {
   const writes: (() => void)[] = [];
   const store = new MemoryStore(new MemoryDisk(), {
     nodeId: 'a',

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { grantedTo, openOn, readyCluster, three } from './client.ts';
 
 describe('a node with little disk left', () => {
-  it('says so before a request has a sequence', () => {
+  it('reports LIMIT_EXCEEDED before a request is submitted', () => {
     const { cluster } = readyCluster();
     const disk = cluster.disks.get('a');
     if (disk !== undefined) disk.bytesFree = 1;
@@ -11,7 +11,7 @@ describe('a node with little disk left', () => {
     expect(cluster.runtime('b').refusal()).toBeUndefined();
   });
 
-  it('hands leadership over, once, and says when there is room again', () => {
+  it('transfers leadership once, and reports when there is disk space again', () => {
     const { cluster, leader } = readyCluster();
     const heard: string[] = [];
     cluster.logged = (nodeId, text) => {
@@ -36,7 +36,7 @@ describe('a node with little disk left', () => {
     }
   });
 
-  it('answers nothing for the table: a request that waits already is granted by it', () => {
+  it('does not refuse a resent request that is already queued, which is then granted', () => {
     const { cluster, followers } = readyCluster();
     const [low] = followers;
     const holder = openOn(cluster, cluster.leader() ?? '', 1, { isHome: false });
@@ -66,7 +66,7 @@ describe('a node with little disk left', () => {
     expect(waiter.history.map((answer) => answer.kind)).not.toContain('limit-exceeded');
   });
 
-  it('as the leader takes no acquire into the log, but releases', () => {
+  it('as the leader appends releases to the log, but no acquires', () => {
     const { cluster, leader } = readyCluster();
     const client = openOn(cluster, leader, 1, { ttlMs: 60_000 });
     const token = grantedTo(cluster, client, 'x');

@@ -30,8 +30,8 @@ function scene() {
   return { table, timers, proposed, apply, begin, tokens };
 }
 
-describe('the leader counts the time of a bounded hold', () => {
-  it('from when it has begun, to its end and not before', () => {
+describe('the leader times the maximum hold time', () => {
+  it('from the start of the hold, and does not end it early', () => {
     const { timers, begin, proposed } = scene();
     timers.lead(true, 0);
     timers.sweep(1_000_000);
@@ -46,7 +46,7 @@ describe('the leader counts the time of a bounded hold', () => {
     expect(proposed.map(({ command }) => command)).toEqual([{ kind: 'overdue', name: 'x', token: 1 }]);
   });
 
-  it('anew, and in full, when it comes to lead', () => {
+  it('again in full when it becomes leader', () => {
     const { timers, begin, tokens } = scene();
     begin(0);
     timers.lead(true, 4_000);
@@ -59,7 +59,7 @@ describe('the leader counts the time of a bounded hold', () => {
     expect(tokens()).toEqual([1]);
   });
 
-  it('not anew when the holder says it again, and not at all while it does not lead', () => {
+  it('without a restart when the holder reports the start again, and not at all while it is not the leader', () => {
     const { timers, begin, tokens } = scene();
     timers.lead(true, 0);
     begin(0);
@@ -85,7 +85,7 @@ describe('the leader counts the time of a bounded hold', () => {
     expect(proposed).toHaveLength(2);
   });
 
-  it('of a hold that has ended no more', () => {
+  it('no longer once the hold has ended', () => {
     const { timers, begin, apply, tokens } = scene();
     timers.lead(true, 0);
     begin(0);
@@ -96,7 +96,7 @@ describe('the leader counts the time of a bounded hold', () => {
     expect(tokens()).toEqual([]);
   });
 
-  it('on over an upgrade, and proposes once more what the upgrade has made void', () => {
+  it('across an upgrade, and proposes the expiry again if the upgrade made it stale', () => {
     const { table, timers, begin, apply, tokens, proposed } = scene();
     timers.lead(true, 0);
     begin(0);

@@ -25,7 +25,7 @@ describe('the first node of a cluster that has grown', () => {
     expect(membersOf(cluster)).toBe('a b c');
   });
 
-  it('forms its cluster although another node asks it to join before', () => {
+  it('forms its cluster even if another node asks to join first', () => {
     const cluster = clusterWith(three);
     const alone = clusterWith(['a'], ['b']);
 
@@ -35,7 +35,7 @@ describe('the first node of a cluster that has grown', () => {
 });
 
 describe('a new member', () => {
-  it.each([40, 150])('is not taken for removed by a voter that does not know it yet, at %i ms', (delayMs) => {
+  it.each([40, 150])('is not treated as removed by a voter that does not know it yet, at %i ms', (delayMs) => {
     const limits = { checkpointEntries: 20, keptEntries: 1 };
     const cluster = clusterWith(three, ['d'], { limits });
     // An earlier change, so that the voter that lags has a committed configuration.
@@ -94,7 +94,7 @@ describe('a new member', () => {
 });
 
 describe('a new leader', () => {
-  it.each([1, 50, 200])('does not take a member for stopped that it has not heard yet, at %i ms', (delayMs) => {
+  it.each([1, 50, 200])('does not assume that a member is stopped before its first reply, at %i ms', (delayMs) => {
     const cluster = clusterWith(five);
     const former = cluster.leader() ?? '';
     const [slow = ''] = cluster.followers();
@@ -110,7 +110,7 @@ describe('a new leader', () => {
   });
 });
 
-it('a removed node is told also if all members have restarted meanwhile', () => {
+it('a removed node is notified even if all members have restarted meanwhile', () => {
   const cluster = clusterWith(three, ['d']);
   ask(cluster, add('d'));
   cluster.kill('d');
@@ -139,7 +139,7 @@ it('an observer that cannot join raises no level', () => {
   expect(cluster.runtime('a').status().level).toBe(1);
 });
 
-it('a request that cannot be completed ends', () => {
+it('a membership request that cannot be completed fails with NOT_READY', () => {
   const cluster = clusterWith(five);
   const [one = '', other = ''] = cluster.followers();
   cluster.kill(one);

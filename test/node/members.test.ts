@@ -80,7 +80,7 @@ describe('the members of a running cluster', () => {
 });
 
 describe('a removed node', () => {
-  it('says so, also after a restart, and joins again only with an empty directory', () => {
+  it('reports its removal, also after a restart, and joins again only with an empty directory', () => {
     const cluster = clusterOf(three, 'd');
     ask(cluster, add('d'));
     cluster.kill('d');
@@ -289,7 +289,7 @@ describe('a voter that is silent', () => {
     expect(cluster.runtime(dead).isReady).toBe(true);
   });
 
-  it('is not replaced if it comes back, if nobody can take its place, or if that is off', () => {
+  it('is not replaced if it comes back, if no standby is available, or if replacement is off', () => {
     const back = withStandby();
     const [restarted = ''] = back.followers();
     back.kill(restarted);
@@ -308,7 +308,7 @@ describe('a voter that is silent', () => {
     expect(clusters.map(membersOf)).toEqual(clusters.map(() => '(d) a b c'));
   });
 
-  it('is not taken for dead by a leader that was stopped itself', () => {
+  it('is not considered dead by a leader that was paused itself', () => {
     const cluster = withStandby();
     const [slow = ''] = cluster.followers();
     for (const id of [...three, 'd']) cluster.pause(id);
@@ -322,7 +322,7 @@ describe('a voter that is silent', () => {
     expect(membersOf(cluster)).toBe('(d) a b c');
   });
 
-  it('makes way once in a minute if several are dead', () => {
+  it('is replaced at a rate of one per minute if several are dead', () => {
     const cluster = clusterOf(['a', 'b', 'c', 'd', 'e'], 'f', 'g');
     ask(cluster, standby('f', 'g'));
     ask(cluster, policy({ replacesDead: true, deadAfterMs: minute }));

@@ -38,7 +38,7 @@ describe('data of a newer version', () => {
     ['rows of a higher version', 'm', [rowsVersion + 1, 1, 1, 1, 1, 1]],
     ['rows of a kind that comes last', 'z0', [1]],
     ['rows of a kind that comes first', 'a0', [1]],
-  ] as const)('(%s) is refused by that name, and whole for the version that wrote it', (_, key, cells) => {
+  ] as const)('(%s) is refused as NEWER_FORMAT, and left intact for the version that wrote it', (_, key, cells) => {
     const cluster = restartedWith(key, cells);
     const refused = cluster.runtime('a').status();
     let outcome: unknown;
@@ -60,11 +60,11 @@ describe('data of a newer version', () => {
     ['a version that never was', 'm', [0, 1, 1, 1, 1, 1]],
     ['no version', 'm', ['2', 1, 1, 1, 1, 1]],
     ['a row out of place', 's0', [1]],
-  ] as const)('is not what rows with %s are taken for: they are damage', (_, key, cells) => {
+  ] as const)('is not assumed for rows with %s: they count as damage', (_, key, cells) => {
     expect(restartedWith(key, cells).runtime('a').status().role).toBe('quarantined');
   });
 
-  it('is told by the letters and the version that the table knows', () => {
+  it('is detected with the same row letters and version that the table uses', () => {
     expect([...knownLetters].sort()).toEqual(Object.values(rowLetters).sort());
     expect(knownVersion).toBe(rowsVersion);
   });

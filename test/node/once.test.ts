@@ -39,7 +39,7 @@ describe('fifty proposals that wait at a leader (S39)', () => {
     );
   });
 
-  it('are each settled once when a snapshot passes them by', () => {
+  it('are each settled once when a snapshot replaces their part of the log', () => {
     const harness = upToDate();
     const { cluster, leader, other, lagging } = harness;
     const asked = cluster.runtime(leader).status().commitIndex + pending;
@@ -62,7 +62,7 @@ describe('fifty proposals that wait at a leader (S39)', () => {
     expect(new Set(tokens).size).toBe(pending);
   });
 
-  it('are each unknown, and told nothing more, when it shuts down', () => {
+  it('end with an unknown outcome, and get no later answer, when it shuts down', () => {
     const { cluster, leader } = readyCluster();
     const client = openOn(cluster, leader, 1, { isHome: false, ttlMs: 3_600_000 });
     cluster.isolate(leader);
@@ -82,7 +82,7 @@ describe('fifty proposals that wait at a leader (S39)', () => {
 });
 
 describe('a grant', () => {
-  it('is told once to who waits, by the table of its own node, whoever leads when it comes (S92)', () => {
+  it('is reported once to the waiter, by the table of its own node, whichever node leads (S92)', () => {
     const { cluster, leader, followers } = readyCluster();
     const [near, far] = followers;
     const holder = openOn(cluster, far, 1, { isHome: false, ttlMs: 3_600_000 });
@@ -146,8 +146,8 @@ describe('a grant', () => {
   });
 });
 
-describe('a proposal of five that its leader lost sight of', () => {
-  it('was unknown, is committed by a later leader after all, and is executed once though it was repeated (S82)', () => {
+describe('a proposal in a cluster of five that was truncated on its leader', () => {
+  it('is committed by a later leader after all, and is executed once though it was repeated (S82)', () => {
     const ids = ['a', 'b', 'c', 'd', 'e'];
     const cluster = new CoreCluster(
       ids.map((id, at) => new Node(id, { configuration: votersOf(...ids), seed: at + 1, term: 1 })),

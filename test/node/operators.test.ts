@@ -6,7 +6,7 @@ const by = { actor: 'ann', reason: 'it hangs' };
 const force = { kind: 'force-release', name: 'x', token: undefined, ...by } as const;
 
 describe('the node of a holder', () => {
-  it('tells its session alone what was taken from it, and that it is asked for', () => {
+  it('notifies only the session of the holder of a release request and of a forced release', () => {
     const { cluster, leader, followers } = readyCluster();
     const [holder, bystander] = [openOn(cluster, followers[0], 1), openOn(cluster, followers[0], 2)];
     const operator = openOn(cluster, leader, 3);
@@ -23,7 +23,7 @@ describe('the node of a holder', () => {
     expect(holder.ended_).toBeUndefined();
   });
 
-  it('tells who closed its session', () => {
+  it('reports which operator closed its session', () => {
     const { cluster, leader, followers } = readyCluster();
     const [holder, operator] = [openOn(cluster, followers[0], 1), openOn(cluster, leader, 2)];
 
@@ -34,7 +34,7 @@ describe('the node of a holder', () => {
     expect(holder.endedBy).toEqual({ session: operator.session, ...by });
   });
 
-  it('leaves who used force in the log of the leader, once', () => {
+  it('logs the actor of a forced action once, on the leader', () => {
     const told: object[] = [];
     const tell = (about: object, text: string): void => void (text.includes('by force') && told.push(about));
     const quiet = (): void => undefined;
@@ -54,7 +54,7 @@ describe('the node of a holder', () => {
     ]);
   });
 
-  it('tells it once a snapshot brings the news', () => {
+  it('notifies the session when it learns of the action from a snapshot', () => {
     const harness = upToDate();
     const { cluster, lagging, client } = harness;
     const holder = openOn(cluster, lagging, 2, { ttlMs: 3_600_000 });

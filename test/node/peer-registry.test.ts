@@ -36,7 +36,7 @@ const helloOf = (run: number, address: string, incarnation = life('b')): Hello =
   ...{ membersHash: '', address, genesis: [] },
 });
 
-describe('where a member is', () => {
+describe('the address of a member', () => {
   it('is proven by the process that answers on an open connection', () => {
     const members = nodeA();
     members.judge(helloOf(2, 'b:2'), true);
@@ -83,7 +83,7 @@ describe('where a member is', () => {
     expect(members.addressesOf('b')[0]).toBe('b:3');
   });
 
-  it('is not proven by another life of the node', () => {
+  it('is not proven by another incarnation of the node', () => {
     const members = nodeA();
 
     members.connected(helloOf(2, 'b:2', life('c')));
@@ -96,8 +96,8 @@ describe('where a member is', () => {
   });
 });
 
-describe('a peer is looked for', () => {
-  it('where it was heard of last, then where the log says, then where the option says', () => {
+describe('a peer is dialled', () => {
+  it('at its last reported address, then at the one in the log, then at the configured one', () => {
     const members = nodeA();
 
     members.reported({ member: b, run: 7, address: 'b:7' });
@@ -106,7 +106,7 @@ describe('a peer is looked for', () => {
     expect(members.peers()).toMatchObject([{ nodeId: 'b', address: 'b:7' }]);
   });
 
-  it('not where an older report says, nor where one about a non-member does', () => {
+  it('not at the address in an older report, or in a report about a non-member', () => {
     const members = nodeA();
     members.reported({ member: b, run: 7, address: 'b:7' });
 
@@ -119,7 +119,7 @@ describe('a peer is looked for', () => {
     expect(members.addressesOf('b')[0]).toBe('b:7');
   });
 
-  it('not at what has become the address of this node', () => {
+  it('not at an address that now belongs to this node', () => {
     expect(nodeA('b:1').addressesOf('b')).toEqual(['b:0']);
   });
 });

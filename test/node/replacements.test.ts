@@ -68,7 +68,7 @@ describe('a replacement that is requested again, because its answer was lost,', 
     expect(replace(cluster)).toMatchObject(noBlankNode);
   });
 
-  it('says that the leader changed if it does so before the new node has answered', () => {
+  it('reports a change of leader that happens before the new node has answered', () => {
     const cluster = withBlankNode();
     replace(cluster);
     const leader = cluster.leader() ?? '';

@@ -21,7 +21,7 @@ describe('restarts and snapshots', () => {
     expect(free).toBeGreaterThan(token);
   });
 
-  it('install a snapshot in a node that fell out of the log, and settle what it waited for', () => {
+  it('install a snapshot on a node that is behind the compacted log, and settle its pending requests', () => {
     const limits = { checkpointEntries: 20, keptEntries: 10 };
     const cluster = new SimulatedCluster(three, { limits });
     cluster.startAll();

@@ -58,7 +58,7 @@ describe('a heartbeat', () => {
     expect(acknowledged).toEqual([]);
   });
 
-  it('asks for no round while the expiry of its session is proposed, and does again once that was refused', () => {
+  it('starts no round while the expiry of its session is proposed, and does again once that was refused', () => {
     const { deadlines, rounds, expiries, heard } = leading();
     deadlines.sweep(ttlMs);
 
@@ -72,8 +72,8 @@ describe('a heartbeat', () => {
   });
 });
 
-describe('a pile of silent sessions (S86)', () => {
-  it('expires in portions, each after the former was decided', () => {
+describe('many silent sessions (S86)', () => {
+  it('expire in batches, each after the previous one was decided', () => {
     const table = new Table(defaultTableLimits);
     const count = 10_000;
     for (let number = 1; number <= count; number += 1) {

@@ -53,7 +53,7 @@ describe('sessions', () => {
     expect(client.acknowledged).toEqual([]);
   });
 
-  it('do not expire because the leader process stood still', () => {
+  it('do not expire because the leader process was paused', () => {
     const cluster = new SimulatedCluster(['solo']);
     cluster.startAll();
     cluster.untilReady();
@@ -84,7 +84,7 @@ describe('sessions', () => {
     cluster.time.until(() => rival.answers.get(waiting)?.kind === 'granted', 10_000, 'the rival is granted');
   });
 
-  it('are all told when the node stops, before its store closes', () => {
+  it('end with an unknown outcome when the node stops', () => {
     const cluster = new SimulatedCluster(three);
     cluster.startAll();
     const leader = cluster.untilReady();

@@ -23,8 +23,8 @@ const answerTo = (
 const wrongTimes = (text: string, present: number): readonly string[] =>
   (text.match(/\b1\d{12}\b/g) ?? []).filter((time) => Math.abs(Number(time) - present) > yearMs / 2);
 
-describe('a leader whose clock stands a year ahead for a moment', () => {
-  it('leaves no wrong time in what is shown of holders, sessions and events', () => {
+describe('a leader whose clock is briefly a year ahead', () => {
+  it('leaves no wrong timestamp on holders, sessions or events', () => {
     const { cluster, leader, followers } = readyCluster();
     const client = openOn(cluster, followers[0], 1);
     cluster.clock(leader).stepWall(yearMs);

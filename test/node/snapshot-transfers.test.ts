@@ -86,7 +86,7 @@ describe('the chunks of a snapshot (S68)', () => {
     ],
   ];
 
-  it.each(chunkFaults)('may be %s: the table comes whole or not at all', (_what, isInVain, fault) => {
+  it.each(chunkFaults)('may be %s: the table is installed entirely or not at all', (_what, isInVain, fault) => {
     const harness = laggingFollower();
     const { cluster, lagging } = harness;
     let third = 0;
@@ -110,7 +110,7 @@ describe('the chunks of a snapshot (S68)', () => {
 });
 
 describe('a snapshot that is installed', () => {
-  it('is there or not at all, at whichever moment its receiver loses its power (S64)', () => {
+  it('is installed entirely or not at all, whenever its receiver loses power (S64)', () => {
     const outcomes = Array.from({ length: 16 }, (_, at) => {
       const { cluster, lagging } = laggingFollower();
       const former = checkpointOf(cluster, lagging);
@@ -134,7 +134,7 @@ describe('a snapshot that is installed', () => {
     expect(outcomes.filter(({ agrees, failures }) => !agrees || failures.length > 0)).toEqual([]);
   });
 
-  it('takes away what was let go while its receiver was away (S66)', () => {
+  it('removes holds that were released while its receiver was away (S66)', () => {
     const harness = upToDate();
     const { cluster, lagging, client } = harness;
     const token = grantedTo(cluster, client, 'gone');
@@ -183,7 +183,7 @@ describe('a snapshot that is installed', () => {
     expect(checkpointOf(cluster, lagging)).toBeGreaterThan(before);
   });
 
-  it('answers a read that was asked before it came, as of then or later (S47)', () => {
+  it('answers a read that was pending before it arrived, with state at least as new as the read (S47)', () => {
     const { cluster, leader, lagging } = laggingFollower();
     const { commitIndex } = cluster.runtime(leader).status();
     const answers: QueryOutcome[] = [];
@@ -199,7 +199,7 @@ describe('a snapshot that is installed', () => {
     expect(answers.every((said) => said.ok && said.appliedIndex >= commitIndex)).toBe(true);
   });
 
-  it('that cannot be read once fails that transfer, not the leader, is told of, and is sent again (S38)', () => {
+  it('after a read error is sent again: the error is logged, and fails the transfer, not the leader (S38)', () => {
     let failures = 0;
     const { cluster, leader, lagging } = laggingFollower((_, store) => {
       const readSnapshot = (): SnapshotReader => {
@@ -228,7 +228,7 @@ describe('a snapshot that is installed', () => {
     expect(digestOf(cluster, lagging)).toBe(digestOf(cluster, cluster.leader() ?? ''));
   });
 
-  it('does not wait for a transfer that its receiver will never hear the end of', () => {
+  it('reaches a restarted node without waiting for a stalled transfer to time out', () => {
     const { cluster, lagging, client } = upToDate();
     cluster.kill(lagging);
     for (let n = 0; n < 40; n += 1) grantedTo(cluster, client, `kept-${n}`);
@@ -242,7 +242,7 @@ describe('a snapshot that is installed', () => {
     expect(cluster.time.now - begun).toBeLessThan(2_000);
   });
 
-  it('is sent slowly without holding up heartbeats, grants elsewhere, or the count of who follows (S72)', () => {
+  it('is sent slowly without delaying heartbeats or other grants, and the leader keeps its term (S72)', () => {
     const { cluster, leader, other, lagging } = laggingFollower();
     const { term } = cluster.runtime(leader).status();
     const rival = openOn(cluster, other, 3, { isHome: false, ttlMs: 3_600_000 });

@@ -23,7 +23,7 @@ function ready(): {
 }
 
 describe('a node whose disk hangs', () => {
-  it('tells for how long, and as a leader lets another take over', () => {
+  it('reports for how long, and as a leader lets another node take over', () => {
     const { cluster, leader } = ready();
     const client = openOn(cluster, leader, 1, { isHome: false, ttlMs: 60_000 });
     const before = cluster.runtime(leader).writeMs;
@@ -42,7 +42,7 @@ describe('a node whose disk hangs', () => {
     expect(next).not.toBe(leader);
   });
 
-  it('sends its remote clients to one that serves, and what they have asked is answered there', () => {
+  it('redirects its remote clients to a serving node, which answers their pending requests', () => {
     const { cluster, leader, follower, other } = ready();
     for (const id of [leader, other]) cluster.cut('client', id);
     const { gateway, clock } = cluster.connect('client');
@@ -76,8 +76,8 @@ describe('a node whose disk hangs', () => {
   });
 });
 
-describe('a holder that stands still', () => {
-  it('for less than its deadline goes on holding, without a word of loss', () => {
+describe('a holder that is paused', () => {
+  it('for less than its deadline keeps its hold, and reports no loss', () => {
     const { cluster, follower, other } = ready();
     const holder = new Holder(cluster, follower).get('x');
     const waiter = new Holder(cluster, other);
@@ -93,7 +93,7 @@ describe('a holder that stands still', () => {
     expect(holder.told.filter((word) => word.startsWith('lost'))).toEqual([]);
   });
 
-  it('for longer says so with its first word, and never claims what another has', () => {
+  it('for longer reports the loss as soon as it resumes, and never claims a lock that another holds', () => {
     const { cluster, follower, other } = ready();
     const holder = new Holder(cluster, follower).get('x');
     const waiter = new Holder(cluster, other);
@@ -114,7 +114,7 @@ describe('a holder that stands still', () => {
     expect(again.hold?.token).toBeGreaterThan(waiter.hold?.token ?? Number.NaN);
   });
 
-  it('while its machine sleeps is in doubt from its first moment, until the cluster has spoken', () => {
+  it('while its machine sleeps is in jeopardy from the moment it wakes until the cluster confirms its session', () => {
     const { cluster, follower } = ready();
     const holder = new Holder(cluster, follower).get('x');
 
@@ -150,13 +150,13 @@ describe('a holder that stands still', () => {
   });
 });
 
-describe('a leader that stands still (S110, S111)', () => {
+describe('a leader that stalls (S110, S111)', () => {
   const ways = [
     ['is stopped', 'pause'],
     ['sleeps', 'suspend'],
   ] as const;
 
-  it.each(ways)('and %s is replaced, gives way on waking, and ends nobody', (_, way) => {
+  it.each(ways)('and %s is replaced, steps down on waking, and ends no session', (_, way) => {
     const { cluster, leader, follower, other } = ready();
     const holders = [leader, follower, other].map((id) => new Holder(cluster, id).get(`lock of ${id}`));
 
@@ -173,7 +173,7 @@ describe('a leader that stands still (S110, S111)', () => {
     expect(holders.flatMap((holder) => holder.told).filter((word) => word.startsWith('lost'))).toEqual([]);
   });
 
-  it.each(ways)('and %s answers nothing out of its past on waking', (_, way) => {
+  it.each(ways)('and %s gives no stale answer on waking', (_, way) => {
     const { cluster, leader, follower } = ready();
     const outcomes: QueryOutcome[] = [];
     cluster[way](leader);
@@ -190,7 +190,7 @@ describe('a leader that stands still (S110, S111)', () => {
     expect(outcomes).toMatchObject([{ ok: true, value: { holders: [{ token: holder.hold?.token }] } }]);
   });
 
-  it.each(ways)('and %s with all the others ends nobody whose process lives', (_, way) => {
+  it.each(ways)('and %s with all other nodes ends no session of a live process', (_, way) => {
     const { cluster } = ready();
     const holders = three.map((id) => new Holder(cluster, id, 60_000).get(`lock of ${id}`));
 
@@ -203,7 +203,7 @@ describe('a leader that stands still (S110, S111)', () => {
     expect(holders.flatMap((holder) => holder.told).filter((word) => word.startsWith('lost'))).toEqual([]);
   });
 
-  it('acknowledges no heartbeat that came while it was away', () => {
+  it('acknowledges no heartbeat that arrived during the stall', () => {
     const { cluster, leader } = ready();
     const client = openOn(cluster, leader, 1, { isHome: false, ttlMs: 60_000 });
 
@@ -218,8 +218,8 @@ describe('a leader that stands still (S110, S111)', () => {
   });
 });
 
-describe('a follower that stands still (S111)', () => {
-  it.each(['pause', 'suspend'] as const)('(%s) disturbs nobody on waking', (way) => {
+describe('a follower that stalls (S111)', () => {
+  it.each(['pause', 'suspend'] as const)('(%s) does not disrupt the cluster on waking', (way) => {
     const { cluster, leader, follower, other } = ready();
     const { term } = cluster.runtime(leader).status();
     const holder = new Holder(cluster, other).get('x');
@@ -238,7 +238,7 @@ describe('a follower that stands still (S111)', () => {
 });
 
 describe('a wall clock that is set (S112)', () => {
-  it.each([hourMs, -hourMs])('by %i ms, on all nodes in turn, moves no leader and ends no hold', (stepMs) => {
+  it.each([hourMs, -hourMs])('by %i ms, on all nodes in turn, changes no leader and ends no hold', (stepMs) => {
     const { cluster, leader } = ready();
     const { term } = cluster.runtime(leader).status();
     const holders = three.map((id) => new Holder(cluster, id).get(`lock of ${id}`));
@@ -254,7 +254,7 @@ describe('a wall clock that is set (S112)', () => {
     expect(holders.map((holder) => holder.told)).toEqual([doubts, doubts, doubts]);
   });
 
-  it('back on the leader shows no hold as older than by what the clock was set, and none as of a time to come', () => {
+  it('back on the leader keeps the start times of holds between the new time and now', () => {
     const { cluster, leader, follower } = ready();
     const first = new Holder(cluster, follower).get('x');
     const sinceOf = (name: string): number => {

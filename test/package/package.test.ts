@@ -91,7 +91,7 @@ const consumer = `
   };`;
 
 describe('the package', () => {
-  it('can be imported, and locks', async () => {
+  it('can be imported, and acquires a lock', async () => {
     const script = `
       import { Holdfast } from 'holdfast';
       const node = await Holdfast.open({ dataDir: ${JSON.stringify(join(project, 'data'))} });
@@ -102,7 +102,7 @@ describe('the package', () => {
     expect(await node('--input-type=module', '-e', script)).toBe('true true');
   });
 
-  it('has a cluster for the unit tests of its users', async () => {
+  it('provides a test cluster for unit tests', async () => {
     const script = `
       import { HoldfastNode } from 'holdfast';
       import { createTestCluster } from 'holdfast/testing';
@@ -114,7 +114,7 @@ describe('the package', () => {
     expect(await node('--input-type=module', '-e', script)).toBe('1 true true');
   });
 
-  it('has locks in the shapes of others', async () => {
+  it('provides the Mutex and Web Locks facades', async () => {
     const script = `
       import { Mutex } from 'holdfast/mutex';
       import { createTestCluster } from 'holdfast/testing';
@@ -127,7 +127,7 @@ describe('the package', () => {
     expect(await node('--input-type=module', '-e', script)).toBe('exclusive ran');
   });
 
-  it('has a fence that needs nothing else of it but the errors', async () => {
+  it('provides a fence that depends only on the error classes', async () => {
     const built = join(project, 'package', 'dist');
     for (const file of ['src/fencing/index.js', 'chunks/token.js', 'chunks/errors.js']) {
       await cp(join(built, file), join(project, 'alone', file));
@@ -183,14 +183,14 @@ describe('the package', () => {
     expect(await node(join(project, 'bundled', 'function.js'))).toBe('CONNECTION');
   });
 
-  it('has a program that says its version', async () => {
+  it('has a program that prints its version', async () => {
     const { version } = JSON.parse(await node('-p', "JSON.stringify(require('holdfast/package.json'))"));
 
     expect(await node(join('node_modules', 'holdfast', 'dist', 'src', 'cli', 'main.js'), '--version')).toBe(version);
   });
 
   // `npm run verify` looks for the types as every kind of importer does.
-  it('has types at every entry that compile in modules, and in CommonJS as NestJS projects begin', async () => {
+  it('has types for every entry point that compile as ESM, and as CommonJS with NestJS defaults', async () => {
     await Promise.all(['consumer.mts', 'consumer.ts'].map((file) => writeFile(join(project, file), consumer)));
     const { NodeNext, CommonJS } = oldest.ModuleKind;
 
@@ -212,7 +212,7 @@ describe('the package', () => {
     expect([...names].sort()).toEqual(Object.keys({ ...dependencies, ...peerDependencies }).sort());
   });
 
-  it('holds what its users need, and nothing else', () => {
+  it('contains what its users need, and nothing else', () => {
     const wanted = [
       'README.md',
       'LICENSE',
@@ -231,7 +231,7 @@ describe('the package', () => {
     ).toEqual([]);
   });
 
-  it('has the target of every link in its documents', () => {
+  it('contains the target of every link in its documents', () => {
     const documents = [...files].filter((path) => path.endsWith('.md')).map(document);
     const broken = documents.flatMap((from) =>
       linksOf(from)
@@ -244,7 +244,7 @@ describe('the package', () => {
     expect(broken).toEqual([]);
   });
 
-  it('has the declarations of its entries and of what they refer to, with their sources, and no others', () => {
+  it('contains only the declarations that its entry points need, with their sources', () => {
     const declarations = [...files].filter((path) => path.endsWith('.d.ts'));
     const referred = declarations.flatMap((path) => {
       const text = readFileSync(`${root}/${path}`, 'utf8');

@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 
 const ready = fileURLToPath(new URL('../../.ci/ready.mjs', import.meta.url));
 
-it('a project that installs a clone without packages is told to install these first', async () => {
+it('a project that installs a clone without its dependencies is told to install them first', async () => {
   const clone = await mkdtemp(join(tmpdir(), 'holdfast-clone-'));
   onTestFinished(() => rm(clone, { recursive: true, force: true }));
   await cp(ready, join(clone, '.ci', 'ready.mjs'));

@@ -55,7 +55,7 @@ it('a release is a commit and a tag with the notes of the changelog', () => {
   expect(readFileSync(join(folder, 'CHANGELOG.md'), 'utf8')).toMatch(released);
 });
 
-it('nothing is released twice, backwards, without notes, or with open changes', () => {
+it('nothing is released twice, with a lower version, without notes, or with uncommitted changes', () => {
   expect(release('0.1.0').stderr).toBe('0.1.0 is not higher than the present version, 0.1.0');
   expect(release('next').stderr).toContain('expected: npm run release');
   writeFileSync(join(folder, 'open'), '');
@@ -67,7 +67,7 @@ it('nothing is released twice, backwards, without notes, or with open changes', 
 
 const committedManifest = (): unknown => JSON.parse(git('show', 'v0.2.0:package.json'));
 
-it('a release takes missing links from the remote, and keeps those that are there', () => {
+it('a release takes missing links from the remote, and keeps existing ones', () => {
   writeFileSync(join(folder, 'package.json'), '{ "name": "x", "version": "0.1.0", "homepage": "https://x.test" }\n');
   git('commit', '--all', '--message', 'Add a home page');
   git('remote', 'add', 'origin', 'git@example.org:team/x.git');

@@ -15,7 +15,7 @@ const addressesOf = (node: Node): readonly string[] =>
 const answerOf = (node: Node) => node.proposals.find(({ id }) => id === update.id);
 
 describe('a changed address', () => {
-  test('stands in the configuration of every member, which is the same otherwise', () => {
+  test('appears in the configuration of every member, and nothing else changes', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
 
@@ -54,7 +54,7 @@ describe('a changed address', () => {
     expect(leader.status.configuration).toEqual({ ...configuration, learners: [{ ...learner, address: 'd:2' }] });
   });
 
-  test('keeps what the leader knows of its peers: no commit waits for it', () => {
+  test('keeps the replication progress that the leader tracks for its peers', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a').propose('x');
     cluster.settle();
@@ -67,7 +67,7 @@ describe('a changed address', () => {
   });
 });
 
-describe('no address is written', () => {
+describe('an address change is refused', () => {
   const refused = (leader: Node, reason: string): void => {
     const before = leader.status.configIndex;
 
@@ -83,7 +83,7 @@ describe('no address is written', () => {
   };
   const replace = { kind: 'replace', id: 5, member: member('d'), replaces: 'c' } as const;
 
-  test('while a newcomer catches up', () => {
+  test('while a new member catches up', () => {
     const cluster = withNewcomer();
     const leader = cluster.elect('a');
     cluster.isolate('d');
@@ -93,14 +93,14 @@ describe('no address is written', () => {
     refused(leader, 'change-in-progress');
   });
 
-  test('while two majorities decide', () => {
+  test('during a joint configuration', () => {
     const joint = { ...votersOf('b', 'c', 'd'), outgoing: votersOf('a', 'b', 'c').voters };
 
     expect(refusalOfAddress(joint, moved)).toBe('change-in-progress');
     expect(refusalOfAddress({ ...joint, outgoing: [] }, moved)).toBe(undefined);
   });
 
-  test('before the former one is committed', () => {
+  test('before the previous one is committed', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
     leader.step({ ...update, id: 6, member: { id: 'c', address: 'c:2' } });
@@ -108,7 +108,7 @@ describe('no address is written', () => {
     refused(leader, 'change-in-progress');
   });
 
-  test('before the term has committed anything', () => {
+  test('before the leader has committed an entry of its term', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     cluster.loses = ({ kind }) => kind === 'append-reply';
 
@@ -132,9 +132,9 @@ describe('no address is written', () => {
   });
 
   test.each([
-    ['that is there already', member('b')],
-    ['of somebody who is no member', { id: 'x', address: 'x:1' }],
-    ['that is empty', { id: 'b', address: '' }],
+    ['if the address is unchanged', member('b')],
+    ['for a non-member', { id: 'x', address: 'x:1' }],
+    ['if the address is empty', { id: 'b', address: '' }],
     ['that no configuration can hold', { id: 'b', address: 'b'.repeat(2_000) }],
   ])('%s', (_, wrong) => {
     const leader = CoreCluster.of(['a', 'b', 'c']).elect('a');
@@ -146,7 +146,7 @@ describe('no address is written', () => {
   });
 });
 
-test('a replacement goes on after an address was written, whoever leads', () => {
+test('a replacement succeeds after an address change, under a new leader', () => {
   const voters = ['a', 'b', 'c'].map((id, at) => new Node(id, { seed: at + 1 }));
   const cluster = new CoreCluster([...voters, new Node('d', { configuration: votersOf(), seed: 9 })]);
   cluster.elect('a').step(update);
@@ -161,7 +161,7 @@ test('a replacement goes on after an address was written, whoever leads', () => 
   expect(addressesOf(leader)).toEqual(['a a:1', 'b b:2', 'd d:1']);
 });
 
-test('a log in which voters change without a joint configuration is not followed', () => {
+test('an entry that changes voters without a joint configuration is rejected', () => {
   const entryOf = (configuration: Configuration) => ({
     ...{ index: 1, term: 1, kind: 'configuration' as const, chain: 0 },
     payload: encodeConfiguration(configuration),

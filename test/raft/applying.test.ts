@@ -15,7 +15,7 @@ function behind(length: number): Node {
 }
 
 describe('applying in pages', () => {
-  test('goes on as far as reports come, and skips nothing (S36)', () => {
+  test('advances as the state machine reports progress, and skips nothing (S36)', () => {
     const node = behind(10_000);
     const first = node.applied.length;
 
@@ -30,7 +30,7 @@ describe('applying in pages', () => {
     expect(node.status).toMatchObject({ commitIndex: 10_000, appliedIndex: 10_000 });
   });
 
-  test('does not go back when a report comes again or late (S36)', () => {
+  test('ignores repeated or late progress reports (S36)', () => {
     const node = behind(10_000).step({ kind: 'applied', index: 3_000 });
 
     node.step({ kind: 'applied', index: 1_000 }).step({ kind: 'applied', index: 3_000 });
@@ -39,7 +39,7 @@ describe('applying in pages', () => {
     expect(node.status).toMatchObject({ commitIndex: 10_000, appliedIndex: 3_000 });
   });
 
-  test('begins after the checkpoint again when the node restarts (S36)', () => {
+  test('starts again after the checkpoint when the node restarts (S36)', () => {
     const node = behind(5_000).step({ kind: 'applied', index: 4_096 });
 
     node.restart().receive(append({ term: 1, prevIndex: 5_000, prevTerm: 1, commit: 5_000 }));
@@ -49,7 +49,7 @@ describe('applying in pages', () => {
 });
 
 describe('a new leader', () => {
-  test('does not lead in the eyes of its driver before it has applied all that came before its term (S46)', () => {
+  test('does not report leadership until it has applied all entries of earlier terms (S46)', () => {
     const node = leaderOver([1, 1, 1]);
     node.appliesAtOnce = false;
     node.step({ kind: 'read', id: 1 });
@@ -66,7 +66,7 @@ describe('a new leader', () => {
 });
 
 describe('a configuration in a snapshot', () => {
-  test('that is older than what was heard lets nobody win who was removed since (S73)', () => {
+  test('that is outdated does not let a removed member win an election (S73)', () => {
     const [former, present] = [votersOf('a', 'b', 'c'), votersOf('a', 'b', 'd')];
     const log = logOf([1, 1, 1, 1]);
     const removed = new Node('c', { configuration: present, term: 1 });

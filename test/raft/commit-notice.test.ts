@@ -23,8 +23,8 @@ describe('a commit notice', () => {
   test.each([
     ['has the entry', [1, 2], 2],
     ['has an entry of an earlier leader there', [1, 1], 0],
-    ['has not got the entry', [1], 0],
-  ])('commits only what matches at a follower that %s, and gets no reply', (_, terms, commitIndex) => {
+    ['lacks the entry', [1], 0],
+  ])('commits only matching entries at a follower that %s, and gets no reply', (_, terms, commitIndex) => {
     const node = new Node('a', { term: 2 }).receive(appendOf(logOf(terms), { from: 1, to: terms.length }, { term: 2 }));
     node.outbox.length = 0;
 
@@ -34,7 +34,7 @@ describe('a commit notice', () => {
     expect(node.outbox).toEqual([]);
   });
 
-  test('that an earlier version refuses, because it has overtaken the entry, changes nothing at the leader', () => {
+  test('that overtakes its entry and is rejected by an older version changes nothing at the leader', () => {
     const node = leaderOver([]).receive(accepted({ term: 1, match: 1 }));
     const before = node.status.progress;
 

@@ -39,7 +39,7 @@ describe('a leader', () => {
     expect(node.status).toMatchObject({ durableIndex: 1, commitIndex: 2 });
   });
 
-  test('of one voter grants nothing that a power cut could take (S37)', () => {
+  test('that is the only voter commits an entry only once it is durable (S37)', () => {
     const node = new Node('a', { configuration: votersOf('a') }).pass(0);
     node.syncsAtOnce = false;
 
@@ -53,7 +53,7 @@ describe('a leader', () => {
     expect(node.applied.map(({ payload }) => textOf(payload))).toContain('x');
   });
 
-  test('does not commit an entry of an older term by counting (S01)', () => {
+  test('does not commit an entry of an older term by counting replicas (S01)', () => {
     const five = votersOf('a', 'b', 'c', 'd', 'e');
     const node = new Node('a', { configuration: five, entries: logOf([1, 2]) });
     node.step({ kind: 'campaign' });
@@ -68,7 +68,7 @@ describe('a leader', () => {
     expect(node.status.commitIndex).toBe(3);
   });
 
-  test('an entry of an older term on a majority may still be overwritten, and was applied nowhere (S01)', () => {
+  test('may overwrite an entry of an older term on a majority, which no node has applied (S01)', () => {
     const ids = ['a', 'b', 'c', 'd', 'e'];
     const [one, two] = [logOf([1]), logOf([1, 2])];
     const nodes = ids.map((id, at) => {
@@ -110,7 +110,7 @@ describe('a leader', () => {
     expect(nodes.flatMap(({ applied }) => applied).filter(({ term }) => term === 2)).toEqual([]);
   });
 
-  test('takes acknowledgements and refusals in any order, without going back (S24)', () => {
+  test('handles acknowledgements and rejections in any order, without losing progress (S24)', () => {
     const node = leaderOver(Array.from({ length: 11 }, () => 1));
     node.receive(accepted({ term: 2, match: 12 }), accepted({ term: 2, match: 9 }));
     node.sent('append');
@@ -122,7 +122,7 @@ describe('a leader', () => {
     expect(lastTo(node, 'b')).toMatchObject({ prevIndex: 12, entries: [{ index: 13 }] });
   });
 
-  test('gives up a request once, however often its refusal comes (S25)', () => {
+  test('backs off only once for duplicate rejections of one append (S25)', () => {
     const node = leaderOver([1, 1, 1, 1, 1, 1]);
     const { request, prevIndex } = lastTo(node, 'b');
     const refusal = rejected({ term: 2, request, prevIndex, hintIndex: 4, hintTerm: 1, lastIndex: 4 });
@@ -135,7 +135,7 @@ describe('a leader', () => {
     expect(node.sent('append')).toEqual([]);
   });
 
-  test('an answer to a request that was never sent is ignored', () => {
+  test('ignores a reply to a request that it never sent', () => {
     const node = leaderOver([1]);
 
     node.receive(accepted({ term: 2, request: 77, match: 2 }));
@@ -143,7 +143,7 @@ describe('a leader', () => {
     expect(node.status.progress[0]).toMatchObject({ match: 0 });
   });
 
-  test('an acknowledgement beyond its log means that two logs live in one term', () => {
+  test('treats an acknowledgement beyond its log as an invariant violation', () => {
     const node = leaderOver([1]);
 
     expect(() => node.receive(accepted({ term: 2, match: 40 }))).toThrow(InvariantViolation);
@@ -162,7 +162,7 @@ describe('a leader', () => {
     ]);
   });
 
-  test('tells nobody of a commit beyond what it is known to hold (S22)', () => {
+  test('caps the commit index in a heartbeat at the match index of the follower (S22)', () => {
     const node = leaderOver([]);
     node.receive(accepted({ term: 1, match: 1 }), accepted({ term: 1, from: 'c', request: 2, match: 1 }));
     node.propose('x').receive(accepted({ term: 1, request: 3, match: 2 }));
@@ -194,7 +194,7 @@ describe('a leader', () => {
     expect(lost.status.lastIndex).toBe(0);
   });
 
-  test('does not commit by what a peer had acknowledged before it lost its log (S34)', () => {
+  test('does not count what a peer acknowledged before it lost its log (S34)', () => {
     const node = new Node('a', { configuration: votersOf('a', 'b', 'c', 'd', 'e') }).step({ kind: 'campaign' });
     const [friends, others] = [
       ['b', 'c'],
@@ -218,7 +218,7 @@ describe('a leader', () => {
     expect(commits).toEqual([1, 2, 2]);
   });
 
-  test('does not take an overtaken refusal for a loss (S34)', () => {
+  test('does not mistake a reordered rejection for a lost log (S34)', () => {
     const node = leaderOver([], { limits: { appendEntriesMax: 1 } });
     node
       .receive(accepted({ term: 1, match: 1 }))
@@ -234,13 +234,13 @@ describe('a leader', () => {
     expect(node.status.progress[0]).toMatchObject({ match: 2, reverted: false });
   });
 
-  test('is named to whom proposes elsewhere', () => {
+  test('is named in the refusal of a proposal at a follower', () => {
     const node = new Node('a', { term: 1 }).receive(heartbeat({ term: 1, from: 'c' })).propose('x', 7);
 
     expect(node.proposals).toEqual([{ id: 7, kind: 'refused', reason: 'not-leader', leader: 'c' }]);
   });
 
-  test('ignores answers of heartbeat rounds that it never began', () => {
+  test('ignores replies to heartbeat rounds that it never started', () => {
     const node = leaderOver([])
       .receive(accepted({ term: 1, match: 1 }))
       .step({ kind: 'read', id: 1 });

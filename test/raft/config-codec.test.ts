@@ -21,7 +21,7 @@ const configurations: fc.Arbitrary<Configuration> = fc.uniqueArray(text, { minLe
     })),
 );
 
-test('what was encoded is decoded, and encodes to the same bytes', () => {
+test('a configuration round-trips, and encodes to the same bytes again', () => {
   fc.assert(
     fc.property(configurations, (configuration) => {
       const bytes = encodeConfiguration(configuration);
@@ -41,7 +41,7 @@ test('the text of ids and addresses is UTF-8', () => {
   expect([...bytes.subarray(4, 4 + new TextEncoder().encode(id).length)]).toEqual([...new TextEncoder().encode(id)]);
 });
 
-test('any bytes are a configuration or a ConfigurationError', () => {
+test('arbitrary bytes decode to a configuration or throw a ConfigurationError', () => {
   const valid = encodeConfiguration(votersOf('a', 'b', 'c'));
   const damaged = fc
     .tuple(fc.nat(valid.length - 1), fc.nat(255), fc.nat(valid.length))
@@ -76,16 +76,16 @@ test('text that is not well-formed UTF-8 is refused', () => {
 
 test.each<[string, Configuration]>([
   ['a member without an id', { voters: [{ id: '', address: 'x' }], outgoing: [], learners: [] }],
-  ['a member that stands twice', { voters: [member('a'), member('a')], outgoing: [], learners: [] }],
+  ['a duplicate member', { voters: [member('a'), member('a')], outgoing: [], learners: [] }],
   ['outgoing voters without incoming ones', { voters: [], outgoing: [member('a')], learners: [] }],
   [
     'a learner that is a voter too',
     { voters: [member('a')], outgoing: [], learners: [{ ...member('a'), replaces: undefined }] },
   ],
-  ['a place nobody holds', { voters: [member('a')], outgoing: [], learners: [{ ...member('b'), replaces: 'c' }] }],
-  ['half of a character', { voters: [member('\ud800')], outgoing: [], learners: [] }],
-  ['an endless address', { voters: [{ id: 'a', address: 'x'.repeat(2000) }], outgoing: [], learners: [] }],
-  ['an endless list', votersOf(...Array.from({ length: 65 }, (_, at) => `n${at}`))],
+  ['replacing a non-member', { voters: [member('a')], outgoing: [], learners: [{ ...member('b'), replaces: 'c' }] }],
+  ['a lone surrogate', { voters: [member('\ud800')], outgoing: [], learners: [] }],
+  ['an address of 2,000 characters', { voters: [{ id: 'a', address: 'x'.repeat(2000) }], outgoing: [], learners: [] }],
+  ['a list of 65 voters', votersOf(...Array.from({ length: 65 }, (_, at) => `n${at}`))],
 ])('%s is refused', (_what, configuration) => {
   expect(() => encodeConfiguration(configuration)).toThrow(ConfigurationError);
 });

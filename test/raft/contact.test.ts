@@ -4,8 +4,8 @@ import { logOf } from './entries.ts';
 import { append, heartbeat, preVote, rejected, vote } from './messages.ts';
 import { electionTimeout, heartbeatInterval, Node } from './node.ts';
 
-describe('stickiness', () => {
-  test('a voter that hears its leader refuses others, without taking their term', () => {
+describe('leader stickiness', () => {
+  test('a voter in contact with its leader refuses candidates, without adopting their term', () => {
     const node = new Node('a', { term: 3 }).receive(heartbeat({ term: 3, from: 'b' }));
     node.sent('heartbeat-reply');
 
@@ -18,7 +18,7 @@ describe('stickiness', () => {
     expect(node.sent('pre-vote-reply')).toMatchObject([{ granted: true }]);
   });
 
-  test('an election that the leader asked for is not refused', () => {
+  test('a vote request from a leadership transfer is not refused', () => {
     const node = new Node('a', { term: 3 }).receive(heartbeat({ term: 3, from: 'b' }));
 
     node.receive(vote({ term: 4, from: 'c', transfer: true }));
@@ -26,7 +26,7 @@ describe('stickiness', () => {
     expect(node.sent('vote-reply')).toMatchObject([{ granted: true, term: 4 }]);
   });
 
-  test('a leader that asks for a later term leads no more, and is not held back by its own heartbeats', () => {
+  test('a pre-vote from the current leader is granted despite its recent heartbeats', () => {
     const node = new Node('a', { term: 3 }).receive(heartbeat({ term: 3, from: 'b' }));
 
     node.receive(preVote({ term: 4, from: 'b' }));
@@ -34,7 +34,7 @@ describe('stickiness', () => {
     expect(node.sent('pre-vote-reply')).toMatchObject([{ granted: true }]);
   });
 
-  test('a leader with contact refuses others as well', () => {
+  test('a leader in contact with a quorum refuses candidates too', () => {
     const leader = CoreCluster.of(['a', 'b', 'c']).elect('a');
 
     leader.receive(vote({ term: 7, from: 'c', lastIndex: 9, lastTerm: 6 }));
@@ -42,7 +42,7 @@ describe('stickiness', () => {
     expect(leader.status).toMatchObject({ role: 'leader', term: 1 });
   });
 
-  test('a follower whose leader refuses connections asks for an election within a heartbeat interval', () => {
+  test('a follower whose leader refuses connections starts a pre-vote within a heartbeat interval', () => {
     const node = new Node('a', { term: 3 }).receive(heartbeat({ term: 3, from: 'b' }));
 
     node.step({ kind: 'unreachable', peer: 'b', refused: true }).pass(heartbeatInterval);
@@ -53,7 +53,7 @@ describe('stickiness', () => {
   test.each([
     ['a silent leader', { kind: 'unreachable', peer: 'b', refused: false } as const],
     ['another peer', { kind: 'unreachable', peer: 'c', refused: true } as const],
-  ])('%s that is out of reach waives nothing', (_who, input) => {
+  ])('%s that is unreachable does not lift stickiness', (_who, input) => {
     const node = new Node('a', { term: 3 }).receive(heartbeat({ term: 3, from: 'b' }));
 
     node
@@ -65,7 +65,7 @@ describe('stickiness', () => {
     expect(node.sent('pre-vote-reply')).toMatchObject([{ granted: false }]);
   });
 
-  test('a voter whose leader refuses connections lets others stand', () => {
+  test('a voter whose leader refuses connections grants pre-votes', () => {
     const node = new Node('a', { term: 3 }).receive(heartbeat({ term: 3, from: 'b' }));
 
     node.step({ kind: 'unreachable', peer: 'b', refused: true }).receive(preVote({ term: 4, from: 'c' }));
@@ -73,7 +73,7 @@ describe('stickiness', () => {
     expect(node.sent('pre-vote-reply')).toMatchObject([{ granted: true }]);
   });
 
-  test('the waiver ends when the leader is heard of again', () => {
+  test('stickiness resumes at the next heartbeat of the leader', () => {
     const node = new Node('a', { term: 3 }).receive(heartbeat({ term: 3, from: 'b' }));
 
     node.step({ kind: 'unreachable', peer: 'b', refused: true }).receive(heartbeat({ term: 3, from: 'b' }));
@@ -83,7 +83,7 @@ describe('stickiness', () => {
     expect(node.sent('pre-vote-reply')).toMatchObject([{ granted: false }]);
   });
 
-  test('after a killed leader the others agree within a few heartbeats, though one of them notices later', () => {
+  test('after the leader is killed, another is elected within a few heartbeats, even if one node notices late', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     cluster.elect('a');
     cluster.isolate('a');
@@ -104,7 +104,7 @@ describe('heartbeats', () => {
     return cluster.delivered.slice(before).filter(({ kind, to }) => kind === 'heartbeat' && to === 'b').length;
   };
 
-  test('become rarer while nothing is under way, and contact stays as recent as the options demand', () => {
+  test('are less frequent while the cluster is idle, and the leader stays', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     cluster.elect('a');
     cluster.wait(electionTimeout);
@@ -113,7 +113,7 @@ describe('heartbeats', () => {
     expect(cluster.leaders()).toEqual(['a']);
   });
 
-  test('come at every interval while a member lacks something', () => {
+  test('are sent at every interval while a member is behind', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     cluster.elect('a');
     cluster.wait(electionTimeout);
@@ -161,9 +161,9 @@ describe('the quorum check', () => {
   });
 
   test.each([
-    ['send but not hear', ['b', 'c'], ['a']],
-    ['hear but not send', ['a'], ['b', 'c']],
-  ])('a leader that can %s takes no proposals, gives way, and leaves one leader (S13)', (_what, senders, receivers) => {
+    ['send but not receive', ['b', 'c'], ['a']],
+    ['receive but not send', ['a'], ['b', 'c']],
+  ])('a leader that can %s refuses proposals, steps down, and is replaced (S13)', (_what, senders, receivers) => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const former = cluster.elect('a');
     for (const from of senders) for (const to of receivers) cluster.cut(from, to);
@@ -177,7 +177,7 @@ describe('the quorum check', () => {
     expect(cluster.leaders()).toHaveLength(1);
   });
 
-  test('a leader whose connections break before any append arrives gives way, though its heartbeats are answered', () => {
+  test('a leader steps down if its connections break before any append arrives, despite heartbeat replies', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
     cluster.loses = ({ kind, from }) => kind === 'append' && from === 'a';
@@ -212,7 +212,7 @@ describe('the quorum check', () => {
     expect(leader.proposals).toMatchObject([{ kind: 'accepted' }, { kind: 'accepted' }]);
   });
 
-  test('a leader stays if a follower is gone before the other, restarted one has answered an append', () => {
+  test('a leader stays if one follower fails before the other, just restarted, has answered an append', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
     cluster.settle();
@@ -241,7 +241,7 @@ describe('the quorum check', () => {
     expect(leader.status).toMatchObject({ role: 'leader', term: 1 });
   });
 
-  test('a leader stays while followers with slow disks answer heartbeats alone', () => {
+  test('a leader stays while followers with slow disks answer only heartbeats', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
     cluster.settle();
@@ -253,7 +253,7 @@ describe('the quorum check', () => {
     expect(leader.status.role).toBe('leader');
   });
 
-  test('a voter of a higher term is freed by one election (S10)', () => {
+  test('a voter with a higher term rejoins after one election (S10)', () => {
     const entries = logOf([1]);
     const cluster = new CoreCluster([
       new Node('a', { entries, term: 5 }),
@@ -271,7 +271,7 @@ describe('the quorum check', () => {
     expect([...cluster.nodes.values()].map(({ status }) => status.term)).toEqual([10, 10, 10]);
   });
 
-  test('a stale sender learns of the newer term, each kind by its own reply', () => {
+  test('each kind of request with a stale term gets a reply with the newer term', () => {
     const node = new Node('a', { entries: logOf([1, 4]) });
 
     node.receive(append({ term: 2, from: 'b' }), heartbeat({ term: 2, from: 'b' }), vote({ term: 2, from: 'c' }));
@@ -284,7 +284,7 @@ describe('the quorum check', () => {
     expect(node.status.lastIndex).toBe(2);
   });
 
-  test('a refusal of a higher term deposes a leader', () => {
+  test('a rejection with a higher term deposes a leader', () => {
     const leader = CoreCluster.of(['a', 'b', 'c']).elect('a');
 
     leader.receive(rejected({ term: 8 }));

@@ -35,7 +35,7 @@ export class CoreCluster extends Links {
     }
   }
 
-  /** Only members of one group reach each other; who is in none reaches nobody. */
+  /** Only members of one group reach each other; a node in no group is isolated. */
   connect(...groups: readonly (readonly MemberId[])[]): this {
     this.heal();
     for (const from of this.nodes.keys()) {
@@ -46,7 +46,7 @@ export class CoreCluster extends Links {
     return this;
   }
 
-  /** All clocks go on without a tick: no patience ends, and nobody has heard of a leader lately. */
+  /** Advances all clocks without a tick: no election timer fires, and leader stickiness expires. */
   forget(): this {
     for (const node of this.nodes.values()) node.now += electionTimeout;
     return this;

@@ -17,7 +17,7 @@ function grown(length: number): { log: Log; journal: DurabilityTracker; grow: (b
   return { log, journal, grow };
 }
 
-test('a write attests only what was not cut away since (S32)', () => {
+test('a completed write counts as durable only for entries not truncated since (S32)', () => {
   const { log, journal, grow } = grown(10);
   const first = journal.take(log);
   log.truncateFrom(7);
@@ -45,14 +45,14 @@ test('completions that repeat or come out of order change nothing (S33)', () => 
   expect(journal.durableIndex).toBe(4);
 });
 
-test('a completion of a write that was never asked for is a bug', () => {
+test('the completion of a write that was never requested is an invariant violation', () => {
   const { log, journal } = grown(1);
   journal.take(log);
 
   expect(() => journal.completed(2)).toThrow(InvariantViolation);
 });
 
-test('entries that were cut before any write took them need no truncation on disk', () => {
+test('entries truncated before they were written need no truncation on disk', () => {
   const { log, journal, grow } = grown(4);
   log.truncateFrom(3);
   journal.truncated(3);
@@ -64,7 +64,7 @@ test('entries that were cut before any write took them need no truncation on dis
   expect(taken?.write.entries.map((entry) => entry.term)).toEqual([1, 1, 2]);
 });
 
-test('a claim waits for the oldest write that makes it true, and for the ballot', () => {
+test('an acknowledgement waits for the oldest write that covers its index, and for the hard state', () => {
   const { log, journal, grow } = grown(3);
   const first = journal.take(log)?.id ?? 0;
   grow(2, 1);
@@ -85,14 +85,14 @@ test('a claim waits for the oldest write that makes it true, and for the ballot'
   expect(journal.writeFor(6)).toBe(0);
 });
 
-test('nothing to write is no write', () => {
+test('no write is issued when nothing has changed', () => {
   const { log, journal } = grown(1);
 
   expect(journal.take(log)).toBeDefined();
   expect(journal.take(log)).toBeUndefined();
 });
 
-test('what waited for a write leaves with its completion, unless its term has passed (S32)', () => {
+test('messages that wait for a write are sent when it completes, unless their term has passed (S32)', () => {
   const outbox = new EffectBuffer();
   for (const term of [1, 2]) outbox.post(heartbeatReply({ term }), 5, 9);
   outbox.post(heartbeatReply({ term: 2, round: 7 }), 6, 9);

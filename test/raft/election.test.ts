@@ -5,7 +5,7 @@ import { heartbeatReply, preVote, preVoteReply, vote, voteReply } from './messag
 import { electionTimeout, Node } from './node.ts';
 
 describe('before an election', () => {
-  test('patience lasts between one and two election timeouts, and differs between nodes of one seed (S15)', () => {
+  test('the randomized timeout is one to two election timeouts, and differs between nodes of one seed (S15)', () => {
     const endings = ['a', 'b', 'c', 'd', 'e'].map((id) => {
       const node = new Node(id, { configuration: votersOf('a', 'b', 'c', 'd', 'e') }).pass(0);
       while (node.status.role === 'follower') node.pass(10);
@@ -19,7 +19,7 @@ describe('before an election', () => {
     expect(new Set(endings).size).toBeGreaterThan(3);
   });
 
-  test('a pre-vote raises nobody’s term and writes nothing', () => {
+  test('a pre-vote raises no term and writes nothing', () => {
     const asker = new Node('a').step({ kind: 'campaign' });
     const asked = new Node('b').receive(preVote({ from: 'a', to: 'b', term: 1 }));
 
@@ -33,7 +33,7 @@ describe('before an election', () => {
     expect([asker.disk.hardState.term, asked.disk.hardState.term]).toEqual([0, 0]);
   });
 
-  test('a node that was long away takes the leader it finds, in the term it finds (S09)', () => {
+  test('a node that returns from a long partition follows the current leader in its term (S09)', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     cluster.elect('a');
     cluster.isolate('c');
@@ -49,7 +49,7 @@ describe('before an election', () => {
     expect(cluster.node('c').status).toMatchObject({ term: 1, leader: 'a', commitIndex: 301 });
   });
 
-  test('a refused pre-vote teaches a higher term, so that a cohort of low terms gets its leader (S11)', () => {
+  test('a refused pre-vote carries the higher term, so nodes with lower terms can elect a leader (S11)', () => {
     const best = logOf([1, 1, 1]);
     const nodes = [
       new Node('a', { entries: best, term: 3 }),
@@ -65,7 +65,7 @@ describe('before an election', () => {
     expect(cluster.node('c').status.lastIndex).toBe(4);
   });
 
-  test('a campaign asked of a leader, or twice of a lonely voter, changes nothing (S14)', () => {
+  test('a campaign request to a leader, or a second one to a sole voter, changes nothing (S14)', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a').step({ kind: 'campaign' });
     const alone = new Node('a', { configuration: votersOf('a') });
@@ -75,7 +75,7 @@ describe('before an election', () => {
     expect(alone.status).toMatchObject({ role: 'leader', term: 1 });
   });
 
-  test('a lonely voter leads at its first tick', () => {
+  test('a sole voter becomes leader at its first tick', () => {
     expect(new Node('a', { configuration: votersOf('a') }).pass(0).status).toMatchObject({
       role: 'leader',
       leads: true,
@@ -89,7 +89,7 @@ describe('before an election', () => {
     ],
     ['a non-member', votersOf('b', 'c')],
     ['a node without a configuration', votersOf()],
-  ])('%s never stands for election', (_who, configuration) => {
+  ])('%s never campaigns', (_who, configuration) => {
     const node = new Node('a', { configuration });
 
     node.wait(5 * electionTimeout).step({ kind: 'campaign' });
@@ -100,7 +100,7 @@ describe('before an election', () => {
 });
 
 describe('counting votes', () => {
-  test('votes of another term, another question, a non-member, or a second time do not count (S07)', () => {
+  test('votes of another term, pre-votes, votes of non-members and duplicates do not count (S07)', () => {
     const five = votersOf('a', 'b', 'c', 'd', 'e');
     const node = new Node('a', { configuration: five, term: 2 });
     node.step({ kind: 'campaign' }).receive(preVoteReply({ term: 3 }), preVoteReply({ term: 3, from: 'c' }));
@@ -121,7 +121,7 @@ describe('counting votes', () => {
     expect(node.status.role).toBe('leader');
   });
 
-  test('a late vote for a lost candidacy is no pre-vote for the next (S07)', () => {
+  test('a late vote from a failed election does not count as a pre-vote for the next (S07)', () => {
     const node = new Node('a').step({ kind: 'campaign' }).receive(preVoteReply({ term: 1 }));
     node.wait(2 * electionTimeout);
     const stage = node.status.role;
@@ -151,7 +151,7 @@ describe('counting votes', () => {
     ['longer but of an earlier term', [1, 1, 2], { lastIndex: 9, lastTerm: 1 }, false],
     ['the same', [1, 2], { lastIndex: 2, lastTerm: 2 }, true],
     ['shorter in the same term', [1, 2, 2], { lastIndex: 2, lastTerm: 2 }, false],
-  ])('a log that is %s is judged by its last term first (S08)', (_what, terms, last, granted) => {
+  ])('a log that is %s is compared by its last term first (S08)', (_what, terms, last, granted) => {
     const node = new Node('a', { entries: logOf(terms) });
 
     node.receive(preVote({ term: 5, ...last }), vote({ term: 5, ...last }));
@@ -169,7 +169,7 @@ describe('counting votes', () => {
     expect(node.sent('vote-reply')).toMatchObject([{ granted: true }]);
   });
 
-  test('a non-member is judged only if it knows a newer configuration, and otherwise moves no term (S55)', () => {
+  test('a non-member is considered only if it has a newer configuration, and otherwise changes no term (S55)', () => {
     const node = new Node('a').receive(vote({ term: 9, from: 'x' }), preVote({ term: 9, from: 'x' }));
     const before = node.status.term;
 
@@ -180,7 +180,7 @@ describe('counting votes', () => {
     expect(node.sent('vote-reply').map(({ granted }) => granted)).toEqual([false, true]);
   });
 
-  test('a reply of a removed member does not depose anybody (S55)', () => {
+  test('a reply from a removed member does not depose the leader (S55)', () => {
     const leader = CoreCluster.of(['a', 'b', 'c']).elect('a');
 
     leader.receive(heartbeatReply({ term: 9, from: 'x' }));

@@ -4,8 +4,8 @@ import { logAfter, logOf, textOf } from './entries.ts';
 import { accepted } from './messages.ts';
 import { heartbeatInterval, leaderOver, Node } from './node.ts';
 
-describe('the stream to a peer', () => {
-  test('never sends more than the limits, and misses nothing (S29)', () => {
+describe('replication to a peer', () => {
+  test('keeps each append within the limits, and skips no entry (S29)', () => {
     const limits = { appendEntriesMax: 3, appendBytesMax: 5 };
     const cluster = CoreCluster.of(['a', 'b', 'c'], { limits });
     const leader = cluster.elect('a');
@@ -26,7 +26,7 @@ describe('the stream to a peer', () => {
     }
   });
 
-  test('sends the proposals of one turn in one message to each peer', () => {
+  test('batches the proposals of one event loop turn into one message per peer', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
     leader.sent('append');
@@ -39,7 +39,7 @@ describe('the stream to a peer', () => {
     ]);
   });
 
-  test('fills a window in messages and no more, until acknowledgements come', () => {
+  test('stops at the limit of in-flight messages until acknowledgements arrive', () => {
     const node = leaderOver([], { limits: { inflightMessagesMax: 3, appendEntriesMax: 1 } });
     node.receive(accepted({ term: 1, match: 1 }));
     node.sent('append');
@@ -57,7 +57,7 @@ describe('the stream to a peer', () => {
     ).toEqual([4, 5]);
   });
 
-  test('fills a window in bytes and no more', () => {
+  test('stops at the limit of in-flight bytes', () => {
     const node = leaderOver([], { limits: { inflightBytesMax: 10, appendEntriesMax: 1 } });
     node.receive(accepted({ term: 1, match: 1 }));
     node.sent('append');
@@ -67,7 +67,7 @@ describe('the stream to a peer', () => {
     expect(node.sent('append').filter(({ to }) => to === 'b')).toHaveLength(3);
   });
 
-  test('finds the end of long divergent tails in about as many rounds as there are terms (S27)', () => {
+  test('finds where long logs diverge in about one round per term (S27)', () => {
     const shared = logOf(Array.from({ length: 100 }, () => 1));
     const tail = (first: number): number[] => Array.from({ length: 2900 }, (_, at) => first + 2 * Math.floor(at / 290));
     const cluster = new CoreCluster([
@@ -82,7 +82,7 @@ describe('the stream to a peer', () => {
     expect(refusals.length).toBeLessThanOrEqual(12);
   });
 
-  test('gets a stream going again within a heartbeat after all of it was lost (S30)', () => {
+  test('resumes within a heartbeat after all in-flight appends were lost (S30)', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c'], { limits: { inflightMessagesMax: 4, appendEntriesMax: 1 } });
     const leader = cluster.elect('a');
     for (let id = 0; id < 10; id++) leader.propose('x', id);
@@ -94,7 +94,7 @@ describe('the stream to a peer', () => {
     expect(cluster.node('c').status.commitIndex).toBe(11);
   });
 
-  test('sends again what was lost on a link that never broke, when nothing else follows (S79)', () => {
+  test('resends an append that was lost on a healthy link, even if no other follows (S79)', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a').propose('x');
     leader.outbox.length = 0;
@@ -104,7 +104,7 @@ describe('the stream to a peer', () => {
     expect([...cluster.nodes.values()].map(({ status }) => status.commitIndex)).toEqual([2, 2, 2]);
   });
 
-  test('does not send twice what a slow disk has only not acknowledged yet', () => {
+  test('does not resend entries that only wait for a slow disk', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
     const slow = cluster.node('b');
@@ -133,7 +133,7 @@ describe('the stream to a peer', () => {
     expect(leader.status.progress[0]?.mode).toBe('replicate');
   });
 
-  test('counts bytes of its tail down to nothing, and admits any proposal then (S35)', () => {
+  test('limits uncommitted bytes, and accepts a proposal of any size when there are none (S35)', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c'], { limits: { uncommittedBytesMax: 10 } });
     const leader = cluster.elect('a');
     cluster.isolate('a');
@@ -155,7 +155,7 @@ describe('the stream to a peer', () => {
     ]);
   });
 
-  test('counts the tail that it inherits (S35)', () => {
+  test('counts uncommitted entries of earlier terms towards the limit (S35)', () => {
     const node = leaderOver([1, 1, 1, 1, 1], { limits: { uncommittedBytesMax: 16 } });
 
     node.propose('12', 1);

@@ -22,7 +22,7 @@ describe('a follower', () => {
     ]);
   });
 
-  test('keeps what it holds when a late, shorter append comes (S20)', () => {
+  test('keeps its entries when a late, shorter append arrives (S20)', () => {
     const node = new Node('a', { entries: log });
 
     node.receive(
@@ -36,7 +36,7 @@ describe('a follower', () => {
     expect(node.disk.entries).toHaveLength(10);
   });
 
-  test('replaces what differs, in the same write as the new (S21)', () => {
+  test('truncates conflicting entries in the same write that appends the new ones (S21)', () => {
     const shared = logOf([1, 1]);
     const node = new Node('a', { entries: logAfter(shared, [2, 2], 'mine') });
     node.syncsAtOnce = false;
@@ -48,7 +48,7 @@ describe('a follower', () => {
     expect(node.status.lastIndex).toBe(3);
   });
 
-  test('commits only what the message at hand has verified (S22)', () => {
+  test('commits only entries that the current append has verified (S22)', () => {
     const mine = logOf([1, 1, 2]);
     const node = new Node('a', { entries: mine, term: 3 });
 
@@ -57,7 +57,7 @@ describe('a follower', () => {
     expect(node.status.commitIndex).toBe(2);
   });
 
-  test('never commits less than before (S23)', () => {
+  test('never lowers its commit index (S23)', () => {
     const node = new Node('a', { entries: log });
     node.receive(appendOf(log, { from: 9, to: 10 }, { term: 1, commit: 8 }));
 
@@ -67,7 +67,7 @@ describe('a follower', () => {
     expect(node.applied.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5, 6, 7, 8]);
   });
 
-  test('does not fall over a commit index beyond its log (S34)', () => {
+  test('ignores a commit index beyond its log (S34)', () => {
     const node = new Node('a', { entries: logOf([1, 1]) });
 
     node.receive(heartbeat({ term: 1, commit: 40 }));
@@ -76,7 +76,7 @@ describe('a follower', () => {
     expect(node.sent('heartbeat-reply')).toHaveLength(1);
   });
 
-  test('skips what a checkpoint has swallowed, and answers with what it has', () => {
+  test('skips compacted entries in an append, and replies with its match index', () => {
     const node = new Node('a', { entries: log });
     node.receive(appendOf(log, { from: 10, to: 10 }, { term: 1, commit: 10 }));
     node.step({ kind: 'compact', index: 8 });
@@ -88,7 +88,7 @@ describe('a follower', () => {
     expect(node.sent('append-reply')).toMatchObject([{ accepted: true, match: 10 }]);
   });
 
-  test('points a leader to the last place where they may agree (S27)', () => {
+  test('rejects with a hint at the last index where the logs may match (S27)', () => {
     const node = new Node('a', { entries: logOf([1, 1, 3, 3, 3, 5, 5]), term: 7 });
 
     node.receive(append({ term: 7, request: 1, prevIndex: 20, prevTerm: 6 }));
@@ -106,7 +106,7 @@ describe('a follower', () => {
     ]);
   });
 
-  test('attests nothing by a write whose entries were replaced and came back in a later term (S32)', () => {
+  test('does not count a write as durable if its entries were replaced in a later term (S32)', () => {
     const shared = logOf([1]);
     const first = logAfter(shared, [1, 1], 'first');
     const node = new Node('a', { entries: shared, term: 1 });
@@ -122,7 +122,7 @@ describe('a follower', () => {
     expect(node.disk.entries.map(({ term }) => term)).toEqual([1, 3, 3]);
   });
 
-  test('takes no notice of completions that come twice or late (S33)', () => {
+  test('ignores duplicate or late write completions (S33)', () => {
     const node = new Node('a', { term: 1 });
     node.syncsAtOnce = false;
     node

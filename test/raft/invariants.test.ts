@@ -13,30 +13,30 @@ const follower = (): Node =>
 
 const message = (input: Extract<Input, { kind: 'message' }>['message']): Input => ({ kind: 'message', message: input });
 
-describe('a node stops for good', () => {
+describe('a node stops permanently', () => {
   test.each<[string, () => Node, Input]>([
-    ['a message for somebody else', follower, message(heartbeat({ term: 3, to: 'c' }))],
+    ['a message for another node', follower, message(heartbeat({ term: 3, to: 'c' }))],
     ['a second leader in its term', follower, message(heartbeat({ term: 3, from: 'c' }))],
-    ['a leader beside itself', () => leaderOver([1]), message(append({ term: 2, from: 'c' }))],
+    ['an append from another leader of its own term', () => leaderOver([1]), message(append({ term: 2, from: 'c' }))],
     [
-      'an entry in the place of a committed one',
+      'an entry that would overwrite a committed one',
       follower,
       message(appendOf(logAfter(log.slice(0, 1), [3], 'other'), { from: 2, to: 2 }, { term: 3 })),
     ],
     ['a leader whose log lacks what is committed', follower, message(append({ term: 3, prevIndex: 2, prevTerm: 3 }))],
     [
-      'two entries of one index and term',
+      'two different entries with the same index and term',
       follower,
       message(appendOf(logAfter(log.slice(0, 2), [2], 'other'), { from: 3, to: 3 }, { term: 3 })),
     ],
     [
-      'an entry that does not follow from its log',
+      'an entry whose chain checksum does not match its log',
       follower,
       message(append({ term: 3, prevIndex: 3, prevTerm: 2, entries: logOf([1, 1, 1, 3], 'other').slice(3) })),
     ],
     ['a gap in an append', follower, message(append({ term: 3, prevIndex: 1, prevTerm: 1, entries: log.slice(2) }))],
     [
-      'an append whose terms fall',
+      'an append with decreasing terms',
       follower,
       message(append({ term: 3, prevIndex: 3, prevTerm: 3, entries: logOf([1, 1, 2, 2]).slice(3) })),
     ],
@@ -46,7 +46,7 @@ describe('a node stops for good', () => {
       message(appendOf(logOf([4]), { from: 1, to: 1 }, { term: 3 })),
     ],
     ['a write that it never asked for', follower, { kind: 'durable', write: 99 }],
-    ['applied entries that it never gave out', follower, { kind: 'applied', index: 3 }],
+    ['an applied index beyond its commit index', follower, { kind: 'applied', index: 3 }],
   ])('at %s', (_what, make, input) => {
     const node = make();
 
@@ -55,7 +55,7 @@ describe('a node stops for good', () => {
     expect(() => node.core.take()).toThrow(InvariantViolation);
   });
 
-  test('when time goes back', () => {
+  test('when time goes backwards', () => {
     const node = new Node('a').pass(10);
     node.now = 5;
 
@@ -96,21 +96,21 @@ describe('a node does not start', () => {
     expect(() => new Core(options, { ...sound, ...damage })).toThrow(InvariantViolation);
   });
 
-  test('unless everything fits', () => {
+  test('unless its stored state is consistent', () => {
     expect(new Core(options, sound).status).toMatchObject({ lastIndex: 3, term: 2, commitIndex: 0 });
   });
 });
 
-describe('what the world can do to a node does not stop it', () => {
+describe('a node tolerates unexpected input', () => {
   test.each<[string, Input]>([
     ['a message from itself', message(heartbeat({ term: 2, from: 'a' }))],
-    ['an answer to nothing', message({ kind: 'read-reply', from: 'b', to: 'a', term: 3, read: 7, index: 9 })],
+    ['an unsolicited reply', message({ kind: 'read-reply', from: 'b', to: 'a', term: 3, read: 7, index: 9 })],
     ['a late append', message(appendOf(log, { from: 1, to: 1 }, { term: 3 }))],
     ['an append far ahead', message(append({ term: 3, prevIndex: 500, prevTerm: 3 }))],
-    ['the end of a transfer that was never begun', { kind: 'snapshot-sent', to: 'x', delivered: true }],
-    ['an installation that was never begun', { kind: 'snapshot-installed', index: 70 }],
+    ['the end of a snapshot transfer that never started', { kind: 'snapshot-sent', to: 'x', delivered: true }],
+    ['the end of a snapshot installation that never started', { kind: 'snapshot-installed', index: 70 }],
     ['a broken link to a non-member', { kind: 'unreachable', peer: 'x', refused: true }],
-    ['a transfer to a non-member', { kind: 'transfer', to: 'x' }],
+    ['a leadership transfer to a non-member', { kind: 'transfer', to: 'x' }],
   ])('%s', (_what, input) => {
     const node = follower().step(input);
 

@@ -7,7 +7,7 @@ import { genesis, logOf, payloadOf } from './entries.ts';
 
 const logFrom = (entries: readonly Entry[]): Log => new Log(chainOf, genesis, entries);
 
-test('random changes leave what a plain array leaves', () => {
+test('the log matches a plain array after random changes', () => {
   const change = fc.oneof(
     fc.record({ do: fc.constant('add' as const), n: fc.integer({ min: 0, max: 3 }) }),
     fc.record({ do: fc.constant('truncate' as const), n: fc.integer({ min: 1, max: 12 }) }),
@@ -45,7 +45,7 @@ test('random changes leave what a plain array leaves', () => {
   );
 });
 
-test('the byte limit may fall at every place, and batches still join without a gap (S29)', () => {
+test('batches cover the log without a gap, whatever the byte limit is (S29)', () => {
   const log = logFrom([]);
   for (let size = 0; size < 12; size++) log.add(1, 'commands', payloadOf('x'.repeat((size * 7) % 11)));
 
@@ -63,7 +63,7 @@ test('the byte limit may fall at every place, and batches still join without a g
   }
 });
 
-test('the last place of a term or before is found by halving what a walk finds step by step', () => {
+test('the binary search for the last index at or below a term matches a linear scan', () => {
   const terms = fc.array(fc.integer({ min: 0, max: 2 }), { maxLength: 30 });
 
   fc.assert(
@@ -80,7 +80,7 @@ test('the last place of a term or before is found by halving what a walk finds s
   );
 });
 
-test('an entry whose chain does not follow from this log is not taken over', () => {
+test('an entry whose chain checksum does not match this log is rejected', () => {
   const [first, second] = logOf([1, 1], 'other');
   const log = logFrom(logOf([1]));
 
@@ -88,7 +88,7 @@ test('an entry whose chain does not follow from this log is not taken over', () 
   expect(() => log.extend(second)).toThrow(InvariantViolation);
 });
 
-test('an entry that leaves a gap or goes back in term is not taken over', () => {
+test('an entry that leaves a gap or has a lower term is rejected', () => {
   const log = logFrom(logOf([2]));
   const gap = { index: 3, term: 2, kind: 'noop' as const, payload: payloadOf('') };
   const old = { index: 2, term: 1, kind: 'noop' as const, payload: payloadOf('') };

@@ -9,7 +9,7 @@ import { electionTimeout, heartbeatInterval, Node } from './node.ts';
 
 const empty = votersOf();
 
-/** Voters, and a learner that nobody gives way to. */
+/** Voters, and a learner that replaces no voter. */
 const withLearner = (learner: string, ...voters: readonly string[]): Configuration => ({
   ...votersOf(...voters),
   learners: [{ ...member(learner), replaces: undefined }],
@@ -26,7 +26,7 @@ const replace = (id: string, replaces: string) => ({ kind: 'replace', id: 5, mem
 const voterIds = (node: Node): readonly string[] => node.status.configuration.voters.map(({ id }) => id);
 
 describe('a replacement', () => {
-  test('goes through learner and joint configuration to the end by itself', () => {
+  test('goes through the learner and joint configurations and completes automatically', () => {
     const cluster = withNewcomer();
     const leader = cluster.elect('a').propose('x');
     cluster.isolate('c');
@@ -44,7 +44,7 @@ describe('a replacement', () => {
     }
   });
 
-  test('lets the newcomer vote: with it and one other the cluster lives', () => {
+  test('makes the new member a voter, which can elect a leader with one other', () => {
     const cluster = withNewcomer();
     cluster.elect('a').step(replace('d', 'c'));
     cluster.wait(3 * heartbeatInterval);
@@ -56,7 +56,7 @@ describe('a replacement', () => {
     expect(cluster.leaders().filter((id) => id === 'b' || id === 'd')).toHaveLength(1);
   });
 
-  test('keeps the newcomer from voting until it has caught up (S56)', () => {
+  test('keeps the new member a learner until it has caught up (S56)', () => {
     const cluster = withNewcomer();
     const leader = cluster.elect('a');
     cluster.isolate('d');
@@ -68,7 +68,7 @@ describe('a replacement', () => {
     expect(leader.status.configuration.learners).toMatchObject([{ id: 'd', replaces: 'c' }]);
   });
 
-  test.each([1, 2, 3])('is finished once, whoever leads, when the leader dies after step %i (S57)', (steps) => {
+  test.each([1, 2, 3])('is completed exactly once when the leader dies after step %i (S57)', (steps) => {
     const cluster = withNewcomer();
     const leader = cluster.elect('a').step(replace('d', 'c'));
     for (let rounds = 0; rounds < 200; rounds++) {
@@ -76,7 +76,7 @@ describe('a replacement', () => {
       if (done >= steps) break;
       if (!cluster.round()) cluster.wait(50);
     }
-    // What reached nobody would be forgotten; the later steps need no help to be found.
+    // The first step would be lost unless it reached a follower; the next leader resumes later ones itself.
     if (steps === 1) cluster.round();
     cluster.isolate('a');
 
@@ -126,7 +126,7 @@ describe('a replacement', () => {
     expect(cluster.node('d').status.configuration).toEqual(votersOf('d'));
   });
 
-  test('may be begun anew with another newcomer when the first was lost on its way', () => {
+  test('can be restarted with another new member if the first never catches up', () => {
     const cluster = withNewcomer('e');
     const leader = cluster.elect('a').step(replace('d', 'c'));
     cluster.settle();
@@ -139,17 +139,17 @@ describe('a replacement', () => {
   });
 
   test.each([
-    ['somebody who is no voter', replace('d', 'x'), 'bad-change'],
+    ['a non-voter', replace('d', 'x'), 'bad-change'],
     ['a member by a member', replace('b', 'c'), 'bad-change'],
     ['a voter by itself', replace('c', 'c'), 'bad-change'],
-  ])('of %s makes no sense', (_what, input, reason) => {
+  ])('of %s is refused', (_what, input, reason) => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a').step(input);
 
     expect(leader.proposals).toEqual([{ id: 5, kind: 'refused', reason, leader: 'a' }]);
   });
 
-  test('waits for the one under way (S60)', () => {
+  test('is refused while another is in progress (S60)', () => {
     const cluster = withNewcomer();
     const leader = cluster.elect('a').step(replace('d', 'c'));
     const uncommitted = leader.step(replace('e', 'b')).proposals.at(-1);
@@ -173,7 +173,7 @@ describe('a replacement', () => {
     expect(late).toMatchObject({ kind: 'accepted' });
   });
 
-  test('is refused by who does not lead', () => {
+  test('is refused by a node that is not the leader', () => {
     expect(new Node('a').step(replace('d', 'c')).proposals).toMatchObject([{ reason: 'not-leader' }]);
   });
 });
@@ -212,7 +212,7 @@ describe('a joint configuration', () => {
   });
 });
 
-describe('the configuration in force', () => {
+describe('the effective configuration', () => {
   const entry = (index: number, configuration: Configuration) => ({
     index,
     term: 1,
@@ -221,7 +221,7 @@ describe('the configuration in force', () => {
     chain: 0,
   });
 
-  test('is the last one in the log, and truncation takes back one after the other (S51)', () => {
+  test('is the last one in the log, and truncation reverts to earlier ones (S51)', () => {
     const membership = new Membership({ index: 0, configuration: votersOf('a') });
     for (const index of [10, 20, 30]) membership.appended(entry(index, withLearner(`n${index}`, 'a')));
 
@@ -233,7 +233,7 @@ describe('the configuration in force', () => {
     expect(indexes).toEqual([20, 10, 10, 0]);
   });
 
-  test('is the former one again when another leader overwrites its entry', () => {
+  test('reverts when another leader overwrites its entry', () => {
     const body = { index: 1, term: 1, kind: 'configuration' as const };
     const payload = encodeConfiguration(withLearner('d', 'a', 'b', 'c'));
     const change = { ...body, payload, chain: chainOf(0, { ...body, payload }) };
@@ -257,7 +257,7 @@ describe('the configuration in force', () => {
     expect(membership.effective).toEqual({ index: 10, configuration: withLearner('n10', 'a') });
   });
 
-  test('is the snapshot’s after an installation, unless a later one stands in the log that stays', () => {
+  test('comes from an installed snapshot, unless the retained log has a later one', () => {
     const snapshot = { index: 12, configuration: votersOf('s') };
     const make = (): Membership => {
       const membership = new Membership({ index: 0, configuration: votersOf('a') });
@@ -273,7 +273,7 @@ describe('the configuration in force', () => {
     expect(dropped.effective).toBe(snapshot);
   });
 
-  test('is found again at a restart', () => {
+  test('is recovered at a restart', () => {
     const cluster = withNewcomer();
     cluster.elect('a').step(replace('d', 'c'));
     cluster.wait(3 * heartbeatInterval);

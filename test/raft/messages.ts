@@ -15,7 +15,7 @@ export const append = (over: Partial<Of<'append'>> & { readonly term: number }):
   ...over,
 });
 
-/** Appends `entries` after what stands before them in `log`. */
+/** Appends `entries` after their predecessor in `log`. */
 export function appendOf(
   log: readonly Entry[],
   range: { readonly from: number; readonly to: number },

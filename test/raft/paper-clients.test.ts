@@ -7,7 +7,7 @@ import { electionTimeout, leaderOver, Node } from './node.ts';
 const read = { kind: 'read', id: 1 } as const;
 
 describe('8: requests', () => {
-  test('8: who does not lead refuses a request, and names the leader that it last heard of', () => {
+  test('8: a non-leader refuses a request, and names the last leader that it knows', () => {
     const node = new Node('a', { term: 1 }).receive(heartbeat({ term: 1, from: 'c' })).propose('x', 7);
     const lost = new Node('a').propose('x', 7);
 
@@ -15,7 +15,7 @@ describe('8: requests', () => {
     expect(lost.proposals).toEqual([{ id: 7, kind: 'refused', reason: 'not-leader', leader: undefined }]);
   });
 
-  test('8: a request whose leader crashes may be committed all the same, so that its fate is open until it is applied', () => {
+  test('8: a request may still be committed after its leader crashes', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a').propose('x', 1);
     cluster.round();
@@ -28,7 +28,7 @@ describe('8: requests', () => {
     expect(cluster.node('b').applied.map(({ payload }) => textOf(payload))).toContain('x');
   });
 
-  test('8, ours: the core executes what it is given; that a repeated request has one effect is the table’s matter', () => {
+  test('8, ours: the core applies a repeated request twice; the lock table deduplicates', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
 
     const leader = cluster.elect('a').propose('x', 1).propose('x', 2);
@@ -39,7 +39,7 @@ describe('8: requests', () => {
 });
 
 describe('8: reads', () => {
-  test('8: a leader opens its term with an empty entry, for until that is committed it does not know what is', () => {
+  test('8: a leader starts its term with a no-op entry, whose commit establishes the commit index', () => {
     const node = leaderOver([1, 1]);
     const before = node.status.commitIndex;
 
@@ -49,7 +49,7 @@ describe('8: reads', () => {
     expect([before, node.status.commitIndex]).toEqual([0, 3]);
   });
 
-  test('8: a read waits for that entry', () => {
+  test('8: a read waits until the no-op entry is committed', () => {
     const node = leaderOver([1, 1]).step(read);
     const early = node.sent('heartbeat').length;
 
@@ -74,7 +74,7 @@ describe('8: reads', () => {
     expect(node.reads).toMatchObject([{ kind: 'confirmed' }]);
   });
 
-  test('8: a leader that was deposed without knowing so answers no read', () => {
+  test('8: a leader that was deposed without knowing it confirms no read', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const old = cluster.elect('a');
     cluster.connect(['b', 'c']);
@@ -87,7 +87,7 @@ describe('8: reads', () => {
     expect(old.reads).toMatchObject([{ id: 1, kind: 'refused' }]);
   });
 
-  test('8: a read is as of the commit index when it was asked, or later', () => {
+  test('8: the read index is at least the commit index at the time of the request', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a').propose('x');
     cluster.settle();
@@ -99,7 +99,7 @@ describe('8: reads', () => {
     expect(leader.reads).toEqual([{ id: 1, kind: 'confirmed', index: asked, term: 1 }]);
   });
 
-  test('8, ours: no lease stands in for the round: however lately the leader was elected or heard, it asks', () => {
+  test('8, ours: there are no lease reads: even a just-elected leader sends a heartbeat round', () => {
     const node = leaderOver([]).receive(accepted({ term: 1, match: 1 }), accepted({ term: 1, from: 'c', match: 1 }));
 
     node.step(read);

@@ -6,7 +6,7 @@ import { electionTimeout, heartbeatInterval, leaderOver, Node } from './node.ts'
 
 const five = ['a', 'b', 'c', 'd', 'e'];
 
-/** `a` is a candidate of the next term: enough others have said that it could win. */
+/** `a` is a candidate of the next term: it has won the pre-vote. */
 function candidate(ids: readonly string[], term = 0): Node {
   const node = new Node('a', { configuration: votersOf(...ids), term }).step({ kind: 'campaign' });
   for (const from of ids.slice(1)) node.receive(preVoteReply({ term: term + 1, from }));
@@ -15,7 +15,7 @@ function candidate(ids: readonly string[], term = 0): Node {
 }
 
 describe('5.2: followers', () => {
-  test('5.2: a leader sends heartbeats to all others, all the time', () => {
+  test('5.2: a leader sends periodic heartbeats to all other servers', () => {
     const node = leaderOver([]);
     node.outbox.length = 0;
 
@@ -36,7 +36,7 @@ describe('5.2: followers', () => {
   test.each([
     ['heartbeats', heartbeat({ term: 1 })],
     ['appends', append({ term: 1 })],
-  ])('5.2: a follower that gets %s of its leader goes on following', (_what, message) => {
+  ])('5.2: a follower that gets %s from its leader stays a follower', (_what, message) => {
     const node = new Node('a', { term: 1 });
 
     for (let beats = 0; beats < 40; beats++) node.receive(message).wait(electionTimeout / 2);
@@ -44,7 +44,7 @@ describe('5.2: followers', () => {
     expect(node.status).toMatchObject({ role: 'follower', term: 1, leader: 'b' });
   });
 
-  test('5.2: messages of a stale leader do not keep a follower waiting', () => {
+  test('5.2: messages from a stale leader do not reset the election timer', () => {
     const node = new Node('a', { term: 2 });
 
     for (let beats = 0; beats < 5; beats++) node.receive(heartbeat({ term: 1 })).wait(electionTimeout / 2);
@@ -52,7 +52,7 @@ describe('5.2: followers', () => {
     expect(node.status.role).toBe('pre-candidate');
   });
 
-  test('5.2, ours: a follower that hears of no leader for its timeout first asks, in the term it has, whether it could win', () => {
+  test('5.2, ours: a follower that times out starts a pre-vote, without raising its term', () => {
     const node = new Node('a', { term: 1 }).receive(heartbeat({ term: 1 }));
 
     node.wait(2 * electionTimeout);
@@ -65,7 +65,7 @@ describe('5.2: followers', () => {
     expect(node.sent('vote')).toEqual([]);
   });
 
-  test('figure 2, followers: granting a vote begins a new timeout, refusing one does not', () => {
+  test('figure 2, followers: granting a vote resets the election timer, refusing one does not', () => {
     const undisturbed = new Node('a').pass(0);
     while (undisturbed.status.role === 'follower') undisturbed.pass(50);
     const [granting, refusing] = [logOf([1]), logOf([1, 2])].map((entries) => {
@@ -79,7 +79,7 @@ describe('5.2: followers', () => {
 });
 
 describe('5.2: candidates', () => {
-  test('5.2: who begins an election raises its term, votes for itself, and asks all others at once', () => {
+  test('5.2: a new candidate raises its term, votes for itself, and requests all votes in parallel', () => {
     const node = candidate(five, 3);
 
     expect(node.status).toMatchObject({ role: 'candidate', term: 4 });
@@ -87,7 +87,7 @@ describe('5.2: candidates', () => {
     expect(node.sent('vote').map(({ to, term }) => [to, term])).toEqual(five.slice(1).map((id) => [id, 4]));
   });
 
-  test('5.2: votes of a majority of the whole cluster, of that term, make a leader', () => {
+  test('5.2: a candidate wins with the votes of a majority of the whole cluster in its term', () => {
     const node = candidate(five);
 
     const roles = (['b', 'c'] as const).map((from) => node.receive(voteReply({ term: 1, from })).status.role);
@@ -95,7 +95,7 @@ describe('5.2: candidates', () => {
     expect(roles).toEqual(['candidate', 'leader']);
   });
 
-  test('5.2: a majority counts the silent too: two of five, however willing, elect nobody', () => {
+  test('5.2: unreachable servers count towards the cluster size: two of five elect no leader', () => {
     const cluster = CoreCluster.of(five).connect(['a', 'b']);
 
     cluster.wait(20 * electionTimeout);
@@ -115,7 +115,7 @@ describe('5.2: candidates', () => {
     ]);
   });
 
-  test('5.2: who wins tells all others at once, so that they elect nobody else', () => {
+  test('5.2: a new leader immediately sends appends to all other servers', () => {
     const node = candidate(['a', 'b', 'c']);
     node.outbox.length = 0;
 
@@ -136,7 +136,7 @@ describe('5.2: candidates', () => {
     expect(node.status).toMatchObject({ role: 'follower', term: 1, leader: 'c' });
   });
 
-  test('5.2: a candidate refuses a leader of an older term, and goes on', () => {
+  test('5.2: a candidate rejects a leader of an older term, and stays a candidate', () => {
     const node = candidate(['a', 'b', 'c'], 3);
     node.outbox.length = 0;
 
@@ -146,7 +146,7 @@ describe('5.2: candidates', () => {
     expect(node.sent('append-reply')).toMatchObject([{ to: 'c', accepted: false, term: 4 }]);
   });
 
-  test('5.2, ours: a candidate without a result asks anew after its timeout, and has a new term only once it could win', () => {
+  test('5.2, ours: a candidate that times out starts a pre-vote, and raises its term only if it wins that', () => {
     const node = candidate(['a', 'b', 'c']).receive(voteReply({ term: 1, granted: false }));
     node.outbox.length = 0;
 
@@ -158,7 +158,7 @@ describe('5.2: candidates', () => {
     expect(node.status).toMatchObject({ role: 'candidate', term: 2 });
   });
 
-  test('5.2: timeouts are drawn anew each time, between one and two election timeouts', () => {
+  test('5.2: timeouts are randomized each time, between one and two election timeouts', () => {
     const node = new Node('a').pass(0);
     const waits = Array.from({ length: 12 }, () => {
       const begun = node.receive(heartbeat({ term: 1 })).now;
@@ -195,10 +195,10 @@ describe('figure 2, RequestVote, receiver', () => {
   });
 
   test.each([
-    ['nobody was voted for', [], true],
+    ['no vote was cast', [], true],
     ['this candidate was voted for', ['b'], true],
     ['another one was voted for', ['c'], false],
-  ])('2: the vote is granted if %s (%j): %s', (_what, before, granted) => {
+  ])('2: when %s (%j), the vote is granted: %s', (_what, before, granted) => {
     const node = new Node('a');
     for (const from of before) node.receive(vote({ term: 6, from }));
     node.outbox.length = 0;
@@ -208,7 +208,7 @@ describe('figure 2, RequestVote, receiver', () => {
     expect(node.sent('vote-reply')).toMatchObject([{ granted }]);
   });
 
-  test('2: and only if the log of the candidate is at least as new as ours', () => {
+  test('2: the vote is granted only if the log of the candidate is at least as up to date', () => {
     const granted = [
       { lastIndex: 1, lastTerm: 3 },
       { lastIndex: 3, lastTerm: 2 },
@@ -222,7 +222,7 @@ describe('figure 2, RequestVote, receiver', () => {
     expect(granted).toEqual([[true], [true], [false], [false]]);
   });
 
-  test('2, ours: and only while no leader of this term is known', () => {
+  test('2, ours: the vote is granted only while no leader of this term is known', () => {
     const node = new Node('a', { term: 1 }).receive(heartbeat({ term: 1, from: 'c' }));
 
     node.pass(3 * electionTimeout).receive(vote({ term: 1, from: 'b' }));
@@ -230,7 +230,7 @@ describe('figure 2, RequestVote, receiver', () => {
     expect(node.sent('vote-reply')).toMatchObject([{ granted: false }]);
   });
 
-  test('a refused candidate of a later term still brings us that term', () => {
+  test('the later term of a refused candidate is still adopted', () => {
     const node = new Node('a', { entries: logOf([2]), term: 2 }).receive(vote({ term: 7, lastIndex: 1, lastTerm: 1 }));
 
     expect(node.sent('vote-reply')).toMatchObject([{ granted: false, term: 7 }]);

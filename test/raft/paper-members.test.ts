@@ -21,7 +21,7 @@ const apart: Configuration = {
   learners: [],
 };
 
-/** The configurations that stand in the log of `node`, and whether each is joint. */
+/** The configurations in the log of `node`, and whether each is joint. */
 const stepsOf = (node: Node): readonly string[] =>
   node.disk.entries.flatMap(({ kind }, at) => {
     if (kind !== 'configuration') return [];
@@ -30,7 +30,7 @@ const stepsOf = (node: Node): readonly string[] =>
   });
 
 describe('6: how a configuration changes', () => {
-  test('6: by entries of the log, first to a joint configuration, then out of it; ours with the newcomer as a learner before', () => {
+  test('6: through log entries: a learner is added (ours), then a joint configuration, then the new one', () => {
     const cluster = withNewcomer();
     const leader = cluster.elect('a').step(replace('d', 'c'));
 
@@ -69,8 +69,8 @@ describe('6: how a configuration changes', () => {
   });
 
   test.each([
-    ['of the old one alone', ['b', 'c']],
-    ['of the new one alone', ['d', 'e']],
+    ['of only the old configuration', ['b', 'c']],
+    ['of only the new configuration', ['d', 'e']],
   ])('6: while joint, a majority %s neither elects nor commits', (_which, friends) => {
     const [standing, leading] = [new Node('a', { configuration: apart }), new Node('a', { configuration: apart })];
     for (const node of [standing, leading]) {
@@ -102,7 +102,7 @@ describe('6: how a configuration changes', () => {
     expect(leader.status.commitIndex).toBeGreaterThanOrEqual(joint?.index ?? Number.NaN);
   });
 
-  test('6: at no moment can the old and the new majority decide without each other', () => {
+  test('6: the old and the new majority can never both decide independently', () => {
     const cluster = withNewcomer();
     cluster.elect('a').step(replace('d', 'c'));
     cluster.isolate('c');
@@ -124,8 +124,8 @@ describe('6: how a configuration changes', () => {
   });
 });
 
-describe('6: three further matters', () => {
-  test('6: newcomers get the log without a vote, and decide only once they have caught up', () => {
+describe('6: three further issues', () => {
+  test('6: new members replicate as learners, and become voters only once they have caught up', () => {
     const cluster = withNewcomer();
     const leader = cluster.elect('a');
     for (let id = 0; id < 600; id++) leader.propose('x', id);
@@ -153,7 +153,7 @@ describe('6: three further matters', () => {
     expect(commits).toEqual([0, 1]);
   });
 
-  test('6: a leader that is not in the new configuration leads until that is committed, without counting itself', () => {
+  test('6: a leader outside the new configuration leads until that is committed, without counting itself', () => {
     const gone: Configuration = {
       voters: ['b', 'c', 'd'].map(member),
       outgoing: ['a', 'b', 'c'].map(member),
@@ -176,7 +176,7 @@ describe('6: three further matters', () => {
     expect(node.status).toMatchObject({ role: 'follower', term: 1, commitIndex: lastIndex });
   });
 
-  test('6: a voter that hears its leader gives nobody its vote, nor takes a term from anybody', () => {
+  test('6: a voter in contact with its leader neither grants a vote nor adopts the term of a candidate', () => {
     const node = new Node('a', { term: 3 }).receive(heartbeat({ term: 3, from: 'b' }));
 
     node.wait(electionTimeout - 50).receive(vote({ term: 8, from: 'c', lastIndex: 9, lastTerm: 7 }));
@@ -185,7 +185,7 @@ describe('6: three further matters', () => {
     expect(node.status).toMatchObject({ term: 3, leader: 'b' });
   });
 
-  test('6, ours: who was removed and knows no newer configuration is refused even when no leader is heard', () => {
+  test('6, ours: a removed server without a newer configuration gets no vote, even if there is no leader', () => {
     const node = new Node('a', { term: 3 });
 
     node.receive(

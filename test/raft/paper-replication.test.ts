@@ -9,7 +9,7 @@ import { electionTimeout, heartbeatInterval, leaderOver, Node } from './node.ts'
 const appendsToB = (node: Node) => node.sent('append').filter(({ to }) => to === 'b');
 
 describe('5.3: a leader', () => {
-  test('5.3: appends a command to its log and sends it to all others at once, without waiting for its own disk (ours)', () => {
+  test('5.3: appends a command and replicates it in parallel, without waiting for its own disk (ours)', () => {
     const node = leaderOver([]).receive(accepted({ term: 1, match: 1 }), accepted({ term: 1, from: 'c', match: 1 }));
     node.syncsAtOnce = false;
     node.outbox.length = 0;
@@ -35,7 +35,7 @@ describe('5.3: a leader', () => {
     expect(node.applied.map(({ payload }) => textOf(payload))).toEqual(['', 'x']);
   });
 
-  test('5.3: asks a silent follower again without end, also when all else is committed', () => {
+  test('5.3: retries an unresponsive follower indefinitely, even after all entries are committed', () => {
     const node = leaderOver([]);
     for (let beats = 0; beats < 50; beats++) {
       const { lastIndex } = node.pass(heartbeatInterval).status;
@@ -59,7 +59,7 @@ describe('5.3: a leader', () => {
     expect(cluster.node('b').status.commitIndex).toBe(2);
   });
 
-  test('5.3: tells in appends how far it has committed, and followers apply that far, in order', () => {
+  test('5.3: sends its commit index in appends, and followers apply up to it, in order', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a').propose('x').propose('y');
 
@@ -84,7 +84,7 @@ describe('5.3: a leader', () => {
     expect(() => node.receive(appendOf(log, { from: 1, to: 1 }, { term: 2, from: 'c' }))).toThrow(InvariantViolation);
   });
 
-  test('5.3: creates one entry for an index in a term, and its place never changes', () => {
+  test('5.3: creates one entry per index in a term', () => {
     const node = leaderOver([]);
 
     node.propose('x').propose('y').propose('z');
@@ -108,7 +108,7 @@ describe('5.3: the consistency check', () => {
     expect(appendsToB(node)).toMatchObject([{ prevIndex: 3, prevTerm: 2, entries: [{ index: 4 }] }]);
   });
 
-  test('5.3: when two logs hold the same index and term, they hold the same up to there', () => {
+  test('5.3: two logs with the same index and term are identical up to that entry', () => {
     const shared = logOf([1, 1]);
     const cluster = new CoreCluster([
       new Node('a', { entries: logAfter(shared, [2, 2, 5], 'a') }),
@@ -123,14 +123,14 @@ describe('5.3: the consistency check', () => {
     expect(cluster.node('c').disk.entries).toEqual(cluster.node('a').disk.entries);
   });
 
-  test('5.3, ours: a log that holds the same index and term after another beginning is no log of this cluster', () => {
+  test('5.3, ours: the chain checksum detects a log with the same index and term but another prefix', () => {
     const node = new Node('a', { entries: logOf([1, 1], 'mine'), term: 1 });
     const other = logAfter(logOf([1, 1], 'other'), [1]);
 
     expect(() => node.receive(appendOf(other, { from: 3, to: 3 }, { term: 1 }))).toThrow(/chain/);
   });
 
-  test('5.3: the leader goes back until the logs agree, then sends everything from there', () => {
+  test('5.3: the leader backs up until the logs match, then sends everything from there', () => {
     const node = leaderOver([1, 1, 1, 1]);
     const { request = 0 } = appendsToB(node)[0] ?? {};
 
@@ -141,7 +141,7 @@ describe('5.3: the consistency check', () => {
     ]);
   });
 
-  test('5.3, ours: one refusal passes over a whole term on either side', () => {
+  test('5.3, ours: one rejection skips a whole term in either log', () => {
     const node = leaderOver([1, 1, 4, 4, 4, 4]);
     const { request = 0 } = appendsToB(node)[0] ?? {};
 
@@ -153,10 +153,10 @@ describe('5.3: the consistency check', () => {
 
   test.each([
     ['lacks entries', 3, []],
-    ['has more of them', 6, [3, 3]],
+    ['has extra entries', 6, [3, 3]],
     ['lacks some and has others', 4, [2, 2, 2]],
-    ['has others, more than it lacks', 4, [2, 2, 2, 2, 2, 2]],
-  ])('5.3, figure 7: a follower that %s comes to hold what the leader holds', (_what, agreed, others) => {
+    ['has a longer, conflicting tail', 4, [2, 2, 2, 2, 2, 2]],
+  ])('5.3, figure 7: a follower that %s ends up with the log of the leader', (_what, agreed, others) => {
     const log = logOf([1, 1, 1, 1, 3, 3]);
     const cluster = new CoreCluster([
       new Node('a', { entries: log, term: 4 }),
@@ -194,7 +194,7 @@ describe('figure 2, AppendEntries, receiver', () => {
     expect(node.disk.entries).toEqual(log);
   });
 
-  test('3: an entry that differs from a new one in term goes, with all that follow', () => {
+  test('3: an entry that conflicts with a new one is deleted, with all that follow', () => {
     const theirs = logAfter(log.slice(0, 2), [3], 'theirs');
 
     const node = holder().receive(appendOf(theirs, { from: 3, to: 3 }, { term: 3 }));
@@ -202,13 +202,13 @@ describe('figure 2, AppendEntries, receiver', () => {
     expect(node.disk.entries).toEqual(theirs);
   });
 
-  test('3: entries go only for a conflict: what merely follows the new ones stays', () => {
+  test('3: entries are deleted only on a conflict, not because they follow the new ones', () => {
     const node = holder().receive(appendOf(log, { from: 2, to: 2 }, { term: 3 }), append({ term: 3 }));
 
     expect(node.disk.entries).toEqual(log);
   });
 
-  test('4: entries that the log has not are appended, those it has are not twice', () => {
+  test('4: new entries are appended, and existing ones are not duplicated', () => {
     const longer = logAfter(log, [3, 3]);
 
     const node = holder().receive(appendOf(longer, { from: 3, to: 6 }, { term: 3 }));
@@ -228,14 +228,14 @@ describe('figure 2, AppendEntries, receiver', () => {
 });
 
 describe('figure 2, leaders', () => {
-  test('ours: a new leader opens its term with an entry of it, where the paper sends an empty append', () => {
+  test('ours: a new leader starts its term with a no-op entry instead of an empty append', () => {
     const node = leaderOver([1]);
 
     expect(node.disk.entries.at(-1)).toMatchObject({ index: 2, term: 2, kind: 'noop' });
     expect(appendsToB(node)).toMatchObject([{ entries: [{ index: 2, term: 2, kind: 'noop' }] }]);
   });
 
-  test('heartbeats go on in idle times, so that nobody’s timeout ends', () => {
+  test('heartbeats continue while idle, so no follower times out', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     cluster.elect('a');
 
@@ -257,7 +257,7 @@ describe('figure 2, leaders', () => {
     ]);
   });
 
-  test('an acknowledgement raises what the follower holds and what comes next', () => {
+  test('an acknowledgement advances the match index and next index of the follower', () => {
     const node = leaderOver([1, 1]).receive(accepted({ term: 2, match: 3 }));
     node.outbox.length = 0;
 
@@ -275,7 +275,7 @@ describe('figure 2, leaders', () => {
     expect(commits).toEqual([0, 3]);
   });
 
-  test('a commit reaches a follower no further than it is known to hold (ours, for heartbeats)', () => {
+  test('the commit index in a heartbeat is capped at the match index of the follower (ours)', () => {
     const node = leaderOver([1, 1]).receive(accepted({ term: 2, match: 3 }));
     node.outbox.length = 0;
 

@@ -8,7 +8,7 @@ import { electionTimeout, heartbeatInterval, leaderOver, Node } from './node.ts'
 const five = ['a', 'b', 'c', 'd', 'e'];
 
 describe('5.4.1: the election restriction', () => {
-  test('5.4.1: a voter refuses a candidate whose log is older than its own, in the pre-vote (ours) and in the vote', () => {
+  test('5.4.1: a voter refuses a candidate with a less up-to-date log, in the pre-vote (ours) and the vote', () => {
     const node = new Node('a', { entries: logOf([1, 1, 2]) });
 
     node.receive(preVote({ term: 3, lastIndex: 2, lastTerm: 1 }), vote({ term: 3, lastIndex: 2, lastTerm: 1 }));
@@ -17,7 +17,7 @@ describe('5.4.1: the election restriction', () => {
     expect(node.sent('vote-reply')).toMatchObject([{ granted: false }]);
   });
 
-  test('5.4.1: of two logs the one whose last entry has the later term is newer, however short', () => {
+  test('5.4.1: the log with the later last term is more up to date, however short', () => {
     const node = new Node('a', { entries: logOf([1, 1, 1, 1, 1]) }).receive(
       vote({ term: 4, lastIndex: 1, lastTerm: 2 }),
     );
@@ -25,7 +25,7 @@ describe('5.4.1: the election restriction', () => {
     expect(node.sent('vote-reply')).toMatchObject([{ granted: true }]);
   });
 
-  test('5.4.1: of two logs that end in the same term the longer one is newer', () => {
+  test('5.4.1: with equal last terms, the longer log is more up to date', () => {
     const granted = [4, 5, 6].map((lastIndex) => {
       const node = new Node('a', { entries: logOf([1, 1, 1, 1, 1]) }).receive(
         vote({ term: 4, lastIndex, lastTerm: 1 }),
@@ -36,7 +36,7 @@ describe('5.4.1: the election restriction', () => {
     expect(granted).toEqual([[false], [true], [true]]);
   });
 
-  test('5.4.1: nobody leads without all that is committed, whoever stands first', () => {
+  test('5.4.1: a server that lacks a committed entry is not elected, even if it campaigns first', () => {
     const cluster = CoreCluster.of(five);
     cluster.elect('a');
     cluster.connect(['a', 'b', 'c']);
@@ -57,7 +57,7 @@ describe('5.4.1: the election restriction', () => {
     expect(winner.applied.map(({ payload }) => textOf(payload))).toEqual(['', 'x', '']);
   });
 
-  test('5.4.1: entries flow from leaders to followers only: a new leader takes nothing from those who hold more', () => {
+  test('5.4.1: entries flow only from leaders to followers, even if a follower has a longer log', () => {
     const shared = logOf([1]);
     const cluster = new CoreCluster([
       new Node('a', { entries: logAfter(shared, [3], 'a') }),
@@ -73,7 +73,7 @@ describe('5.4.1: the election restriction', () => {
 });
 
 describe('5.4.2: entries of earlier terms', () => {
-  test('5.4.2: a leader commits by counting only entries of its own term', () => {
+  test('5.4.2: a leader commits only entries of its own term by counting replicas', () => {
     const node = leaderOver([1, 2], { configuration: votersOf('a', 'b', 'c') });
 
     const commits = [
@@ -85,7 +85,7 @@ describe('5.4.2: entries of earlier terms', () => {
     expect(commits).toEqual([0, 0, 3]);
   });
 
-  test('5.4.2: with an entry of its own term all before it are committed and applied, in order', () => {
+  test('5.4.2: committing an entry of the current term commits and applies all earlier ones, in order', () => {
     const node = leaderOver([1, 2]).receive(accepted({ term: 3, match: 3 }));
 
     expect(node.applied.map(({ index, term }) => [index, term])).toEqual([
@@ -95,7 +95,7 @@ describe('5.4.2: entries of earlier terms', () => {
     ]);
   });
 
-  test('5.4.2: entries keep the term in which they were made, whoever sends them', () => {
+  test('5.4.2: entries keep their original term when a later leader replicates them', () => {
     const cluster = new CoreCluster([
       new Node('a', { entries: logOf([1, 2]), term: 6 }),
       new Node('b', { seed: 2 }),
@@ -152,7 +152,7 @@ describe('5.4.2: entries of earlier terms', () => {
     expect([...cluster.nodes.values()].flatMap(({ applied }) => applied).filter(({ term }) => term === 2)).toEqual([]);
   });
 
-  test('5.4.2, figure 8 (e): with an entry of the leader’s own term on a majority both are committed, and nobody without them can win', () => {
+  test('5.4.2, figure 8 (e): a current-term entry on a majority commits both; a server without them cannot win', () => {
     const cluster = figure8();
 
     cluster.loses = () => false;
@@ -169,7 +169,7 @@ describe('5.4.2: entries of earlier terms', () => {
 });
 
 describe('5.4.3: state machine safety', () => {
-  test('5.4.3: a voter that holds what is committed refuses everybody who does not', () => {
+  test('5.4.3: a voter refuses a candidate that lacks its last entry', () => {
     const log = logOf([1, 1, 1]);
     const node = new Node('a', { entries: log, term: 1 });
 
@@ -191,7 +191,7 @@ describe('5.4.3: state machine safety', () => {
       cluster.forget().connect([leader, friend, other]);
       cluster.elect(leader).propose(`safe with ${leader}`);
       cluster.settle();
-      // The last word of each reign reaches one follower at most, and is heard of again or not.
+      // The last proposal of each leader reaches at most one follower, and may or may not survive.
       cluster.loses = ({ kind, to }) => kind === 'append' && to !== friend;
       cluster.node(leader).propose(`last of ${leader}`);
       cluster.round();
@@ -211,7 +211,7 @@ describe('5.4.3: state machine safety', () => {
 });
 
 describe('5.5: crashes of followers and candidates', () => {
-  test('5.5: a question to a crashed follower is asked again until it is back, and then answered', () => {
+  test('5.5: appends to a crashed follower are retried until it restarts and catches up', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
     cluster.isolate('c');
@@ -226,7 +226,7 @@ describe('5.5: crashes of followers and candidates', () => {
     expect(leader.status.term).toBe(1);
   });
 
-  test('5.5: a follower that crashes after its write and before its answer takes the same append again', () => {
+  test('5.5: a follower that crashes between its write and its reply accepts the same append again', () => {
     const log = logOf([1, 1]);
     const node = new Node('a', { term: 1 }).receive(appendOf(log, { from: 1, to: 2 }, { term: 1 }));
 
@@ -236,7 +236,7 @@ describe('5.5: crashes of followers and candidates', () => {
     expect(node.disk.entries).toEqual(log);
   });
 
-  test('5.5: a candidate that crashes does not vote for another one in the term that it stood in', () => {
+  test('5.5: a candidate that crashes does not vote for another one in the same term', () => {
     const node = new Node('a').step({ kind: 'campaign' }).receive(preVoteReply({ term: 1 }));
 
     node.restart().receive(vote({ term: 1, from: 'c' }), voteReply({ term: 1 }));
@@ -247,7 +247,7 @@ describe('5.5: crashes of followers and candidates', () => {
 });
 
 describe('5.6: timing', () => {
-  test('5.6: safety does not depend on time: a leader that stood still for ages answers and commits nothing of its own accord', () => {
+  test('5.6: safety does not depend on timing: a long-paused, deposed leader serves no read or proposal', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const old = cluster.elect('a');
     cluster.connect(['b', 'c']);
@@ -264,7 +264,7 @@ describe('5.6: timing', () => {
     expect(old.proposals).toMatchObject([{ id: 2, kind: 'refused' }]);
   });
 
-  test('5.6: messages that take less than an election timeout let one leader stay', () => {
+  test('5.6: the leader is stable while message delays are well below the election timeout', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     cluster.elect('a');
     const onTheWay: { readonly at: number; readonly message: Message }[] = [];

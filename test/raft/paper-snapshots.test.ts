@@ -31,7 +31,7 @@ describe('7: compaction', () => {
     expect(() => node.step({ kind: 'compact', index: 6 })).toThrow(/checkpoint/);
   });
 
-  test('7: index and term of the last entry that went stay known, for the check of the next append', () => {
+  test('7: index and term of the last compacted entry are kept for the next consistency check', () => {
     const node = holder(5).step({ kind: 'compact', index: 5 });
     node.outbox.length = 0;
 
@@ -41,7 +41,7 @@ describe('7: compaction', () => {
     expect(node.sent('append-reply')).toMatchObject([{ accepted: true, match: 6 }]);
   });
 
-  test('7: the newest configuration up to there stays known', () => {
+  test('7: the latest configuration is kept when its entry is compacted', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c', 'd'], { configuration });
     const leader = cluster.elect('a');
     leader.step({ kind: 'replace', id: 1, member: { id: 'd', address: 'd:1' }, replaces: 'c' });
@@ -55,7 +55,7 @@ describe('7: compaction', () => {
     expect(before.configuration).toEqual(votersOf('a', 'b', 'd'));
   });
 
-  test('7: a snapshot goes only to a follower that needs entries which are gone', () => {
+  test('7: a snapshot is sent only to a follower that needs compacted entries', () => {
     const node = leaderOver([1, 1, 1, 1])
       .receive(accepted({ term: 2, match: 5 }))
       .step({ kind: 'compact', index: 3 });
@@ -74,14 +74,14 @@ describe('7: compaction', () => {
 });
 
 describe('figure 13, InstallSnapshot, receiver', () => {
-  test('1: the snapshot of a leader of an older term is refused, and the refusal tells the newer one', () => {
+  test('1: a snapshot from a leader of an older term is rejected with the newer term', () => {
     const node = new Node('a', { term: 7 }).step(received(4));
 
     expect(node.sent('append-reply')).toMatchObject([{ term: 7, match: 0 }]);
     expect(node.status).toMatchObject({ lastIndex: 0, commitIndex: 0 });
   });
 
-  test('2 to 5, ours: chunks are the matter of the floors above; here a snapshot is whole, and becomes the table by one write', () => {
+  test('2 to 5, ours: higher layers handle chunks; the core installs a whole snapshot in one write', () => {
     const node = new Node('a', { entries: log.slice(0, 1), term: 3 });
     node.syncsAtOnce = false;
 
@@ -91,14 +91,14 @@ describe('figure 13, InstallSnapshot, receiver', () => {
     expect(node.outbox).toEqual([]);
   });
 
-  test('6: if the log holds its last entry, what follows it stays, and the snapshot is acknowledged', () => {
+  test('6: if the log has its last entry, later entries are kept, and the snapshot is acknowledged', () => {
     const node = new Node('a', { entries: log, term: 3 }).step(received(4));
 
     expect(node.disk.entries.map(({ index }) => index)).toEqual([5, 6]);
     expect(node.sent('append-reply')).toMatchObject([{ accepted: true, match: 4 }]);
   });
 
-  test('7: otherwise the whole log goes', () => {
+  test('7: otherwise the whole log is discarded', () => {
     const node = new Node('a', { entries: logAfter(log.slice(0, 2), [1, 1, 1, 1, 1], 'mine'), term: 3 });
 
     node.step(received(4));
@@ -107,7 +107,7 @@ describe('figure 13, InstallSnapshot, receiver', () => {
     expect(node.status).toMatchObject({ firstIndex: 5, lastIndex: 4, commitIndex: 4 });
   });
 
-  test('8: the state machine begins anew from the snapshot, and its configuration is in force', () => {
+  test('8: the state machine is reset from the snapshot, whose configuration takes effect', () => {
     const other = votersOf('a', 'b', 'd');
     const node = new Node('a', { term: 3 });
     node.step({ ...received(4), head: { ...headAt(4), configuration: { index: 2, configuration: other } } });
@@ -131,7 +131,7 @@ describe('figure 13, InstallSnapshot, receiver', () => {
     expect(node.sent('append-reply').map((reply) => reply.accepted && reply.match)).toEqual([5, 5]);
   });
 
-  test('7: a snapshot is a sign of life of its leader, like an append', () => {
+  test('7: a snapshot resets the election timer, like an append', () => {
     const node = new Node('a', { term: 3 }).wait(900).step(received(4)).step({ kind: 'snapshot-installed', index: 4 });
 
     node.wait(950);

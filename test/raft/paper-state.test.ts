@@ -15,14 +15,14 @@ import {
 import { electionTimeout, leaderOver, Node } from './node.ts';
 
 describe('figure 2, state', () => {
-  test('on all servers, persistent: the first term is 0, and nobody has been voted for in it', () => {
+  test('on all servers, persistent: the initial term is 0, with no vote', () => {
     const node = new Node('a');
 
     expect(node.status).toMatchObject({ term: 0, commitIndex: 0, appliedIndex: 0, lastIndex: 0, firstIndex: 1 });
     expect(node.disk.hardState).toEqual({ term: 0, votedFor: undefined });
   });
 
-  test('on all servers, persistent: term and vote are on disk before any message tells of them', () => {
+  test('on all servers, persistent: term and vote are on disk before any message is sent', () => {
     const node = new Node('a');
     node.syncsAtOnce = false;
     node.receive(vote({ term: 4 }));
@@ -48,7 +48,7 @@ describe('figure 2, state', () => {
     expect(node.sent('append-reply')).toMatchObject([{ accepted: true, match: 2 }]);
   });
 
-  test('on all servers, persistent: term, vote and log are what they were after a restart', () => {
+  test('on all servers, persistent: term, vote and log survive a restart', () => {
     const node = new Node('a').receive(vote({ term: 4 }), appendOf(logOf([4]), { from: 1, to: 1 }, { term: 4 }));
 
     node.restart().receive(vote({ term: 4, from: 'c', lastIndex: 9, lastTerm: 4 }));
@@ -57,7 +57,7 @@ describe('figure 2, state', () => {
     expect(node.sent('vote-reply')).toMatchObject([{ to: 'c', granted: false }]);
   });
 
-  test('on all servers, volatile: what is committed and applied is forgotten at a restart, down to the checkpoint (ours)', () => {
+  test('on all servers, volatile: a restart resets commit and applied index to the checkpoint (ours)', () => {
     const log = logOf([1, 1, 1]);
     const node = new Node('a', { entries: log }).receive(append({ term: 1, prevIndex: 3, prevTerm: 1, commit: 3 }));
     const before = node.status;
@@ -68,7 +68,7 @@ describe('figure 2, state', () => {
     expect(node.status).toMatchObject({ commitIndex: 0, appliedIndex: 0, lastIndex: 3 });
   });
 
-  test('on all servers, volatile: what is committed and applied never falls', () => {
+  test('on all servers, volatile: commit and applied index never decrease', () => {
     const log = logOf([1, 1, 1]);
     const node = new Node('a', { entries: log }).receive(append({ term: 1, prevIndex: 3, prevTerm: 1, commit: 3 }));
 
@@ -78,7 +78,7 @@ describe('figure 2, state', () => {
     expect(node.status).toMatchObject({ commitIndex: 3, appliedIndex: 3 });
   });
 
-  test('on leaders, volatile: the first append to everybody begins after the log as it was at the election', () => {
+  test('on leaders, volatile: the next index of each follower starts after the last entry at the election', () => {
     const node = leaderOver([1, 1, 1]);
 
     expect(node.sent('append').map(({ to, prevIndex, prevTerm }) => [to, prevIndex, prevTerm])).toEqual([
@@ -87,7 +87,7 @@ describe('figure 2, state', () => {
     ]);
   });
 
-  test('on leaders, volatile: what others hold begins at nothing, and anew with every election', () => {
+  test('on leaders, volatile: the match index starts at 0 after every election', () => {
     const node = leaderOver([1]).receive(accepted({ term: 2, match: 2 }));
     const learned = node.status.progress.map(({ match }) => match);
 
@@ -101,7 +101,7 @@ describe('figure 2, state', () => {
 });
 
 describe('figure 2, all servers', () => {
-  test('what is committed and not applied is applied, each entry once, in the order of the log', () => {
+  test('committed entries are applied once each, in log order', () => {
     const log = logOf([1, 1, 1, 1]);
     const node = new Node('a', { entries: log });
 
@@ -118,7 +118,7 @@ describe('figure 2, all servers', () => {
     ['the answer to a heartbeat', heartbeatReply({ term: 9, from: 'c', round: 0 })],
     ['a refused vote', voteReply({ term: 9, from: 'c', granted: false })],
     ['a refused pre-vote (ours)', preVoteReply({ term: 9, from: 'c', granted: false })],
-  ])('%s of a higher term makes that term ours, and whoever we were a follower', (_what, message) => {
+  ])('%s with a higher term makes a server in any role a follower of that term', (_what, message) => {
     const candidate = new Node('a').step({ kind: 'campaign' }).receive(preVoteReply({ term: 1 }));
     const nodes = [new Node('a', { term: 1 }), candidate, leaderOver([])];
 
@@ -130,7 +130,7 @@ describe('figure 2, all servers', () => {
     }
   });
 
-  test('ours: neither a granted pre-vote nor the campaign of somebody who is refused for a live leader raises the term', () => {
+  test('ours: neither a granted pre-vote nor a vote request refused due to a live leader raises the term', () => {
     const follower = new Node('a', { term: 1 }).receive(heartbeat({ term: 1, from: 'c' }));
     const leader = leaderOver([]).receive(accepted({ term: 1, match: 1 }));
 
@@ -159,7 +159,7 @@ describe('5.1: the basics', () => {
     expect(terms).toEqual([1, 2, 3, 4]);
   });
 
-  test('5.1: a term has at most one leader, for two candidates cannot both have a majority', () => {
+  test('5.1: a term has at most one leader, because two candidates cannot both have a majority', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     for (const id of ['a', 'b']) cluster.node(id).step({ kind: 'campaign' });
 
@@ -171,7 +171,7 @@ describe('5.1: the basics', () => {
 
   test('5.1: a term may end without a leader when the vote is split', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c', 'd']);
-    // Each candidate reaches one other voter with its question for votes; pre-votes (ours) reach all.
+    // Each candidate reaches one other voter with its vote request; pre-votes (ours) reach all.
     const pairs = new Set(['a>c', 'c>a', 'b>d', 'd>b']);
     cluster.loses = ({ kind, from, to }) => !kind.startsWith('pre-vote') && !pairs.has(`${from}>${to}`);
     for (const id of ['a', 'b']) cluster.node(id).step({ kind: 'campaign' });
@@ -204,7 +204,7 @@ describe('5.1: the basics', () => {
     expect(others.filter(({ term }) => term !== 1)).toEqual([]);
   });
 
-  test('5.1: a question of a stale term is refused, and the refusal tells the newer one', () => {
+  test('5.1: a request with a stale term is rejected with the newer term', () => {
     const log = logOf([1, 5]);
     const node = new Node('a', { entries: log });
 
@@ -218,7 +218,7 @@ describe('5.1: the basics', () => {
     expect(node.status).toMatchObject({ term: 5, leader: undefined, lastIndex: 2 });
   });
 
-  test('5.1: a candidate or leader that finds its term stale returns to following at once', () => {
+  test('5.1: a candidate or leader that finds its term stale becomes a follower at once', () => {
     const candidate = new Node('a').step({ kind: 'campaign' }).receive(preVoteReply({ term: 1 }));
     const leader = leaderOver([1]);
 
@@ -230,7 +230,7 @@ describe('5.1: the basics', () => {
     }
   });
 
-  test('5.1: who asks twice gets the same answer twice: questions may be sent in parallel and again', () => {
+  test('5.1: requests are idempotent: a duplicate gets the same reply', () => {
     const node = new Node('a', { configuration: votersOf('a', 'b', 'c') });
     const entry = appendOf(logOf([1]), { from: 1, to: 1 }, { term: 1 });
 

@@ -18,7 +18,7 @@ const happening = fc.oneof(
   fc.record({ kind: fc.constant('snapshot' as const), ends: fc.constantFrom('delivered', 'failed', 'under way') }),
 );
 
-test('whatever is answered, in whatever order: match never falls, next stays above it, the window keeps its bounds', () => {
+test('for any replies in any order, match never decreases, next stays above it, and the window is bounded', () => {
   fc.assert(
     fc.property(fc.array(happening, { maxLength: 60 }), (happenings) => {
       const progress = new Progress('b', { next: 41, since: 0, contactAt: 0 });
@@ -54,7 +54,7 @@ test('whatever is answered, in whatever order: match never falls, next stays abo
   );
 });
 
-test('bytes in flight come back to nothing when everything is acknowledged (S30)', () => {
+test('bytes in flight return to 0 when everything is acknowledged (S30)', () => {
   const progress = new Progress('b', { next: 1, since: 0, contactAt: 0 });
   progress.sent(log.batch(1, { entriesMax: 1, bytesMax: 99 }), 0);
   progress.accepted(accepted({ term: 5, request: 1, match: 1 }), 1, 0);
@@ -67,7 +67,7 @@ test('bytes in flight come back to nothing when everything is acknowledged (S30)
   expect(progress.flightBytes).toBe(0);
 });
 
-test('answers to requests of before it existed mean nothing (S25)', () => {
+test('replies to requests sent before the progress was created are ignored (S25)', () => {
   const progress = new Progress('b', { next: 9, since: 50, contactAt: 0 });
 
   progress.accepted(accepted({ term: 5, request: 50, match: 8 }), 60, 0);

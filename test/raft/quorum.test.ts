@@ -18,7 +18,7 @@ function quorumHolds({ voters, outgoing }: Configuration, holds: (id: string) =>
   return parts.every((part) => part.filter(({ id }) => holds(id)).length * 2 > part.length);
 }
 
-test('what a quorum has reached is the largest value that majorities of all parts have, however acknowledgements come (S26)', () => {
+test('the quorum index is the highest on a majority of each voter set, for any acknowledgements (S26)', () => {
   const acknowledgements = fc.array(fc.tuple(fc.constantFrom(...ids), fc.integer({ min: 0, max: 12 })), {
     maxLength: 60,
   });
@@ -38,7 +38,7 @@ test('what a quorum has reached is the largest value that majorities of all part
   );
 });
 
-test('an election is won exactly by majorities of all parts, and lost exactly when they cannot come any more', () => {
+test('an election is won exactly with a majority of each voter set, and lost once that is impossible', () => {
   const answers = fc.array(fc.tuple(fc.constantFrom(...ids, 'stranger'), fc.boolean()), { maxLength: 20 });
 
   fc.assert(
@@ -62,7 +62,7 @@ test('a majority is more than half, for even numbers too', () => {
   expect([1, 2, 3, 4, 5, 6, 7].map(majority)).toEqual([1, 2, 2, 3, 3, 4, 4]);
 });
 
-test('nobody decides in an empty configuration', () => {
+test('an empty configuration has no quorum', () => {
   const empty: Configuration = { voters: [], outgoing: [], learners: [] };
 
   expect(electionResult(empty, new Set(ids), new Set())).toBe('lost');

@@ -27,7 +27,7 @@ describe('a read at the leader', () => {
     expect(node.reads).toEqual([{ id: 1, kind: 'confirmed', index: 1, term: 1 }]);
   });
 
-  test('asks at once, and one round serves all reads of a turn', () => {
+  test('sends heartbeats at once, and one round serves all reads of an event loop turn', () => {
     const node = leader().turn(read(1), read(2), read(3));
     const questions = node.sent('heartbeat');
 
@@ -41,7 +41,7 @@ describe('a read at the leader', () => {
     ]);
   });
 
-  test('is not confirmed by an answer to a round that was sent before it came (S41)', () => {
+  test('is not confirmed by a reply to a round that was sent before the read arrived (S41)', () => {
     const node = leader().step(read(1));
     const first = node.sent('heartbeat')[0]?.round ?? 0;
     node.step(read(2));
@@ -55,7 +55,7 @@ describe('a read at the leader', () => {
     expect(node.reads.map(({ id }) => id)).toEqual([1, 2]);
   });
 
-  test('of a deposed leader is not confirmed by answers that were under way (S41)', () => {
+  test('is not confirmed by replies that were already in flight when the leader was cut off (S41)', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const old = cluster.elect('a').step(read(1));
     cluster.round();
@@ -73,7 +73,7 @@ describe('a read at the leader', () => {
     expect(old.reads.filter(({ kind }) => kind === 'confirmed').map(({ id }) => id)).toEqual([1]);
   });
 
-  test('gets an index that is not below what was committed when it came', () => {
+  test('gets an index that is at least the commit index at its arrival', () => {
     const node = leader()
       .propose('x')
       .receive(accepted({ term: 1, request: 2, match: 2 }));
@@ -101,13 +101,13 @@ describe('a read at the leader', () => {
     expect(node.reads).toHaveLength(1);
   });
 
-  test('of one voter is confirmed at once', () => {
+  test('is confirmed at once in a cluster of one voter', () => {
     const node = new Node('a', { configuration: votersOf('a') }).pass(0).step(read(1));
 
     expect(node.reads).toEqual([{ id: 1, kind: 'confirmed', index: 1, term: 1 }]);
   });
 
-  test('is refused while leadership moves (S44)', () => {
+  test('is refused during a leadership transfer (S44)', () => {
     const node = leader().step({ kind: 'transfer', to: 'b' }).step(read(1));
 
     expect(node.reads).toEqual([{ id: 1, kind: 'refused', leader: undefined }]);
@@ -120,7 +120,7 @@ describe('a read at the leader', () => {
     expect(node.reads).toMatchObject([{ id: 1, kind: 'refused' }]);
   });
 
-  test('is void when a change of leader comes in one turn with the answer, and settled once in any order (S42)', () => {
+  test('is refused if a new term precedes the reply, confirmed otherwise, and settled only once (S42)', () => {
     const change = vote({ term: 2, from: 'c', transfer: true, lastIndex: 9, lastTerm: 1 });
     const outcomes = ['change', 'answer'].map((first) => {
       const node = leader().step(read(1));
@@ -164,7 +164,7 @@ describe('a read at the leader', () => {
 });
 
 describe('a read at a follower', () => {
-  test('is answered through the leader, and one request serves all reads of a turn', () => {
+  test('is answered through the leader, and one request serves all reads of an event loop turn', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     cluster.elect('a');
 
@@ -191,7 +191,7 @@ describe('a read at a follower', () => {
     expect(node.reads).toEqual([{ id: 1, kind: 'refused', leader: 'b' }]);
   });
 
-  test('is refused when the term ends, and an answer of the old term comes too late (S47)', () => {
+  test('is refused when the term ends, and a late reply of the old term is ignored (S47)', () => {
     const node = new Node('a', { term: 1 }).receive(heartbeat({ term: 1 })).step(read(1));
     const [request] = node.sent('read-request');
 
@@ -201,7 +201,7 @@ describe('a read at a follower', () => {
     expect(node.reads).toMatchObject([{ id: 1, kind: 'refused' }]);
   });
 
-  test('is not answered by what was meant for a former life', () => {
+  test('is not confirmed by a reply to a request from before a restart', () => {
     const node = new Node('a', { term: 1 }).receive(heartbeat({ term: 1 })).step(read(1));
     const before = node.sent('read-request')[0]?.read ?? 0;
 
@@ -223,7 +223,7 @@ describe('a read at a follower', () => {
     expect(node.sent('read-reply')).toMatchObject([{ to: 'a', read: 4, index: undefined }]);
   });
 
-  test('is refused at the leader’s end when its leadership ends', () => {
+  test('is refused by the leader when it steps down', () => {
     const node = leader().receive({ kind: 'read-request', from: 'b', to: 'a', term: 1, read: 4 });
 
     node.receive(vote({ term: 2, from: 'b', transfer: true, lastIndex: 5, lastTerm: 1 }));

@@ -8,8 +8,8 @@ const five = ['a', 'b', 'c', 'd', 'e'];
 
 const isCommitted = (node: Node, text: string): boolean => node.applied.some(({ payload }) => textOf(payload) === text);
 
-describe('elections, told step by step', () => {
-  test('links that form only a partial mesh settle on one leader, and it serves (S12)', () => {
+describe('scripted elections', () => {
+  test('a partially connected cluster settles on one leader, which commits (S12)', () => {
     const cluster = CoreCluster.of(five).connect(['a', 'b', 'c'], ['b', 'c', 'e'], ['d', 'e'], ['a', 'd']);
     cluster.wait(10 * electionTimeout);
     const terms = new Set<number>();
@@ -27,7 +27,7 @@ describe('elections, told step by step', () => {
     expect(isCommitted(cluster.node(leader), 'x')).toBe(true);
   });
 
-  test('a write of its time as a follower completes at a leader without harm (S17)', () => {
+  test('a write started as a follower completes safely after the node becomes leader (S17)', () => {
     const node = new Node('a', { term: 1 });
     node.syncsAtOnce = false;
     node.receive(appendOf(logOf([1, 1]), { from: 1, to: 2 }, { term: 1 }));
@@ -47,7 +47,7 @@ describe('elections, told step by step', () => {
     expect(node.disk.entries.map(({ term }) => term)).toEqual([1, 1, 2]);
   });
 
-  test('a candidate that stood still hears its peers before it goes on standing (S111)', () => {
+  test('a candidate that was paused waits for messages before it campaigns again (S111)', () => {
     const node = new Node('a', { term: 1 }).step({ kind: 'campaign' }).receive(preVoteReply({ term: 2 }));
     const before = node.status;
 
@@ -60,7 +60,7 @@ describe('elections, told step by step', () => {
     expect(node.status).toMatchObject({ role: 'follower', term: 3, leader: 'c' });
   });
 
-  test('after all nodes restarted at once the term rises above all earlier ones, and what was acknowledged is there (S05)', () => {
+  test('after all nodes restart at once, the term increases and acknowledged entries survive (S05)', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     for (const id of ['a', 'b', 'c', 'a']) {
       cluster.forget().elect(id).propose(`of ${id}`);
@@ -84,7 +84,7 @@ describe('elections, told step by step', () => {
   });
 });
 
-describe('logs, told step by step', () => {
+describe('scripted replication', () => {
   test('an entry and the term it came in are durable together or not at all (S04)', () => {
     const entries = logOf([5]);
     const make = (): Node => {
@@ -109,7 +109,7 @@ describe('logs, told step by step', () => {
     expect(lost.disk.entries).toEqual(logOf([1]));
   });
 
-  test('of seven: a write whose entry was overwritten and came back attests nothing two terms later (S32)', () => {
+  test('with seven nodes, a write whose entry was overwritten and restored does not count as durable (S32)', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c', 'd', 'e', 'f', 'g']);
     const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((id) => cluster.node(id));
     if (a === undefined || b === undefined || c === undefined || d === undefined) throw new Error('four are needed');
@@ -145,7 +145,7 @@ describe('logs, told step by step', () => {
     ]);
   });
 
-  test('of a stream that breaks in mid-batch everything arrives twice, and nothing is there twice (S116)', () => {
+  test('entries that are resent after a stream breaks in mid-batch are not duplicated (S116)', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c'], { limits: { appendEntriesMax: 2 } });
     const leader = cluster.elect('a');
     const texts = Array.from({ length: 9 }, (_, at) => `text ${at}`);
@@ -168,8 +168,8 @@ describe('logs, told step by step', () => {
   });
 });
 
-describe('a change of members before anything of the term is committed (S50)', () => {
-  /** `a` leads term 1 of `a` to `d` and lets `e` in, which nobody hears of; then `b` leads term 2. */
+describe('a membership change before the leader has committed in its term (S50)', () => {
+  /** `a` leads term 1 of `a` to `d` and adds `e`, which no other voter learns; then `b` leads term 2. */
   function diverged(): CoreCluster {
     const voters = votersOf('a', 'b', 'c', 'd');
     const cluster = new CoreCluster(
@@ -188,7 +188,7 @@ describe('a change of members before anything of the term is committed (S50)', (
     return cluster;
   }
 
-  test('is refused, and a leader of before may still win with its own change', () => {
+  test('is refused, and the previous leader may still win with its own change', () => {
     const cluster = diverged();
 
     cluster.loses = () => false;
@@ -201,7 +201,7 @@ describe('a change of members before anything of the term is committed (S50)', (
     expect(cluster.node('a').status.configIndex).toBeGreaterThan(0);
   });
 
-  test('is possible once the term has committed its first entry, and then nobody of before can win', () => {
+  test('is accepted once the term has a committed entry, and then the previous leader cannot win', () => {
     const cluster = diverged();
     const b = cluster.node('b');
 
@@ -221,7 +221,7 @@ describe('a change of members before anything of the term is committed (S50)', (
   });
 });
 
-test('the end of a transfer to a peer that was removed meanwhile concerns nobody (S70)', () => {
+test('the end of a snapshot transfer to a peer that was removed meanwhile is ignored (S70)', () => {
   const node = leaderOver([1, 1, 1]).receive(accepted({ term: 2, from: 'c', request: 2, match: 4 }));
   node.step({ kind: 'compact', index: 4 }).receive(rejected({ term: 2, request: 1, prevIndex: 3 }));
   const asked = [...node.snapshots];
@@ -242,7 +242,7 @@ test('the end of a transfer to a peer that was removed meanwhile concerns nobody
 describe('numbers beyond 2^31', () => {
   const far = 2 ** 40;
 
-  test('of terms and indexes are numbers like any other (S117)', () => {
+  test('work as terms and indexes (S117)', () => {
     const checkpoint = {
       position: { index: far, term: far, chain: 7 },
       configuration: { index: far, configuration: votersOf('a', 'b', 'c') },
@@ -261,7 +261,7 @@ describe('numbers beyond 2^31', () => {
     expect(leader.reads).toEqual([{ id: 1, kind: 'confirmed', index: far + 2, term: far + 1 }]);
   });
 
-  test('that no double holds exactly are refused, not rounded (S117)', () => {
+  test('that are not safe integers are refused, not rounded (S117)', () => {
     const node = new Node('a', { term: Number.MAX_SAFE_INTEGER });
 
     expect(() => node.receive(append({ term: Number.MAX_SAFE_INTEGER + 1 }))).toThrow(/term/);

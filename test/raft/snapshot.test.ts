@@ -23,8 +23,8 @@ function headAt(log: readonly Entry[], index: number): SnapshotHead {
 
 const received = (head: SnapshotHead, term = 3) => ({ kind: 'snapshot-received', from: 'b', term, head }) as const;
 
-describe('a snapshot that comes in', () => {
-  test('replaces a log that does not hold its position (S62)', () => {
+describe('an incoming snapshot', () => {
+  test('replaces a log that does not contain its last entry (S62)', () => {
     const node = new Node('a', { entries: logAfter(theirs.slice(0, 2), [1, 1, 1], 'mine'), term: 3 });
     node.syncsAtOnce = false;
 
@@ -45,7 +45,7 @@ describe('a snapshot that comes in', () => {
     expect(node.disk.entries.map(({ term }) => term)).toEqual([2, 2]);
   });
 
-  test('keeps what stands after its position in a log that holds it (S62)', () => {
+  test('keeps the later entries of a log that contains its last entry (S62)', () => {
     const node = new Node('a', { entries: theirs, term: 3 });
 
     node.step(received(headAt(theirs, 4)));
@@ -64,7 +64,7 @@ describe('a snapshot that comes in', () => {
     expect(node.disk.entries).toEqual([]);
   });
 
-  test('that is not above the commit index changes nothing, and is answered with it (S63)', () => {
+  test('at or below the commit index changes nothing, and is answered with the commit index (S63)', () => {
     const node = new Node('a', { entries: theirs, term: 3 });
     node.receive(append({ term: 3, prevIndex: 6, prevTerm: 2, commit: 5 }));
     node.outbox.length = 0;
@@ -78,7 +78,7 @@ describe('a snapshot that comes in', () => {
     expect(node.status).toMatchObject({ firstIndex: 1, commitIndex: 5 });
   });
 
-  test('of an older leader changes nothing, and teaches it the term (S63)', () => {
+  test('from a stale leader changes nothing, and is answered with the newer term (S63)', () => {
     const node = new Node('a', { entries: theirs.slice(0, 1), term: 7 });
 
     node.step(received(headAt(theirs, 4), 3));
@@ -87,7 +87,7 @@ describe('a snapshot that comes in', () => {
     expect(node.sent('append-reply')).toMatchObject([{ term: 7, match: 0 }]);
   });
 
-  test('with another entry where one is committed stops the node (S63)', () => {
+  test('that conflicts with a committed entry stops the node (S63)', () => {
     const node = new Node('a', { entries: theirs, term: 3 });
     node.receive(append({ term: 3, prevIndex: 6, prevTerm: 2, commit: 5 }));
     const other = logAfter(theirs.slice(0, 4), [1], 'other');
@@ -102,7 +102,7 @@ describe('a snapshot that comes in', () => {
     expect(() => node.step(received(headAt(other, 4)))).toThrow(/chain/);
   });
 
-  test('is followed by the entries after it, once it is installed and not before', () => {
+  test('delays applying later entries until it is installed', () => {
     const node = new Node('a', { term: 3 });
     node.step(received(headAt(theirs, 4)));
     node.receive(appendOf(theirs, { from: 5, to: 6 }, { term: 3, commit: 6 }));
@@ -115,7 +115,7 @@ describe('a snapshot that comes in', () => {
     expect(node.status.appliedIndex).toBe(6);
   });
 
-  test('is outrun by a newer one, and nothing is applied between the two (S65)', () => {
+  test('is superseded by a newer one, and nothing is applied between the two (S65)', () => {
     const node = new Node('a', { term: 3 });
     node.step(received(headAt(theirs, 2))).step(received(headAt(theirs, 5)));
 
@@ -128,7 +128,7 @@ describe('a snapshot that comes in', () => {
     expect(node.applied.map(({ index }) => index)).toEqual([6]);
   });
 
-  test('keeps the node from standing for election until it is installed (S16)', () => {
+  test('keeps the node from campaigning until it is installed (S16)', () => {
     const node = new Node('a', { term: 3 }).step(received(headAt(theirs, 4)));
 
     node.wait(5 * electionTimeout).step({ kind: 'campaign' });
@@ -139,7 +139,7 @@ describe('a snapshot that comes in', () => {
     expect(node.status.role).toBe('pre-candidate');
   });
 
-  test('brings its configuration', () => {
+  test('sets the configuration', () => {
     const node = new Node('d', { configuration: votersOf(), term: 3 });
     const head = { ...headAt(theirs, 4), configuration: { index: 2, configuration: votersOf('a', 'b', 'd') } };
 
@@ -148,7 +148,7 @@ describe('a snapshot that comes in', () => {
     expect(node.status).toMatchObject({ configIndex: 2, configuration: votersOf('a', 'b', 'd') });
   });
 
-  test('is taken together with entries of the same turn in one write', () => {
+  test('is stored together with entries that arrive in the same event loop turn', () => {
     const node = new Node('a', { entries: theirs.slice(0, 5), term: 3 });
 
     node.turn(
@@ -162,7 +162,7 @@ describe('a snapshot that comes in', () => {
   });
 });
 
-describe('a leader with a short log', () => {
+describe('a leader with a compacted log', () => {
   /** `a` leads term 3; its log begins after 4. `b` and `c` have said nothing yet. */
   function leader(): Node {
     const node = new Node('a', { entries: theirs, checkpoint: headAt(theirs, 4) }).step({ kind: 'compact', index: 4 });
@@ -173,7 +173,7 @@ describe('a leader with a short log', () => {
 
   const behind = rejected({ term: 3, request: 1, prevIndex: 6, hintIndex: 2, hintTerm: 1, lastIndex: 2 });
 
-  test('asks for a snapshot for a peer beyond it, without waiting for a write (S31)', () => {
+  test('requests a snapshot for a peer that needs compacted entries, without waiting for a write (S31)', () => {
     const node = leader().receive(behind);
 
     expect(node.snapshots).toEqual(['b']);
@@ -181,7 +181,7 @@ describe('a leader with a short log', () => {
     expect(node.sent('append')).toEqual([]);
   });
 
-  test('asks for it once, and goes on with heartbeats meanwhile', () => {
+  test('requests the snapshot once, and keeps sending heartbeats meanwhile', () => {
     const node = leader().receive(behind, behind).propose('x');
 
     node.pass(heartbeatInterval).receive(behind);
@@ -191,7 +191,7 @@ describe('a leader with a short log', () => {
     expect(node.sent('append').filter(({ to }) => to === 'b')).toEqual([]);
   });
 
-  test('asks for none while the peer is silent (S70)', () => {
+  test('requests no snapshot while the peer is unresponsive (S70)', () => {
     const node = new Node('a', { entries: theirs, checkpoint: headAt(theirs, 4) });
     node.step({ kind: 'campaign' }).receive(preVoteReply({ term: 3 }), voteReply({ term: 3 }));
     node.receive(accepted({ term: 3, match: 7 }), accepted({ term: 3, from: 'c', request: 2, match: 3 }));
@@ -207,7 +207,7 @@ describe('a leader with a short log', () => {
     expect(node.snapshots).toEqual(['c']);
   });
 
-  test('streams on from the acknowledgement', () => {
+  test('resumes replication when the snapshot is acknowledged', () => {
     const node = leader().receive(behind).step({ kind: 'snapshot-sent', to: 'b', delivered: true });
 
     node.receive(accepted({ term: 3, request: 0, match: 4 }));
@@ -218,7 +218,7 @@ describe('a leader with a short log', () => {
     expect(node.status.progress[0]).toMatchObject({ mode: 'replicate', match: 4 });
   });
 
-  test('finds out by itself when the acknowledgement was lost', () => {
+  test('probes the peer when the acknowledgement of the snapshot was lost', () => {
     const node = leader().receive(behind).step({ kind: 'snapshot-sent', to: 'b', delivered: true });
 
     for (let time = 0; time <= electionTimeout; time += 100)
@@ -231,7 +231,7 @@ describe('a leader with a short log', () => {
     expect(node.status.progress[0]).toMatchObject({ mode: 'replicate', match: 7 });
   });
 
-  test('asks again after a failed transfer, but not in a hurry', () => {
+  test('retries a failed snapshot transfer at the next heartbeat', () => {
     const node = leader().receive(behind).step({ kind: 'snapshot-sent', to: 'b', delivered: false });
     const atOnce = node.snapshots.length;
 
@@ -241,7 +241,7 @@ describe('a leader with a short log', () => {
     expect(node.snapshots).toEqual(['b', 'b']);
   });
 
-  test('asks for a snapshot when the log is cut under a full window, and never probes at a wildcard (S28)', () => {
+  test('requests a snapshot after a compaction with a full window, and never probes before its log (S28)', () => {
     const limits = { inflightMessagesMax: 2, appendEntriesMax: 1 };
     const node = new Node('a', { limits })
       .step({ kind: 'campaign' })
@@ -259,7 +259,7 @@ describe('a leader with a short log', () => {
     expect(node.sent('append').filter(({ to, prevIndex }) => to === 'b' && prevIndex < 6)).toEqual([]);
   });
 
-  test('brings a peer back that was away past the window', () => {
+  test('catches up a peer that was partitioned during a compaction', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const node = cluster.elect('a');
     cluster.isolate('c');
@@ -282,7 +282,7 @@ describe('a leader with a short log', () => {
 });
 
 describe('compaction', () => {
-  test('drops what the checkpoint covers, and says so in the write', () => {
+  test('drops the entries that the checkpoint covers, and writes the new base', () => {
     const node = new Node('a', { entries: theirs, term: 3 });
     node.receive(append({ term: 3, prevIndex: 6, prevTerm: 2, commit: 5 }));
     node.syncsAtOnce = false;
@@ -293,7 +293,7 @@ describe('compaction', () => {
     expect(node.status).toMatchObject({ firstIndex: 5, lastIndex: 6 });
   });
 
-  test('of the past is ignored, and of what was never applied is a bug', () => {
+  test('of compacted entries is ignored, and of unapplied ones is an invariant violation', () => {
     const node = new Node('a', { entries: theirs, term: 3 });
     node.receive(append({ term: 3, prevIndex: 6, prevTerm: 2, commit: 5 }));
     node.step({ kind: 'compact', index: 4 }).step({ kind: 'compact', index: 2 });
@@ -302,7 +302,7 @@ describe('compaction', () => {
     expect(() => node.step({ kind: 'compact', index: 6 })).toThrow(InvariantViolation);
   });
 
-  test('leaves nothing behind at a restart', () => {
+  test('lets a restarted node resume applying after the checkpoint', () => {
     const node = new Node('a', { entries: theirs, checkpoint: headAt(theirs, 5) });
 
     const { commitIndex, appliedIndex, firstIndex, lastIndex } = node.status;

@@ -6,8 +6,8 @@ import { electionTimeout, heartbeatInterval, Node } from './node.ts';
 
 const transfer = (to?: string) => ({ kind: 'transfer', to }) as const;
 
-describe('a transfer', () => {
-  test('makes the target leader without a pause, and without its patience ending', () => {
+describe('a leadership transfer', () => {
+  test('makes the target leader at once, without waiting for an election timeout', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     cluster.elect('a').step(transfer('c'));
 
@@ -18,7 +18,7 @@ describe('a transfer', () => {
     expect(cluster.node('a').now).toBe(0);
   });
 
-  test('refuses proposals until it is done, and tells a target that is behind only once it holds all (S75)', () => {
+  test('refuses proposals until it is done, and sends TimeoutNow only once the target has caught up (S75)', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
     cluster.node('c').syncsAtOnce = false;
@@ -38,7 +38,7 @@ describe('a transfer', () => {
     ]);
   });
 
-  test('without a name goes to the voter that holds most', () => {
+  test('without a target goes to the most up-to-date voter', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
     cluster.loses = ({ from, kind }) => from === 'b' && kind === 'append-reply';
@@ -51,7 +51,7 @@ describe('a transfer', () => {
     expect(cluster.leaders()).toEqual(['c']);
   });
 
-  test('without a name goes to nobody who is silent', () => {
+  test('without a target skips unresponsive voters', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
     cluster.isolate('b');
@@ -76,7 +76,7 @@ describe('a transfer', () => {
     expect(leader.proposals).toMatchObject([{ id: 1, kind: 'accepted' }]);
   });
 
-  test.each(['a', 'x', 'l'])('to %s, no other voter, does nothing', (to) => {
+  test.each(['a', 'x', 'l'])('to %s, which is not another voter, does nothing', (to) => {
     const learners = [{ id: 'l', address: '', replaces: undefined }];
     const cluster = CoreCluster.of(['a', 'b', 'c'], { configuration: { ...votersOf('a', 'b', 'c'), learners } });
     const leader = cluster.elect('a').step(transfer(to)).propose('x', 1);
@@ -84,13 +84,13 @@ describe('a transfer', () => {
     expect(leader.proposals).toMatchObject([{ kind: 'accepted' }]);
   });
 
-  test('asked for by a non-member moves no term', () => {
+  test('requested by a non-member does not change the term', () => {
     const node = new Node('a', { term: 1 }).receive({ kind: 'timeout-now', from: 'x', to: 'a', term: 9 });
 
     expect(node.status).toMatchObject({ role: 'follower', term: 1 });
   });
 
-  test('that nobody but the leader asked for is not believed', () => {
+  test('is ignored unless the current leader requested it', () => {
     const node = new Node('a', { term: 1 }).receive(heartbeat({ term: 1, from: 'b' }));
 
     node.receive(
@@ -103,7 +103,7 @@ describe('a transfer', () => {
 });
 
 describe('a disk that hangs', () => {
-  test('stops the leader’s heartbeats and proposals, and ends its lead after an election timeout (S77)', () => {
+  test('stops heartbeats and proposals at the leader, which steps down after an election timeout (S77)', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
     leader.syncsAtOnce = false;
@@ -124,7 +124,7 @@ describe('a disk that hangs', () => {
     expect([before, leader.status.role]).toEqual(['leader', 'follower']);
   });
 
-  test('of a former leader lets it come back as a follower (S77)', () => {
+  test('at a former leader lets it return as a follower after recovery (S77)', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
     leader.syncsAtOnce = false;
@@ -155,13 +155,13 @@ describe('a disk that hangs', () => {
     expect(leader.status).toMatchObject({ role: 'leader', term: 1 });
   });
 
-  test('keeps a follower from standing for election', () => {
+  test('keeps a follower from campaigning', () => {
     const node = new Node('a').step({ kind: 'disk-stalled', stalled: true }).wait(5 * electionTimeout);
 
     expect(node.status.role).toBe('follower');
   });
 
-  test('of a follower holds up nobody, and its stream goes on when it is back (S78)', () => {
+  test('at a follower does not block commits, and replication resumes after recovery (S78)', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c'], { limits: { inflightMessagesMax: 2, appendEntriesMax: 1 } });
     const leader = cluster.elect('a');
     const slow = cluster.node('b');
@@ -179,8 +179,8 @@ describe('a disk that hangs', () => {
   });
 });
 
-describe('a process that stood still', () => {
-  test('listens for two heartbeats before it stands for election', () => {
+describe('a process that was paused', () => {
+  test('waits for two heartbeat intervals before it campaigns', () => {
     const node = new Node('a').pass(0).pass(10 * electionTimeout);
     const atOnce = node.status.role;
     node.wait(2 * heartbeatInterval - 50);
@@ -216,7 +216,7 @@ describe('a process that stood still', () => {
     expect(leader.status.role).toBe('follower');
   });
 
-  test('as a leader does not hold others back who want to elect', () => {
+  test('as a leader grants pre-votes on waking', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a');
 
@@ -225,7 +225,7 @@ describe('a process that stood still', () => {
     expect(leader.sent('pre-vote-reply')).toMatchObject([{ granted: true }]);
   });
 
-  test('everywhere at once comes to one leader in few rounds (S15)', () => {
+  test('on all nodes at once leads to a leader within a few terms (S15)', () => {
     const rounds = Array.from({ length: 20 }, (_, seed) => {
       const ids = ['a', 'b', 'c', 'd', 'e'];
       const cluster = new CoreCluster(
@@ -239,7 +239,7 @@ describe('a process that stood still', () => {
     expect(Math.max(...rounds)).toBeLessThan(5);
   });
 
-  test('does not mind heartbeats answered late', () => {
+  test('accepts late heartbeat replies as contact', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     const leader = cluster.elect('a').pass(5 * electionTimeout);
     const [question] = leader.sent('heartbeat');

@@ -3,13 +3,13 @@ import { logOf, votersOf } from './entries.ts';
 import { append, heartbeat, preVoteReply, vote, voteReply } from './messages.ts';
 import { electionTimeout, Node } from './node.ts';
 
-/** `a`, candidate of term 1, its ballot durable. */
+/** `a`, candidate of term 1, its vote durable. */
 function candidate(): Node {
   return new Node('a').step({ kind: 'campaign' }).receive(preVoteReply({ term: 1 }));
 }
 
-describe('the ballot', () => {
-  test('a candidate asks for votes only once its ballot is durable, and only then counts its own', () => {
+describe('the persisted term and vote', () => {
+  test('a candidate requests votes, and counts its own, only once its vote is durable', () => {
     const node = new Node('a', { configuration: votersOf('a', 'b') });
     node.syncsAtOnce = false;
 
@@ -26,7 +26,7 @@ describe('the ballot', () => {
     expect(node.status.role).toBe('leader');
   });
 
-  test('a follower that votes is quiet until the ballot is durable, and a crash before that leaves it free (S02)', () => {
+  test('a follower replies only once its vote is durable, and can vote again if it crashes before (S02)', () => {
     const node = new Node('a', { term: 4 });
     node.syncsAtOnce = false;
 
@@ -64,7 +64,7 @@ describe('the ballot', () => {
     expect(node.writes.map(({ write }) => write.hardState)).toEqual([{ term: 5, votedFor: 'b' }]);
   });
 
-  test('even the candidate that was voted for is judged again by its log (S03)', () => {
+  test('the log check also applies to a repeated request of the candidate that was voted for (S03)', () => {
     const node = new Node('a', { entries: logOf([1, 2]) });
 
     node.receive(vote({ term: 5, lastIndex: 2, lastTerm: 2 }), vote({ term: 5, lastIndex: 9, lastTerm: 1 }));
@@ -72,7 +72,7 @@ describe('the ballot', () => {
     expect(node.sent('vote-reply').map(({ granted }) => granted)).toEqual([true, false]);
   });
 
-  test('a candidate that is refused takes no time from its voter', () => {
+  test('a refused vote request does not reset the election timer', () => {
     const node = new Node('a', { entries: logOf([1, 2]) }).pass(0);
     node.wait(electionTimeout - 50).receive(vote({ term: 9, lastIndex: 1, lastTerm: 1 }));
 
@@ -82,7 +82,7 @@ describe('the ballot', () => {
     expect(node.status).toMatchObject({ role: 'pre-candidate', term: 9 });
   });
 
-  test('who steps back within a term keeps its vote (S06)', () => {
+  test('a follower that times out keeps its vote for that term (S06)', () => {
     const node = new Node('a', { term: 2 }).receive(vote({ term: 3, from: 'b' }));
     node.receive(append({ term: 3, from: 'b', prevIndex: 5, prevTerm: 3 }));
 
@@ -103,7 +103,7 @@ describe('the ballot', () => {
     expect(node.sent('vote-reply')).toMatchObject([{ to: 'c', granted: false }]);
   });
 
-  test('nothing said in a term that is still being written leaves before it is written', () => {
+  test('no message of a new term is sent before that term is durable', () => {
     const node = new Node('a');
     node.syncsAtOnce = false;
 

@@ -28,7 +28,7 @@ function addLearners(cluster: CoreCluster, leader: Node, ...ids: readonly string
 const voterIds = (node: Node): readonly string[] => node.status.configuration.voters.map(({ id }) => id);
 
 describe('a new set of voters', () => {
-  test('leads from one to three to five and back in one step each, and every set can commit', () => {
+  test('goes from one to three to five and back to three in one change each, and every set can commit', () => {
     const cluster = clusterOf(['a'], 'b', 'c', 'd', 'e');
     const leader = cluster.elect('a');
 
@@ -50,7 +50,7 @@ describe('a new set of voters', () => {
     }
   });
 
-  test('needs both majorities until it has been left: neither set alone can commit', () => {
+  test('is not committed without a majority of the old voters', () => {
     const cluster = clusterOf(['a', 'b', 'c'], 'd', 'e');
     const leader = cluster.elect('a');
     addLearners(cluster, leader, 'd', 'e');
@@ -94,7 +94,7 @@ describe('a new set of voters', () => {
   });
 });
 
-describe('a change of members is refused', () => {
+describe('a membership change is refused', () => {
   const reasonOf = (node: Node): unknown => node.proposals.at(-1);
 
   test('if a new voter has not caught up, or is silent', () => {
@@ -128,7 +128,7 @@ describe('a change of members is refused', () => {
   });
 
   test.each<[string, MemberChange]>([
-    ['no present voter among the new ones', { kind: 'set-voters', voters: ['d'] }],
+    ['no current voter among the new ones', { kind: 'set-voters', voters: ['d'] }],
     ['no voters', { kind: 'set-voters', voters: [] }],
     ['an unknown voter', { kind: 'set-voters', voters: ['a', 'x'] }],
     ['a voter named twice', { kind: 'set-voters', voters: ['a', 'a', 'b'] }],

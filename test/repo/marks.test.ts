@@ -31,7 +31,7 @@ describe('a mark in a comment', () => {
     expect(unexplained).toEqual([]);
   });
 
-  it('is seen where one stands', () => {
+  it('is detected where it occurs', () => {
     expect(marksIn('// As in S34, and (I3, I21).')).toEqual(['S34', 'I3', 'I21']);
   });
 });

@@ -55,7 +55,7 @@ describe('a planted violation is reported', () => {
   it.each([
     ['an upward import', 'raft/core.ts', "import { keep } from '../storage/index.ts';"],
     ['an import between equals', 'raft/core.ts', "import type { Command } from '../src/commands/index.ts';"],
-    ['an import past the front door', 'storage/keys.ts', "import { Core } from '../raft/core.ts';"],
+    ['an import that bypasses the entry', 'storage/keys.ts', "import { Core } from '../raft/core.ts';"],
     [
       'values where types are allowed',
       'src/node/log-writer.ts',
@@ -104,7 +104,7 @@ describe('a planted violation is reported', () => {
     expect(complaintsAbout('src/cli/main.ts', text)).toEqual([]);
   });
 
-  it('a long file, a long function, a default export, an unfinished word', () => {
+  it('a long file, a long function, a default export, an unfinished-work marker', () => {
     const lines = (count: number) => '  x += 1;\n'.repeat(count);
 
     expect(complaintsAbout('src/locks/lock.ts', '// a line\n'.repeat(401))).toHaveLength(1);
@@ -135,7 +135,7 @@ describe('a planted violation is reported', () => {
 
 describe('what is allowed is not reported', () => {
   it.each([
-    ['types through the front door', 'src/node/log-writer.ts', "import type { Store } from '../../storage/index.ts';"],
+    ['types through the entry', 'src/node/log-writer.ts', "import type { Store } from '../../storage/index.ts';"],
     ['inline types', 'src/node/log-writer.ts', "import { type Store } from '../../storage/index.ts';"],
     ['its own folder', 'raft/core.ts', "import { Log } from './log.ts';"],
     ['its own package', 'storage/level-store.ts', "import { Level } from 'level';"],

@@ -202,7 +202,7 @@ function deadFiles(files: readonly Parsed[]): readonly Violation[] {
     .map((file) => `${file.path}: nobody imports it, and it is no entry`);
 }
 
-/** A test that imports a source does not bring it to life: only what is shipped may. */
+/** An import from a test does not count as a use: only imports from shipped code do. */
 const importsFor = (file: Parsed): readonly string[] =>
   file.imports.flatMap(({ target }) => {
     if (target === undefined) return [];

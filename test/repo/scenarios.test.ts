@@ -29,7 +29,7 @@ const rows = rowsOf(sectionOf(document('test/README.md'), heading));
 const tested = new Set(sources.flatMap((source) => [...marksInTitles(source)]));
 
 describe('every scenario of test/scenarios.md', () => {
-  it('is the claim of a test, or a row of test/README.md says why it cannot be', () => {
+  it('is covered by a test, or a row of test/README.md says why it cannot be', () => {
     expect(scenarios.length).toBeGreaterThan(95);
     expect(gapsIn({ scenarios, tested, excused: new Set(marksOf(rows)) })).toEqual([]);
   });
@@ -66,7 +66,7 @@ describe('a planted gap is reported', () => {
     expect(gapsIn({ ...sound, ...gap })).toEqual([complaint]);
   });
 
-  it('for a mark counts in titles only, however the test is called', () => {
+  it('because a mark counts only in titles, however the test is declared', () => {
     const text = [
       "it('one (S01)', () => {});",
       "test.each([['S05']])('two (S02, S03)', () => {});",

@@ -21,7 +21,7 @@ const access = new AccessControl({
 });
 
 describe('Permissions', () => {
-  it('add up over all rules that name somebody', () => {
+  it('are the union of all rules that match a client', () => {
     const billing = access.permissionsOf('billing');
     expect(billing.may('acquire', 'invoices/7')).toBe(true);
     expect(billing.may('acquire', 'app/x')).toBe(true);
@@ -32,13 +32,13 @@ describe('Permissions', () => {
     expect(access.permissionsOf('spiffe://prod/billing').may('acquire', 'app/x')).toBe(false);
   });
 
-  it('of everybody apply also to those who proved no name', () => {
+  it('for everyone also apply to unauthenticated clients', () => {
     expect(access.permissionsOf(undefined).may('inspect', 'public/x')).toBe(true);
     expect(access.permissionsOf(undefined).may('inspect', 'x')).toBe(false);
     expect(access.permissionsOf('constructor').may('acquire', 'ledger')).toBe(false);
   });
 
-  it('cover a name only behind the separator of their prefix', () => {
+  it('match a prefix only up to and including its separator', () => {
     const permissions = access.permissionsOf('billing');
     const near = fc.constantFrom(
       'invoices',
@@ -96,7 +96,7 @@ describe('Permissions', () => {
     expect(() => new AccessControl(path)).toThrow(message);
   });
 
-  it('end on open connections when a token is replaced', async () => {
+  it('are revoked on open connections when a token is replaced', async () => {
     await using directory = await temporaryDirectory();
     const path = join(directory.path, 'auth.json');
     const write = (token: string) =>
@@ -112,7 +112,7 @@ describe('Permissions', () => {
     expect(client.refusalOf(message)).toContain('may not change');
   });
 
-  it('are read again from their file, where a mistake changes nothing and is reported with its place', async () => {
+  it('are reloaded from their file, where a mistake changes nothing and is reported with its location', async () => {
     await using directory = await temporaryDirectory();
     const path = join(directory.path, 'auth.json');
     const errors: unknown[] = [];

@@ -58,7 +58,7 @@ describe('The certificates of a node', () => {
     expect(() => new CertificateStore({ cert, key, ca }, anyNode)).toThrow(message);
   });
 
-  it('are refused if a file is cut short, or belongs to another node', () => {
+  it('are refused if a file is truncated, or belongs to another node', () => {
     const two = Buffer.concat([readFileSync(a.ca), readFileSync(other.ca)]);
     const open = (ca: string, nodeId: string) => () =>
       new CertificateStore(
@@ -130,7 +130,7 @@ describe('The certificates of a node', () => {
   });
 });
 
-describe('A certificate proves a node', () => {
+describe('A certificate authenticates a node', () => {
   const named = (...names: readonly string[]) => certificateOf(authority.issue('x', { names }));
   const asB = { nodeId: 'b', hosts: ['b.example.test'] };
 
@@ -141,7 +141,7 @@ describe('A certificate proves a node', () => {
     );
   });
 
-  it('by the host where the cluster knows the node, also with a wildcard, but never by its common name', () => {
+  it('by the host that the cluster knows for it, also with a wildcard, but never by its common name', () => {
     expect(nodeRefusal(named('DNS:b.example.test'), asB, undefined)).toBeUndefined();
     expect(nodeRefusal(named('DNS:*.example.test'), asB, undefined)).toBeUndefined();
     expect(nodeRefusal(named('DNS:client.example.test'), asB, undefined)).toContain('is not for b.example.test');
@@ -149,13 +149,13 @@ describe('A certificate proves a node', () => {
     expect(nodeRefusal(common, asB, undefined)).toContain('(no name) is not for');
   });
 
-  it('only with proof if it is no member, so that no client can join in place of a node', () => {
+  it('that is not a member only by its URI, so that no client can join as a node', () => {
     expect(nodeRefusal(named('DNS:client.example.test'), { nodeId: 'd', hosts: [] }, undefined)).toContain(
       'is not for the URI holdfast:node:d',
     );
   });
 
-  it('by the names of nodes, in which * stands for one label', () => {
+  it('by the configured node names, in which * matches one label', () => {
     const patterns = ['*.nodes.test', 'spiffe://prod/holdfast'];
     expect(nodeRefusal(named('DNS:pod-1.nodes.test'), asB, patterns)).toBeUndefined();
     expect(nodeRefusal(named('URI:spiffe://prod/holdfast'), asB, patterns)).toBeUndefined();
@@ -165,7 +165,7 @@ describe('A certificate proves a node', () => {
 });
 
 describe('The names of a certificate', () => {
-  it('cannot be invented by a comma in another name', () => {
+  it('cannot be forged with a comma in another name', () => {
     const tricky = certificateOf(authority.issue('x', { names: ['URI:app:x, DNS:evil'] }));
     expect(clientName(tricky)).toBe('app:x, DNS:evil');
     expect(isValidFor(tricky, 'evil')).toBe(false);

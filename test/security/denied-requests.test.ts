@@ -3,7 +3,7 @@ import { DeniedRequests } from '../../src/server/denied-requests.ts';
 
 const request = { kind: 'acquire', session: 1, sequence: 7, mark: 3, name: 'x', mode: 'X', waits: true } as const;
 
-it('a denied request is denied only if its number was not used in the cluster before', () => {
+it('a request is denied only if its sequence was not used in the cluster before', () => {
   const denied = new DeniedRequests();
   const without = denied.add(request, 'no');
 

@@ -100,7 +100,7 @@ const clientWith = (rights: Readonly<Record<string, unknown>>): ClientPermission
   });
 
 describe('Each message of a client', () => {
-  it.each(rows)('%s is denied exactly without a permission that it needs', (_name, message, needs) => {
+  it.each(rows)('%s is denied if and only if a required permission is missing', (_name, message, needs) => {
     for (const missing of permissions) {
       const rights = permissions.filter((each) => each !== missing).map((each) => [each, each === 'admin' || ['*']]);
       const refusal = clientWith(Object.fromEntries(rights)).refusalOf(message);
@@ -139,7 +139,7 @@ describe('Each message of a client', () => {
     expect(clientWith({ admin: true }).attributed(guarded)).toMatchObject({ request: { actor: 'me: ann' } });
   });
 
-  it('cannot pass for the operation of a client with a name, if its sender has proved none', () => {
+  it('cannot impersonate a named client if its sender is unauthenticated', () => {
     const access = new AccessControl({ rules: [{ who: '*', operate: ['*'] }] });
     const nobody = new ClientPermissions({ access, credentials: {}, denied: () => undefined });
     expect(nobody.attributed({ ...requests['force-release'][0], actor: 'ops: ann' })).toMatchObject({
@@ -147,7 +147,7 @@ describe('Each message of a client', () => {
     });
   });
 
-  it('stays a valid command of the log, whatever characters are in the name of its sender', () => {
+  it('stays a valid log command, whatever characters are in the name of its sender', () => {
     const operations = (['force-release', 'request-revoke', 'end-session', 'steal'] as const).map(
       (kind) => requests[kind][0],
     );

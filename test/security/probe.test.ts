@@ -10,7 +10,7 @@ const authority = new Authority();
 afterAll(() => authority.remove());
 
 it.each(['that ends by itself', 'that is cancelled'])(
-  'a check %s is no failed handshake to the other side',
+  'a probe %s does not show as a failed handshake on the other side',
   async (how) => {
     const { current } = new CertificateStore(sourcesIn(authority.issue('a').directory), {
       ...{ kind: 'node', refusal: () => undefined },

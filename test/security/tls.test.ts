@@ -111,14 +111,14 @@ describe('A certificate of the same authority', () => {
   it.each([
     ['of a client', { names: ['DNS:client.test'] }, 'is not for the URI holdfast:node:b'],
     ['of another node', { names: ['URI:holdfast:node:c', ...local] }, 'belongs to node c, not to b'],
-  ])('%s cannot speak as node b', async (_name, options, message) => {
+  ])('%s cannot impersonate node b', async (_name, options, message) => {
     const { b } = await pair(tlsOf(authority.issue('x', options)));
     const { refused } = await b.until(() => b.refusals[0]);
     expect(refused).toMatchObject({ by: 'peer', code: 'UNAUTHENTICATED', text: expect.stringContaining(message) });
     expect(b.ups).toEqual([]);
   });
 
-  it('that has expired is named, with what to do', async () => {
+  it('that has expired is named in the error, with advice', async () => {
     const expired = authority.issue('a', { names: ['URI:holdfast:node:a', ...local], days: 0 });
     const valid = tlsOf({ directory: directoryOf('a') }).certificates();
     const [cert, key] = [readFileSync(expired.cert, 'utf8'), readFileSync(expired.key, 'utf8')];
@@ -136,7 +136,7 @@ describe('A certificate of the same authority', () => {
     expect(refused.text).toMatch(/has expired: replace the files at that node/);
   });
 
-  it('of node b can, and a node without TLS cannot', async () => {
+  it('of node b is accepted as b, and a node without TLS is not', async () => {
     const { b } = await pair(tlsOf({ directory: directoryOf('b') }));
     await b.until(() => b.ups.length > 0);
     const { b: plain } = await pair(undefined);
@@ -168,7 +168,7 @@ it('Log entries have an encrypted connection of their own', async () => {
 
 const isCheck = (first: Buffer): boolean => first.includes(probeProtocol);
 
-/** Somebody between two machines, who passes on some connections, and answers all others. */
+/** A man in the middle that forwards some connections, and answers all others itself. */
 async function interceptor(port: number, impostor: number, isPassedOn = isCheck) {
   const answered = new Waitable();
   let count = 0;
@@ -208,7 +208,7 @@ it('A certificate of another authority gets no log entries, even if the process 
   expect(b.warnings).toMatchObject([{ kind: 'bulk', text: expect.stringContaining('certificate') }]);
 });
 
-describe('Somebody on the way with a server certificate of the same authority', () => {
+describe('A man in the middle with a server certificate of the same authority', () => {
   const between = async (clients?: ClientAcceptor, isPassedOn = isCheck) => {
     const a = await new TestNode('a', { tls: tlsOf({ directory: directoryOf('a') }) }).start();
     const other = tlsOf(authority.issue('other', { names: ['DNS:other.test'] }));
@@ -220,7 +220,7 @@ describe('Somebody on the way with a server certificate of the same authority', 
     return interceptor(a.port, impostor.port, isPassedOn);
   };
 
-  it('cannot pose as a node for another node', async () => {
+  it('cannot impersonate a node to another node', async () => {
     const { address, hasAnswered } = await between();
     const b = await new TestNode('b', { tls: tlsOf({ directory: directoryOf('b') }) }).start();
     open.push(() => b.transport.close());
@@ -263,8 +263,8 @@ describe('Somebody on the way with a server certificate of the same authority', 
   });
 });
 
-describe('The rules of a cluster', () => {
-  it('come with a warning if somebody without a certificate could pose as a node', async () => {
+describe('The access rules of a cluster', () => {
+  it('cause a warning if a peer without a certificate could impersonate a node', async () => {
     const lines: string[] = [];
     const log = (_fields: object, text: string) => void lines.push(text);
     const logger = { debug: log, info: log, warn: log, error: log };
@@ -275,7 +275,7 @@ describe('The rules of a cluster', () => {
     expect(lines).toContain('the rules of the option auth can be evaded without encryption: set the option tls');
   });
 
-  it('are enforced for clients, name who is denied what, and never keep a lock from being released', async () => {
+  it('are enforced for clients, name the client and the denied action, and never block a release', async () => {
     const rules = join(authority.directory, 'auth.json');
     const write = (...acquire: readonly string[]) =>
       writeFileSync(rules, JSON.stringify({ rules: [{ who: 'app:billing', acquire, inspect: ['invoices/*'] }] }));

@@ -69,7 +69,7 @@ export interface PlantedBug {
 export const plantedBugs: readonly PlantedBug[] = [
   {
     mutant: () => ({
-      name: 'a ballot leaves before it is durable',
+      name: 'a vote is sent before it is durable',
       effects: sendEarly(({ kind }) => kind === 'vote' || kind === 'vote-reply'),
     }),
     internalRules: ['I16'],

@@ -84,7 +84,7 @@ describe('the conditions of a seed', () => {
     expect(fewer.safetyMs).toBe(all.safetyMs);
   });
 
-  it('include each fault in some seeds, and none in all', () => {
+  it('include each fault in some seeds, but not in all', () => {
     const drawn = Array.from({ length: 60 }, (_, seed) => drawCoreConditions(seed).faults);
 
     for (const fault of coreFaults) {

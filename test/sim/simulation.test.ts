@@ -23,7 +23,7 @@ describe('Raft cores violate no rule during and after faults', { timeout }, () =
   });
 });
 
-describe('seeds that have failed once pass', { timeout }, () => {
+describe('regression seeds pass', { timeout }, () => {
   it('with the overrides that are recorded for them', () => {
     for (const { seed, without } of regressionSeeds) holds(seed, without === undefined ? {} : { without });
   });

@@ -32,7 +32,7 @@ describe('the files beside the databases', () => {
     expect(await reasonOf(current)).toMatch(/CURRENT is missing/);
   });
 
-  test('one torn watermark is normal, two are not, and neither is a missing one', async () => {
+  test('one torn watermark is tolerated, but not two, nor a missing one', async () => {
     const torn = await damaged();
     await flipBit(torn.path('watermark.a'), 20);
     const both = await damaged();
@@ -45,7 +45,7 @@ describe('the files beside the databases', () => {
     expect(await reasonOf(missing)).toMatch(/watermark\.b is missing/);
   });
 
-  test('an identity that was edited, cut or lost is refused, and never becomes a blank node', async () => {
+  test('an identity that was edited, truncated or lost is refused, and never becomes a blank node', async () => {
     const edited = await damaged();
     await alter(edited.path('identity.json'), (bytes) => Buffer.from(bytes.toString().replace('"run": 1', '"run": 7')));
     const cut = await damaged();
@@ -78,7 +78,7 @@ describe('the files beside the databases', () => {
     expect(await reasonOf(machine)).toMatch(/identity is that of a blank node/);
   });
 
-  test('an identity of a blank node is no way to an empty node, whatever became of the watermarks (S97)', async () => {
+  test('a blank identity never opens a member as an empty node, even without valid watermarks (S97)', async () => {
     const blank = await LevelMachine.make();
     copies.push(blank);
     await blank.open();

@@ -22,7 +22,7 @@ export function storeContract(name: string, build: () => Promise<Machine>): void
     const harness = new StoreHarness(build);
     afterEach(() => harness.takeDown());
 
-    test('an unused one opens blank with an identity of its own, and the run rises with each open', async () => {
+    test('a new store opens blank with its own identity, and the run rises with each open', async () => {
       const machine = await harness.machine();
       const first = await harness.open(machine);
       await asked<void>((done) => first.store.close(done));
@@ -34,7 +34,7 @@ export function storeContract(name: string, build: () => Promise<Machine>): void
       expect(second.found).toEqual({ kind: 'blank', identity: { ...first.found.identity, run: 2 }, rows: {} });
     });
 
-    test('a condemned one refuses everything, and is quarantined for that reason at every later open', async () => {
+    test('a quarantined store refuses everything, and reports the same reason at every later open', async () => {
       const { machine, store } = await harness.member();
       await asked<void>((done) => store.quarantine('an old copy', done));
 
@@ -49,7 +49,7 @@ export function storeContract(name: string, build: () => Promise<Machine>): void
       }
     });
 
-    test('a formed one is a member from then on, with no entries and no rows', async () => {
+    test('a formed store is a member from then on, with no entries and no rows', async () => {
       const machine = await harness.machine();
       const { store } = await harness.open(machine);
 
@@ -80,7 +80,7 @@ export function storeContract(name: string, build: () => Promise<Machine>): void
       expect(found.restored.entries).toEqual(entries);
     });
 
-    test('a vote that was never cast is not an empty one', async () => {
+    test('a hard state without a vote is read back with an undefined vote', async () => {
       const { machine, store } = await harness.member();
       await write(store, { hardState: { term: 2, votedFor: undefined } });
 
@@ -103,7 +103,7 @@ export function storeContract(name: string, build: () => Promise<Machine>): void
       expect((await harness.reopen(machine, second)).found.restored.entries).toEqual(entries.slice(0, 3));
     });
 
-    test('a write that would leave a hole is refused and leaves no trace', async () => {
+    test('a write that would leave a gap is refused and leaves no trace', async () => {
       const { machine, store } = await harness.member();
       const entries = entriesAfter(start, 3);
 
@@ -113,7 +113,7 @@ export function storeContract(name: string, build: () => Promise<Machine>): void
       expect((await harness.reopen(machine, store)).found.restored.entries).toEqual(entries);
     });
 
-    test('a write while another is under way is refused, one within its answer is not (S99)', async () => {
+    test('a write during another is refused, but one from its callback is accepted (S99)', async () => {
       const { machine, store } = await harness.member();
       const entries = entriesAfter(start, 2);
       const first = { ...noWrite, hardState: { term: 1, votedFor: undefined }, entries: entries.slice(0, 1) };
@@ -128,7 +128,7 @@ export function storeContract(name: string, build: () => Promise<Machine>): void
       expect((await harness.reopen(machine, store)).found.restored.entries).toEqual(entries);
     });
 
-    test('a checkpoint replaces, adds and deletes rows, and is found again', async () => {
+    test('a checkpoint replaces, adds and deletes rows, and survives a reopen', async () => {
       const { machine, store, entries } = await harness.used();
       await checkpoint(store, at(entries, 8), { a: 'one', b: undefined, d: '4' });
 
@@ -167,7 +167,7 @@ export function storeContract(name: string, build: () => Promise<Machine>): void
       expect(() => store.write({ ...noWrite, base: at(entries, 7) }, () => undefined)).toThrow('beyond the checkpoint');
     });
 
-    test('rows come in key order, more of them than one batch holds', async () => {
+    test('rows are returned in key order, across several batches', async () => {
       const { store, entries } = await harness.used();
       const names = Array.from({ length: 2_500 }, (_, number) => `row-${String(number).padStart(4, '0')}`);
       await checkpoint(store, at(entries, 9), Object.fromEntries([...names].reverse().map((key) => [key, key])));
@@ -177,7 +177,7 @@ export function storeContract(name: string, build: () => Promise<Machine>): void
       expect(found).toEqual(['a', 'b', 'c', ...names]);
     });
 
-    test('two stores never share what they keep', async () => {
+    test('two stores never share data', async () => {
       const { machine } = await harness.member();
       const second = machine.store();
 
@@ -186,7 +186,7 @@ export function storeContract(name: string, build: () => Promise<Machine>): void
       await expect(opening).rejects.toMatchObject({ code: 'DATA_DIR_IN_USE' });
     });
 
-    test('a closed store answers everything with an error, and closes again', async () => {
+    test('a closed store refuses every operation, and can be closed again', async () => {
       const { store } = await harness.member();
       await asked<void>((done) => store.close(done));
 
@@ -196,7 +196,7 @@ export function storeContract(name: string, build: () => Promise<Machine>): void
       await asked<void>((done) => store.close(done));
     });
 
-    test('close waits for the formation that is under way, and leaves nothing of it open', async () => {
+    test('close waits for a formation in progress, and leaves nothing open', async () => {
       const machine = await harness.machine();
       const { store } = await harness.open(machine);
       const order: string[] = [];
@@ -208,7 +208,7 @@ export function storeContract(name: string, build: () => Promise<Machine>): void
       expect((await harness.open(machine)).found.kind).toBe('member');
     });
 
-    test('close waits for the write that is under way', async () => {
+    test('close waits for a write in progress', async () => {
       const { machine, store } = await harness.member();
       const entries = entriesAfter(start, 3);
       const order: string[] = [];

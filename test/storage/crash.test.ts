@@ -78,7 +78,7 @@ test('a process killed while it writes has everything it acknowledged', async ()
   expect(found.kind === 'member' && found.restored.entries.length).toBeGreaterThanOrEqual(acknowledged);
 });
 
-describe('a crash while a snapshot is taken in', () => {
+describe('a crash while a snapshot is received', () => {
   test('leaves the old table before the installing write, the new one after it', async () => {
     const { store: sender } = await member();
     const entries = entriesAfter(start, 8);
@@ -111,7 +111,7 @@ describe('a crash while a snapshot is taken in', () => {
     }
   });
 
-  test('an installed table that lost any of its newest batches is quarantined, never believed with fewer rows (S71)', async () => {
+  test('an installed table that lost any of its newest batches is quarantined, never opened (S71)', async () => {
     const { store: sender } = await member();
     const entries = entriesAfter(start, 8);
     await write(sender, { hardState: termOne, entries });
@@ -140,7 +140,7 @@ describe('a crash while a snapshot is taken in', () => {
     expect(await reasonOf(await crashed(machine))).toBe('opened as member');
   });
 
-  test('a reader of the old table goes on after the installation, and then the old table goes', async () => {
+  test('a reader of the old table continues after the installation, and then the old table is deleted', async () => {
     const { machine, store } = await member();
     await checkpoint(store, start, { old: 'row' });
     const old = store.readSnapshot();
@@ -155,7 +155,7 @@ describe('a crash while a snapshot is taken in', () => {
   });
 });
 
-test('a crash while a node becomes a member leaves a blank one, and what it had made aside', async () => {
+test('a crash while a node becomes a member leaves it blank, and moves the partial data aside', async () => {
   const { machine } = await member();
   const blank = await LevelMachine.make();
   machines.push(blank);
@@ -198,7 +198,7 @@ describe('the watermark', () => {
   const sizeOf = async (machine: LevelMachine): Promise<number> =>
     (await readFile(await machine.newest('log', '.log'))).length;
 
-  test('knows a new term and vote before the write that brings them is acknowledged', async () => {
+  test('records a new term and vote before their write is acknowledged', async () => {
     const { machine, store } = await watched();
     const before = await sizeOf(machine);
     await write(store, { hardState: { term: 4, votedFor: 'b/1' } });
@@ -206,7 +206,7 @@ describe('the watermark', () => {
     expect(await afterLoss(machine, before)).toMatch(/of term 0 but this node was in 4/);
   });
 
-  test('knows an index one interval later: a loss before that passes, one after it does not', async () => {
+  test('records an index one interval later: only a loss after that is detected', async () => {
     const { machine, store, fire } = await watched();
     await write(store, { hardState: termOne });
     const before = await sizeOf(machine);
@@ -218,7 +218,7 @@ describe('the watermark', () => {
     await expect.poll(() => afterLoss(machine, before)).toMatch(/ends at 0 but had reached 3/);
   });
 
-  test('knows an index after so many entries, whatever the time', async () => {
+  test('records an index after a number of entries, regardless of time', async () => {
     const { machine, store } = await watched({ watermarkEntriesMax: 10 });
     await write(store, { hardState: termOne });
     const before = await sizeOf(machine);
@@ -227,7 +227,7 @@ describe('the watermark', () => {
     await expect.poll(() => afterLoss(machine, before)).toMatch(/ends at 0 but had reached 10/);
   });
 
-  test('is lowered before a truncation, so that a crash between the two is none', async () => {
+  test('is lowered before a truncation, so that a crash between the two is not seen as damage', async () => {
     const { machine, store, fire } = await watched();
     const before = await sizeOf(machine);
     await write(store, { hardState: termOne, entries: entriesAfter(start, 6) });
@@ -250,7 +250,7 @@ describe('the watermark', () => {
   });
 });
 
-test('what the base has passed is deleted by later writes, also after a restart (S100)', async () => {
+test('entries below the base are deleted by later writes, also after a restart (S100)', async () => {
   const { machine, store } = await member();
   const entries = entriesAfter(start, 400);
   await write(store, { hardState: termOne, entries });

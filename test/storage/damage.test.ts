@@ -53,7 +53,7 @@ describe('a log damaged in the middle', () => {
     }
   });
 
-  test('is opened by LevelDB without a word: the contrast to the check before', async () => {
+  test('is opened by LevelDB alone without an error, unlike in the previous test', async () => {
     const machine = await damaged();
     const log = await machine.newest('log', '.log');
     await flipBit(log, Math.floor((await readFile(log)).length / 2));
@@ -73,7 +73,7 @@ describe('a log damaged in the middle', () => {
     expect(await reasonOf(machine)).toMatch(/\.log is damaged at byte \d+/);
   });
 
-  test('by a block that vanished whole is quarantined: the sequence numbers do not meet', async () => {
+  test('by a missing block is quarantined: the sequence numbers have a gap', async () => {
     const machine = await damaged();
     const block = 32 * 1024;
     await alter(await machine.newest('log', '.log'), (bytes) => {
@@ -84,7 +84,7 @@ describe('a log damaged in the middle', () => {
     expect(await reasonOf(machine)).toMatch(/damaged|misses writes/);
   });
 
-  test('by a write that vanished without a trace is quarantined, by the sequence numbers alone', async () => {
+  test('by a missing write is quarantined, detected by the sequence numbers alone', async () => {
     const machine = await damaged();
     // Only the first block: what stands behind it would not fit its fragments any more.
     await alter(await machine.newest('log', '.log'), (bytes) => {
@@ -96,7 +96,7 @@ describe('a log damaged in the middle', () => {
     expect(await reasonOf(machine)).toMatch(/misses writes before byte \d+: batch \d+ after \d+/);
   });
 
-  test('stays quarantined, keeps the data as it was, and a copy as evidence', async () => {
+  test('stays quarantined, keeps the data unchanged, and keeps a copy as evidence', async () => {
     const machine = await damaged();
     const log = await machine.newest('log', '.log');
     await flipBit(log, 50_000);
@@ -113,7 +113,7 @@ describe('a log damaged in the middle', () => {
   });
 });
 
-describe('a log cut short', () => {
+describe('a truncated log', () => {
   /** A copy with one write more than its watermark knows, which is what a crash leaves. */
   async function crashedAfterAWrite(): Promise<{ machine: LevelMachine; last: number }> {
     const living = await damaged();
@@ -123,7 +123,7 @@ describe('a log cut short', () => {
     return { machine: await copyOf(living), last: lastOf(more).index };
   }
 
-  test('in its last write goes on without that write, whatever is left of it (S95)', async () => {
+  test('opens without its torn last write, however much of it remains (S95)', async () => {
     const { machine, last } = await crashedAfterAWrite();
     const log = await machine.newest('log', '.log');
     const { length } = await readFile(log);
@@ -137,7 +137,7 @@ describe('a log cut short', () => {
     }
   });
 
-  test('by zeros where the last write should be goes on without it', async () => {
+  test('opens without its last write if that was replaced by zeros', async () => {
     const { machine, last } = await crashedAfterAWrite();
     await alter(await machine.newest('log', '.log'), (bytes) => bytes.fill(0, bytes.length - 4_200));
 
@@ -146,7 +146,7 @@ describe('a log cut short', () => {
     expect(entriesIn(found).at(-1)).toBe(last - 1);
   });
 
-  test('in its last write goes on without it also behind the empty log of a recovery that was killed', async () => {
+  test('opens without its torn last write, even if a killed recovery left an empty log', async () => {
     const { machine, last } = await crashedAfterAWrite();
     const log = await machine.newest('log', '.log');
     await truncate(log, (await readFile(log)).length - 100);
@@ -157,7 +157,7 @@ describe('a log cut short', () => {
     expect(entriesIn(found).at(-1)).toBe(last - 1);
   });
 
-  test('is quarantined if a later log holds a record: what was cut had been whole', async () => {
+  test('is quarantined if a later log holds a record, which proves that the write was complete', async () => {
     const { machine } = await crashedAfterAWrite();
     const log = await machine.newest('log', '.log');
     const bytes = await readFile(log);
@@ -167,7 +167,7 @@ describe('a log cut short', () => {
     expect(await reasonOf(machine)).toMatch(/is damaged at byte \d+/);
   });
 
-  test('in its last write leaves no copy of it where that write was not relied on', async () => {
+  test('keeps no copy of a torn last write that nothing relied on', async () => {
     const { machine } = await crashedAfterAWrite();
     const log = await machine.newest('log', '.log');
     await truncate(log, (await readFile(log)).length - 100);
@@ -177,7 +177,7 @@ describe('a log cut short', () => {
     expect(await readdir(machine.path('quarantine'))).toEqual([]);
   });
 
-  test('in a write that was relied on leaves a copy of what LevelDB drops', async () => {
+  test('keeps a copy of what LevelDB drops if the torn write was relied on', async () => {
     const machine = await damaged();
     const log = await machine.newest('log', '.log');
     await flipBit(log, (await readFile(log)).length - 100);
@@ -189,14 +189,14 @@ describe('a log cut short', () => {
     expect((await readFile(machine.path('quarantine', 'evidence-log-1', name))).equals(before)).toBe(true);
   });
 
-  test('below its watermark is quarantined', async () => {
+  test('is quarantined if it ends below its watermark', async () => {
     const machine = await damaged();
     await truncate(await machine.newest('log', '.log'), 60_000);
 
     expect(await reasonOf(machine)).toMatch(/the log ends at \d+ but had reached 120/);
   });
 
-  test('to nothing, or deleted, is quarantined (S97)', async () => {
+  test('is quarantined if it is empty or deleted (S97)', async () => {
     const emptied = await damaged();
     await truncate(await emptied.newest('log', '.log'), 0);
     const deleted = await damaged();
@@ -221,7 +221,7 @@ describe('a log cut short', () => {
   });
 });
 
-test('an entry whose checksum is right and whose chain is not is quarantined', async () => {
+test('an entry with a valid checksum but a wrong hash chain is quarantined', async () => {
   const machine = await damaged();
   const { clusterId, incarnation } = JSON.parse(await readFile(machine.path('identity.json'), 'utf8'));
   const tag = directoryTagOf(clusterId, incarnation);
@@ -258,7 +258,7 @@ describe('an older copy', () => {
     expect(await reasonOf(machine)).toMatch(/another node's/);
   });
 
-  test('of the whole directory opens: only the peers can tell, by the run that they have seen (S104)', async () => {
+  test('of the whole directory opens: only peers can detect it, by the run that they have seen (S104)', async () => {
     const machine = await damaged();
     const { found } = await machine.open();
 
@@ -266,7 +266,7 @@ describe('an older copy', () => {
   });
 });
 
-test('a machine that was damaged in no way opens with everything', async () => {
+test('an undamaged machine opens with all its data', async () => {
   const { found } = await (await damaged()).open();
 
   expect(holdsOriginal(found)).toBe(true);

@@ -35,7 +35,7 @@ async function make(): Promise<LevelMachine> {
 
 const openAt = (dataDir: string): Promise<Opened> => openStore(new LevelStore({ dataDir, nodeId: 'n1' }));
 
-/** A process that opens the directory, says so, and lives until it is killed. */
+/** A process that opens the directory, reports that, and runs until it is killed. */
 const holder = `
   const { LevelStore } = await import(process.argv[1]);
   new LevelStore({ dataDir: process.argv[2], nodeId: 'n1' }).open(() => undefined, (outcome) => {
@@ -45,7 +45,7 @@ const holder = `
 `;
 const built = fileURLToPath(new URL('../../dist/unbundled/storage/index.js', import.meta.url));
 
-test('a damaged lock database is made anew around its locked file, which another process may have by then', async () => {
+test('a damaged lock database is recreated but keeps its LOCK file, which another process may hold', async () => {
   const machine = await make();
   await machine.open();
   await machine.stop();
@@ -103,7 +103,7 @@ test('a directory stays locked against others after this process was refused a s
   expect(await openElsewhere(machine.dataDir)).toBe('open');
 });
 
-test('a directory is one directory, whatever way leads to it', async () => {
+test('a directory is recognized as the same through any path', async () => {
   const machine = await make();
   await machine.open();
   const other = join(machine.root, 'way');
@@ -125,7 +125,7 @@ test('a directory of another node is refused', async () => {
   await expect(machine.open()).resolves.toMatchObject({ found: { identity: { run: 2 } } });
 });
 
-test('a file, a link, a path below a file and a directory of other things are refused', async () => {
+test('a file, a link, a path below a file and a directory with unrelated content are refused', async () => {
   const { root } = await make();
   await writeFile(join(root, 'file'), '');
   await mkdir(join(root, 'real'));
@@ -140,7 +140,7 @@ test('a file, a link, a path below a file and a directory of other things are re
   expect(await readdir(join(root, 'home'))).toEqual(['letter.txt']);
 });
 
-test('a directory that others may enter is closed to them', async () => {
+test('a directory that other users can access is made private', async () => {
   const machine = await make();
   await mkdir(machine.dataDir, { mode: 0o777 });
 
@@ -150,12 +150,12 @@ test('a directory that others may enter is closed to them', async () => {
   expect((await stat(machine.path('identity.json'))).mode & 0o077).toBe(0);
 });
 
-test('a place where nothing can be made is refused, as not writable', async () => {
+test('a path where nothing can be created is refused as not writable', async () => {
   // Nobody, not even root, can make directories there.
   await expect(openAt('/sys/kernel/holdfast')).rejects.toMatchObject({ code: 'DATA_DIR_NOT_WRITABLE' });
 });
 
-test('a new directory on a read-only file system is refused with the reason that it gives', async () => {
+test('a new directory on a read-only file system is refused with the reason from the system', async () => {
   const machine = await make();
   await machine.open();
   const mounted = machine.path('mounted');
@@ -171,7 +171,7 @@ test('a new directory on a read-only file system is refused with the reason that
   expect(refusal).toMatchObject({ code: 'DATA_DIR_NOT_WRITABLE' });
 });
 
-test('a directory is made with those above it, and one that is there is left as it is', async () => {
+test('a directory is created with its parents, and an existing one is accepted', async () => {
   const machine = await make();
   await machine.open();
   const deep = machine.path('a', 'b', 'c');
@@ -182,7 +182,7 @@ test('a directory is made with those above it, and one that is there is left as 
   expect((await stat(deep)).isDirectory()).toBe(true);
 });
 
-test('an open that hangs is answered in time, and what ends too late is let go', async () => {
+test('an open that hangs times out, and releases the directory if it finishes later', async () => {
   const machine = await make();
   const timers: (() => void)[] = [];
   const after = (_: number, fire: () => void): { cancel(): void } => {
@@ -200,7 +200,7 @@ test('an open that hangs is answered in time, and what ends too late is let go',
     .toBe('blank');
 });
 
-test('a full disk ends the store: no later write is tried, and a restart finds all that was acknowledged (S102)', async () => {
+test('a full disk stops the store: no later write is tried, and no acknowledged data is lost (S102)', async () => {
   const machine = await make();
   const { store } = await machine.open({ writeBufferBytes: 64 * 1024 });
   await asked((done) => store.form(genesis, done));
@@ -259,7 +259,7 @@ test('a reset moves everything aside and leaves a blank node of a new incarnatio
   );
 });
 
-test('a reset of a path where no node ever was is refused, and makes nothing', async () => {
+test('a reset of a path that never held a node is refused, and creates nothing', async () => {
   const machine = await make();
   const missing = join(machine.root, 'missing');
   const empty = join(machine.root, 'empty');
@@ -275,7 +275,7 @@ test('a reset of a path where no node ever was is refused, and makes nothing', a
   expect(await readdir(empty)).toEqual([]);
 });
 
-test('a directory like /var, with a log of its own, is not taken for a node, and its mode stays', async () => {
+test('a directory like /var, with its own log folder, is not mistaken for a node, and keeps its mode', async () => {
   const machine = await make();
   for (const name of ['log', 'lock', 'lib', 'quarantine']) await mkdir(machine.path(name), { recursive: true });
   await chmod(machine.dataDir, 0o755);
@@ -290,7 +290,7 @@ test('a directory like /var, with a log of its own, is not taken for a node, and
   expect((await stat(machine.dataDir)).mode & 0o777).toBe(0o755);
 });
 
-test('a node whose identity was lost can be reset, and a reset one again', async () => {
+test('a node whose identity was lost can be reset, also twice', async () => {
   const machine = await make();
   const { store } = await machine.open();
   await asked((done) => store.form(genesis, done));
@@ -302,7 +302,7 @@ test('a node whose identity was lost can be reset, and a reset one again', async
   expect((await machine.open()).found.kind).toBe('blank');
 });
 
-test('a reset is the only cure for a quarantine', async () => {
+test('only a reset ends a quarantine', async () => {
   const machine = await make();
   const { store } = await machine.open();
   await asked((done) => store.form(genesis, done));
@@ -323,7 +323,7 @@ test('a reset is the only cure for a quarantine', async () => {
   expect((await machine.open()).found.kind).toBe('blank');
 });
 
-test('what is free on the disk is known', async () => {
+test('the free disk space is reported', async () => {
   const machine = await make();
   const { store } = await machine.open();
 

@@ -18,13 +18,13 @@ const df = (kibibytes: number): string =>
 `;
 
 describe('free space', () => {
-  test('is counted in the blocks of the file system, not in its larger transfers', async () => {
+  test('is counted in file system blocks, not in the larger transfer size', async () => {
     const space = new DiskSpace('/anywhere', answers(largeTransfers));
 
     await expect.poll(() => space.free(), { timeout: 10_000 }).toBe(100 * 1024 * 1024);
   });
 
-  test('of a file system that hangs is asked for once, and holds up nobody', async () => {
+  test('of a hanging file system is queried once, and blocks no caller', async () => {
     let questions = 0;
     const source: SpaceSource = {
       ...answers(largeTransfers),
@@ -44,11 +44,11 @@ describe('free space', () => {
 });
 
 describe('the unit of free space', () => {
-  test('is what Node tells, where it does', () => {
+  test('is the one that Node reports, if any', () => {
     expect(unitOf({ ...largeTransfers, frsize: 4_096 })).toBe(4_096);
   });
 
-  test.runIf(process.platform === 'linux')('is the only size that a common local file system has', () => {
+  test.runIf(process.platform === 'linux')('is the single block size of a common local file system', () => {
     expect(unitOf({ ...largeTransfers, type: 0xef53, bsize: 4_096 })).toBe(4_096);
     expect(unitOf(largeTransfers)).toBeUndefined();
   });
@@ -57,11 +57,11 @@ describe('the unit of free space', () => {
     [1_000_000, 4_096],
     [8_000_000, 512],
     [1_000_001, 4_096],
-  ])('follows from the size that df prints: %i blocks are of %i bytes', (blocks, unit) => {
+  ])('is derived from the size that df prints: %i blocks have %i bytes', (blocks, unit) => {
     expect(unitIn(df(4_000_000), blocks)).toBe(unit);
   });
 
-  test.each(['', 'df: /x: No such file or directory', df(0)])('is unknown where df says %j', (output) => {
+  test.each(['', 'df: /x: No such file or directory', df(0)])('is unknown if df prints %j', (output) => {
     expect(unitIn(output, 1_000)).toBe('unknown');
   });
 
@@ -70,7 +70,7 @@ describe('the unit of free space', () => {
   });
 });
 
-test('free space is known again after the unit could not be determined for once', async () => {
+test('free space is reported again after one failure to determine the unit', async () => {
   vi.useFakeTimers({ toFake: ['performance'] });
   try {
     const units: BlockUnit[] = ['unknown', 4_096];

@@ -52,7 +52,7 @@ test('keys sort as their indexes do, past 32 bits too', () => {
   expect([...keys].sort()).toEqual(keys);
 });
 
-test('an entry is stored in these bytes, and no other byte of them may change', () => {
+test('an entry is stored as exactly these bytes, and any changed byte is detected', () => {
   const record = encodeEntry(0xaabbccdd, entry);
 
   expect(hex(record)).toBe('01020000aabbccdd000000000000000300000001000000020000000334766f7c96681a47010203');
@@ -64,14 +64,14 @@ test('an entry is stored in these bytes, and no other byte of them may change', 
   }
 });
 
-test('an entry under another index, or of another owner, is refused', () => {
+test('an entry under another index, or from another directory, is refused', () => {
   const record = encodeEntry(7, entry);
 
   expect(() => decodeEntry(7, entry.index + 1, record)).toThrow('says that it is entry');
   expect(() => decodeEntry(8, entry.index, record)).toThrow('another node');
 });
 
-test('a sealed record holds only under its own key, for its own owner, unchanged', () => {
+test('a sealed record is valid only unchanged, under its own key and directory tag', () => {
   const key = Buffer.from('0key');
   const record = wrapRecord(key, 7, Buffer.from('body'));
 
@@ -82,7 +82,7 @@ test('a sealed record holds only under its own key, for its own owner, unchanged
   expect(() => unwrapRecord(key, 7, record.subarray(0, 3))).toThrow('cut short');
 });
 
-test('chain values tell entries and their order apart', () => {
+test('chain values differ for different entries and for a different order', () => {
   const values = [
     chainOf(0, body),
     chainOf(1, body),
@@ -97,7 +97,7 @@ test('chain values tell entries and their order apart', () => {
   expect(chainOf(0, { index: 1, term: 1, kind: 'noop', payload: new Uint8Array(0) })).toBe(3_084_754_932);
 });
 
-test('hard state and head come back as they were', () => {
+test('hard state and head survive a round trip', () => {
   for (const votedFor of [undefined, '', 'n1/ü']) {
     expect(decodeHardState(encodeHardState({ term: 2 ** 40, votedFor }))).toEqual({ term: 2 ** 40, votedFor });
   }
@@ -136,7 +136,7 @@ function fragment(type: number, text: string): Buffer {
 
 const [full, first, middle, last] = [1, 2, 3, 4] as const;
 
-test('a torn record at the end may be torn anywhere; a record that begins after it makes it damage', () => {
+test('a torn last record is tolerated wherever it is torn, but is damage if another record follows', () => {
   const whole = fragment(full, 'whole');
   const torn = [
     Buffer.concat([whole, fragment(full, 'later').subarray(0, 9)]),
@@ -163,7 +163,7 @@ test('a torn record at the end may be torn anywhere; a record that begins after 
   });
 });
 
-test('bytes that look like the beginning of a record at every second place are judged in one pass', () => {
+test('data that resembles a record header at every second byte is checked in one pass', () => {
   // To compute the checksum of each of these overlapping fragments by itself would outlast any patience.
   const hostile = Buffer.alloc(2 * 1024 * 1024, Buffer.of(0x01, 0x40));
   const damaged = Buffer.concat([hostile, fragment(full, 'later')]);
@@ -172,7 +172,7 @@ test('bytes that look like the beginning of a record at every second place are j
   expect(readLog(damaged).damage).toMatchObject({ isTail: false });
 });
 
-test('what snappy packed is unpacked, and what it cannot have packed is refused', () => {
+test('valid snappy data is decompressed, and invalid data is refused', () => {
   const unpack = (bytes: string, lengthMax = 100): string =>
     unpackSnappy(Buffer.from(bytes.replaceAll(' ', ''), 'hex'), lengthMax).toString('latin1');
 

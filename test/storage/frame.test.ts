@@ -35,18 +35,18 @@ describe.each([
     return [...new Set(found)].sort();
   };
 
-  it('is never taken for torn after a flipped bit', () => {
+  it('is never mistaken for torn after a flipped bit', () => {
     const flip = (copy: Buffer, bit: number): number =>
       copy.writeUInt8(copy.readUInt8(bit >> 3) ^ (1 << (bit % 8)), bit >> 3);
 
     expect(results(8 * bytes.length, flip)).toEqual(['damaged', 'whole']);
   });
 
-  it('is never taken for damaged, wherever its write ends', () => {
+  it('is never mistaken for damaged, wherever its write ends', () => {
     expect(results(bytes.length, (copy, at) => copy.fill(0, at))).toEqual(['torn', 'whole']);
   });
 
-  it('is never taken for damaged, whichever sectors are missing', () => {
+  it('is never mistaken for damaged, whichever sectors are missing', () => {
     const sectors = bytes.length / sectorBytes;
     const lose = (copy: Buffer, set: number): void => {
       for (let at = 0; at < sectors; at += 1)

@@ -63,7 +63,7 @@ describe.each([
     expect(await openStore(store)).toMatchObject({ kind: 'member', identity: { level: 2, run: 2 } });
   });
 
-  it('never falls', async () => {
+  it('never decreases', async () => {
     const { open } = await build();
     const store = open(3);
     await openStore(store);
@@ -94,7 +94,7 @@ it('changes the format of identity.json only above level 1', async () => {
   ]);
 });
 
-it('takes an identity whose level was changed for damage', async () => {
+it('causes a corruption error if it was edited in the identity', async () => {
   const { machine, open } = await onDisk();
   await raised(open);
   const path = machine.path('identity.json');

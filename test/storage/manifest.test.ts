@@ -62,8 +62,8 @@ async function checked(
   }
 }
 
-describe('the last edit of a MANIFEST, cut short', () => {
-  test('by a crash is passed over, wherever it was cut, as LevelDB does', async () => {
+describe('the last edit of a MANIFEST, truncated', () => {
+  test('by a crash is skipped, wherever it was cut, as LevelDB does', async () => {
     const { bytes, lastEdit } = manifest;
     for (let end = lastEdit + 1; end < bytes.length; end += 6) {
       expect(await checked(undecided, bytes.subarray(0, end)), `cut at ${end}`).toEqual({
@@ -73,7 +73,7 @@ describe('the last edit of a MANIFEST, cut short', () => {
     }
   });
 
-  test('after LevelDB had acted on it is damage, although LevelDB opens without what is gone', async () => {
+  test('after LevelDB had acted on it is damage, although LevelDB opens without the lost data', async () => {
     const { verdict, found } = await checked(decided, manifest.bytes.subarray(0, -3));
 
     expect(verdict).toMatch(/write-ahead log \d+ is missing/);

@@ -80,7 +80,7 @@ test('a power cut keeps the writes the caller names and no others', () => {
   }
 });
 
-test('a dead machine calls nobody back and changes nothing', () => {
+test('a dead machine runs no callbacks and changes nothing', () => {
   const machine = formed();
   machine.disk.powerOff();
 
@@ -108,7 +108,7 @@ test('a lost log under a kept identity is quarantined, a wiped disk is blank', (
   expect(machine.start().opened).toMatchObject({ kind: 'blank', identity: { run: 1, clusterId: undefined } });
 });
 
-test('an old copy of the whole disk opens as a member: only its peers can tell, by the run', () => {
+test('an old copy of the whole disk opens as a member: only its peers can detect it, by the run', () => {
   const machine = formed();
   const copy = machine.disk.image;
   machine.disk.powerOff();
@@ -119,7 +119,7 @@ test('an old copy of the whole disk opens as a member: only its peers can tell, 
   expect(machine.start().opened).toMatchObject({ kind: 'member', identity: { run: 2 } });
 });
 
-test('a failed write latches the store, and may be on the disk all the same', () => {
+test('a failed write fails later writes too, and may still have reached the disk', () => {
   for (const reachesDisk of [false, true]) {
     const machine = formed();
     machine.disk.failNext({ kind: 'write', error: new Error('EIO'), reachesDisk });

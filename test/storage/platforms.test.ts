@@ -43,27 +43,24 @@ async function make(): Promise<LevelMachine> {
 }
 
 describe('a system that cannot sync directories', () => {
-  test.each(['EPERM', 'EISDIR'])(
-    'and says %s is no obstacle on Windows: what a node writes is found again',
-    async (code) => {
-      behaveLike('win32');
-      refuseToSyncDirectories(code);
-      const machine = await make();
-      const { store } = await machine.open();
-      await asked((done) => store.form(genesis, done));
-      await write(store, { hardState: { term: 1, votedFor: 'a/1' }, entries: entriesAfter(start, 3) });
-      await machine.stop();
+  test.each(['EPERM', 'EISDIR'])('and returns %s works on Windows: written data survives a reopen', async (code) => {
+    behaveLike('win32');
+    refuseToSyncDirectories(code);
+    const machine = await make();
+    const { store } = await machine.open();
+    await asked((done) => store.form(genesis, done));
+    await write(store, { hardState: { term: 1, votedFor: 'a/1' }, entries: entriesAfter(start, 3) });
+    await machine.stop();
 
-      const { found } = await machine.open();
+    const { found } = await machine.open();
 
-      expect(found).toMatchObject({
-        kind: 'member',
-        restored: { entries: [{ index: 1 }, { index: 2 }, { index: 3 }] },
-      });
-    },
-  );
+    expect(found).toMatchObject({
+      kind: 'member',
+      restored: { entries: [{ index: 1 }, { index: 2 }, { index: 3 }] },
+    });
+  });
 
-  test('is refused anywhere else, by the reason', async () => {
+  test('is refused on other platforms, with the reason', async () => {
     behaveLike('linux');
     refuseToSyncDirectories('EINVAL');
     const machine = await make();
@@ -75,7 +72,7 @@ describe('a system that cannot sync directories', () => {
   });
 });
 
-test('on macOS the cache of the drive is emptied before a write or a checkpoint counts as durable', async () => {
+test('on macOS the drive cache is flushed before a write or a checkpoint counts as durable', async () => {
   const machine = await make();
   const { store } = await machine.open();
   await asked((done) => store.form(genesis, done));

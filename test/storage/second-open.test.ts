@@ -80,7 +80,7 @@ describe('a directory that a node of this process has open', () => {
     ['a worker thread', 'thread'],
     ['code in a context of its own', 'context'],
     ['another copy of the package', 'copy'],
-  ])('is refused to %s, stays locked against other processes, and its node goes on', async (_, way) => {
+  ])('is refused to %s, stays locked against other processes, and its node keeps running', async (_, way) => {
     if (way === 'copy') await copyPackage();
     const owner = new Opener();
     expect(await owner.does('open')).toBe('ok');
@@ -92,7 +92,7 @@ describe('a directory that a node of this process has open', () => {
   });
 });
 
-test('a directory stays closed to other processes after code in the process of its node has copied all files', async () => {
+test('a directory stays locked against other processes after its own process has copied all files', async () => {
   const owner = new Opener();
   expect(await owner.does('open')).toBe('ok');
   expect(await owner.does('backup')).toBe('ok');
@@ -105,14 +105,14 @@ test('a directory stays closed to other processes after code in the process of i
   expect(await run()).toBe(1);
 });
 
-test('of several threads that open a directory at the same time one gets it, and keeps it from other processes', async () => {
+test('of several threads that open a directory at once, one succeeds and locks out other processes', async () => {
   const owner = new Opener();
 
   expect(await owner.does('race')).toBe('DATA_DIR_IN_USE DATA_DIR_IN_USE DATA_DIR_IN_USE ok');
   expect(await new Opener().does('open')).toMatch(/^DATA_DIR_IN_USE/);
 });
 
-test('a thread that is terminated with its node leaves the directory to the next one', async () => {
+test('a thread that is terminated with its node frees the directory for the next one', async () => {
   const owner = new Opener();
   expect(await owner.does('thread')).toBe('ok');
   expect(await owner.does('open')).toMatch(/^DATA_DIR_IN_USE/);
@@ -127,7 +127,7 @@ test.each([
   ['a running process that does not use it', `${process.pid}\n`],
   ['no process', '999999999\n'],
   ['nothing that can be read', '\0\0\0\0'],
-])('a directory whose last owner left the name of %s is free', async (_, name) => {
+])('a directory whose stale claim names %s is free', async (_, name) => {
   await mkdir(join(root, 'node'));
   await writeFile(join(root, 'node/.claim'), name);
 

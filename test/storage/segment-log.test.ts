@@ -38,7 +38,7 @@ describe('a log in segments', () => {
     expect(calls).toEqual(expected);
   });
 
-  it('completes a write of which the system takes only a part', async () => {
+  it('completes a write after a short write by the system', async () => {
     const member = await RecordedMember.with('segments');
     const { write } = fs;
     replaceWrite((...[file, bytes, from, length, at, done]) =>
@@ -112,7 +112,7 @@ describe('a log in segments', () => {
     expect(segmentsOf(member)).toEqual([2]);
   });
 
-  it('takes a write that is larger than the spare segment', async () => {
+  it('accepts a write that is larger than the spare segment', async () => {
     const member = await RecordedMember.with('segments');
 
     for (const bytes of [40_000, 300_000, 0]) await member.append(bytes);
@@ -167,7 +167,7 @@ describe('a directory with segments', () => {
     return member;
   }
 
-  it('is not read while somebody else has the lock of its log', async () => {
+  it('is not read while the lock on its log is held elsewhere', async () => {
     const { machine } = await stopped();
     await writeFile(machine.path('segments', '00000001.seg'), 'a reader would take this for damage');
     const lock = await openBare(machine.path('segments', 'lock'));
@@ -198,7 +198,7 @@ describe('a directory with segments', () => {
     expect(files()).toEqual(before);
   });
 
-  it('is no empty node if only the segments are left', async () => {
+  it('does not open as an empty node if only the segments are left', async () => {
     const { machine } = await stopped();
     for (const name of ['identity.json', 'watermark.a', 'watermark.b', 'table-1']) {
       await rm(machine.path(name), { recursive: true });
@@ -207,7 +207,7 @@ describe('a directory with segments', () => {
     await expect(machine.open()).rejects.toMatchObject({ code: 'IDENTITY_LOST' });
   });
 
-  it('is blank after a reset, and quarantined if the segments return', async () => {
+  it('is blank after a reset, and quarantined if the segments are put back', async () => {
     const { machine } = await stopped();
 
     await asked((done) => resetDataDir(machine.dataDir, done));

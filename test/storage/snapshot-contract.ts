@@ -78,7 +78,7 @@ export function snapshotContract(name: string, build: () => Promise<Machine>): v
       expect(found.restored.entries).toEqual(more);
     });
 
-    test('an installed snapshot that stood in the log keeps the entries after it', async () => {
+    test('an installed snapshot that matches the log keeps the entries after it', async () => {
       const { machine, store, entries } = await harness.used();
       const position = at(entries, 8);
       await receive(store, position);
@@ -101,7 +101,7 @@ export function snapshotContract(name: string, build: () => Promise<Machine>): v
       expect(found.restored.checkpoint).toEqual(headAt(at(entries, 6)));
     });
 
-    test('a new receiver aborts the one before, and only a finished one can be installed', async () => {
+    test('a new receiver aborts the previous one, and only a finished one can be installed', async () => {
       const { store, entries } = await harness.used();
       await receive(store, at(entries, 9));
       const second = store.receiveSnapshot(headAt(at(entries, 9)));

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { layoutOf } from '../../storage/data-directory.ts';
 import { lockDirectory } from '../../storage/directory-lock.ts';
 
-it.runIf(process.platform === 'linux')('a former owner may have had the id of a thread of this process', async () => {
+it.runIf(process.platform === 'linux')('a stale claim with the id of one of our threads is replaced', async () => {
   const layout = layoutOf(await mkdtemp(join(tmpdir(), 'holdfast-claim-')));
   onTestFinished(() => rm(layout.root, { recursive: true }));
   const thread = (await readdir('/proc/self/task')).find((id) => id !== String(process.pid));

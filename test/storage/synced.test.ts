@@ -35,7 +35,7 @@ function unsyncedIn(source: Source): readonly string[] {
 const syncedIn = ({ text }: Source): number => text.split('batch.write({ sync: true })').length - 1;
 
 describe('the store', () => {
-  it('relies on no unsynced write, for there is none (S101)', () => {
+  it('makes no unsynced write (S101)', () => {
     expect(sources.reduce((sum, source) => sum + syncedIn(source), 0)).toBeGreaterThanOrEqual(3);
     expect(sources.flatMap(unsyncedIn)).toEqual([]);
   });
@@ -45,7 +45,7 @@ describe('the store', () => {
     ['a batch that is synced now and then', 'await batch.write({ sync: isUrgent });'],
     ['a record of its own', 'await this.#database.put(key, value);'],
     ['a range that is cleared', 'await database.clear({ lt: key });'],
-  ])('is found out if it has %s', (_what, text) => {
+  ])('fails the check if it has %s', (_what, text) => {
     expect(unsyncedIn({ path: 'storage/planted.ts', text })).toEqual(['storage/planted.ts:1']);
   });
 });

@@ -79,7 +79,7 @@ describe('damaged table files (S71)', () => {
     }
   });
 
-  test('show every flipped bit of theirs', async () => {
+  test('fail the check for every flipped bit', async () => {
     const path = await (await compacted()).newest('table-1', '.ldb');
     const file = await readFile(path);
     const unseen: number[] = [];
@@ -109,7 +109,7 @@ describe('damaged table files (S71)', () => {
     }
   });
 
-  test('are never taken for a failing disk if they rot later, under LevelDB, in any bit of their last bytes', async () => {
+  test('are never mistaken for a failing disk when LevelDB reads a flipped bit in their last bytes', async () => {
     const outcomes = new Set<string>();
     const machine = await compacted();
     const path = await machine.newest('table-1', '.ldb');
@@ -128,7 +128,7 @@ describe('damaged table files (S71)', () => {
     expect([...outcomes]).toEqual(expect.arrayContaining(['0 rows', 'CORRUPT_STORAGE']));
   });
 
-  test('show a flipped bit in every block of theirs, packed or not (S98)', async () => {
+  test('fail the check for a flipped bit in any block, compressed or not (S98)', async () => {
     const path = await (await halfPacked()).newest('table-1', '.ldb');
     const file = await readFile(path);
     const unseen: number[] = [];
@@ -146,7 +146,7 @@ describe('damaged table files (S71)', () => {
     expect(unseen).toEqual([]);
   });
 
-  test('and a row that vanished without a trace are quarantined', async () => {
+  test('are quarantined if a row is missing', async () => {
     const machine = await damaged();
     const level = await openBare(machine.path('table-1'));
     await level.del(Buffer.from('0row-7'));

@@ -52,7 +52,7 @@ describe("LevelDB's log of a table, damaged in the middle", () => {
     }
   });
 
-  test('is opened by LevelDB without a word: the contrast to the check before', async () => {
+  test('is opened by LevelDB alone without an error, unlike in the previous test', async () => {
     const machine = await damaged();
     const log = await tableLog(machine);
     await flipBit(log, Math.floor((await readFile(log)).length / 2));
@@ -65,7 +65,7 @@ describe("LevelDB's log of a table, damaged in the middle", () => {
     expect(keys.map(String)).toContain(`0row ${checkpoints}`);
   });
 
-  test('by a batch that vanished without a trace is quarantined, by the sequence numbers alone', async () => {
+  test('by a missing batch is quarantined, detected by the sequence numbers alone', async () => {
     const machine = await damaged();
     // Only the first block: what stands behind it would not fit its fragments any more.
     await alter(await tableLog(machine), (bytes) => {
@@ -77,7 +77,7 @@ describe("LevelDB's log of a table, damaged in the middle", () => {
     expect(await reasonOf(machine)).toMatch(/misses writes before byte \d+: batch \d+ after \d+/);
   });
 
-  test('is quarantined with a copy of what LevelDB would rewrite, and the data as it was', async () => {
+  test('is quarantined with its data unchanged, and a copy of what LevelDB would rewrite', async () => {
     const machine = await damaged();
     const log = await tableLog(machine);
     await flipBit(log, 50_000);
@@ -91,8 +91,8 @@ describe("LevelDB's log of a table, damaged in the middle", () => {
   });
 });
 
-describe("LevelDB's log of a table, cut short", () => {
-  test('in its last batch goes on with the checkpoint before, and leaves no copy of what nobody relied on (S95)', async () => {
+describe("LevelDB's log of a table, truncated", () => {
+  test('in its last batch opens at the previous checkpoint, and keeps no copy of unused data (S95)', async () => {
     for (const cut of [1, 100, 700]) {
       const machine = await damaged();
       const log = await tableLog(machine);
@@ -103,7 +103,7 @@ describe("LevelDB's log of a table, cut short", () => {
     }
   });
 
-  test('in its last batch goes on also behind the empty log of a recovery that was killed', async () => {
+  test('in its last batch opens even if a killed recovery left an empty log', async () => {
     const machine = await damaged();
     const log = await tableLog(machine);
     await truncate(log, (await readFile(log)).length - 100);
@@ -112,7 +112,7 @@ describe("LevelDB's log of a table, cut short", () => {
     expect(await openedAs(machine)).toBe('59 rows at 59');
   });
 
-  test('is quarantined if a later log holds a batch: what was cut had been whole', async () => {
+  test('is quarantined if a later log holds a batch, which proves that the write was complete', async () => {
     const machine = await damaged();
     const log = await tableLog(machine);
     const bytes = await readFile(log);
@@ -145,7 +145,7 @@ describe("LevelDB's log of a table, cut short", () => {
     expect((await readFile(machine.path('quarantine', 'evidence-table-1-1', name))).equals(before)).toBe(true);
   });
 
-  test('to nothing is quarantined as soon as the log begins later, and deleted at once (S97)', async () => {
+  test('to nothing is quarantined if the Raft log begins later, and so is a deleted one (S97)', async () => {
     const deleted = await damaged();
     await rm(await tableLog(deleted));
     const emptied = await damaged();

@@ -32,7 +32,7 @@ describe('a failure to lock a data directory', () => {
   });
 });
 
-test('errors that lead in a circle end somewhere', () => {
+test('an error with a circular cause chain is converted without looping', () => {
   const error: Error = new Error('round', { cause: undefined });
   error.cause = error;
 

@@ -54,13 +54,13 @@ const one: readonly Command[] = [
 ];
 
 describe('a command', () => {
-  it.each(one)('comes back from its tuple as it was: $kind', (command) => {
+  it.each(one)('round-trips through its tuple: $kind', (command) => {
     const written = JSON.parse(JSON.stringify(commandTuple(command)));
 
     expect(parseCommand(written)).toEqual(command);
   });
 
-  it('keeps its layout for ever', () => {
+  it('has a stable tuple layout', () => {
     expect(one.map((command) => JSON.stringify(commandTuple(command)))).toMatchInlineSnapshot(`
       [
         "[1,"n1","aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa1",1,"0f"]",
@@ -113,73 +113,73 @@ const wrong: readonly unknown[] = [
   ...[null, undefined, true, [], {}, Symbol('s'), () => 1, '\ud800', '\u0000', '\u001b[2J', 'A'.repeat(32)],
 ];
 
-describe('what is no command', () => {
+describe('an invalid command tuple', () => {
   it.each([
-    ['nothing', undefined],
+    ['undefined', undefined],
     ['an object', { kind: 'close', session: 1 }],
     ['an empty tuple', []],
     ['an unknown kind', [99, 1]],
-    ['a kind as a word', ['close', 1]],
+    ['a kind as a string', ['close', 1]],
     ['too few values', [3]],
     ['too many values', [3, 1, 1]],
     ['a session of 0', [3, 0]],
-    ['a version of -0, which an encoder tells from 0', [4, 1, -0]],
-    ['a mark at its own sequence', [5, 1, 2, 2, 'x', 'X', true]],
+    ['a version of -0, which an encoder distinguishes from 0', [4, 1, -0]],
+    ['a mark equal to its own sequence', [5, 1, 2, 2, 'x', 'X', true]],
     ['an unknown mode', [5, 1, 2, 1, 'x', 'R', true]],
-    ['a request for nothing', [8, 1, 2, 1, true]],
-    ['a request for half a part', [8, 1, 2, 1, true, 'x', 'X']],
+    ['a request for no locks', [8, 1, 2, 1, true]],
+    ['a request with a truncated part', [8, 1, 2, 1, true, 'x', 'X']],
     [
       'a request for 65 locks',
       [8, 1, 2, 1, true, ...Array.from({ length: 65 }, (_, at) => [`x${at}`, 'X', 1, 0]).flat()],
     ],
     ['a request for one name twice', [8, 1, 2, 1, true, 'x', 'R', 1, 0, 'x', 'W', 1, 0]],
     ['a part in an unknown mode', [8, 1, 2, 1, true, 'x', 'Q', 1, 0]],
-    ['two permits of a lock that is no semaphore', [8, 1, 2, 1, true, 'x', 'R', 2, 0]],
-    ['a limit of a lock that is no semaphore', [8, 1, 2, 1, true, 'x', 'X', 1, 1]],
-    ['more permits than there are', [8, 1, 2, 1, true, 's', 'S', 3, 2]],
+    ['two permits of a lock that is not a semaphore', [8, 1, 2, 1, true, 'x', 'R', 2, 0]],
+    ['a limit on a lock that is not a semaphore', [8, 1, 2, 1, true, 'x', 'X', 1, 1]],
+    ['more permits than the limit', [8, 1, 2, 1, true, 's', 'S', 3, 2]],
     ['no permits', [8, 1, 2, 1, true, 's', 'S', 0, 2]],
     ['more permits than a semaphore can have', [8, 1, 2, 1, true, 's', 'S', 1, 2 ** 31]],
     ['an owner without a name', [12, 1, 2, 1, true, '', false, 'x', 'X', 1, 0]],
     ['no owner in the layout that has one', [12, 1, 2, 1, true, null, false, 'x', 'X', 1, 0]],
     ['a re-entry of a reader', [12, 1, 2, 1, true, 'ann', true, 'x', 'R', 1, 0]],
     ['a re-entry of two locks', [12, 1, 2, 1, true, 'ann', true, 'x', 'X', 1, 0, 'y', 'X', 1, 0]],
-    ['options that are none', [13, 1, 2, 1, true, null, false, 0, 'x', 'X', 1, 0]],
-    ['half an option', [13, 1, 2, 1, true, null, false, 1, 1, 'x', 'X', 1, 0]],
+    ['an empty list of options', [13, 1, 2, 1, true, null, false, 0, 'x', 'X', 1, 0]],
+    ['an option without a value', [13, 1, 2, 1, true, null, false, 1, 1, 'x', 'X', 1, 0]],
     ['an option of a later version', [13, 1, 2, 1, true, null, false, 2, 99, 'm', 'x', 'X', 1, 0]],
     ['an option twice', [13, 1, 2, 1, true, null, false, 4, 1, 'm', 1, 'm', 'x', 'X', 1, 0]],
     ['metadata of 1,025 bytes', [13, 1, 2, 1, true, null, false, 2, 1, 'm'.repeat(1_025), 'x', 'X', 1, 0]],
     ['metadata of 1,026 bytes', [13, 1, 2, 1, true, null, false, 2, 1, 'é'.repeat(513), 'x', 'X', 1, 0]],
     ['metadata that is not well formed', [13, 1, 2, 1, true, null, false, 2, 1, '\ud800', 'x', 'X', 1, 0]],
-    ['options that fall', [13, 1, 2, 1, true, null, false, 4, 2, 1, 1, 'm', 'x', 'X', 1, 0]],
-    ['a longest queue of -1', [13, 1, 2, 1, true, null, false, 2, 2, -1, 'x', 'X', 1, 0]],
-    ['a hold of less than a second', [13, 1, 2, 1, true, null, false, 2, 3, 999, 'x', 'X', 1, 0]],
+    ['options in descending order', [13, 1, 2, 1, true, null, false, 4, 2, 1, 1, 'm', 'x', 'X', 1, 0]],
+    ['a maximum queue length of -1', [13, 1, 2, 1, true, null, false, 2, 2, -1, 'x', 'X', 1, 0]],
+    ['a maximum hold time below a second', [13, 1, 2, 1, true, null, false, 2, 3, 999, 'x', 'X', 1, 0]],
     ['a begun hold without a token', [14, 1, 2, 1, 'x', 0]],
     ['an overdue hold without a name', [15, '', 7]],
-    ['a delay of no time', [13, 1, 2, 1, true, null, false, 2, 4, 0, 'x', 'X', 1, 0]],
-    ['a delay of more than an hour', [13, 1, 2, 1, true, null, false, 2, 4, 3_600_001, 'x', 'X', 1, 0]],
-    ['a delay that is over without a token', [16, 'x', 0]],
-    ['a guarded delay that is over', [40, 'x', 7, 16, 'x', 7]],
+    ['a lock delay of 0', [13, 1, 2, 1, true, null, false, 2, 4, 0, 'x', 'X', 1, 0]],
+    ['a lock delay above an hour', [13, 1, 2, 1, true, null, false, 2, 4, 3_600_001, 'x', 'X', 1, 0]],
+    ['a lock delay expiry without a token', [16, 'x', 0]],
+    ['a guarded lock delay expiry', [40, 'x', 7, 16, 'x', 7]],
     ['a re-entry without an owner', [13, 1, 2, 1, true, null, true, 2, 1, 'm', 'x', 'X', 1, 0]],
     ['more options than there are values', [13, 1, 2, 1, true, null, false, 9, 1, 'm', 'x', 'X', 1, 0]],
     ['an upgrade of a token of 0', [9, 1, 2, 1, 'x', 0, true]],
     ['a downgrade to a write', [10, 1, 2, 1, 'x', 7, 'W']],
     ['a limit of 0', [11, 1, 2, 1, 's', 0]],
     ['a cancel of itself', [6, 1, 2, 1, 2]],
-    ['a cancel of a later one', [6, 1, 2, 1, 3]],
+    ['a cancel of a later request', [6, 1, 2, 1, 3]],
     ['a token of 0', [7, 1, 2, 1, 'x', 0]],
     ['a TTL below a second', [2, nonceOf(1), 999, 'l', null, null, null]],
     ['a TTL above an hour', [2, nonceOf(1), 3_600_001, 'l', null, null, null]],
-    ['half a home', [2, nonceOf(1), 1_000, 'l', 'n1', null, null]],
+    ['an incomplete home', [2, nonceOf(1), 1_000, 'l', 'n1', null, null]],
     ['a label of 257 bytes', [2, nonceOf(1), 1_000, 'l'.repeat(257), null, null, null]],
-    ['a node with a space', [1, 'n 1', incarnationOf(1), 1, 'b']],
-    ['a node of 65 characters', [1, 'n'.repeat(65), incarnationOf(1), 1, 'b']],
+    ['a node id with a space', [1, 'n 1', incarnationOf(1), 1, 'b']],
+    ['a node id of 65 characters', [1, 'n'.repeat(65), incarnationOf(1), 1, 'b']],
     ['a nonce in capitals', [2, 'A'.repeat(32), 1_000, 'l', null, null, null]],
-    ['a nonce with a line end', [2, `${nonceOf(1)}\n`, 1_000, 'l', null, null, null]],
+    ['a nonce with a line break', [2, `${nonceOf(1)}\n`, 1_000, 'l', null, null, null]],
   ])('is malformed: %s', (_name, value) => {
     expect(parseCommand(value)).toEqual({ kind: 'malformed', reason: expect.stringMatching(/expected|is /) });
   });
 
-  it('is malformed with a wrong secret, which the reason does not show', () => {
+  it('is malformed with an invalid secret, which the reason does not show', () => {
     const secret = 'ABCDEF0123456789abcdef0123456789';
     const takeOver = { kind: 'take-over', session: 1, sequence: 2, mark: 1, name: 'x', secret, token: 1 } as const;
     expect(parseCommand(commandTuple(takeOver))).toEqual({
@@ -188,7 +188,7 @@ describe('what is no command', () => {
     });
   });
 
-  it('is malformed wherever one value of a command is exchanged, unless it happens to be another command', () => {
+  it('is malformed if any one value is replaced, unless the result is another valid command', () => {
     for (const command of one) {
       for (const [at] of commandTuple(command).entries()) {
         for (const value of wrong) {
@@ -200,7 +200,7 @@ describe('what is no command', () => {
     }
   });
 
-  it('never throws, whatever it is', () => {
+  it('never makes the parser throw', () => {
     fc.assert(
       fc.property(fc.oneof(fc.anything(), fc.array(fc.anything())), (value) => {
         expect(parseCommand(value)).toHaveProperty('kind');
@@ -208,7 +208,7 @@ describe('what is no command', () => {
     );
   });
 
-  it('is told in a bounded message that shows no control character', () => {
+  it('is reported in a short message without control characters', () => {
     const parsed = parseCommand([5, 1, 2, 1, 'x'.repeat(1_000_000), 'X', true]);
     const hostile = parseCommand([5, 1, 2, 1, 'x', '\u001b[2J\r\n', true]);
 

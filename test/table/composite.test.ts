@@ -21,7 +21,7 @@ const queue = (harness: TableHarness, name: string): readonly number[] =>
   harness.table.views.inspect(name)?.queue.map(({ session }) => session) ?? [];
 
 describe('a request for several locks', () => {
-  it('mints one token for each part, in their order, at the command that grants it', () => {
+  it('gets one token per part, in order, from the command that grants it', () => {
     const harness = harnessWith(1);
 
     const events = harness.apply(acquireAll([1, 1], [exclusive('a'), permits('s', 2, 3), read('r')]));
@@ -35,7 +35,7 @@ describe('a request for several locks', () => {
     expect(events.at(-1)).toMatchObject({ answer: { kind: 'granted', token: 1 } });
   });
 
-  it('stands in all queues at one place: two of them never wait for each other', () => {
+  it('enters all queues atomically, so two such requests never deadlock', () => {
     const harness = harnessWith(3);
     const [a, b] = [exclusive('a'), exclusive('b')];
     const token = tokenOf(harness.ask(acquire([1, 1], 'b')));
@@ -50,7 +50,7 @@ describe('a request for several locks', () => {
     expect([holders(harness, 'a'), holders(harness, 'b')]).toEqual([[3], [3]]);
   });
 
-  it('holds no part before it holds all, and nobody overtakes it meanwhile', () => {
+  it('holds no part until it holds all, and is not overtaken meanwhile', () => {
     const harness = harnessWith(3);
     const token = tokenOf(harness.ask(acquire([1, 1], 'b')));
     harness.ask(acquireAll([2, 1], [exclusive('a'), exclusive('b')]));
@@ -64,7 +64,7 @@ describe('a request for several locks', () => {
     expect([holders(harness, 'a'), queue(harness, 'a')]).toEqual([[2], [3]]);
   });
 
-  it('lets in who stands behind it on another lock than the one that made room', () => {
+  it('unblocks compatible waiters on its other locks when it is granted', () => {
     const harness = harnessWith(3);
     const token = tokenOf(harness.ask(acquire([1, 1], 'a')));
     harness.ask(acquireAll([2, 1], [exclusive('a'), read('r')]));
@@ -75,7 +75,7 @@ describe('a request for several locks', () => {
     expect(holders(harness, 'r')).toEqual([2, 3]);
   });
 
-  it('leaves all queues when it is cancelled, for the good of those behind it on each', () => {
+  it('leaves all queues when it is cancelled, and unblocks the waiters behind it', () => {
     const harness = harnessWith(4);
     harness.ask(acquire([1, 1], 'a'));
     harness.ask(acquireAll([2, 1], [exclusive('a'), write('r'), exclusive('c')]));
@@ -88,7 +88,7 @@ describe('a request for several locks', () => {
     expect(harness.table.views.counts()).toMatchObject({ holds: 3, waiters: 0 });
   });
 
-  it('leaves all queues with its session', () => {
+  it('leaves all queues when its session ends', () => {
     const harness = harnessWith(3);
     harness.ask(acquire([1, 1], 'a'));
     harness.ask(acquireAll([2, 1], [exclusive('a'), write('r')]));
@@ -99,7 +99,7 @@ describe('a request for several locks', () => {
     expect([queue(harness, 'a'), holders(harness, 'r')]).toEqual([[], [3]]);
   });
 
-  it('stands where it stood after a restart, and is granted as a whole', () => {
+  it('keeps its queue positions across a restart, and is granted as a whole', () => {
     const harness = harnessWith(3);
     const token = tokenOf(harness.ask(acquire([1, 1], 'b')));
     harness.ask(acquireAll([2, 1], [exclusive('a'), exclusive('b')]));
@@ -144,7 +144,7 @@ describe('a request for several locks', () => {
     expect([holders(harness, 'a'), queue(harness, 's')]).toEqual([[3], []]);
   });
 
-  it('is executed once, however often it is asked for', () => {
+  it('is executed once, however often it is retried', () => {
     const harness = harnessWith(1);
     const parts = [exclusive('a'), exclusive('b')];
     const first = harness.ask(acquireAll([1, 1], parts));

@@ -22,7 +22,7 @@ describe('a retry after a lost answer (S81)', () => {
     expect(grantsIn(harness)).toBe(1);
   });
 
-  it('executes twice under a new sequence: the sequence is the guard', () => {
+  it('is executed again under a new sequence: deduplication is by sequence', () => {
     const harness = twoSessions();
 
     harness.ask(acquire([1, 1], 'x'));
@@ -43,7 +43,7 @@ describe('a retry after a lost answer (S81)', () => {
     expect([afterRestart, afterSnapshot]).toEqual([first, first]);
   });
 
-  it('is told that its session expired, and is not executed', () => {
+  it('is answered with session-expired after an expiry, and is not executed', () => {
     const harness = twoSessions();
     harness.ask(acquire([1, 1], 'x'));
 
@@ -54,7 +54,7 @@ describe('a retry after a lost answer (S81)', () => {
     expect(harness.table.views.inspect('x')).toBeUndefined();
   });
 
-  it('of one that waits is told where it stands now', () => {
+  it('of a queued request returns its current state', () => {
     const harness = twoSessions();
     const token = tokenOf(harness.ask(acquire([1, 1], 'x')));
 
@@ -82,7 +82,7 @@ describe('a retry after a lost answer (S81)', () => {
     expect(harness.table.views.counts()).toMatchObject({ locks: 1, holds: 1 });
   });
 
-  it("of another session's sequence is another request", () => {
+  it('is a separate request if another session used the same sequence', () => {
     const harness = twoSessions();
     harness.ask(acquire([1, 1], 'x'));
 
@@ -91,7 +91,7 @@ describe('a retry after a lost answer (S81)', () => {
 });
 
 describe('the mark', () => {
-  it('forgets the answers below it, and nothing below it is ever executed', () => {
+  it('discards the answers up to it, and no request up to it is executed', () => {
     const harness = twoSessions();
     harness.ask(acquire([1, 1], 'x'));
     harness.ask(release([1, 2, 1], 'x', 1));
@@ -102,14 +102,14 @@ describe('the mark', () => {
     expect(harness.table.views.counts().locks).toBe(0);
   });
 
-  it('of zero would let the same late request be executed: it is the mark that guards', () => {
+  it('of zero lets a late request execute: only the mark prevents that', () => {
     const harness = twoSessions();
     harness.ask(release([1, 2, 0], 'x', 1));
 
     expect(harness.ask(acquire([1, 1], 'x')).kind).toBe('granted');
   });
 
-  it('never falls', () => {
+  it('never decreases', () => {
     const harness = twoSessions();
     harness.ask(acquire([1, 5, 4], 'x'));
     harness.ask(acquire([1, 6, 0], 'y'));
@@ -118,7 +118,7 @@ describe('the mark', () => {
     expect(harness.table.views.session(1)?.mark).toBe(4);
   });
 
-  it('may pass a long wait, which can still be asked about, cancelled or granted', () => {
+  it('may pass a waiting request, which can still be retried and granted', () => {
     const harness = twoSessions();
     const first = tokenOf(harness.ask(acquire([1, 1], 'x')));
     harness.ask(acquire([2, 1], 'x'));
@@ -134,7 +134,7 @@ describe('the mark', () => {
     expect(rowsOf(harness.table).filter(({ key }) => key.startsWith('x'))).toHaveLength(2);
   });
 
-  it('far ahead costs what is remembered, not the distance', () => {
+  it('may jump far ahead without iterating over the gap', () => {
     const harness = twoSessions();
     harness.ask(acquire([1, 1], 'x'));
 
@@ -160,7 +160,7 @@ describe('a cancel (S89)', () => {
     expect(harness.table.views.inspect('x')?.holders).toMatchObject([{ session: 1, token: 2 }]);
   });
 
-  it('tells the target first, then itself', () => {
+  it('answers the cancelled request first, then itself', () => {
     const harness = twoSessions();
     harness.ask(acquire([1, 1], 'x'));
     harness.ask(acquire([2, 1], 'x'));
@@ -173,7 +173,7 @@ describe('a cancel (S89)', () => {
     ]);
   });
 
-  it('that comes when the grant has committed says so, and the hold can be released: none is an orphan', () => {
+  it('that arrives after the grant answers already-granted, and the hold can be released', () => {
     const harness = twoSessions();
     const token = tokenOf(harness.ask(acquire([1, 1], 'x')));
 
@@ -195,7 +195,7 @@ describe('a cancel (S89)', () => {
     expect(harness.table.views.inspect('x')).toBeUndefined();
   });
 
-  it('keeps it so over a restart', () => {
+  it('that overtakes its acquire still prevents it after a restart', () => {
     const harness = twoSessions();
     harness.ask(cancel([1, 2], 1));
 
@@ -204,13 +204,13 @@ describe('a cancel (S89)', () => {
     expect(harness.ask(acquire([1, 1], 'x'))).toEqual({ kind: 'cancelled' });
   });
 
-  it('leaves its acquire to be executed if it never comes: it is the record that guards', () => {
+  it('that never arrives does not prevent the acquire', () => {
     const harness = twoSessions();
 
     expect(harness.ask(acquire([1, 1], 'x')).kind).toBe('granted');
   });
 
-  it('of what stands below the mark is stale; of what was refused anyway, done; of a release, a mismatch', () => {
+  it('is stale below the mark, succeeds for a refused acquire, and is a mismatch for other requests', () => {
     const harness = twoSessions();
     harness.ask(acquire([1, 1], 'x'));
     harness.ask(acquire([2, 1], 'x', false));
@@ -226,7 +226,7 @@ describe('a cancel (S89)', () => {
     expect(answers.map(({ kind }) => kind)).toEqual(['stale', 'cancelled', 'mismatch', 'mismatch']);
   });
 
-  it('sent twice is answered twice alike', () => {
+  it('sent twice gets the same answer', () => {
     const harness = twoSessions();
     harness.ask(acquire([1, 1], 'x'));
     harness.ask(acquire([2, 1], 'x'));
@@ -236,7 +236,7 @@ describe('a cancel (S89)', () => {
 });
 
 describe('a release', () => {
-  it('retried after its answer was lost is done once and answered alike (S90)', () => {
+  it('retried after a lost answer is executed once and gets the same answer (S90)', () => {
     const harness = twoSessions();
     const token = tokenOf(harness.ask(acquire([1, 1], 'x')));
 
@@ -273,8 +273,8 @@ describe('a release', () => {
   });
 });
 
-describe('an open', () => {
-  it('repeated gives the same session and counts as a sign of life', () => {
+describe('a request to open a session', () => {
+  it('returns the same session when repeated, and counts as session activity', () => {
     const harness = new TableHarness();
 
     const first = harness.open(1);
@@ -284,7 +284,7 @@ describe('an open', () => {
     expect(harness.table.views.session(first)?.version).toBe(2);
   });
 
-  it('of a nonce that lives, with other arguments, is refused', () => {
+  it('is refused if it has the nonce of a live session and other arguments', () => {
     const harness = new TableHarness();
     harness.open(1);
 

@@ -25,7 +25,7 @@ describe('an exclusive lock', () => {
     expect(harness.ask(acquire([1, 2], 'x'))).toEqual({ kind: 'queued' });
   });
 
-  it('is busy to a try while somebody holds it', () => {
+  it('answers a try-acquire with busy while it is held', () => {
     const harness = harnessWith(2);
     harness.ask(acquire([1, 1], 'x'));
 
@@ -33,7 +33,7 @@ describe('an exclusive lock', () => {
     expect(harness.table.views.inspect('x')?.waiting).toBe(0);
   });
 
-  it('leaves no row when nobody is at it', () => {
+  it('leaves no row when it has no holders or waiters', () => {
     const harness = harnessWith(2);
     const token = tokenOf(harness.ask(acquire([1, 1], 'x')));
     harness.ask(acquire([2, 1], 'x'));
@@ -45,7 +45,7 @@ describe('an exclusive lock', () => {
   });
 
   it.each(['__proto__', 'constructor', 'toString', 'hasOwnProperty', '../../x', '/', '*', '%00', ' '])(
-    'may be called %j like anything else',
+    'may be named %j without special treatment',
     (name) => {
       const harness = harnessWith(2);
 
@@ -60,7 +60,7 @@ describe('an exclusive lock', () => {
     },
   );
 
-  it('is another one in another normal form or case', () => {
+  it('is a different lock if its name differs in Unicode normalization or case', () => {
     const harness = harnessWith(1);
     const names = ['\u00e9', 'e\u0301', 'E\u0301', '\u00e9 '];
 
@@ -70,8 +70,8 @@ describe('an exclusive lock', () => {
   });
 });
 
-describe('a queue of ten thousand', () => {
-  it('is cancelled from the middle and handed on without walking it', () => {
+describe('a queue of ten thousand waiters', () => {
+  it('changes only a few rows for a cancel in the middle and the next grant', () => {
     const harness = harnessWith(2, { answersPerSessionMax: 100_000 });
     const waiters = 10_000;
     const token = tokenOf(harness.ask(acquire([1, 1], 'x')));
@@ -88,7 +88,7 @@ describe('a queue of ten thousand', () => {
 });
 
 describe('fencing tokens (S91)', () => {
-  it('rise over all grants of all locks, over restarts and snapshots, and are never minted twice', () => {
+  it('increase across all locks and restarts, and are never issued twice', () => {
     const harness = harnessWith(2);
     const names = ['a', 'b', 'c'];
 
@@ -105,7 +105,7 @@ describe('fencing tokens (S91)', () => {
     expect(tokens).toEqual(Array.from({ length: 60 }, (_, at) => at + 1));
   });
 
-  it('rise beyond 2^31 and 2^32 as before, in memory and in their rows (S117)', () => {
+  it('increase past 2^31 and 2^32, in memory and in their rows (S117)', () => {
     const tokens = [2 ** 31 - 1, 2 ** 32 - 1, 2 ** 52].map((last) => {
       const harness = harnessWith(1);
       harness.checkpoint();
@@ -126,7 +126,7 @@ describe('fencing tokens (S91)', () => {
 });
 
 describe('time (S87)', () => {
-  it('decides nothing: whatever the stamps, the same is granted to the same in the same order', () => {
+  it('does not affect grants or their order, whatever the timestamps are', () => {
     const steps = [
       acquire([1, 1], 'x'),
       acquire([2, 1], 'x'),
@@ -150,7 +150,7 @@ describe('time (S87)', () => {
     );
   });
 
-  it('never goes back in the table', () => {
+  it('never goes backwards in the table', () => {
     const harness = harnessWith(1);
 
     harness.apply(acquire([1, 1], 'x'), 9_000);
@@ -161,7 +161,7 @@ describe('time (S87)', () => {
 });
 
 describe('limits', () => {
-  it('of holds and waiters bind one session and leave the others alone', () => {
+  it('on holds and waiters apply to each session separately', () => {
     const harness = harnessWith(2, { holdsPerSessionMax: 2, waitersPerSessionMax: 1 });
     harness.ask(acquire([2, 1], 'taken'));
     const mine = ['a', 'taken', 'taken', 'b', 'c'].map((name, at) => harness.ask(acquire([1, at + 1], name)));
@@ -178,7 +178,7 @@ describe('limits', () => {
     expect(theirs.kind).toBe('granted');
   });
 
-  it('of locks bind all; a name that is held can still be waited for', () => {
+  it('on locks apply to all sessions; a held lock can still be waited for', () => {
     const harness = harnessWith(2, { locksMax: 1 });
     harness.ask(acquire([1, 1], 'a'));
 
@@ -186,7 +186,7 @@ describe('limits', () => {
     expect(harness.ask(acquire([2, 2], 'a'))).toEqual({ kind: 'queued' });
   });
 
-  it('once answered stay the answer of that sequence, even when there is room again', () => {
+  it('that refused a request also refuse its retry, even when there is room again', () => {
     const harness = harnessWith(2, { locksMax: 1 });
     const token = tokenOf(harness.ask(acquire([1, 1], 'a')));
     const refused = harness.ask(acquire([2, 1], 'b'));
@@ -197,7 +197,7 @@ describe('limits', () => {
     expect(harness.ask(acquire([2, 2], 'b')).kind).toBe('granted');
   });
 
-  it('of answers stop acquires first, so that a client can always release, and a higher mark makes room', () => {
+  it('on answers refuse acquires but not releases, and a higher mark makes room', () => {
     const harness = harnessWith(1, { answersPerSessionMax: 2 });
     const token = tokenOf(harness.ask(acquire([1, 1], 'a')));
     harness.ask(acquire([1, 2], 'b'));
@@ -210,7 +210,7 @@ describe('limits', () => {
     expect([released.kind, marked.kind]).toEqual(['released', 'granted']);
   });
 
-  it('of sessions refuse one more until one has ended', () => {
+  it('on sessions refuse a new session until one has ended', () => {
     const harness = harnessWith(2, { sessionsMax: 2 });
 
     expect(() => harness.open(3)).toThrow(/limit-exceeded/);
@@ -220,7 +220,7 @@ describe('limits', () => {
 });
 
 describe('a listener', () => {
-  it('that applies a command while one is applied breaks a rule at once', () => {
+  it('that applies a command re-entrantly causes an immediate error', () => {
     const { table } = harnessWith(1);
 
     const nested = () =>
@@ -229,7 +229,7 @@ describe('a listener', () => {
     expect(nested).toThrow(/a listener does not call apply/);
   });
 
-  it('never sees an entry below the last: the log is applied in order', () => {
+  it('never sees an entry out of order: applying an earlier index throws', () => {
     const { table } = harnessWith(3);
 
     expect(() => table.apply(2, 0, acquire([1, 1], 'x'), () => {})).toThrow(/applied in order/);

@@ -31,7 +31,7 @@ const twoSessions = (): TableHarness => {
 const listed = (harness: TableHarness): string => JSON.stringify(harness.table.views.list());
 
 describe.each(kinds)('%s', (_kind, parts) => {
-  it('is not let go by another session, under another name, or with a guessed token', () => {
+  it('is not released by another session, under another name, or with a guessed token', () => {
     const harness = twoSessions();
     const token = tokenOf(harness.ask(acquireAll([1, 1], parts)));
     const before = listed(harness);
@@ -46,7 +46,7 @@ describe.each(kinds)('%s', (_kind, parts) => {
     expect(listed(harness)).toBe(before);
   });
 
-  it('is not let go by a late or repeated release of a former hold of the same session', () => {
+  it('is not released by a late or repeated release of a former hold of the same session', () => {
     const harness = twoSessions();
     const former = tokenOf(harness.ask(acquireAll([1, 1], parts)));
     for (const [at, { name }] of parts.entries()) harness.ask(release([1, 2 + at], name, former + at));
@@ -60,7 +60,7 @@ describe.each(kinds)('%s', (_kind, parts) => {
     expect(listed(harness)).toBe(before);
   });
 
-  it('is not touched by the end of the session that held it before', () => {
+  it('is not affected by the end of the session that held it before', () => {
     const harness = twoSessions();
     const former = tokenOf(harness.ask(acquireAll([1, 1], parts)));
     for (const [at, { name }] of parts.entries()) harness.ask(release([1, 2 + at], name, former + at));
@@ -73,7 +73,7 @@ describe.each(kinds)('%s', (_kind, parts) => {
     expect(listed(harness)).toBe(before);
   });
 
-  it('is held once, however often its request comes, and let go by one release', () => {
+  it('is granted once, however often its request is retried, and freed by one release', () => {
     const harness = twoSessions();
     const first = harness.ask(acquireAll([1, 1], parts));
     const before = listed(harness);

@@ -16,8 +16,8 @@ import {
   write,
 } from './table-harness.ts';
 
-describe('the longest queue that a request goes behind', () => {
-  it('lets it wait behind fewer than so many, and refuses it else, with nothing changed', () => {
+describe('the maximum queue length of a request', () => {
+  it('lets it wait behind fewer waiters, and otherwise refuses it without any change', () => {
     const harness = harnessWith(3);
     harness.ask(acquire([1, 1], 'x'));
 
@@ -30,7 +30,7 @@ describe('the longest queue that a request goes behind', () => {
     expect(harness.table.views.counts().waiters).toBe(1);
   });
 
-  it('of 0 never waits, and is granted what is free', () => {
+  it('of 0 never lets it wait, but a free lock is granted', () => {
     const harness = harnessWith(2);
 
     const free = harness.ask(acquireWith({ queueLengthMax: 0 }, undefined, [1, 1], exclusive('x')));
@@ -40,7 +40,7 @@ describe('the longest queue that a request goes behind', () => {
     expect(held).toEqual({ kind: 'queue-full', name: 'x', max: 0 });
   });
 
-  it('counts at every lock of several, and makes no lock', () => {
+  it('applies to each of several locks, and a refusal creates no lock', () => {
     const harness = harnessWith(3);
     harness.ask(acquire([1, 1], 'x'));
     harness.ask(acquire([2, 1], 'x'));
@@ -51,7 +51,7 @@ describe('the longest queue that a request goes behind', () => {
     expect(harness.table.views.inspect('r')).toBeUndefined();
   });
 
-  it('is answered the same again once there is room, as the request was decided', () => {
+  it('also refuses the retry of a refused request once there is room', () => {
     const harness = harnessWith(2);
     const asked = acquireWith({ queueLengthMax: 0 }, undefined, [2, 1], exclusive('x'));
     harness.ask(acquire([1, 1], 'x'));
@@ -66,8 +66,8 @@ describe('the longest queue that a request goes behind', () => {
   });
 });
 
-describe('a place in a queue', () => {
-  it('is 1 for the next, falls as those before leave, and is null for who does not wait', () => {
+describe('a queue position', () => {
+  it('is 1 at the head, decreases as earlier waiters leave, and is null for a non-waiter', () => {
     const harness = harnessWith(4);
     for (const session of [1, 2, 3, 4]) harness.ask(acquire([session, 1], 'x'));
     const places = () => [1, 2, 3, 4].map((session) => harness.table.views.positionOf(session, 1));
@@ -82,7 +82,7 @@ describe('a place in a queue', () => {
     expect(harness.table.views.positionOf(99, 1)).toBeNull();
   });
 
-  it('rises by one for an upgrade, which goes ahead, and counts in the longest queue of several', () => {
+  it('increases when an upgrade goes ahead, and is the highest position for several locks', () => {
     const harness = harnessWith(4);
     harness.ask(acquireAll([1, 1], { ...read('r'), mode: 'U' }));
     harness.ask(acquireAll([2, 1], [read('r'), permits('s', 1, 1)]));
@@ -99,7 +99,7 @@ describe('a place in a queue', () => {
   });
 });
 
-describe('a bounded hold', () => {
+describe('a hold with a maximum hold time', () => {
   const bounded = () => {
     const harness = harnessWith(2);
     const token = tokenOf(harness.ask(acquireWith({ holdMsMax: 1_000 }, undefined, [1, 1], exclusive('x'))));
@@ -107,7 +107,7 @@ describe('a bounded hold', () => {
     return { harness, token };
   };
 
-  it('ends when the leader says that it is overdue, and the next one is granted', () => {
+  it('ends when the leader reports it overdue, and the next waiter is granted', () => {
     const { harness, token } = bounded();
     expect(harness.ask(begun([1, 2], { name: 'x', token }))).toEqual({ kind: 'begun' });
 
@@ -122,7 +122,7 @@ describe('a bounded hold', () => {
     expect(harness.table.views.sessions()).toHaveLength(2);
   });
 
-  it.each(['new', 'stored'])('has begun also after a restart, if its row was %s', (row) => {
+  it.each(['new', 'stored'])('stays started after a restart, if its row was %s', (row) => {
     const { harness, token } = bounded();
     if (row === 'stored') harness.checkpoint();
     harness.ask(begun([1, 2], { name: 'x', token }));
@@ -134,7 +134,7 @@ describe('a bounded hold', () => {
     expect([...harness.table.views.bounds()]).toEqual(before);
   });
 
-  it('does not end before it has begun, nor by another token, nor at another lock', () => {
+  it('ignores an overdue command before its start, or with another token or lock name', () => {
     const { harness, token } = bounded();
     expect(harness.apply(overdue('x', token))).toEqual([]);
     harness.ask(begun([1, 2], { name: 'x', token }));
@@ -144,7 +144,7 @@ describe('a bounded hold', () => {
     expect(harness.table.views.inspect('x')?.holders).toHaveLength(1);
   });
 
-  it('alone can begin, and for its own session alone', () => {
+  it('is the only kind of hold that can be started, and only by its own session', () => {
     const { harness, token } = bounded();
     const plain = tokenOf(harness.ask(acquire([2, 2], 'y')));
 
@@ -154,7 +154,7 @@ describe('a bounded hold', () => {
     expect([...harness.table.views.bounds()]).toEqual([]);
   });
 
-  it('ends with its upgrade, which is answered so, and is bounded still after one', () => {
+  it('keeps its maximum hold time after an upgrade, under the new token', () => {
     const harness = harnessWith(2);
     const upgradeable = { ...read('r'), mode: 'U' } as const;
     const token = tokenOf(harness.ask(acquireWith({ holdMsMax: 1_000 }, undefined, [1, 1], upgradeable)));

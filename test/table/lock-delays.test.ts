@@ -40,15 +40,15 @@ function scene() {
 const ends = {
   'its session expired': ({ harness }: ReturnType<typeof scene>) =>
     harness.apply({ kind: 'expire', session: 1, version: 3 }),
-  'its node began anew': ({ harness, run }: ReturnType<typeof scene>) =>
+  'its node restarted': ({ harness, run }: ReturnType<typeof scene>) =>
     harness.apply({ kind: 'started', ...run, run: 2, boot: '2' }),
   'an operator closed its session': ({ harness }: ReturnType<typeof scene>) => harness.apply(endSession([3, 1], 1)),
   'it was released by force': ({ harness }: ReturnType<typeof scene>) => harness.apply(forceRelease([3, 1], 'x')),
-  'its time was over': ({ harness, token }: ReturnType<typeof scene>) => harness.apply(overdue('x', token)),
+  'its maximum hold time expired': ({ harness, token }: ReturnType<typeof scene>) => harness.apply(overdue('x', token)),
 };
 
-describe('a hold with a lock-delay', () => {
-  it.each(Object.entries(ends))('keeps its name from all who wait when %s, until the delay is over', (_, end) => {
+describe('a hold with a lock delay', () => {
+  it.each(Object.entries(ends))('blocks all waiters when %s, until the delay is over', (_, end) => {
     const at = scene();
     const { harness, token, seen } = at;
 
@@ -70,7 +70,7 @@ describe('a hold with a lock-delay', () => {
       harness.apply({ kind: 'close', session: 1 }),
   };
 
-  it.each(Object.entries(letGo))('leaves none when it %s by its own process', (_, end) => {
+  it.each(Object.entries(letGo))('leaves no delay when it %s by its own process', (_, end) => {
     const at = scene();
 
     end(at);
@@ -78,7 +78,7 @@ describe('a hold with a lock-delay', () => {
     expect(at.seen()).toMatchObject({ holders: [{ session: 2 }], lockDelay: null });
   });
 
-  it('leaves none to a thief, who ends the one that stands', () => {
+  it('does not delay a steal, which ends the current delay', () => {
     const { harness, token, seen } = scene();
     harness.ask(forceRelease([3, 1], 'x', token));
 
@@ -89,8 +89,8 @@ describe('a hold with a lock-delay', () => {
   });
 });
 
-describe('a name in delay', () => {
-  it('stays though nobody is at it, over restarts, as what it was, and counts as a lock', () => {
+describe('a lock in its lock delay', () => {
+  it('persists across restarts without holders or waiters, keeps its kind, and counts as a lock', () => {
     const harness = new TableHarness({ locksMax: 1 });
     for (const number of [1, 2]) harness.open(number);
     harness.ask(acquireWith({ delayMs }, undefined, [1, 1], permits('s', 1, 3)));
@@ -127,7 +127,7 @@ describe('a name in delay', () => {
     expect([...harness.disk].find(([key]) => key.startsWith('v'))?.[1]).toEqual(['S', 5, 1, delayMs]);
   });
 
-  it('keeps the longest of several delays, under the last hold that left one', () => {
+  it('keeps the longest of several delays, under the token of the last lost hold', () => {
     const harness = new TableHarness();
     for (const number of [1, 2]) harness.open(number);
     for (const [sequence, ms] of [7_000, 9_000, 8_000].entries()) {
@@ -144,7 +144,7 @@ describe('a name in delay', () => {
     expect(harness.table.views.inspect('r')).toBeUndefined();
   });
 
-  it('keeps who holds it beside, holds up his upgrade, and every part of a request for several', () => {
+  it('keeps other holders, and delays upgrades and requests for several locks', () => {
     const harness = new TableHarness();
     for (const number of [1, 2, 3]) harness.open(number);
     const kept = tokenOf(harness.ask(acquireAll([1, 1], readUpgradeable('r'))));
@@ -161,7 +161,7 @@ describe('a name in delay', () => {
     expect(harness.table.views.inspect('x')).toMatchObject({ holders: [], waiting: 1 });
   });
 
-  it('is no deadlock: whoever waits for its end waits for nobody', () => {
+  it('is not reported as a deadlock to an owner that waits for it', () => {
     const harness = new TableHarness();
     for (const number of [1, 2]) harness.open(number);
     harness.ask(acquireFor('ann', [1, 1], permits('s', 1, 3)));
@@ -172,7 +172,7 @@ describe('a name in delay', () => {
     expect(harness.ask(cancel([1, 3], 2))).toEqual({ kind: 'cancelled' });
   });
 
-  it('is ended by an operator, who leaves the delay of a hold that he ends with it', () => {
+  it('is freed by a forced release, which starts a new delay if it ends another hold', () => {
     const harness = new TableHarness();
     for (const number of [1, 2]) harness.open(number);
     const [first, second] = [1, 2].map((sequence) =>
@@ -189,15 +189,15 @@ describe('a name in delay', () => {
   });
 
   const rows = [
-    ['of a hold of the future', ['X', 0, 9, 1]],
-    ['of no hold', ['X', 0, 0, 1]],
-    ['of no time', ['X', 0, 1, 0]],
-    ['of more than an hour', ['X', 0, 1, 3_600_001]],
-    ['of no kind', ['Q', 0, 1, 1]],
-    ['of too many values', ['X', 0, 1, 1, 1]],
+    ['with a token above the counter', ['X', 0, 9, 1]],
+    ['with a token of 0', ['X', 0, 0, 1]],
+    ['with a delay of 0', ['X', 0, 1, 0]],
+    ['with a delay above an hour', ['X', 0, 1, 3_600_001]],
+    ['with an unknown lock kind', ['Q', 0, 1, 1]],
+    ['with too many values', ['X', 0, 1, 1, 1]],
   ] as const;
 
-  it.each(rows)('is not read from a row %s', (_, value) => {
+  it.each(rows)('is not restored from a row %s', (_, value) => {
     const { harness, token } = scene();
     harness.ask(forceRelease([3, 1], 'x', token));
     const broken = rowsOf(harness.table).map((row) => (row.key.startsWith('v') ? { ...row, value } : row));

@@ -181,7 +181,7 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     );
   });
 
-  it('say the same of holds that outlive their sessions and change hands', () => {
+  it('agree on sticky holds and transfers', () => {
     fc.assert(
       fc.property(transferSteps, fc.boolean(), (steps, isTight) => {
         live(steps, isTight ? tight : {});
@@ -190,7 +190,7 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     );
   });
 
-  it('say the same of a take-over that ends an upgrade and lets in who waited behind it', () => {
+  it('agree on a take-over that ends an upgrade and grants the waiter behind it', () => {
     const harness = new TableHarness();
     const model = new Model(defaultTableLimits);
     const secret = secretOf(0);
@@ -209,7 +209,7 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     expect(said.at(-1)?.filter(({ kind }) => kind === 'granted')).toHaveLength(2);
   });
 
-  it('say the same under tight limits', () => {
+  it('agree under tight limits', () => {
     fc.assert(
       fc.property(randomSteps, (steps) => {
         live(steps, tight);
@@ -218,13 +218,13 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     );
   });
 
-  it('reach every answer and every limit', () => {
+  it('are driven to every answer and every limit by the generated commands', () => {
     const told = [randomSteps, transferSteps].flatMap((some) => fc.sample(some, { numRuns: 300, seed: 4 }));
 
     expect(missing([...everyWord, ...everyLimit], 5, told, [tight, {}])).toEqual([]);
   });
 
-  it('are led to deadlocks of one, of two and of more', () => {
+  it('are driven to deadlock cycles of one, two and more steps', () => {
     const told = fc.sample(deadlockSteps, { numRuns: 200, seed: 5 });
 
     expect(missing(everyCycle, 3, told, [{}])).toEqual([]);

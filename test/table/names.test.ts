@@ -6,8 +6,8 @@ describe('a name', () => {
   it.each([
     ['one byte', 'x'],
     ['512 bytes', 'x'.repeat(512)],
-    ['512 bytes of two each', '\u00e9'.repeat(256)],
-    ['512 bytes of four each', '\u{1F512}'.repeat(128)],
+    ['512 bytes of two-byte characters', '\u00e9'.repeat(256)],
+    ['512 bytes of four-byte characters', '\u{1F512}'.repeat(128)],
     ['a dollar inside', 'a$b'],
     ['spaces around', ' x '],
     ['a bidirectional override', '\u202E'],
@@ -18,12 +18,12 @@ describe('a name', () => {
   });
 
   it.each([
-    ['nothing', '', /empty/],
+    ['empty', '', /empty/],
     ['513 bytes', 'x'.repeat(513), /too long: 513/],
     ['513 bytes in fewer characters', `x${'\u00e9'.repeat(256)}`, /too long: 513 bytes/],
     ['a megabyte', 'x'.repeat(1 << 20), /too long/],
     ['NUL', 'a\0', /control character U\+0000 at 1/],
-    ['a line end', 'a\r\n', /U\+000D/],
+    ['a line break', 'a\r\n', /U\+000D/],
     ['escape', '\u001b[2J', /U\+001B/],
     ['DEL', '\u007f', /U\+007F/],
     ['C1', '\u0085', /U\+0085/],
@@ -37,7 +37,7 @@ describe('a name', () => {
     expect(validateName(name)).toMatch(reason);
   });
 
-  it('is counted as an encoder counts it', () => {
+  it('is measured in UTF-8 bytes, as by TextEncoder', () => {
     const encoder = new TextEncoder();
     const printable = fc.constantFrom('a', '$', '\u00e9', '\u20ac', '\uffff', '\u{1F512}');
     const units = fc.oneof(

@@ -15,12 +15,12 @@ const orders = [
   steal([1, 2, 1], 'x', 'W'),
 ];
 
-describe('a command of an operator', () => {
-  it.each(orders)('comes back from its tuple as it was: $kind', (command) => {
+describe('an operator command', () => {
+  it.each(orders)('round-trips through its tuple: $kind', (command) => {
     expect(parseCommand(JSON.parse(JSON.stringify(commandTuple(command))))).toEqual(command);
   });
 
-  it('keeps its layout for ever', () => {
+  it('has a stable tuple layout', () => {
     expect(orders.map((command) => JSON.stringify(commandTuple(command)))).toMatchInlineSnapshot(`
       [
         "[20,1,2,1,"x",null,"ann","it hangs"]",
@@ -36,23 +36,23 @@ describe('a command of an operator', () => {
 
   it.each([
     ['an unknown kind', [24, 1, 2, 1, 'x', null, 'ann', '']],
-    ['nobody', [20, 1, 2, 1, 'x', null, '', '']],
+    ['an empty actor', [20, 1, 2, 1, 'x', null, '', '']],
     ['an actor of 257 bytes', [20, 1, 2, 1, 'x', null, 'a'.repeat(257), '']],
-    ['an actor with a line end', [20, 1, 2, 1, 'x', null, 'a\nb', '']],
+    ['an actor with a line break', [20, 1, 2, 1, 'x', null, 'a\nb', '']],
     ['a reason of 513 bytes', [20, 1, 2, 1, 'x', null, 'ann', 'a'.repeat(513)]],
     ['no reason at all', [20, 1, 2, 1, 'x', null, 'ann', null]],
     ['a token of 0', [20, 1, 2, 1, 'x', 0, 'ann', '']],
     ['no name', [22, 1, 2, 1, '', null, 'ann', '']],
     ['a session of 0', [21, 1, 2, 1, 0, 'ann', '']],
-    ['a theft in a mode that others share', [23, 1, 2, 1, 'x', 'R', 'ann', '']],
-    ['too much', [23, 1, 2, 1, 'x', 'X', 'ann', '', 1]],
+    ['a steal in a shared mode', [23, 1, 2, 1, 'x', 'R', 'ann', '']],
+    ['too many values', [23, 1, 2, 1, 'x', 'X', 'ann', '', 1]],
   ])('is malformed with %s', (_name, value) => {
     expect(parseCommand(value)).toEqual({ kind: 'malformed', reason: expect.stringMatching(/expected|is /) });
   });
 });
 
-describe('rows that operators leave behind', () => {
-  it('keep their layouts for ever', () => {
+describe('rows written by operator commands', () => {
+  it('have stable layouts', () => {
     expect(
       rowsOf(tableWithRevocations().table).map(({ key, value }) => `${key} ${JSON.stringify(value)}`),
     ).toMatchInlineSnapshot(`
@@ -76,14 +76,14 @@ describe('rows that operators leave behind', () => {
   });
 
   it.each<[string, RegExp, (value: unknown[]) => unknown]>([
-    ['a loss of no session', /^u0+1$/, (value) => value.with(0, 9)],
-    ['a loss without a name', /^u0+1$/, (value) => value.with(1, '')],
-    ['a loss without an actor', /^u0+1$/, (value) => value.with(3, '')],
-    ['a loss of four values', /^u0+1$/, (value) => value.slice(0, 4)],
-    ['an answer that tells fewer tokens than it counts', /^x0+20+2$/, (value) => value.with(1, [25, 2, 1])],
-    ['an answer that counts none', /^x0+20+2$/, (value) => value.with(1, [25, 0])],
-    ['an answer for no known cause', /^x0+20+6$/, (value) => value.with(1, [27, 'tired'])],
-    ['an order of an unknown kind', /^x0+20+6$/, (value) => value.with(0, [24, 1, 'ann', ''])],
+    ['a revocation for an unknown session', /^u0+1$/, (value) => value.with(0, 9)],
+    ['a revocation without a name', /^u0+1$/, (value) => value.with(1, '')],
+    ['a revocation without an actor', /^u0+1$/, (value) => value.with(3, '')],
+    ['a revocation with four values', /^u0+1$/, (value) => value.slice(0, 4)],
+    ['an answer with fewer tokens than its count', /^x0+20+2$/, (value) => value.with(1, [25, 2, 1])],
+    ['an answer with a count of 0', /^x0+20+2$/, (value) => value.with(1, [25, 0])],
+    ['an answer with an unknown cause', /^x0+20+6$/, (value) => value.with(1, [27, 'tired'])],
+    ['an operator request of an unknown kind', /^x0+20+6$/, (value) => value.with(0, [24, 1, 'ann', ''])],
   ])('are refused: %s', (_name, pattern, change) => {
     const rows = rowsOf(tableWithRevocations().table);
     expect(rows.filter(({ key }) => pattern.test(key))).toHaveLength(1);
@@ -94,7 +94,7 @@ describe('rows that operators leave behind', () => {
     expect(() => restoreTable(changed as typeof rows)).toThrow(MalformedRowError);
   });
 
-  it('are refused: a loss of a hold that stands', () => {
+  it('are refused: a revocation of a hold that still exists', () => {
     const rows = rowsOf(tableWithRevocations().table).map((row) =>
       row.key === `u${'0'.repeat(13)}1` ? { key: `u${'0'.repeat(13)}3`, value: row.value?.with(0, 2) } : row,
     );

@@ -20,7 +20,7 @@ import {
 
 const by = { session: 2, actor: 'ann', reason: 'it hangs' };
 
-describe('a release by force', () => {
+describe('a forced release', () => {
   it('ends the hold and grants the next in the same entry, under a higher token', () => {
     const harness = withThreeSessions();
     const token = tokenOf(harness.ask(acquire([1, 1], 'x')));
@@ -34,7 +34,7 @@ describe('a release by force', () => {
     ]);
   });
 
-  it('ends all who share it, or one of them', () => {
+  it('ends all holds of a shared lock, or one by its token', () => {
     const harness = withThreeSessions();
     const tokens = [1, 2, 3].map((session) => tokenOf(harness.ask(acquireAll([session, 1], permits('s', 1, 3)))));
 
@@ -43,7 +43,7 @@ describe('a release by force', () => {
     expect(harness.table.views.inspect('s')).toBeUndefined();
   });
 
-  it('ends a hold however often its owner has entered it', () => {
+  it('ends a re-entrant hold, whatever its re-entry count', () => {
     const harness = withThreeSessions();
     for (const sequence of [1, 2]) harness.ask(acquireFor('bob', [1, sequence], exclusive('x'), true, true));
 
@@ -52,7 +52,7 @@ describe('a release by force', () => {
     expect(harness.ask(release([1, 3], 'x', 1))).toEqual({ kind: 'not-held' });
   });
 
-  it('ends an upgrade with the read that it is of, after word of its loss', () => {
+  it('of an upgradeable read reports the loss, then fails its pending upgrade', () => {
     const harness = withThreeSessions();
     const token = tokenOf(harness.ask(acquireAll([1, 1], readUpgradeable('r'))));
     harness.ask(acquireAll([3, 1], read('r')));
@@ -68,7 +68,7 @@ describe('a release by force', () => {
     ]);
   });
 
-  it('changes nothing where nobody holds, and under a token that nobody has', () => {
+  it('changes nothing for a free lock or an unknown token', () => {
     const harness = withThreeSessions();
     harness.ask(acquire([1, 1], 'x'));
     const before = harness.table.views.inspect('x');
@@ -78,7 +78,7 @@ describe('a release by force', () => {
     expect(harness.table.views.inspect('x')).toEqual(before);
   });
 
-  it('is executed once, however often it comes', () => {
+  it('is executed once, however often it is retried', () => {
     const harness = withThreeSessions();
     harness.ask(acquire([1, 1], 'x'));
     const first = harness.ask(forceRelease([2, 1], 'x'));
@@ -89,7 +89,7 @@ describe('a release by force', () => {
     expect(harness.table.views.inspect('x')?.holders).toHaveLength(1);
   });
 
-  it('is remembered for its session until that lets go of what it has not', () => {
+  it('is recorded for the former holder until it releases', () => {
     const harness = withThreeSessions();
     const token = tokenOf(harness.ask(acquire([1, 1], 'x')));
     harness.ask(forceRelease([2, 1], 'x'));
@@ -104,7 +104,7 @@ describe('a release by force', () => {
     expect(harness.table.views.takenFrom(1)).toEqual([]);
   });
 
-  it('is forgotten with its session', () => {
+  it('is forgotten when the session of the former holder ends', () => {
     const harness = withThreeSessions();
     harness.ask(acquire([1, 1], 'x'));
     harness.ask(forceRelease([2, 1], 'x'));
@@ -114,7 +114,7 @@ describe('a release by force', () => {
     expect(rowsOf(harness.table).filter(({ key }) => key.startsWith('u'))).toEqual([]);
   });
 
-  it('is remembered so often and no more, and then the oldest is forgotten', () => {
+  it('is recorded up to a limit per session, beyond which the oldest record is dropped', () => {
     const harness = withThreeSessions();
     for (let at = 1; at <= lossesKeptMax + 1; at += 1) {
       harness.ask(acquire([1, at, at - 1], 'x'));
@@ -127,8 +127,8 @@ describe('a release by force', () => {
   });
 });
 
-describe('a theft', () => {
-  it('takes the lock from its holder, ahead of all who wait', () => {
+describe('a steal', () => {
+  it('takes the lock from its holder, ahead of all waiters', () => {
     const harness = withThreeSessions();
     const token = tokenOf(harness.ask(acquire([1, 1], 'x')));
     harness.ask(acquire([3, 1], 'x'));
@@ -143,7 +143,7 @@ describe('a theft', () => {
     expect(harness.table.views.inspect('x')?.holders.map(({ session }) => session)).toEqual([3]);
   });
 
-  it('takes from all readers, and from whom it comes itself', () => {
+  it('ends the holds of all readers, including that of its own session', () => {
     const harness = withThreeSessions();
     for (const session of [1, 2, 3]) harness.ask(acquireAll([session, 1], read('r')));
 
@@ -166,7 +166,7 @@ describe('a theft', () => {
     expect(harness.table.views.inspect('w')?.holders).toHaveLength(1);
   });
 
-  it('does not happen once it was given up', () => {
+  it('is not executed after its cancel', () => {
     const harness = withThreeSessions();
     harness.ask(acquire([1, 1], 'x'));
 
@@ -176,8 +176,8 @@ describe('a theft', () => {
   });
 });
 
-describe('the end of a session by another', () => {
-  it('ends what it holds and awaits, and says who did it', () => {
+describe('closing another session', () => {
+  it('ends its holds and waiters, and reports the actor', () => {
     const harness = withThreeSessions();
     const token = tokenOf(harness.ask(acquire([1, 1], 'x')));
     harness.ask(acquire([3, 1], 'x'));
@@ -194,7 +194,7 @@ describe('the end of a session by another', () => {
     expect(harness.ask(acquire([1, 3], 'z'))).toEqual({ kind: 'session-expired' });
   });
 
-  it('is executed once, and not for one that is not there or for itself', () => {
+  it('is executed once, and refused for an unknown session or the calling one', () => {
     const harness = withThreeSessions();
 
     expect(harness.ask(endSession([2, 1], 1))).toEqual({ kind: 'session-closed' });
@@ -205,8 +205,8 @@ describe('the end of a session by another', () => {
   });
 });
 
-describe('a request that holders release', () => {
-  it('is told of each of them, or of one, and changes nothing', () => {
+describe('a revocation request', () => {
+  it('is reported for all holders, or one by its token, and changes nothing', () => {
     const harness = withThreeSessions();
     const tokens = [1, 3].map((session) => tokenOf(harness.ask(acquireAll([session, 1], read('r')))));
     const before = harness.table.views.inspect('r');

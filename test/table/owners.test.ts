@@ -36,7 +36,7 @@ describe('a deadlock', () => {
     expect(harness.table.views.counts()).toMatchObject({ locks: 1, holds: 1, waiters: 0 });
   });
 
-  it('of a ring of owners is refused to the one who closes it, whatever restarts lie between', () => {
+  it('of a cycle of owners refuses the request that closes it, also across restarts', () => {
     const harness = harnessWith(1);
     const owners = Array.from({ length: 20 }, (_, at) => `owner ${at}`);
     for (const [at, owner] of owners.entries()) harness.ask(acquireFor(owner, [1, at + 1], exclusive(`lock ${at}`)));
@@ -55,7 +55,7 @@ describe('a deadlock', () => {
     expect(harness.ask(acquireFor('owner 0', [1, 200], exclusive('lock 19')))).toEqual(answer);
   });
 
-  it('comes of the queue, too: a reader waits behind the writer who waits for it', () => {
+  it('can result from queue order: a reader waits behind a writer that waits for it', () => {
     const harness = harnessWith(2);
     harness.ask(acquireFor('ann', [1, 1], read('r')));
     harness.ask(acquireAll([2, 1], write('r')));
@@ -63,7 +63,7 @@ describe('a deadlock', () => {
     expect(harness.ask(acquireFor('ann', [1, 2], read('r')))).toEqual(steps(['ann', 'r'], [null, 'r']));
   });
 
-  it('goes through those who wait without an owner, and through several locks at once', () => {
+  it('is detected through waiters without an owner and requests for several locks', () => {
     const harness = harnessWith(3);
     harness.ask(acquireFor('ann', [1, 1], exclusive('a')));
     harness.ask(acquireFor('bob', [2, 1], exclusive('b')));
@@ -75,7 +75,7 @@ describe('a deadlock', () => {
     );
   });
 
-  it('of permits concerns all who hold some, as long as too few are left', () => {
+  it('on a semaphore is reported if too few permits are left and the owner holds some', () => {
     const harness = harnessWith(2);
     harness.ask(acquireFor('ann', [1, 1], permits('s', 1, 2)));
     harness.ask(acquireFor('bob', [2, 1], permits('s', 1, 2)));
@@ -83,7 +83,7 @@ describe('a deadlock', () => {
     expect(harness.ask(acquireFor('ann', [1, 2], permits('s', 1, 2)))).toEqual(steps(['ann', 's']));
   });
 
-  it('of an upgrade is seen without an owner: the reader who waits for the upgradeable read', () => {
+  it('is detected for an upgrade without an owner, if a reader waits for the upgradeable read', () => {
     const harness = harnessWith(2);
     const token = tokenOf(harness.ask(acquireAll([1, 1], readUpgradeable('r'))));
     harness.ask(acquireFor('bob', [2, 1], read('r')));
@@ -95,7 +95,7 @@ describe('a deadlock', () => {
     expect(harness.table.views.inspect('r')).toMatchObject({ waiting: 1, holders: [{ mode: 'U' }, { mode: 'R' }] });
   });
 
-  it('is none once somebody has left the circle', () => {
+  it('is not reported after a waiter has left the cycle', () => {
     const harness = harnessWith(2);
     harness.ask(acquireFor('ann', [1, 1], exclusive('a')));
     harness.ask(acquireFor('bob', [2, 1], exclusive('b')));
@@ -108,7 +108,7 @@ describe('a deadlock', () => {
   it.each([
     [100, 'deadlock'],
     [20_000, 'queued'],
-  ])('behind %i others in the queue comes to %s: a walk over too many is given up', (others, kind) => {
+  ])('behind %i other waiters is answered with %s: the search is bounded', (others, kind) => {
     const harness = new TableHarness({ waitersPerSessionMax: 30_000, answersPerSessionMax: 100_000 });
     harness.open(1);
     harness.ask(acquireFor('eve', [1, 1], exclusive('e')));
@@ -122,7 +122,7 @@ describe('a deadlock', () => {
     expect(answer.kind).toBe(kind);
   });
 
-  it('is no matter for requests without an owner', () => {
+  it('is not detected for requests without an owner', () => {
     const harness = harnessWith(1);
     harness.ask(acquire([1, 1], 'a'));
 
@@ -139,7 +139,7 @@ describe('a re-entrant hold', () => {
   };
   const entries = (harness: TableHarness) => harness.table.views.inspect('a')?.holders.map((holder) => holder.entries);
 
-  it('keeps its token, and ends when it is left as often as it was entered', () => {
+  it('keeps its token, and ends after as many releases as acquires', () => {
     const { harness, first, second, token } = entered();
     harness.ask(acquire([2, 1], 'a'));
 
@@ -154,7 +154,7 @@ describe('a re-entrant hold', () => {
     expect(harness.ask(release([1, 5], 'a', token))).toEqual({ kind: 'not-held' });
   });
 
-  it('is entered once by one request, and left once by one release, however often they come', () => {
+  it('counts each acquire and each release once, however often they are retried', () => {
     const { harness, token } = entered();
 
     harness.ask(acquireFor('ann', [1, 2], exclusive('a'), true, true));
@@ -165,7 +165,7 @@ describe('a re-entrant hold', () => {
     expect([afterRetry, entries(harness)]).toEqual([[2], [1]]);
   });
 
-  it('counts in what a checkpoint writes, also when the hold itself was written before', () => {
+  it('has its count updated by a checkpoint, also if the hold was written before', () => {
     const { harness, token } = entered();
     harness.checkpoint();
 
@@ -178,7 +178,7 @@ describe('a re-entrant hold', () => {
     expect([afterEntry, entries(harness)]).toEqual([[3], [2]]);
   });
 
-  it('is not entered by a request that was cancelled before it came', () => {
+  it('is not entered by a request that was cancelled before it arrived', () => {
     const { harness } = entered();
     harness.ask(cancel([1, 4], 3));
 
@@ -190,7 +190,7 @@ describe('a re-entrant hold', () => {
   it.each([
     ['the same owner in another session', 'ann', 2, true],
     ['another owner in the same session', 'bob', 1, true],
-    ['the owner who does not say so', 'ann', 1, false],
+    ['its owner without the re-entry flag', 'ann', 1, false],
   ])('is not entered by %s', (_who, owner, session, reenters) => {
     const { harness } = entered();
 

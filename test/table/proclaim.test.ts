@@ -23,7 +23,7 @@ const furnished = () => {
 };
 
 describe('a proclamation', () => {
-  it('replaces what the hold shows, and says so', () => {
+  it('replaces the metadata of the hold, and emits an event', () => {
     const { harness, token, hold, shown } = furnished();
 
     const events = harness.apply(proclaim([1, 2], hold, 'b'));
@@ -35,7 +35,7 @@ describe('a proclamation', () => {
     expect(shown()).toEqual(['b']);
   });
 
-  it('is for the holder alone, and for the hold of that token and name', () => {
+  it('is accepted only from the holder, with the right token and name', () => {
     const { harness, token, hold, shown } = furnished();
 
     const answers = [
@@ -48,7 +48,7 @@ describe('a proclamation', () => {
     expect(shown()).toEqual(['a']);
   });
 
-  it('comes too late for a hold that was released, whoever holds the lock now', () => {
+  it('is refused for a released hold, and does not affect the next holder', () => {
     const { harness, token, hold, shown } = furnished();
     harness.ask(acquireWith({ metadata: 'next' }, undefined, [2, 1], exclusive('x')));
     harness.ask(release([1, 2], 'x', token));
@@ -57,7 +57,7 @@ describe('a proclamation', () => {
     expect(shown()).toEqual(['next']);
   });
 
-  it('is executed once, however often it comes', () => {
+  it('is executed once, however often it is retried', () => {
     const { harness, hold, shown } = furnished();
     harness.ask(proclaim([1, 2], hold, 'b'));
     harness.ask(proclaim([1, 3], hold, 'c'));
@@ -70,7 +70,7 @@ describe('a proclamation', () => {
     expect(shown()).toEqual(['c']);
   });
 
-  it('survives checkpoint and restart, of a hold with and without options before', () => {
+  it('survives a checkpoint and a restart, for holds acquired with or without options', () => {
     const { harness, hold, shown } = furnished();
     const plain = tokenOf(harness.ask(acquire([2, 1], 'plain')));
     harness.checkpoint();
@@ -85,7 +85,7 @@ describe('a proclamation', () => {
     expect(harness.ask(release([2, 3], 'plain', plain))).toEqual({ kind: 'released' });
   });
 
-  it('changes nothing of who is next: a plain lock stays what it was', () => {
+  it('does not affect the next holder of a plain lock', () => {
     const { harness } = furnished();
     const plain = tokenOf(harness.ask(acquire([2, 1], 'plain')));
     harness.ask(proclaim([2, 2], { name: 'plain', token: plain }, 'c'));
@@ -97,7 +97,7 @@ describe('a proclamation', () => {
     expect(harness.table.views.inspect('plain')?.waiting).toBe(0);
   });
 
-  it('of one part of a request is none of the others', () => {
+  it('on one lock of a request for several does not affect the others', () => {
     const { harness, shown } = furnished();
     const request = acquireWith({ metadata: 'all' }, undefined, [2, 1], [exclusive('p'), read('q')]);
     const token = tokenOf(harness.ask(request));
@@ -107,7 +107,7 @@ describe('a proclamation', () => {
     expect([shown('p'), shown('q')]).toEqual([['mine'], ['all']]);
   });
 
-  it('is for holds of any kind', () => {
+  it('works for a read hold too', () => {
     const { harness, shown } = furnished();
     const token = tokenOf(harness.ask(acquireAll([2, 1], read('r'))));
 
@@ -118,12 +118,12 @@ describe('a proclamation', () => {
 
 it.each([
   ['a value of 1,025 bytes', [30, 1, 2, 1, 'x', 1, 'm'.repeat(1_025)]],
-  ['a value that is no text', [30, 1, 2, 1, 'x', 1, 5]],
+  ['a value that is not a string', [30, 1, 2, 1, 'x', 1, 5]],
   ['a value that is not well formed', [30, 1, 2, 1, 'x', 1, '\ud800']],
   ['no value', [30, 1, 2, 1, 'x', 1]],
   ['no token', [30, 1, 2, 1, 'x', 0, 'm']],
-  ['a name that is none', [30, 1, 2, 1, '$x', 1, 'm']],
-  ['a mark that is not below', [30, 1, 2, 2, 'x', 1, 'm']],
+  ['an invalid name', [30, 1, 2, 1, '$x', 1, 'm']],
+  ['a mark that is not below its sequence', [30, 1, 2, 2, 'x', 1, 'm']],
 ])('a proclamation with %s is malformed', (_, tuple) => {
   expect(parseCommand(tuple)).toMatchObject({ kind: 'malformed' });
 });

@@ -21,7 +21,7 @@ const queue = (harness: TableHarness): readonly string[] =>
   harness.table.views.inspect('x')?.queue.map(({ session, mode }) => `${mode}${session}`) ?? [];
 
 describe('a reader-writer lock', () => {
-  it('is granted to the run of readers behind a writer at once, and no further', () => {
+  it('is granted to all consecutive readers behind a writer, up to the next writer', () => {
     const harness = harnessWith(6);
     const token = tokenOf(harness.ask(acquireAll([1, 1], write('x'))));
     const requests = [read('x'), readUpgradeable('x'), read('x'), write('x'), read('x')];
@@ -55,7 +55,7 @@ describe('a reader-writer lock', () => {
     expect(holders(harness)).toEqual(['R1', 'R3']);
   });
 
-  it('has one kind: as another one it is refused, and nothing changes', () => {
+  it('refuses a request for another kind of lock, and nothing changes', () => {
     const harness = harnessWith(2);
     harness.ask(acquireAll([1, 1], read('x')));
     const before = JSON.stringify(harness.table.views.inspect('x'));
@@ -76,7 +76,7 @@ describe('an upgrade', () => {
     return { harness, reader, token };
   };
 
-  it('waits in front of all, and brings another token', () => {
+  it('waits at the head of the queue, and gets a new token', () => {
     const { harness, reader, token } = furnished();
 
     const answer = harness.ask(upgrade([2, 2], { name: 'x', token }));
@@ -90,7 +90,7 @@ describe('an upgrade', () => {
     expect(harness.ask(release([2, 3], 'x', token))).toEqual({ kind: 'not-held' });
   });
 
-  it('stands where it stood after a restart', () => {
+  it('keeps its queue position across a restart', () => {
     const { harness, token } = furnished();
     harness.ask(upgrade([2, 2], { name: 'x', token }));
 
@@ -99,7 +99,7 @@ describe('an upgrade', () => {
     expect(queue(harness)).toEqual(['W2', 'W3']);
   });
 
-  it('that is asked for again is answered, not executed again', () => {
+  it('that is retried gets the same answer, and is not executed again', () => {
     const { harness, reader, token } = furnished();
     harness.ask(upgrade([2, 2], { name: 'x', token }));
     harness.ask(release([1, 2], 'x', reader));
@@ -121,7 +121,7 @@ describe('an upgrade', () => {
     expect(harness.table.views.inspect('x')?.holders[1]?.token).toBe(token);
   });
 
-  it('ends with the hold, and then the writer behind it is next', () => {
+  it('is cancelled when the hold is released, and the writer behind it is next', () => {
     const { harness, reader, token } = furnished();
     harness.ask(upgrade([2, 2], { name: 'x', token }));
 
@@ -142,7 +142,7 @@ describe('an upgrade', () => {
     expect(harness.ask(upgrade([1, 2], { name: 'x', token }))).toEqual({ kind: 'wrong-mode', mode: request.mode });
   });
 
-  it('of what another session holds is refused', () => {
+  it('of a hold of another session is refused', () => {
     const { harness, token } = furnished();
 
     expect(harness.ask(upgrade([3, 2], { name: 'x', token }))).toEqual({ kind: 'not-held' });
@@ -164,7 +164,7 @@ describe('an upgrade', () => {
 });
 
 describe('a downgrade', () => {
-  it('keeps the token and lets in who fits', () => {
+  it('keeps the token and grants compatible waiters', () => {
     const harness = harnessWith(4);
     const token = tokenOf(harness.ask(acquireAll([1, 1], write('x'))));
     harness.ask(acquireAll([2, 1], read('x')));
@@ -180,7 +180,7 @@ describe('a downgrade', () => {
     expect(harness.table.views.inspect('x')?.holders[0]?.token).toBe(token);
   });
 
-  it('of what is not stronger is refused', () => {
+  it('to a mode that is not weaker is refused', () => {
     const harness = harnessWith(1);
     const token = tokenOf(harness.ask(acquireAll([1, 1], readUpgradeable('x'))));
 

@@ -39,7 +39,7 @@ describe('a register', () => {
     expect(harness.table.views.register('s')).toBeUndefined();
   });
 
-  it('is not written under a hold that is over', () => {
+  it('is not written under a hold that has ended', () => {
     const harness = shared();
     harness.ask(guarded(low, writing([1, 2], 'k', 'a')));
     harness.ask(release([1, 3], 's', 1));
@@ -49,7 +49,7 @@ describe('a register', () => {
     expect(harness.table.views.register('k')?.value).toBe('a');
   });
 
-  it('is not written under a lower token than it was, though that hold stands', () => {
+  it('is not written under a token below that of its last write, even if that hold is current', () => {
     const harness = shared();
     harness.ask(guarded(high, writing([2, 2], 'k', 'b')));
 
@@ -59,7 +59,7 @@ describe('a register', () => {
     expect(harness.table.views.register('k')).toEqual({ value: 'b', version: 1, token: 2 });
   });
 
-  it('is compared before it is set: with its version, or with none', () => {
+  it('supports compare-and-set on its version, with 0 for absent', () => {
     const harness = shared();
     const ask = (sequence: number, value: string | null, expected: number) =>
       harness.ask(guarded(low, writing([1, sequence], 'k', value, expected)));
@@ -73,7 +73,7 @@ describe('a register', () => {
     expect(ask(8, null, 0)).toEqual({ kind: 'version-mismatch', version: 0 });
   });
 
-  it('is written once, however often the write comes', () => {
+  it('is written once, however often the write is retried', () => {
     const harness = shared();
     const write = guarded(low, writing([1, 2], 'k', 'a'));
     harness.ask(write);
@@ -86,7 +86,7 @@ describe('a register', () => {
     expect(harness.table.views.register('k')?.version).toBe(1);
   });
 
-  it('that was deleted never has a version again that it had, also after a restart', () => {
+  it('that was deleted never reuses a version, also after a restart', () => {
     const harness = shared();
     for (let sequence = 2; sequence <= 4; sequence += 1) harness.ask(guarded(low, writing([1, sequence], 'k', 'a')));
     harness.ask(guarded(low, writing([1, 5], 'k', null)));
@@ -98,7 +98,7 @@ describe('a register', () => {
     expect(harness.ask(guarded(low, writing([1, 8], 'new', 'a')))).toEqual(written(4));
   });
 
-  it('outlives locks and sessions, and restarts', () => {
+  it('outlives locks and sessions, and survives restarts', () => {
     const harness = shared();
     harness.ask(guarded(low, writing([1, 2], 'k', 'a\u0000\u{1f512}')));
     harness.ask(guarded(low, writing([1, 3], 'gone', 'x')));
@@ -129,7 +129,7 @@ describe('the limits of registers', () => {
     expect(write(7, 'c')).toMatchObject({ kind: 'written' });
   });
 
-  it('bound the bytes of all names and values; what makes less of them passes, and restarts count alike', () => {
+  it('bound the total bytes of names and values, also after a restart, and allow shrinking writes', () => {
     const harness = shared({ registerBytesMax: 8 });
     const write = (sequence: number, value: string) => harness.ask(guarded(low, writing([1, sequence], 'k', value)));
     const full = { kind: 'limit-exceeded', limit: 'bytes of registers', max: 8 };
@@ -143,7 +143,7 @@ describe('the limits of registers', () => {
     expect(harness.ask(guarded(low, writing([1, 7], 'l', '')))).toEqual(written(1));
   });
 
-  it('bound each value, and refuse what is no text', () => {
+  it('bound each value, and refuse non-strings and malformed writes', () => {
     const parse = (value: unknown) => parseCommand([40, 's', 1, 41, 1, 2, 0, 'k', value, null]);
 
     expect(parse('\u00e9'.repeat(valueBytesMax / 2))).toMatchObject({ kind: 'guarded' });
@@ -172,7 +172,7 @@ describe('the limits of registers', () => {
 });
 
 describe('the layouts of guards and registers', () => {
-  it('stay for ever', () => {
+  it('are stable', () => {
     const harness = shared();
     harness.ask(guarded(low, writing([1, 2], 'a', 'x')));
     harness.ask(guarded(low, writing([1, 3], 'a', null, 1)));
@@ -201,7 +201,7 @@ describe('the layouts of guards and registers', () => {
     expect(rows.map((row) => row[0]).join('')).toBe('mqqssttxxxxxxxx');
   });
 
-  it('are refused when no table wrote them', () => {
+  it('are validated when rows are restored', () => {
     const harness = shared();
     harness.ask(guarded(low, writing([1, 2], 'a', 'x')));
     harness.ask(guarded(low, writing([1, 3], 'a', null)));
@@ -231,7 +231,7 @@ describe('the layouts of guards and registers', () => {
     expect(restored(guardedRow, (value) => value.with(1, [46, -1]))).toThrow(/-1/);
   });
 
-  it('leave a table that has none of them as it was', () => {
+  it('add no rows to a table without guards or registers', () => {
     const harness = new TableHarness();
     harness.open(1);
     harness.ask(acquire([1, 1], 'x'));

@@ -66,7 +66,7 @@ describe('a sealed cluster', () => {
     expect(harness.apply(open)).toMatchObject([{ kind: 'session-opened' }]);
   });
 
-  it('begins above the given token, and so do the versions of registers', () => {
+  it('starts tokens and register versions above the given token', () => {
     const harness = sealed(1_000);
     harness.apply({ kind: 'unseal' });
     const session = harness.open(1);
@@ -79,7 +79,7 @@ describe('a sealed cluster', () => {
     });
   });
 
-  it('cannot be one that has had a session, or one that was unsealed', () => {
+  it('cannot be created from a cluster that had a session or was unsealed', () => {
     const used = withThreeSessions();
     used.apply({ kind: 'seal', above: 0 });
     const unsealed = sealed();
@@ -91,7 +91,7 @@ describe('a sealed cluster', () => {
 });
 
 describe('a restore', () => {
-  it('begins above both counters of the backup', () => {
+  it('continues above the token and version counters of the backup', () => {
     const harness = restored([counters(9, 4), register('r')]);
     harness.apply({ kind: 'unseal' });
     const session = harness.open(1);
@@ -114,7 +114,7 @@ describe('a restore', () => {
     expect(token).toBeGreaterThan(9);
   });
 
-  it('is the same if each part comes twice, and nothing if a part is missing', () => {
+  it('ignores duplicate parts, and does not complete if a part is missing', () => {
     const facts = [counters(), register('a'), register('b'), hold()];
     const twice = sealed();
     for (const part of partsOf(facts)) for (const each of [part, part]) twice.apply(each);
@@ -127,7 +127,7 @@ describe('a restore', () => {
     expect(gap.table).toMatchObject({ isSealed: true, seal: { phase: 'restoring', part: 2 } });
   });
 
-  it('that is begun again starts over', () => {
+  it('that is started again discards the earlier parts', () => {
     const harness = sealed();
     for (const part of partsOf([counters(), register('a'), hold(), register('b')]).slice(0, 3)) harness.apply(part);
 
@@ -137,7 +137,7 @@ describe('a restore', () => {
     expect(harness.table.seal.phase).toBe('restored');
   });
 
-  it('does not open the cluster if another one has begun since', () => {
+  it('unseals the cluster only with the id of the current restore', () => {
     const harness = restored([counters()]);
     harness.apply({ kind: 'unseal', restore: nonceOf(99) });
     expect(harness.table.isSealed).toBe(true);

@@ -5,7 +5,7 @@ import { filledTable, tableWithLockKinds } from './filled-tables.ts';
 import { acquire, incarnationOf, release, restoreTable, rowsOf, TableHarness } from './table-harness.ts';
 
 describe('the rows of a table', () => {
-  it('make an equal table, which goes on in the same way', () => {
+  it('restore an equal table, which behaves the same', () => {
     const harness = filledTable();
     const before = rowsOf(harness.table);
     const copy = new TableHarness();
@@ -18,14 +18,14 @@ describe('the rows of a table', () => {
     expect(rowsOf(copy.table)).toEqual(rowsOf(harness.table));
   });
 
-  it('stand in the order of their keys, which are plain ASCII', () => {
+  it('are sorted by their keys, which are plain ASCII', () => {
     const keys = rowsOf(filledTable().table).map(({ key }) => key);
 
     expect(keys).toEqual([...keys].sort());
     expect(keys.join('')).toMatch(/^[!-~]+$/);
   });
 
-  it('keep their layout for ever', () => {
+  it('have a stable layout', () => {
     expect(
       rowsOf(filledTable().table).map(({ key, value }) => `${key} ${JSON.stringify(value)}`),
     ).toMatchInlineSnapshot(`
@@ -48,7 +48,7 @@ describe('the rows of a table', () => {
     `);
   });
 
-  it('of other kinds of locks keep their layouts for ever, too', () => {
+  it('have stable layouts for the other lock kinds too', () => {
     expect(
       rowsOf(tableWithLockKinds().table).map(({ key, value }) => `${key} ${JSON.stringify(value)}`),
     ).toMatchInlineSnapshot(`
@@ -92,7 +92,7 @@ describe('the rows of a table', () => {
     `);
   });
 
-  it('of other kinds of locks make an equal table, which goes on in the same way', () => {
+  it('restore an equal table for the other lock kinds too', () => {
     const harness = tableWithLockKinds();
     const copy = new TableHarness();
     copy.table = restoreTable(rowsOf(harness.table));
@@ -103,7 +103,7 @@ describe('the rows of a table', () => {
     }
   });
 
-  it('of a table to which nothing was applied are none, and none make such a table', () => {
+  it('are empty for a new table, and no rows restore a new table', () => {
     expect(rowsOf(new Table(defaultTableLimits))).toEqual([]);
     expect(rowsOf(restoreTable([]))).toEqual([]);
     expect(new Table(defaultTableLimits).takeChanges()).toEqual([]);
@@ -111,7 +111,7 @@ describe('the rows of a table', () => {
 });
 
 describe('the changes of a table', () => {
-  it('are told once', () => {
+  it('are returned only once', () => {
     const harness = filledTable();
     const { changedRows } = harness.table;
 
@@ -122,7 +122,7 @@ describe('the changes of a table', () => {
     expect(harness.table.changedRows).toBe(0);
   });
 
-  it('are frozen when they are taken', () => {
+  it('are not modified by later commands once they are taken', () => {
     const harness = filledTable();
     const taken = harness.checkpoint();
     const written = JSON.stringify(taken);
@@ -133,7 +133,7 @@ describe('the changes of a table', () => {
     expect(JSON.stringify(taken)).toBe(written);
   });
 
-  it('leave no trace of what came and went in between, and delete what was written before', () => {
+  it('omit rows created and removed between checkpoints, and delete rows written earlier', () => {
     const harness = filledTable();
     harness.checkpoint();
 
@@ -151,7 +151,7 @@ describe('the changes of a table', () => {
     ]);
   });
 
-  it('of one command among twenty thousand locks are a handful', () => {
+  it('are five rows for one release among twenty thousand locks', () => {
     const harness = new TableHarness({ holdsPerSessionMax: 20_000 });
     harness.open(1);
     for (let sequence = 1; sequence <= 20_000; sequence += 1) {

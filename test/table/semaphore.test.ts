@@ -15,7 +15,7 @@ const holders = (harness: TableHarness): readonly (readonly number[])[] =>
   harness.table.views.inspect('x')?.holders.map((holder) => [holder.session, holder.permits]) ?? [];
 
 describe('a semaphore', () => {
-  it('is not overtaken: who wants few waits behind who wants many', () => {
+  it('is fair: a small request waits behind a large one', () => {
     const harness = harnessWith(3);
     const token = tokenOf(harness.ask(acquireAll([1, 1], permits('x', 2, 3))));
     harness.ask(acquireAll([2, 1], permits('x', 3, 3)));
@@ -28,7 +28,7 @@ describe('a semaphore', () => {
     expect(holders(harness)).toEqual([[2, 3]]);
   });
 
-  it('gets back exactly what a session held when that ends', () => {
+  it('gets back exactly the permits of a session that ends', () => {
     const harness = harnessWith(4);
     harness.ask(acquireAll([1, 1], permits('x', 2, 4)));
     harness.ask(acquireAll([1, 2], permits('x', 1, 4)));
@@ -45,7 +45,7 @@ describe('a semaphore', () => {
     expect(harness.table.views.inspect('x')?.waiting).toBe(1);
   });
 
-  it('lets in who waits behind one that gives up', () => {
+  it('is granted to the waiter behind one that cancels', () => {
     const harness = harnessWith(3);
     harness.ask(acquireAll([1, 1], permits('x', 1, 2)));
     harness.ask(acquireAll([2, 1], permits('x', 2, 2)));
@@ -59,7 +59,7 @@ describe('a semaphore', () => {
     ]);
   });
 
-  it('of another limit is refused while anybody is at it, and nothing changes', () => {
+  it('refuses a request with another limit while it is in use, and nothing changes', () => {
     const harness = harnessWith(2);
     harness.ask(acquireAll([1, 1], permits('x', 1, 2)));
 
@@ -71,7 +71,7 @@ describe('a semaphore', () => {
     expect(holders(harness)).toEqual([[1, 1]]);
   });
 
-  it('leaves no row once nobody is at it', () => {
+  it('leaves no row when it has no holders or waiters', () => {
     const harness = harnessWith(1);
     const token = tokenOf(harness.ask(acquireAll([1, 1], permits('x', 2, 2))));
 
@@ -83,7 +83,7 @@ describe('a semaphore', () => {
 });
 
 describe('a changed limit', () => {
-  it('stays while nobody is at it, over restarts and snapshots, until it is changed again', () => {
+  it('persists without holders, across restarts and snapshots, until it is changed again', () => {
     const harness = harnessWith(1);
     harness.ask(changeLimit([1, 1], 'x/\u00e9', 2));
 
@@ -96,7 +96,7 @@ describe('a changed limit', () => {
     expect(harness.ask(acquireAll([1, 4], permits('x/\u00e9', 1, 3))).kind).toBe('granted');
   });
 
-  it('that is raised lets in who waits', () => {
+  it('that is raised grants waiters', () => {
     const harness = harnessWith(2);
     harness.ask(acquireAll([1, 1], permits('x', 2, 2)));
     harness.ask(acquireAll([2, 1], permits('x', 2, 2)));
@@ -109,7 +109,7 @@ describe('a changed limit', () => {
     ]);
   });
 
-  it('that is lowered under its holders takes nothing from them, and can be restored', () => {
+  it('that is lowered below the held permits revokes none, and survives a restart', () => {
     const harness = harnessWith(2);
     harness.ask(acquireAll([1, 1], permits('x', 2, 3)));
     const token = tokenOf(harness.ask(acquireAll([1, 2], permits('x', 1, 3))));
@@ -123,7 +123,7 @@ describe('a changed limit', () => {
     expect(harness.table.views.inspect('x')).toMatchObject({ limit: 1, waiting: 1 });
   });
 
-  it('that is lowered refuses waiters who want more than there will ever be, and nobody else waits for them', () => {
+  it('that is lowered refuses waiters that exceed it, and unblocks those behind them', () => {
     const harness = harnessWith(3);
     const token = tokenOf(harness.ask(acquireAll([1, 1], permits('x', 1, 3))));
     harness.ask(acquireAll([2, 1], permits('x', 3, 3)));

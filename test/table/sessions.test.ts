@@ -11,7 +11,7 @@ function start(harness: TableHarness, life: number, run: number, boot = 'b1'): b
 const homeAt = (life: number, run: number) => ({ node: 'n1', incarnation: incarnationOf(life), run });
 
 describe('the end of a session', () => {
-  it('lets the next waiter that lives have the lock, and the dead waiter never (S83)', () => {
+  it('removes its waiter, so the lock goes to the next live one (S83)', () => {
     const harness = new TableHarness();
     for (const number of [1, 2, 3]) harness.open(number);
     const token = tokenOf(harness.ask(acquire([1, 1], 'x')));
@@ -25,7 +25,7 @@ describe('the end of a session', () => {
     expect(harness.ask(acquire([2, 1], 'x'))).toEqual({ kind: 'session-expired' });
   });
 
-  it('is told with every hold that is lost, before anybody is granted what it leaves', () => {
+  it('is reported with all lost holds before their locks are granted again', () => {
     const harness = new TableHarness();
     harness.open(1);
     harness.open(2);
@@ -45,7 +45,7 @@ describe('the end of a session', () => {
     expect(harness.table.views.inspect('x')).toBeUndefined();
   });
 
-  it('keeps the order of those who wait behind it', () => {
+  it('keeps the order of the remaining waiters', () => {
     const harness = new TableHarness();
     for (const number of [1, 2, 3, 4]) harness.open(number);
     for (const session of [1, 2, 3, 4]) harness.ask(acquire([session, 1], 'x'));
@@ -61,7 +61,7 @@ describe('the end of a session', () => {
     ]);
   });
 
-  it('of one that holds and waits for the same lock does not grant to itself', () => {
+  it('that holds and waits for the same lock does not grant it to that session', () => {
     const harness = new TableHarness();
     harness.open(1);
     harness.open(2);
@@ -75,7 +75,7 @@ describe('the end of a session', () => {
     expect(grants).toEqual([1, 2]);
   });
 
-  it('is for ever: a later session has another number', () => {
+  it('is final: a later session gets a higher id', () => {
     const harness = new TableHarness();
     const first = harness.open(1);
     harness.apply({ kind: 'close', session: first });
@@ -86,7 +86,7 @@ describe('the end of a session', () => {
     expect(second).toBeGreaterThan(first);
   });
 
-  it('of an unknown session is said to be unknown', () => {
+  it('that does not exist is reported as unknown', () => {
     const harness = new TableHarness();
 
     expect(harness.apply({ kind: 'close', session: 9 })).toEqual([
@@ -96,7 +96,7 @@ describe('the end of a session', () => {
 });
 
 describe('an expiry (S84)', () => {
-  it('is void if a command of the session came first', () => {
+  it('is ignored if a command of the session was applied first', () => {
     const harness = new TableHarness();
     const session = harness.open(1);
     const version = harness.table.views.session(session)?.version ?? 0;
@@ -108,7 +108,7 @@ describe('an expiry (S84)', () => {
     expect(harness.table.views.inspect('x')?.holders).toMatchObject([{ session }]);
   });
 
-  it('takes the holds of a session that was silent since', () => {
+  it('ends the holds of a session that sent no command since', () => {
     const harness = new TableHarness();
     const session = harness.open(1);
     harness.ask(acquire([session, 1], 'x'));
@@ -120,10 +120,10 @@ describe('an expiry (S84)', () => {
   });
 
   it.each([
-    ['a repetition', acquire([1, 1], 'x')],
+    ['a retry', acquire([1, 1], 'x')],
     ['a mismatch', acquire([1, 1], 'y')],
-    ['something below the mark', acquire([1, 3], 'y')],
-  ])('is voided by %s too: whatever it says, the session lives', (_name, command) => {
+    ['a request below the mark', acquire([1, 3], 'y')],
+  ])('is also invalidated by %s: any request shows that the session is alive', (_name, command) => {
     const harness = new TableHarness();
     harness.open(1);
     harness.ask(acquire([1, 1], 'x'));
@@ -164,7 +164,7 @@ describe('a start of a node', () => {
     expect(harness.table.views.counts()).toMatchObject({ locks: 0, tokens: 1 });
   });
 
-  it('repeated is current and ends nothing', () => {
+  it('that is repeated is accepted and ends no session', () => {
     const harness = new TableHarness();
     start(harness, 1, 1);
     const session = harness.open(1, homeAt(1, 1));
@@ -186,7 +186,7 @@ describe('a start of a node', () => {
     expect(harness.table.views.runOf('n1')).toEqual({ incarnation: incarnationOf(1), run: 2, boot: 'b1' });
   });
 
-  it('under another incarnation takes over, and the replaced one never comes back, not even after a restart', () => {
+  it('under a new incarnation retires the old one permanently, also across a restart', () => {
     const harness = new TableHarness();
     start(harness, 1, 7);
     const old = harness.open(1, homeAt(1, 7));
@@ -199,7 +199,7 @@ describe('a start of a node', () => {
     expect(harness.table.views.session(old)).toBeUndefined();
   });
 
-  it('leaves no way for a late open of the run before', () => {
+  it('causes a late session open from the previous run to be refused', () => {
     const harness = new TableHarness();
     start(harness, 1, 1);
     start(harness, 1, 2);
@@ -210,7 +210,7 @@ describe('a start of a node', () => {
     expect(harness.open(2, homeAt(1, 2))).toBe(1);
   });
 
-  it('is needed before a session may live in the node', () => {
+  it('is required before a home session can be opened on the node', () => {
     const harness = new TableHarness();
 
     const early = harness.apply({ kind: 'open', nonce: nonceOf(1), ttlMs: 1_000, home: homeAt(1, 1), label: 'early' });

@@ -15,7 +15,7 @@ const misled = (): TableHarness => {
 const sinceOf = ({ table }: TableHarness, name: string, present?: number) => table.views.inspect(name, present);
 
 describe('after one entry was stamped by a clock that ran ahead', () => {
-  it('holders, waiters and sessions are shown with the stamps of their own entries', () => {
+  it('holders, waiters and sessions are shown with the timestamps of their own entries', () => {
     const harness = misled();
     harness.apply(acquire([1, 3], 'y'), now);
     harness.apply(acquire([2, 1], 'y'), now + 5);
@@ -29,7 +29,7 @@ describe('after one entry was stamped by a clock that ran ahead', () => {
     expect(harness.table.stamp).toBe(now + 7);
   });
 
-  it('a waiter that is granted, and a hold that is upgraded, are shown since then', () => {
+  it('a waiter that is granted is shown with the timestamp of the grant', () => {
     const harness = misled();
     const token = tokenOf(harness.ask(acquire([1, 3], 'y')));
     harness.apply(acquire([2, 1], 'y'), now + 5);
@@ -39,7 +39,7 @@ describe('after one entry was stamped by a clock that ran ahead', () => {
     expect(sinceOf(harness, 'y')?.holders[0]?.since).toBe(now + 9);
   });
 
-  it('the rows keep the time of the table, which never falls', () => {
+  it('the rows store the table time, which never decreases', () => {
     const harness = misled();
     harness.apply(acquire([1, 3], 'y'), now);
 
@@ -49,7 +49,7 @@ describe('after one entry was stamped by a clock that ran ahead', () => {
     expect(harness.table.time).toBe(now + yearMs);
   });
 
-  it('nothing is shown as later than the present, not even after a restart, which forgets the stamps', () => {
+  it('no time is shown in the future, even after a restart, which drops the timestamps', () => {
     const harness = misled();
     harness.apply(acquire([1, 3], 'y'), now);
     harness.apply(acquire([3, 1], 'z'), now + yearMs);

@@ -4,7 +4,7 @@ import { viewMax } from '../../src/table/table-reader.ts';
 import { acquire, incarnationOf, nonceOf, release, TableHarness } from './table-harness.ts';
 
 describe('a view of one lock', () => {
-  it('tells who holds it, who waits and since when, in plain values', () => {
+  it('lists holders and waiters with their start times, as plain JSON values', () => {
     const harness = new TableHarness();
     harness.apply({ kind: 'started', node: 'n1', incarnation: incarnationOf(1), run: 1, boot: 'b' });
     harness.open(1, { node: 'n1', incarnation: incarnationOf(1), run: 1 });
@@ -54,7 +54,7 @@ describe('a view of one lock', () => {
     expect(JSON.parse(JSON.stringify(view))).toEqual(view);
   });
 
-  it('counts from the grant on once the waiter holds', () => {
+  it('shows the time of the grant once a waiter becomes the holder', () => {
     const harness = new TableHarness();
     harness.open(1);
     harness.apply(acquire([1, 1], 'x'), 5_000);
@@ -125,7 +125,7 @@ describe('a list of locks', () => {
     expect(read).toEqual([...all].sort());
   });
 
-  it('is bounded, whatever is asked', () => {
+  it('has 1,000 entries by default, and at least one for an invalid limit', () => {
     const { views } = harnessWithLocks(Array.from({ length: 1_500 }, (_, at) => `lock/${at}`)).table;
 
     expect(views.list()).toHaveLength(1_000);
@@ -135,7 +135,7 @@ describe('a list of locks', () => {
 });
 
 describe('a view of sessions', () => {
-  it('never shows the nonce, which lets one act for the session', () => {
+  it('never shows the nonce, which is the credential of the session', () => {
     const harness = new TableHarness();
     harness.open(1);
     harness.ask(acquire([1, 1], 'x'));
@@ -148,7 +148,7 @@ describe('a view of sessions', () => {
     expect(JSON.stringify([views.sessions(), views.inspect('x'), views.list()])).not.toContain(nonceOf(1));
   });
 
-  it('finds it by nonce', () => {
+  it('finds a session by its nonce', () => {
     const harness = new TableHarness();
     harness.open(1);
 
@@ -156,7 +156,7 @@ describe('a view of sessions', () => {
     expect(harness.table.views.sessionOf(nonceOf(2))).toBeUndefined();
   });
 
-  it('tells what a repetition would be answered, or that the sequence was never seen', () => {
+  it('returns the answer that a retry would get, or undefined for an unseen sequence', () => {
     const harness = new TableHarness();
     harness.open(1);
     harness.ask(acquire([1, 3, 2], 'x'));

@@ -7,10 +7,10 @@ import { acquireWith, exclusive, permits, restoreTable, rowsOf, TableHarness } f
 
 const [secret, other] = [secretOf(0), secretOf(1)];
 
-describe('what is written of a take-over', () => {
+describe('the stored form of a take-over', () => {
   const commands = [takeOver([1, 2, 1], { name: 'x', secret }), takeOver([1, 2, 1], { name: 'x', secret, token: 7 })];
 
-  it('comes back as it was, and keeps its layouts for ever', () => {
+  it('round-trips, and has stable layouts', () => {
     const tuples = commands.map((command) => JSON.stringify(commandTuple(command)));
 
     expect(tuples.map((tuple) => parseCommand(JSON.parse(tuple)))).toEqual(commands);
@@ -34,14 +34,14 @@ describe('what is written of a take-over', () => {
     `);
   });
 
-  it('makes the same table again', () => {
+  it('restores an equal table', () => {
     const rows = rowsOf(handed().table);
 
     expect(rowsOf(restoreTable(rows))).toEqual(rows);
   });
 
   it.each([
-    ['no hex digits', [17, 1, 2, 1, 'x', 'secret', null]],
+    ['a secret that is not hexadecimal', [17, 1, 2, 1, 'x', 'secret', null]],
     ['a token of 0', [17, 1, 2, 1, 'x', secret, 0]],
     ['no token at all', [17, 1, 2, 1, 'x', secret]],
     ['a sticky hold without a secret', [13, 1, 2, 1, true, null, false, [6, true], 'x', 'X', 1, 0]],
@@ -50,8 +50,8 @@ describe('what is written of a take-over', () => {
   });
 
   it.each([
-    ['a hold of nobody that is not sticky', (value: readonly unknown[]) => [...value.slice(0, 10), [5, secret]]],
-    ['a hold of nobody without options', (value: readonly unknown[]) => value.slice(0, 5)],
+    ['an orphaned hold that is not sticky', (value: readonly unknown[]) => [...value.slice(0, 10), [5, secret]]],
+    ['an orphaned hold without options', (value: readonly unknown[]) => value.slice(0, 5)],
   ])('is refused with %s', (_name, spoil) => {
     const rows = rowsOf(handed().table).map(({ key, value = [] }) => ({
       key,

@@ -29,7 +29,7 @@ const holdersOf = (harness: TableHarness, name = 'x') =>
   harness.table.views.inspect(name)?.holders.map(({ session, token }) => [session, token]) ?? [];
 
 describe('a sticky hold', () => {
-  it('outlives its session, and is nobody’s', () => {
+  it('outlives its session as an orphaned hold', () => {
     const harness = withThreeSessions();
     const token = tokenOf(harness.ask(acquireWith(sticky, undefined, [1, 1], exclusive('x'))));
     harness.ask(acquire([2, 1], 'x'));
@@ -48,7 +48,7 @@ describe('a sticky hold', () => {
   it.each([
     ['expires', { kind: 'expire', session: 1, version: 2 } as const],
     ['is closed by an operator', endSession([3, 1], 1)],
-  ])('stands when its session %s', (_how, end) => {
+  ])('remains when its session %s', (_how, end) => {
     const harness = withThreeSessions();
     const token = tokenOf(harness.ask(acquireWith(sticky, undefined, [1, 1], exclusive('x'))));
 
@@ -57,7 +57,7 @@ describe('a sticky hold', () => {
     expect(holdersOf(harness)).toEqual([[0, token]]);
   });
 
-  it('leaves no delay, for it has not ended', () => {
+  it('starts no lock delay when its session expires', () => {
     const harness = withThreeSessions();
     harness.ask(acquireWith({ ...sticky, delayMs: 1_000 }, undefined, [1, 1], exclusive('x')));
 
@@ -66,7 +66,7 @@ describe('a sticky hold', () => {
     expect(harness.table.views.inspect('x')?.lockDelay).toBeNull();
   });
 
-  it('ends by its release, and by force', () => {
+  it('ends by a release or a forced release', () => {
     const harness = withThreeSessions();
     const token = tokenOf(harness.ask(acquireWith(sticky, undefined, [1, 1], exclusive('x'))));
     expect(harness.ask(release([1, 2], 'x', token))).toEqual({ kind: 'released' });
@@ -77,7 +77,7 @@ describe('a sticky hold', () => {
     expect(harness.table.views.inspect('x')).toBeUndefined();
   });
 
-  it('that is bounded ends with its time, whoever has it', () => {
+  it('ends at its maximum hold time, even without a session', () => {
     const harness = withThreeSessions();
     const token = tokenOf(harness.ask(acquireWith({ ...sticky, holdMsMax: 2_000 }, undefined, [1, 1], exclusive('x'))));
     harness.ask(begun([1, 2], { name: 'x', token }));
@@ -88,7 +88,7 @@ describe('a sticky hold', () => {
     ]);
   });
 
-  it('counts against a limit of the cluster, as does who waits for one', () => {
+  it('counts against a cluster-wide limit, as does a waiter for one', () => {
     const harness = new TableHarness({ stickyMax: 2 });
     for (const number of [1, 2]) harness.open(number);
     harness.ask(acquireWith(sticky, undefined, [1, 1], exclusive('x')));
@@ -104,7 +104,7 @@ describe('a sticky hold', () => {
 });
 
 describe('a take-over', () => {
-  it('moves a hold to another session in one step, under a new token, before all who wait', () => {
+  it('moves a hold to another session atomically, under a new token, ahead of all waiters', () => {
     const harness = withThreeSessions();
     const had = tokenOf(
       harness.ask(acquireWith({ ...transferable, metadata: 'job 7' }, 'ann', [1, 1], exclusive('x'))),
@@ -127,7 +127,7 @@ describe('a take-over', () => {
     expect(harness.table.views.inspect('x')?.queue).toHaveLength(1);
   });
 
-  it('is told to whoever had the hold until he has let go of it', () => {
+  it('is reported to the former holder until it releases', () => {
     const harness = withThreeSessions();
     const token = tokenOf(harness.ask(acquireWith(transferable, undefined, [1, 1], exclusive('x'))));
     harness.ask(takeOver([2, 1], { name: 'x', secret }));
@@ -142,7 +142,7 @@ describe('a take-over', () => {
   it.each([
     ['another secret', { name: 'x', secret: other }],
     ['another name', { name: 'y', secret }],
-    ['a token that it had before', { name: 'x', secret, token: 99 }],
+    ['another token', { name: 'x', secret, token: 99 }],
   ])('with %s changes nothing', (_with, ticket) => {
     const harness = withThreeSessions();
     harness.ask(acquireWith(transferable, undefined, [1, 1], exclusive('x')));
@@ -152,7 +152,7 @@ describe('a take-over', () => {
     expect(rowsOf(harness.table).filter(({ key }) => /^[tuw]/.test(key))).toEqual(before);
   });
 
-  it('by the token succeeds once, and by the secret alone every time', () => {
+  it('with a token succeeds once, and with only the secret every time', () => {
     const harness = withThreeSessions();
     const token = tokenOf(harness.ask(acquireWith(transferable, undefined, [1, 1], exclusive('x'))));
 
@@ -163,7 +163,7 @@ describe('a take-over', () => {
     expect(holdersOf(harness)).toEqual([[3, token + 3]]);
   });
 
-  it('has nothing to take of a hold without a secret, or of one that was released', () => {
+  it('is refused for a hold without a secret, or one that was released', () => {
     const harness = withThreeSessions();
     harness.ask(acquire([1, 1], 'x'));
     expect(harness.ask(takeOver([2, 1], { name: 'x', secret }))).toEqual({ kind: 'not-held' });
@@ -172,7 +172,7 @@ describe('a take-over', () => {
     expect(harness.ask(takeOver([2, 2], { name: 'y', secret }))).toEqual({ kind: 'not-held' });
   });
 
-  it('ends an upgrade that the former holder waits for, and lets in who waited behind it', () => {
+  it('ends the pending upgrade of the former holder, and grants the waiter behind it', () => {
     const harness = withThreeSessions();
     const token = tokenOf(harness.ask(acquireWith(transferable, undefined, [1, 1], readUpgradeable('r'))));
     const reader = { name: 'r', mode: 'R', permits: 1, limit: 0 } as const;
@@ -186,7 +186,7 @@ describe('a take-over', () => {
     expect(holdersOf(harness, 'r').map(([session]) => session)).toEqual([3, 2, 3]);
   });
 
-  it('begins the bounded time anew, and what was counted for the former holder is void', () => {
+  it('resets the maximum hold time, and ignores the expiry of the former hold', () => {
     const harness = withThreeSessions();
     const bounded = { ...transferable, holdMsMax: 2_000 };
     const had = tokenOf(harness.ask(acquireWith(bounded, undefined, [1, 1], exclusive('x'))));
@@ -200,7 +200,7 @@ describe('a take-over', () => {
     expect([...harness.table.views.bounds()]).toMatchObject([{ name: 'x', token }]);
   });
 
-  it('is refused in a session whose TTL leaves nothing of the bound', () => {
+  it('is refused in a session whose TTL is too long for the maximum hold time', () => {
     const harness = new TableHarness();
     harness.open(1);
     harness.apply({ kind: 'open', nonce: nonceOf(2), ttlMs: 10_001, home: undefined, label: '' });
@@ -213,7 +213,7 @@ describe('a take-over', () => {
     expect(holdersOf(harness)).toEqual([[1, token]]);
   });
 
-  it('comes too late for what a later one of the same session has', () => {
+  it('is refused if a later take-over of the same session already has the hold', () => {
     const harness = withThreeSessions();
     harness.ask(acquireWith(transferable, undefined, [1, 1], exclusive('x')));
     const token = tokenOf(harness.ask(takeOver([2, 3], { name: 'x', secret })));
@@ -223,7 +223,7 @@ describe('a take-over', () => {
     expect(holdersOf(harness)).toEqual([[2, token]]);
   });
 
-  it('goes on while the name is in delay: nobody is granted anything', () => {
+  it('succeeds during a lock delay, which stays in effect', () => {
     const harness = withThreeSessions();
     harness.ask(acquireWith(transferable, undefined, [1, 1], permits('s', 1, 2)));
     harness.ask(acquireWith({ delayMs: 1_000 }, undefined, [3, 1], permits('s', 1, 2)));
@@ -233,7 +233,7 @@ describe('a take-over', () => {
     expect(harness.table.views.inspect('s')?.lockDelay).toBe(1_000);
   });
 
-  it('makes one hold of what its owner has entered more than once', () => {
+  it('resets the re-entry count to one', () => {
     const harness = withThreeSessions();
     const twice = { ...acquireWith(transferable, 'ann', [1, 1], exclusive('x')), reenters: true };
     harness.ask(twice);
@@ -245,7 +245,7 @@ describe('a take-over', () => {
     expect(harness.table.views.inspect('x')).toBeUndefined();
   });
 
-  it('obeys the limit on holds of the session that asks', () => {
+  it('obeys the hold limit of the requesting session', () => {
     const harness = new TableHarness({ holdsPerSessionMax: 1 });
     for (const number of [1, 2]) harness.open(number);
     harness.ask(acquireWith(transferable, undefined, [1, 1], exclusive('x')));
@@ -256,7 +256,7 @@ describe('a take-over', () => {
     expect(harness.ask(takeOver([1, 2], { name: 'x', secret }))).toMatchObject({ kind: 'granted' });
   });
 
-  it('is carried out once, however often it is sent, and never after its cancel', () => {
+  it('is executed once, however often it is retried, and never after its cancel', () => {
     const harness = withThreeSessions();
     harness.ask(acquireWith(transferable, undefined, [1, 1], exclusive('x')));
     const first = harness.ask(takeOver([2, 1], { name: 'x', secret }));

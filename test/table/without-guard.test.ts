@@ -29,7 +29,7 @@ const guard = { name: 'g', token: 1 };
 const fenced = { kind: 'fenced', highest: 0 };
 
 describe('a guarded request', () => {
-  it('is executed while the hold is current, whoever has it', () => {
+  it('is executed while the guard hold is current, whichever session has it', () => {
     const harness = held();
 
     expect(harness.ask(guarded(guard, acquire([2, 1], 'x')))).toMatchObject({ kind: 'granted', token: 2 });
@@ -60,7 +60,7 @@ describe('a guarded request', () => {
     expect([afterRelease, afterUpgrade, afterLoss]).toEqual([fenced, fenced, fenced]);
   });
 
-  it('is judged by its own permit, whatever higher ones there are', () => {
+  it('under a semaphore depends only on its own hold, not on higher tokens', () => {
     const harness = held();
     const low = tokenOf(harness.ask(acquireAll([1, 2], permits('s', 1, 2))));
     const high = tokenOf(harness.ask(acquireAll([2, 1], permits('s', 1, 2))));
@@ -70,7 +70,7 @@ describe('a guarded request', () => {
     expect(harness.ask(guarded({ name: 's', token: low }, acquire([2, 4], 'x')))).toMatchObject({ kind: 'granted' });
   });
 
-  it('waits like any other, is granted even if the guard has gone meanwhile, and can be cancelled', () => {
+  it('queues normally, is granted even if its guard has ended meanwhile, and can be cancelled', () => {
     const harness = held();
     harness.ask(acquire([2, 1], 'x'));
     const waits = harness.ask(guarded(guard, acquire([1, 2], 'x')));
@@ -93,7 +93,7 @@ describe('a guarded request', () => {
     expect(harness.table.views.inspect('x')).toBeUndefined();
   });
 
-  it('is answered once: the same answer to the same, a mismatch to anything else, also after a restart', () => {
+  it('gets the same answer on a retry and a mismatch with other arguments, also after a restart', () => {
     const harness = held();
     const request = acquire([1, 2], 'x');
     const first = harness.ask(guarded(guard, request));
@@ -107,7 +107,7 @@ describe('a guarded request', () => {
     expect(harness.ask(request)).toEqual({ kind: 'mismatch' });
   });
 
-  it('that was fenced stays so under its sequence', () => {
+  it('that was fenced stays fenced on a retry', () => {
     const harness = held();
     const early = guarded({ name: 'x', token: 2 }, acquire([1, 2], 'y'));
     const first = harness.ask(early);
@@ -116,7 +116,7 @@ describe('a guarded request', () => {
     expect([first, harness.ask(early)]).toEqual([fenced, fenced]);
   });
 
-  it('may be what operators ask, the end of a session included', () => {
+  it('may be an operator command, including closing a session', () => {
     const harness = held();
     harness.open(3);
     harness.ask(acquire([2, 1], 'x'));
@@ -133,7 +133,7 @@ describe('a guarded request', () => {
     expect(harness.table.views.inspect('x')?.holders).toMatchObject([{ session: 1, token: 3 }]);
   });
 
-  it('may be any request of a session but another guarded one, a write of a register included', () => {
+  it('may wrap a session request, but not another guarded request or any other command', () => {
     const inner = downgrade([1, 2, 1], { name: 'w', token: 7 }, 'R');
     const nested = [40, 'h', 3, ...commandTuple(guarded(guard, inner))];
 

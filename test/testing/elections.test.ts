@@ -63,7 +63,7 @@ const rises = (numbers: readonly number[]): boolean =>
   numbers.every((number, at) => at === 0 || number >= (numbers[at - 1] ?? 0));
 
 describe('a leader', () => {
-  it('that is cut off is told before another one is elected, and campaigns again once it is back and has ended', async () => {
+  it('that is cut off is notified before another is elected, and campaigns again once back and done', async () => {
     const cluster = await start({ sessionTtl: 5_000 });
     const { one, two } = nodesOf(cluster);
     const first = new Worker(cluster, cluster.node(one), { afterMs: 20_000 });
@@ -86,7 +86,7 @@ describe('a leader', () => {
     first.stop.abort('the end');
     const outcome = await cluster.settle(first.run);
 
-    // The lease was lost, so nobody waited for its work; it waited for that itself.
+    // The lease was lost, so the successor did not wait for its work; only its own next campaign did.
     expect(seenAtElection).toEqual([false, true, 'leads', 'is to stop: LOCK_LOST']);
     expect(first.lived).toEqual([
       ...['leads', 'is to stop: LOCK_LOST', 'has ended'],
@@ -96,7 +96,7 @@ describe('a leader', () => {
     expect(outcome).toBe('none');
   });
 
-  it('that is stopped is followed at once when its work has ended, and not before', async () => {
+  it('that is stopped is succeeded as soon as its work has ended, and not before', async () => {
     const cluster = await start({ sessionTtl: 60_000 });
     const { one, two } = nodesOf(cluster);
     const [first, second] = [new Worker(cluster, cluster.node(one)), new Worker(cluster, cluster.node(two))];
@@ -115,7 +115,7 @@ describe('a leader', () => {
     expect(followedMs).toBeLessThan(3_000);
   });
 
-  it('whose node is closed is told, and its run rejects once its work has ended', async () => {
+  it('whose node is closed is notified, and its run rejects once its work has ended', async () => {
     const cluster = await start();
     const { one } = nodesOf(cluster);
     const worker = new Worker(cluster, cluster.node(one));
@@ -151,7 +151,7 @@ describe('a leader', () => {
 });
 
 describe('an observer', () => {
-  it('sees each leader although nodes die and come back, and never goes back', async () => {
+  it('sees each leader although nodes die and come back, and never an older one again', async () => {
     const cluster = await start({ sessionTtl: 2_000 });
     const client = cluster.client('watcher');
     const seen = seenBy(client);
@@ -176,7 +176,7 @@ describe('an observer', () => {
     expect(outcome).toBe('none');
   });
 
-  it('that is cut off for long goes on with the latest', async () => {
+  it('that is cut off for a long time continues with the latest leader', async () => {
     const cluster = await start();
     const client = cluster.client('watcher');
     const seen = seenBy(client);
@@ -196,7 +196,7 @@ describe('an observer', () => {
     ]);
   });
 
-  it('is told when its provider is closed', async () => {
+  it('is notified when its provider is closed', async () => {
     const cluster = await start();
     const client = cluster.client();
     const leaders = client.createElection('x').observe();

@@ -17,7 +17,7 @@ const take = async (cluster: TestCluster, events: ClusterEvents, count: number):
 const namesOf = (events: readonly ClusterEvent[]): readonly string[] =>
   events.flatMap((event) => ('name' in event ? [`${event.kind} ${event.name}`] : []));
 
-it('a client whose node dies goes on at another, and misses and repeats nothing', async () => {
+it('a client whose node dies continues at another, and misses and repeats no event', async () => {
   const cluster = await start();
   const client = cluster.client();
   const events = client.events({ prefix: 'job/' });
@@ -38,7 +38,7 @@ it('a client whose node dies goes on at another, and misses and repeats nothing'
   ]);
 });
 
-it('a client that is cut off for longer than a question may take goes on where it was', async () => {
+it('a client that is cut off for longer than the query timeout resumes at its position', async () => {
   const cluster = await start();
   const client = cluster.client('shop');
   const events = client.events({ prefix: 'job/' });
@@ -53,7 +53,7 @@ it('a client that is cut off for longer than a question may take goes on where i
   expect(await cluster.settle(step)).toMatchObject({ done: false, value: { kind: 'granted', name: 'job/1' } });
 });
 
-it('more readers than a node answers at one time are all told', async () => {
+it('all readers get their events, even if there are more than a node serves at a time', async () => {
   const cluster = await start();
   const client = cluster.client();
   const steps = Array.from({ length: 70 }, () => client.events({ prefix: 'x' }).next());
@@ -65,7 +65,7 @@ it('more readers than a node answers at one time are all told', async () => {
   expect(seen.filter(({ done }) => done === false)).toHaveLength(70);
 });
 
-it('a step ends with the node that it was asked of, even if it was just asked', async () => {
+it('a pending next() rejects when its node is killed, even right after the call', async () => {
   const cluster = await start();
   const events = cluster.node('a').events();
   const step = codeOf(events.next());
@@ -76,7 +76,7 @@ it('a step ends with the node that it was asked of, even if it was just asked', 
   expect(await events.next()).toEqual({ done: true, value: undefined });
 });
 
-it.each(['a node', 'a client'])('a step ends when the provider is closed that is %s', async (who) => {
+it.each(['a node', 'a client'])('a pending next() rejects when %s is closed', async (who) => {
   const cluster = await start();
   const provider = who === 'a node' ? cluster.node('a') : cluster.client();
   const step = codeOf(provider.events().next());

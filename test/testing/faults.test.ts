@@ -10,7 +10,7 @@ const nodesOf = (cluster: TestCluster): { readonly leader: string; readonly one:
 };
 
 describe('a fault', () => {
-  it('cuts a holder off: it knows of the loss before anybody else is granted', async () => {
+  it('cuts a holder off: it learns of the loss before the lock is granted to another', async () => {
     const cluster = await start({ sessionTtl: 5_000 });
     const { one, two } = nodesOf(cluster);
     const handle = await cluster.node(one).acquireLock('x');
@@ -32,7 +32,7 @@ describe('a fault', () => {
     expect(told).toEqual(['jeopardy', 'deadline']);
   });
 
-  it('parts the cluster, and a client on the smaller side waits until it is healed', async () => {
+  it('partitions the cluster, and a client on the minority side waits until it is healed', async () => {
     const cluster = await start();
     const { leader, one, two } = nodesOf(cluster);
     const client = cluster.client('shop');
@@ -58,7 +58,7 @@ describe('a fault', () => {
     expect(outcome).toBe('TIMEOUT');
   });
 
-  it('stops a holder, whose handle is lost when it wakes', async () => {
+  it('pauses a holder, whose handle is lost when it resumes', async () => {
     const cluster = await start({ sessionTtl: 5_000 });
     const client = cluster.client();
     const handle = await client.acquireLock('x');
@@ -74,7 +74,7 @@ describe('a fault', () => {
     expect(handle.signal.reason).toBeInstanceOf(LockLostError);
   });
 
-  it('kills a node: whoever awaits something there hears it, and its locks wait for the TTL', async () => {
+  it('kills a node: its pending calls reject, and its locks stay held until the TTL expires', async () => {
     const cluster = await start();
     const { one, two } = nodesOf(cluster);
     const handle = await cluster.node(one).acquireLock('x');
@@ -91,7 +91,7 @@ describe('a fault', () => {
     expect(await codeOf(cluster.node(one).inspect('x'))).toBe('SHUTTING_DOWN');
   });
 
-  it('answers what was asked of a node when it is killed', async () => {
+  it('rejects the pending queries of a node when it is killed', async () => {
     const cluster = await start();
     const { leader, one, two } = nodesOf(cluster);
     cluster.partition([one], [leader, two]);
@@ -103,7 +103,7 @@ describe('a fault', () => {
     expect(await cluster.node(one).whenFailed()).toMatchObject({ code: 'BACKEND' });
   });
 
-  it('is over for the locks of a killed node as soon as it starts again', async () => {
+  it('frees the locks of a killed node as soon as it restarts', async () => {
     const cluster = await start();
     const { one, two } = nodesOf(cluster);
     const before = await cluster.node(one).acquireLock('x');
@@ -118,7 +118,7 @@ describe('a fault', () => {
     expect(next.fencingToken).toBeGreaterThan(before.fencingToken);
   });
 
-  it('kills all at once, and what was granted is still known afterwards', async () => {
+  it('kills all nodes at once, and earlier grants survive', async () => {
     const cluster = await start();
     const client = cluster.client();
     const handle = await client.acquireLock('x');
@@ -146,8 +146,8 @@ describe('a fault', () => {
   });
 });
 
-describe('the end of a test cluster', () => {
-  it('loses all handles, refuses further calls, and comes without a majority too', async () => {
+describe('closing a test cluster', () => {
+  it('loses all handles, refuses further calls, and works without a quorum too', async () => {
     const cluster = await start();
     const { one, two, leader } = nodesOf(cluster);
     const handle = await cluster.client().acquireLock('x');
@@ -161,7 +161,7 @@ describe('the end of a test cluster', () => {
     expect(() => cluster.client()).toThrow(expect.objectContaining({ code: 'SHUTTING_DOWN' }));
   });
 
-  it('may be that of one node alone', async () => {
+  it('can be limited to a single node', async () => {
     const cluster = await start();
     const { leader, one } = nodesOf(cluster);
 

@@ -30,7 +30,7 @@ describe.each([
   ['a node', (cluster: TestCluster) => cluster.node('a')],
   ['a client', (cluster: TestCluster) => cluster.client()],
 ])('%s that closes with a grace period', (_name, openIn) => {
-  it('lets work end that holds a lock, and begins no other', async () => {
+  it('lets work that holds a lock finish, and starts no new work', async () => {
     const cluster = await start();
     const locks = openIn(cluster);
     const other = cluster.node('b');
@@ -57,7 +57,7 @@ describe.each([
   it.each([
     ['is over', gracePeriod],
     ['is ended by a second call', 0],
-  ])('takes the lock away when that time %s', async (_when, ms) => {
+  ])('releases the lock when the grace period %s', async (_when, ms) => {
     const cluster = await start();
     const locks = openIn(cluster);
     await workOf(cluster, locks);
@@ -92,7 +92,7 @@ describe.each([
   });
 });
 
-it('a grace period that is none is refused, and nothing closes', async () => {
+it('an invalid grace period is refused, and nothing closes', async () => {
   const cluster = await start({ nodes: 1 });
   const node = cluster.node('a');
 

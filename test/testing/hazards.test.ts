@@ -12,7 +12,7 @@ const partOf = (taken: Taken): LockHandle => {
 };
 
 describe.each(kinds)('%s', (_kind, take, rival) => {
-  it('is not touched by the end of the session that held it before', async () => {
+  it('is not affected by the end of the session that held it before', async () => {
     const cluster = await start({ nodes: 1 });
     const [former, current] = [cluster.client('former'), cluster.client('current')];
     await cluster.settle((await cluster.settle(take(former, 'x'))).release());
@@ -26,7 +26,7 @@ describe.each(kinds)('%s', (_kind, take, rival) => {
     expect(await cluster.settle(late)).toMatchObject({ code: 'TIMEOUT' });
   });
 
-  it('is said to be lost when it is, once, before anybody else is granted, and not sooner', async () => {
+  it('is reported as lost once, before it is granted to another holder, and only when it is lost', async () => {
     const cluster = await start({ sessionTtl: 5_000 });
     const leader = cluster.leader ?? 'a';
     const client = cluster.client('holder');
@@ -74,7 +74,7 @@ describe.each(scopes)('%s', (_kind, use) => {
     expect(await cluster.settle(using.catch((error: unknown) => error))).toBe(mine);
   });
 
-  it('says when its function ran to its end without protection', async () => {
+  it('reports that the lock was lost before its function finished', async () => {
     const cluster = await start({ nodes: 1 });
 
     const using = use(cluster.client(), async (handle) => {

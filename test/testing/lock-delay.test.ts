@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { start } from './start.ts';
 
-it('a lock whose holder was cut off is granted once its lock-delay has passed, and a new leader gives it whole', async () => {
+it('a lock whose holder was cut off is granted after its lock-delay, which a new leader restarts in full', async () => {
   const cluster = await start({ sessionTtl: 5_000 });
   const leader = cluster.leader ?? 'a';
   const [other = ''] = cluster.nodeIds.filter((id) => id !== leader);
@@ -32,7 +32,7 @@ it('a lock whose holder was cut off is granted once its lock-delay has passed, a
   expect(grantedAt - killedAt).toBeLessThan(40_000);
 });
 
-it('a lock whose node began anew is in delay, unless its node was closed before', async () => {
+it('a lock whose node was killed and restarted has a lock delay, but not one whose node was closed', async () => {
   const cluster = await start();
   const leader = cluster.leader ?? 'a';
   const [one = '', two = ''] = cluster.nodeIds.filter((id) => id !== leader);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { createTestCluster } from '../../src/testing/public.ts';
 
-it('a register outlives the restart of all nodes, one after the other and at once, with its version and token', async () => {
+it('a register survives rolling and simultaneous restarts of all nodes, with its version and token', async () => {
   await using cluster = await createTestCluster();
   const guard = await cluster.node('a').acquireLock('x');
   const register = cluster.node('a').createRegister('k');

@@ -24,7 +24,7 @@ it('a test learns before its time limit that virtual time stands still while a c
   expect(warnings).toHaveLength(1);
 });
 
-it('a provider says whether it waits', async () => {
+it('a provider reports whether it has waiting calls', async () => {
   const cluster = await start({ nodes: 1 });
   const node = cluster.node('a');
   const handle = await node.acquireLock('x');

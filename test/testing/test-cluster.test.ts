@@ -69,7 +69,7 @@ describe('a test cluster', () => {
     expect(handle.isHeld).toBe(true);
   });
 
-  it('runs alike with the same seed, and otherwise with another', async () => {
+  it('runs identically with the same seed, and differently with another', async () => {
     const story = async (seed: number): Promise<string> => {
       const cluster = await start({ seed });
       const first = cluster.leader;
@@ -96,7 +96,7 @@ describe('a test cluster', () => {
     expect(handle.isHeld).toBe(true);
   });
 
-  it('passes real time when asked to', async () => {
+  it('uses real time on request', async () => {
     const cluster = await start({ time: 'real', nodes: 1 });
     const before = performance.now();
     const handle = await cluster.node('a').acquireLock('x');
@@ -108,8 +108,8 @@ describe('a test cluster', () => {
   });
 });
 
-describe('time that is passed', () => {
-  it('is the same for all who pass it at once', async () => {
+describe('advancing time', () => {
+  it('concurrently overlaps instead of adding up', async () => {
     const cluster = await start();
     const before = cluster.now;
 
@@ -118,7 +118,7 @@ describe('time that is passed', () => {
     expect(cluster.now - before).toBeCloseTo(100);
   });
 
-  it('ends with what was waited for', async () => {
+  it('stops when the awaited promise or condition is settled', async () => {
     const cluster = await start();
     const before = cluster.now;
 
@@ -128,14 +128,14 @@ describe('time that is passed', () => {
     expect(cluster.now - before).toBeLessThan(1_000);
   });
 
-  it('has an end when nothing comes of it', async () => {
+  it('fails with NOT_IN_TIME when the awaited promise or condition never settles', async () => {
     const cluster = await start();
 
     await expect(cluster.settle(new Promise(() => undefined), 500)).rejects.toBeInstanceOf(NotInTimeError);
     await expect(cluster.until(() => false, 500)).rejects.toMatchObject({ code: 'NOT_IN_TIME' });
   });
 
-  it('gives the error of what was waited for', async () => {
+  it('propagates the error of the awaited promise', async () => {
     const cluster = await start();
     await cluster.node('a').acquireLock('x');
 
@@ -145,7 +145,7 @@ describe('time that is passed', () => {
   });
 });
 
-describe('what makes no sense', () => {
+describe('invalid input', () => {
   it.each([
     ['no node', { nodes: 0 }, RangeError],
     ['too many nodes', { nodes: 10 }, RangeError],

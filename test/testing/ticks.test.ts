@@ -37,7 +37,7 @@ describe('a scheduled job', () => {
     expect(await cluster.settle(patient)).toEqual({ ran: true, value: 'done' });
   });
 
-  it('passes on a time limit of its own, and is not repeated by the same call', async () => {
+  it('propagates a timeout of its own work, and is not repeated by the same call', async () => {
     const cluster = await start();
     const node = cluster.node('a');
     await node.acquireLock('printer');
@@ -72,7 +72,7 @@ describe('a scheduled job', () => {
     await expect(late).rejects.toMatchObject(cancelled);
   });
 
-  it('does not overwrite a register of the same name that has something else', async () => {
+  it('does not overwrite a register of the same name that holds other data', async () => {
     const cluster = await start();
     const register = cluster.node('a').createRegister('report');
     await cluster

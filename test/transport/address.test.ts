@@ -3,12 +3,12 @@ import { isLoopback, parseAddress } from '../../src/transport/index.ts';
 
 const hostOf = (address: string): string => parseAddress(address).host;
 
-describe('an address of this machine alone', () => {
+describe('a loopback address', () => {
   it.each([
     ...['127.0.0.1', '127.1', '127.255.255.254', '0x7f000001', '2130706433', 'localhost', 'LOCALHOST', 'localhost.'],
     ...['[::1]', '[0:0:0:0:0:0:0:1]', '[::0001]', '[0::1]', '[::1%lo]'],
     ...['[::ffff:127.0.0.1]', '[::ffff:7f00:1]', '[0:0:0:0:0:FFFF:127.9.9.9]'],
-  ])('is known as such when it is written %s', (host) => {
+  ])('is recognized when written as %s', (host) => {
     expect(isLoopback(hostOf(`${host}:1`))).toBe(true);
   });
 

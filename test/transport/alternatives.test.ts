@@ -12,7 +12,7 @@ afterEach(async () => {
   await Promise.all(open.splice(0).map((one) => one.close()));
 });
 
-/** An address at which somebody listened and nobody does. */
+/** An address that no longer has a listener. */
 async function deserted(): Promise<string> {
   const node = await start('gone');
   await node.transport.close();
@@ -20,7 +20,7 @@ async function deserted(): Promise<string> {
 }
 
 describe('a peer with several known addresses', () => {
-  it('is found at the last of them, past one that is deserted and one that another node has', async () => {
+  it('is found at the last one, after an unused address and one of another node', async () => {
     const [a, b, c] = [await start('a'), await start('b'), await start('c')];
 
     a.transport.setPeers([{ nodeId: 'b', address: await deserted(), alternatives: () => [c.address, b.address] }]);
@@ -30,7 +30,7 @@ describe('a peer with several known addresses', () => {
     expect(a.refusals).toMatchObject([{ nodeId: 'b', refused: { code: 'WRONG_NODE', by: 'us' } }]);
   });
 
-  it('is found at one that can be dialled, past one that never can', async () => {
+  it('is found at a dialable address, after one that can never be dialled', async () => {
     const [a, b] = [await start('a'), await start('b')];
 
     a.transport.setPeers([{ nodeId: 'b', address: 'nonsense', alternatives: () => [b.address] }]);
@@ -39,7 +39,7 @@ describe('a peer with several known addresses', () => {
     expect(a.ups).toMatchObject([{ member: b.member }]);
   });
 
-  it('counts as gone only when nobody listens where it was last', async () => {
+  it('counts as gone only when its last working address refuses connections', async () => {
     const [a, b] = [await start('a'), await start('b')];
     const former = await deserted();
     a.transport.setPeers([{ nodeId: 'b', address: b.address, alternatives: () => [former] }]);

@@ -14,7 +14,7 @@ it('a bulk connection that cannot be opened is tried again within a minute', () 
   expect(seconds).toEqual([1, 2, 4, 8, 16, 32, 60, 60]);
 });
 
-it('a bulk connection that keeps breaking is tried once a day in the end, until one has worked for an hour', () => {
+it('a bulk connection that keeps breaking backs off to one try a day, until one has worked for an hour', () => {
   const retries = new BulkRetries(defaultTransportTiming);
   const minutes = [0, 1, 0, 59, 0, 0, 60].map((open) => {
     retries.broke('boot', 0, open * minute);
@@ -24,7 +24,7 @@ it('a bulk connection that keeps breaking is tried once a day in the end, until 
   expect(minutes).toEqual([1, 10, 100, 1_000, 1_440, 1_440, 1]);
 });
 
-it('a peer that has restarted gets a bulk connection at once, and its former breaks do not count', () => {
+it('a restarted peer gets a bulk connection at once, and its earlier failures do not count', () => {
   const retries = new BulkRetries(defaultTransportTiming);
   retries.broke('first', 0, 0);
   expect(retries.waitFor('second', 0)).toBe(0);

@@ -71,7 +71,7 @@ describe('a bulk connection', () => {
     expect([a.downs, b.downs, a.received]).toEqual([[], [], []]);
   });
 
-  it('that says nothing after its first byte is closed in time', async () => {
+  it('that sends nothing after its first byte is closed in time', async () => {
     const a = await start('a', { timing: { hello: 200 } });
 
     await opened(new RawBulkConnection(a)).sayBytes(Buffer.alloc(1)).ended();
@@ -97,7 +97,7 @@ describe('a bulk connection', () => {
     );
   });
 
-  it('is judged like any other stream', async () => {
+  it('goes through the same handshake check as any other stream', async () => {
     const [a, c] = [await start('a'), new TestNode('c')];
     await stream(a, c, 'Control');
     a.judging = () => ({ code: 'UNKNOWN_MEMBER', text: 'who is that?' });
@@ -108,7 +108,7 @@ describe('a bulk connection', () => {
     expect(bulk.frames.map(({ body }) => body)).toEqual([encodeValue(['refused', 'UNKNOWN_MEMBER', 'who is that?'])]);
   });
 
-  it('that was refused cannot introduce itself again', async () => {
+  it('that was refused cannot repeat the handshake', async () => {
     const [a, c] = [await start('a'), new TestNode('c')];
     await stream(a, c, 'Control');
     const judged: unknown[] = [];
@@ -121,7 +121,7 @@ describe('a bulk connection', () => {
     expect(judged).toEqual([]);
   });
 
-  it('carries messages only in the name of its peer', async () => {
+  it('carries only messages whose sender is its peer', async () => {
     const a = await start('a');
     const [c, d] = [new TestNode('c'), new TestNode('d')];
     const bulk = await accepted(a, c);
@@ -140,7 +140,7 @@ describe('a bulk connection', () => {
     ['a second introduction', 'greeting', encodeValue(['hello'])],
     ['a malformed confirmation', 'arrived', new Uint8Array(3)],
     ['a confirmation of data that it never got', 'arrived', Uint8Array.from([0, 1, 0, 0])],
-  ] as const)('that carries %s is closed, and the control stream goes on', async (_, kind, body) => {
+  ] as const)('that carries %s is closed, and the control stream stays open', async (_, kind, body) => {
     const a = await start('a');
     const c = new TestNode('c');
     const control = await stream(a, c, 'Control');
@@ -170,7 +170,7 @@ describe('a bulk connection', () => {
     expect(bulk.frames.map(({ kind }) => kind)).toEqual([expected, 'append']);
   });
 
-  it('takes a large message in small pieces', async () => {
+  it('receives a large message in small pieces', async () => {
     const a = await start('a');
     const c = new TestNode('c');
     const bulk = await accepted(a, c);
@@ -216,7 +216,7 @@ describe('a bulk connection', () => {
     expect(a.warnings).toEqual([]);
   });
 
-  it('that a firewall swallows does not delay the start', async () => {
+  it('that a firewall silently drops does not delay the start', async () => {
     const [a, b] = [await start('a', { timing: { hello: 60_000, bulkConnectWait: 0 } }), await start('b')];
     const swallows = (connection: ProxiedConnection): void => {
       if (connection.kind === 'bulk') connection.hold('up', 'down');
@@ -292,7 +292,7 @@ describe('a bulk connection', () => {
     expect(a.warnings).toMatchObject([{ kind: 'bulk', peer: 'b' }]);
   });
 
-  it('that a firewall lets begin and then cuts interrupts the link only once', async () => {
+  it('that a firewall cuts after it opens interrupts the link only once', async () => {
     const [a, b] = [await start('a', { timing: { bulkRetryMin: 0, bulkConnectWait: 60_000 } }), await start('b')];
     let attempts = 0;
     const proxy = opened(
@@ -312,7 +312,7 @@ describe('a bulk connection', () => {
     expect(a.warnings).toMatchObject([{ kind: 'bulk', peer: 'b' }]);
   });
 
-  it('keeps the replies when a gRPC stream that its peer has given up arrives late', async () => {
+  it('keeps carrying replies when a gRPC stream that its peer has abandoned arrives late', async () => {
     const [b, c] = [await start('b'), new TestNode('c')];
     const bulk = (await accepted(b, c)).say('append', appendOf(c, b));
     await b.until(() => b.received.length > 0);
@@ -337,7 +337,7 @@ describe('a bulk connection', () => {
     await expect.poll(() => present.answers.length, { timeout: 5_000 }).toBe(2);
   });
 
-  it('whose other side has vanished is given up, and the link with it', async () => {
+  it('whose other side has vanished is closed, together with the link', async () => {
     const [a, b] = [await start('a', { timing: { keepalive: 100 } }), await start('b')];
     const proxy = opened(new ConnectionProxy(b.port));
     a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);

@@ -78,7 +78,7 @@ const dialled = (endpoint: string, options?: Partial<ConnectOptions>): { end: En
 };
 
 describe('a client stream', () => {
-  it('introduces both sides and carries bodies both ways, in order', async () => {
+  it('completes the handshake and carries bodies both ways, in order', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor);
     const hellos: ServerHello[] = [];
@@ -97,7 +97,7 @@ describe('a client stream', () => {
     expect(end.received).toEqual(['well', 'done']);
   });
 
-  it('delivers what was sent before a close, then tells both sides once', async () => {
+  it('delivers what was sent before a close, then notifies both sides once', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor);
     const { end, channel } = dialled(node.address);
@@ -131,7 +131,7 @@ describe('a client stream', () => {
     expect(guest.end.ends).toEqual([{ text: 'closed by this side', refused: undefined }]);
   });
 
-  it('tells the client that the node is gone', async () => {
+  it('notifies the client that the node is gone', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor);
     const { end } = dialled(node.address);
@@ -143,7 +143,7 @@ describe('a client stream', () => {
     expect(end.ends).toHaveLength(1);
   });
 
-  it('tells the node that the client is gone without a word', async () => {
+  it('notifies the node when the client disappears without closing', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor);
     const proxy = new TcpProxy(node.port);
@@ -156,7 +156,7 @@ describe('a client stream', () => {
     expect(guest.end.ends).toMatchObject([{ text: 'the client ended the stream or its connection' }]);
   });
 
-  it('is noticed to be dead on both sides when the network goes silent', async () => {
+  it('is detected as dead on both sides when the network goes silent', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor, { timing: { inboundKeepalive: 50 } });
     const proxy = new TcpProxy(node.port);
@@ -171,7 +171,7 @@ describe('a client stream', () => {
     expect([end.ends.length, guest.end.ends.length]).toEqual([1, 1]);
   });
 
-  it('makes a fast sender wait for a slow reader, and tells when to go on', async () => {
+  it('makes a fast sender wait for a slow reader, and signals when to resume', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor);
     const { end } = dialled(node.address);
@@ -186,7 +186,7 @@ describe('a client stream', () => {
     expect(guest.channel.send('more')).toBe(true);
   });
 
-  it('is cut off, not starved silently, when its reader stays behind the limit', async () => {
+  it('is closed with a reason when a slow reader exceeds the queue limit', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor, { limits: { clientQueueBytesMax: 500_000 } });
     const { end } = dialled(node.address);
@@ -212,7 +212,7 @@ describe('a client stream', () => {
     expect(end.ends).toMatchObject([{ text: '1004 bytes, at most 1000 are allowed' }]);
   });
 
-  it('ends when a frame from the client is bad, and the node goes on', async () => {
+  it('ends when a frame from the client is bad, and the node keeps running', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor);
     const rawStream = new RawStream(node.address, clientPath);
@@ -257,7 +257,7 @@ describe('connecting', () => {
     expect(second.end.ends).toMatchObject([{ refused: { code: 'OVERLOADED' } }]);
   });
 
-  it('to a port where nobody listens fails with a text that says so', async () => {
+  it('to a port with no listener fails with a message that says so', async () => {
     const node = await start(new RecordingAcceptor());
     await node.transport.close();
 
@@ -268,7 +268,7 @@ describe('connecting', () => {
     expect(channel.send('too late')).toBe(false);
   });
 
-  it('to somebody who accepts and says nothing fails in time', async () => {
+  it('to a server that accepts but stays silent times out', async () => {
     const node = await start(new RecordingAcceptor());
     const proxy = new TcpProxy(node.port);
     open.push(proxy);
@@ -292,7 +292,7 @@ describe('connecting', () => {
     expect(end.ends).toHaveLength(1);
   });
 
-  it('can be given up before it has succeeded, and says so later, not during the call', async () => {
+  it('can be cancelled before it succeeds, and reports that asynchronously', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor);
 
@@ -305,7 +305,7 @@ describe('connecting', () => {
     expect(end.ends).toHaveLength(1);
   });
 
-  it('refuses an endpoint that is none with a typed error', () => {
+  it('refuses an invalid endpoint with a typed error', () => {
     expect(() => dialled('somewhere')).toThrow(TransportError);
   });
 });

@@ -85,7 +85,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('the codec', () => {
-  it('gives back every value as it was', () => {
+  it('round-trips every value', () => {
     void fc.assert(
       fc.property(value, (original) => {
         expect(decodeValue(encodeValue(original))).toEqual({ ok: true, value: original });
@@ -93,7 +93,7 @@ describe('the codec', () => {
     );
   });
 
-  it('gives back every message as it was', () => {
+  it('round-trips every message', () => {
     void fc.assert(
       fc.property(message, (original) => {
         expect(decodeMessage(encodeMessage(original))).toEqual({ ok: true, value: original });
@@ -101,7 +101,7 @@ describe('the codec', () => {
     );
   });
 
-  it('never throws, whatever bytes come', () => {
+  it('never throws, whatever the input', () => {
     void fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         decodeMessage(bytes);
@@ -123,7 +123,7 @@ describe('the codec', () => {
     );
   });
 
-  it('refuses every message that was cut short or has something after its end', () => {
+  it('refuses every message that is truncated or has trailing bytes', () => {
     void fc.assert(
       fc.property(message, fc.nat(), (original, at) => {
         const bytes = encodeMessage(original);
@@ -133,7 +133,7 @@ describe('the codec', () => {
     );
   });
 
-  it('keeps what it gave when the buffer it read from is reused', () => {
+  it('keeps decoded values intact when the input buffer is reused', () => {
     const network = Buffer.from(encodeValue([new Uint8Array([1, 2, 3])]));
     const decoded = decodeValue(network);
     network.fill(0);
@@ -141,7 +141,7 @@ describe('the codec', () => {
     expect(decoded).toEqual({ ok: true, value: [new Uint8Array([1, 2, 3])] });
   });
 
-  it.each([3, 4_093, 4_094])('keeps %i bytes that it gave while it goes on reading', (length) => {
+  it.each([3, 4_093, 4_094])('keeps %i decoded bytes intact during later reads', (length) => {
     const values = [1, 2].map((byte) => new Uint8Array(length).fill(byte));
 
     const decoded = values.map((value) => decodeValue(encodeValue(value)));
@@ -149,7 +149,7 @@ describe('the codec', () => {
     expect(decoded).toEqual(values.map((value) => ({ ok: true, value })));
   });
 
-  it('keeps what it wrote while it goes on writing', () => {
+  it('keeps encoded output intact during later writes', () => {
     const texts = Array.from({ length: 2_000 }, (_, i) => encodeValue([i, 'x'.repeat(i % 90)]));
 
     expect(texts.map((bytes) => decodeValue(bytes))).toEqual(
@@ -172,7 +172,7 @@ describe('the codec', () => {
 describe('the codec’s bounds', () => {
   const bounds = { messageBytesMax: 100, elementsMax: 10, depthMax: 2 };
 
-  it('refuse a byte, an element or a level too many, and nothing less', () => {
+  it('refuse one byte, element or level over the limit, and accept the limit itself', () => {
     const verdicts = (texts: readonly Value[]) => texts.map((text) => decodeValue(encodeValue(text), bounds).ok);
 
     expect(verdicts([new Uint8Array(98), new Uint8Array(99)])).toEqual([true, false]);
@@ -180,7 +180,7 @@ describe('the codec’s bounds', () => {
     expect(verdicts([[[0]], [[[0]]]])).toEqual([true, false]);
   });
 
-  it('say what was expected and what came', () => {
+  it('report what was expected and what was received', () => {
     expect(decodeValue(new Uint8Array(101), bounds)).toEqual({ ok: false, bad: '101 bytes, at most 100 are allowed' });
     expect(decodeMessage(encodeValue([6, 'a', 'b', 1.5, 0, 0]))).toEqual({
       ok: false,
@@ -189,14 +189,14 @@ describe('the codec’s bounds', () => {
   });
 });
 
-describe('what the scan keeps from the decoder', () => {
+describe('input that validation keeps from the decoder', () => {
   const naive = new Unpackr();
   const error = new Packr({ moreTypes: true }).pack(new RangeError('from outside'));
   const map = Uint8Array.from([0x81, 0xa1, 0x61, 0x01]);
   const big = Uint8Array.from([0xcf, 0, 0, 0, 0, 0, 0, 0, 5]);
   const nested = Uint8Array.from([...Array(100_000).fill(0x91), 0xc0]);
 
-  it('would have come out as objects, big integers and an overflowing stack', () => {
+  it('would otherwise yield objects, big integers and a stack overflow', () => {
     expect(naive.unpack(error)).toBeInstanceOf(Error);
     expect(naive.unpack(map)).toBeInstanceOf(Map);
     expect(naive.unpack(big)).toBe(5n);

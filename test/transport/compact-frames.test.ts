@@ -44,7 +44,7 @@ describe('a compact frame', () => {
     );
   });
 
-  it('gives back its message, which neither its buffer nor later messages change', () => {
+  it('round-trips its message, unaffected by buffer reuse or later messages', () => {
     const roundTrip = (message: Message) => {
       const frame = encodeCompact(message, 4_000) ?? Buffer.alloc(0);
       const decoded = decodeCompact(frame.subarray(headerBytes), ends, message.kind === 'append-reply');

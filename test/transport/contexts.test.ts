@@ -2,7 +2,7 @@ import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import { MessageReader } from '../../src/messages/index.ts';
 
-it('binary is known as such in every JavaScript context, as under Jest', () => {
+it('binary data is recognized in every JavaScript context, as under Jest', () => {
   const bytes: Uint8Array = runInNewContext('new Uint8Array([1, 2, 3])');
 
   expect(bytes).not.toBeInstanceOf(Uint8Array);

@@ -21,7 +21,7 @@ interface Pair {
   until(condition: () => boolean): Promise<void>;
   /** Waits until snapshots can be sent. They may be lost for a moment after a link is up. */
   untilOpen(): Promise<void>;
-  /** From here on, nothing arrives. Nobody is told. */
+  /** From here on, nothing arrives. Neither side is notified. */
   silence(): void;
   /** Ends the silence. What was sent meanwhile may arrive late or never. */
   heal(): void;
@@ -142,7 +142,7 @@ describe.each(networks)('%s', (_, open) => {
     expect(packetsOf(b)).toEqual([append(a.node, b.node, 2, 10)]);
   });
 
-  it('goes on after a silence in which more was sent than the network takes', async () => {
+  it('recovers from an outage during which more was sent than the network buffers', async () => {
     const { a, b, until, silence, heal } = await linked();
 
     silence();

@@ -10,11 +10,11 @@ const hello: Hello = {
 const wrong = ['nowhere', 'a:99999', 'a b:1', '::1:7400', 'a:'];
 
 describe('the hello of a peer', () => {
-  it.each(['', 'a:7400', '127.0.0.1:0', '[::1]:7400'])('may say that it listens at "%s"', (address) => {
+  it.each(['', 'a:7400', '127.0.0.1:0', '[::1]:7400'])('may advertise the address "%s"', (address) => {
     expect(decodePeerHello(encodePeerHello({ ...hello, address }))).toMatchObject({ kind: 'hello' });
   });
 
-  it.each(wrong)('is bad with the address "%s", its own or a first member\'s', (address) => {
+  it.each(wrong)('is invalid with the address "%s", as its own or that of a founder', (address) => {
     const own = decodePeerHello(encodePeerHello({ ...hello, address }));
     const other = decodePeerHello(encodePeerHello({ ...hello, genesis: [['b', 'j', address]] }));
 

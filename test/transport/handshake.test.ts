@@ -36,7 +36,7 @@ const codes: readonly RefusalCode[] = [
 ];
 
 describe('the handshake', () => {
-  it.each(codes)('tells the dialler that it was refused with %s', async (code) => {
+  it.each(codes)('reports to the dialler that it was refused with %s', async (code) => {
     const [a, b] = [await start('a'), await start('b', { judge: () => ({ code, text: 'expected x, came y' }) })];
 
     a.transport.setPeers([{ nodeId: 'b', address: b.address }]);
@@ -46,7 +46,7 @@ describe('the handshake', () => {
     expect(a.ups).toEqual([]);
   });
 
-  it('lets the dialler refuse who answers, and tells its own node', async () => {
+  it('lets the dialler refuse the peer, and reports that to its own node', async () => {
     const a = await start('a', { judge: () => ({ code: 'WRONG_CLUSTER', text: 'c2' }) });
     const b = await start('b');
 
@@ -57,7 +57,7 @@ describe('the handshake', () => {
     expect(a.ups).toEqual([]);
   });
 
-  it('tells the node that it was the one to refuse, also when it was dialled', async () => {
+  it('reports which side refused, also when the refusing node was dialled', async () => {
     const b = await start('b', { judge: () => ({ code: 'OLD_RUN', text: 'an old copy' }) });
     const a = await start('a');
     b.transport.setPeers([{ nodeId: 'a', address: a.address }]);
@@ -81,7 +81,7 @@ describe('the handshake', () => {
     expect(a.ups).toEqual([]);
   });
 
-  it('reports a refusal once, goes on dialling, and links as soon as the verdict changes', async () => {
+  it('reports a refusal once, keeps dialling, and connects as soon as it is accepted', async () => {
     let judged = 0;
     const [a, b] = [await start('a', { timing: { redialMin: 5, redialMax: 10 } }), await start('b')];
     b.judging = () => {
@@ -101,7 +101,7 @@ describe('the handshake', () => {
   it.each([
     ['a node that is not ready yet is no news', 'NOT_READY', []],
     ['any other reason is worth one warning', 'OLD_RUN', ['refused:OLD_RUN']],
-  ] as const)('%s, however often the peer knocks', async (_, code, kinds) => {
+  ] as const)('%s, however often the peer retries', async (_, code, kinds) => {
     let judged = 0;
     const [a, b] = [await start('a', { timing: { redialMin: 5, redialMax: 10 } }), await start('b')];
     b.judging = () => {
@@ -130,12 +130,12 @@ describe('the handshake', () => {
     a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
     await b.until(() => judged > 12);
 
-    // Each attempt begins with a connection that only finds out whether somebody listens.
+    // Each attempt begins with a connection that only probes for a listener.
     expect(proxy.made.used).toBeGreaterThan(1);
     expect(proxy.made.used * 2).toBeLessThanOrEqual(proxy.made.all);
   });
 
-  it('refuses another protocol before reading anything after the number', async () => {
+  it('refuses another protocol version before reading anything after its number', async () => {
     const node = await start('a', { judge: () => ({ code: 'WRONG_CLUSTER', text: 'must not be asked' }) });
 
     const caller = rawStream(node).say(['hello', 2, [['another', 'shape']]]);
@@ -144,7 +144,7 @@ describe('the handshake', () => {
     expect(caller.answers).toEqual([['refused', 'PROTOCOL', 'this node speaks protocol 1, the other one 2']]);
   });
 
-  it('reads nothing before the introduction', async () => {
+  it('reads nothing before the hello', async () => {
     const [a, b] = [await start('a'), await start('b')];
 
     const caller = rawStream(a).say([[6, b.member, a.member, 3, 7, 1]]);
@@ -155,7 +155,7 @@ describe('the handshake', () => {
     expect(a.warnings).toMatchObject([{ kind: 'bad-input' }]);
   });
 
-  it('ends a stream that does not introduce itself in time', async () => {
+  it('closes a stream that sends no hello in time', async () => {
     const node = await start('a', { timing: { hello: 50 } });
 
     const caller = rawStream(node);
@@ -194,7 +194,7 @@ describe('the handshake', () => {
 });
 
 describe('a message', () => {
-  it('counts only when it names its stream’s peer as sender and this node as addressee (S58)', async () => {
+  it('is accepted only with its stream’s peer as sender and this node as recipient (S58)', async () => {
     const node = await start('a');
     const [b, c] = [new TestNode('b'), new TestNode('c')];
     const caller = rawStream(node).say(helloTuple(b.hello()));
@@ -210,7 +210,7 @@ describe('a message', () => {
     expect(node.warnings.map(({ kind }) => kind)).toEqual(['misaddressed']);
   });
 
-  it('is dropped when it is addressed to another life of the node', async () => {
+  it('is dropped when it is addressed to another incarnation of the node', async () => {
     const [a, b] = [await start('a'), await start('b')];
     a.transport.setPeers([{ nodeId: 'b', address: b.address }]);
     await a.until(() => a.ups.length > 0);

@@ -59,7 +59,7 @@ describe.each([
   ['peer append', peerPath('Append')],
   ['client', clientPath],
 ])('the %s port', (_, path) => {
-  it.each(texts)('drops a stream that begins with %s, and nothing else suffers', async (_what, bytes) => {
+  it.each(texts)('drops a stream that begins with %s, without affecting others', async (_what, bytes) => {
     const { a, stillLinked } = await pair();
 
     const caller = rawStream(a, path).sayBytes(bytes);
@@ -71,7 +71,7 @@ describe.each([
   });
 });
 
-describe('a peer that is let in', () => {
+describe('an admitted peer', () => {
   it.each(texts)('loses the stream on which it sends %s, and only that', async (_what, bytes) => {
     const { a, stillLinked } = await pair();
     const c = new TestNode('c');
@@ -108,7 +108,7 @@ describe('a peer that is let in', () => {
     expect(a.warnings).toMatchObject([{ kind: 'bad-input', peer: c.member }]);
   });
 
-  it('gets one log line for a hundred bad frames', async () => {
+  it('causes one log line for a hundred bad frames', async () => {
     const a = await start('a');
     const c = new TestNode('c');
 
@@ -136,7 +136,7 @@ describe('a raw connection', () => {
     ['noise', Uint8Array.from({ length: 4_000 }, (_, i) => (i * 31) % 256)],
     ['a TLS greeting', Uint8Array.from([0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3])],
     ['half an HTTP/2 preface, and then nothing', 'PRI * HTTP/2.0\r\n'],
-  ])('with %s is closed, with one log line, and the peers go on', async (_, bytes) => {
+  ])('with %s is closed, with one log line, and the peers stay linked', async (_, bytes) => {
     const { a, stillLinked } = await pair({ timing: { hello: 500 } });
 
     await raw(a, bytes);
@@ -146,7 +146,7 @@ describe('a raw connection', () => {
     await stillLinked();
   });
 
-  it('that says nothing at all is closed in time, without a word', async () => {
+  it('that sends nothing is closed in time, silently', async () => {
     const { a, stillLinked } = await pair({ timing: { hello: 500 } });
 
     await raw(a, '');
@@ -155,7 +155,7 @@ describe('a raw connection', () => {
     await stillLinked();
   });
 
-  it('can open only so many streams', async () => {
+  it('can open only a limited number of streams', async () => {
     const { a, stillLinked } = await pair({ limits: { streamsPerConnectionMax: 8 } });
     const session = connectHttp2(`http://${a.address}`);
     open.push(session);
@@ -179,7 +179,7 @@ describe('a raw connection', () => {
     expect(a.warnings).toMatchObject([{ kind: 'overloaded' }]);
   });
 
-  it('without an introduction makes room for a peer', async () => {
+  it('without a handshake is evicted to make room for a peer', async () => {
     const a = await start('a', { limits: { connectionsMax: 2 } });
     const closed = [raw(a, ''), raw(a, '')];
     const caller = rawStream(a, peerPath('Control')).say(helloTuple(new TestNode('c').hello()));
@@ -190,7 +190,7 @@ describe('a raw connection', () => {
     expect(a.warnings).toMatchObject([{ kind: 'overloaded' }]);
   });
 
-  it.each(['http', 'https'])('by %s cannot send much without an introduction', async (scheme) => {
+  it.each(['http', 'https'])('over %s cannot send much before the handshake', async (scheme) => {
     const authority = new Authority();
     const store = new CertificateStore(sourcesIn(authority.issue('a').directory), { kind: 'client' });
     authority.remove();
@@ -235,7 +235,7 @@ describe('a raw connection', () => {
     await stillLinked();
   });
 
-  it('with a message that unpacks to far more than is allowed is turned away', async () => {
+  it('with a message that decompresses far beyond the limit is refused', async () => {
     const { a, stillLinked } = await pair();
     const c = new TestNode('c');
     const caller = new RawStream(a.address, peerPath('Append'), { 'grpc.default_compression_algorithm': 2 });
@@ -249,7 +249,7 @@ describe('a raw connection', () => {
     await stillLinked();
   });
 
-  it('to a path that does not exist is answered, not obeyed', async () => {
+  it('to an unknown path gets the status UNIMPLEMENTED', async () => {
     const { a, stillLinked } = await pair();
 
     const statuses = [];

@@ -18,7 +18,7 @@ afterEach(async () => {
 });
 
 describe('the feature levels of both sides', () => {
-  it('reach each other with the introductions of nodes; a node that announces none has none', async () => {
+  it('are exchanged in the handshake of nodes; a node that announces none has none', async () => {
     const met: Record<string, Hello['levels']> = {};
     const judging = (by: string) => (hello: Hello) => {
       met[`${hello.nodeId} by ${by}`] = hello.levels;
@@ -42,7 +42,7 @@ describe('the feature levels of both sides', () => {
     });
   });
 
-  it('reach each other with the introductions of client and node', async () => {
+  it('are exchanged in the handshake of client and node', async () => {
     const seen: (ClientHello | ServerHello)[] = [];
     const handlers = { receive: () => {}, drained: () => {}, closed: () => {} };
     const node = await start('a', {
@@ -71,7 +71,7 @@ describe('the feature levels of both sides', () => {
     ]);
   });
 
-  it.each(['', '2', '2-1', '0-1', '1-2-3', '1-9999999', 'x-y'])('are none if the header is %j', (text) => {
+  it.each(['', '2', '2-1', '0-1', '1-2-3', '1-9999999', 'x-y'])('are absent if the header is %j', (text) => {
     const headers = new Metadata();
     headers.set('holdfast-levels', text);
 

@@ -39,14 +39,14 @@ describe('listening', () => {
     await subject.close();
   });
 
-  it('beyond loopback works when plaintext there was allowed', async () => {
+  it('on a non-loopback address works when plaintext is allowed', async () => {
     const subject = transport('0.0.0.0:0', true);
 
     expect((await subject.listen()).port).toBeGreaterThan(0);
     await subject.close();
   });
 
-  it('says that a port is taken, and that an address is not of this host', async () => {
+  it('reports a port in use, and an address that is not local', async () => {
     const first = transport('127.0.0.1:0');
     const { port } = await first.listen();
     const [second, third] = [transport(`127.0.0.1:${port}`), transport('203.0.113.7:0', true)];
@@ -59,7 +59,7 @@ describe('listening', () => {
     await Promise.all([first, second, third].map((one) => one.close()));
   });
 
-  it('is not possible any more after a close', async () => {
+  it('fails after a close', async () => {
     const subject = transport('127.0.0.1:0');
     await subject.close();
 
@@ -83,7 +83,7 @@ describe('listening', () => {
   });
 });
 
-describe('a peer beyond loopback', () => {
+describe('a peer on a non-loopback address', () => {
   it('is not dialled in plaintext without permission', async () => {
     const node = new TestNode('a');
 
@@ -100,7 +100,7 @@ describe('an address', () => {
     ['127.0.0.1:80', { host: '127.0.0.1', port: 80 }],
     ['node-1.example.org:0', { host: 'node-1.example.org', port: 0 }],
     ['[::1]:65535', { host: '::1', port: 65_535 }],
-  ])('%s is read, and written the same', (text, address) => {
+  ])('%s is parsed, and formatted back unchanged', (text, address) => {
     expect(parseAddress(text)).toEqual(address);
     expect(formatAddress(address)).toBe(text);
   });
@@ -120,7 +120,7 @@ describe('an address', () => {
     'a b:1',
     'http://x:1',
     'x:1/',
-  ])('"%s" is refused with a text that says what is expected', (text) => {
+  ])('"%s" is refused with a message that says what is expected', (text) => {
     expect(() => parseAddress(text, 'listen')).toThrow(
       /^listen ".*" (has|is) .*; expected host:port or \[ipv6\]:port$/,
     );
@@ -143,7 +143,7 @@ describe('an address', () => {
 });
 
 describe('closing', () => {
-  it('lets what was sent before still leave', async () => {
+  it('flushes what was sent before', async () => {
     const [a, b] = [await new TestNode('a').start(), await new TestNode('b').start()];
     await linked(a, b);
 
@@ -155,7 +155,7 @@ describe('closing', () => {
     expect(b.messages('heartbeat')).toHaveLength(1);
   });
 
-  it('frees the port, ends within its grace whatever the others do, and may be asked for twice', async () => {
+  it('frees the port, ends within its grace period whatever peers do, and can be called twice', async () => {
     const [a, b] = [await new TestNode('a').start(), await new TestNode('b').start()];
     await linked(a, b);
 
@@ -166,7 +166,7 @@ describe('closing', () => {
     expect(next.port).toBe(a.port);
   });
 
-  it('sends nothing any more, and does not throw', async () => {
+  it('makes later sends do nothing, without throwing', async () => {
     const [a, b] = [await new TestNode('a').start(), await new TestNode('b').start()];
     await linked(a, b);
     await a.transport.close();
@@ -178,7 +178,7 @@ describe('closing', () => {
     expect(b.received).toEqual([]);
   });
 
-  it('leaves nothing behind that keeps the process up', async () => {
+  it('leaves nothing that keeps the process alive', async () => {
     const child = spawn(process.execPath, ['--input-type=module', '--eval', program], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });

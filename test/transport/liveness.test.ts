@@ -11,7 +11,7 @@ function watched(): { time: VirtualTime; liveness: Liveness; happened: string[] 
   return { time, liveness, happened };
 }
 
-it('a connection without an answer is given up after a ping', () => {
+it('a connection that does not answer a ping is closed', () => {
   const { time, liveness, happened } = watched();
 
   time.advance(1_000);
@@ -21,7 +21,7 @@ it('a connection without an answer is given up after a ping', () => {
   expect(happened).toEqual(['ping at 1500', 'lost at 1900']);
 });
 
-it('a connection that answers is left alone', () => {
+it('a connection that answers stays open', () => {
   const { time, liveness, happened } = watched();
 
   for (let round = 0; round < 20; round += 1) {

@@ -15,7 +15,7 @@ const scene = () => {
   return { clock, find, found, answer, fail, asked: () => asked.map(({ name }) => name) };
 };
 
-it('whoever asks for a name that is being looked up shares the answer', () => {
+it('concurrent requests for a name share one lookup', () => {
   const { find, found, answer, asked } = scene();
   for (let n = 0; n < 3; n += 1) find('a');
 
@@ -25,7 +25,7 @@ it('whoever asks for a name that is being looked up shares the answer', () => {
   expect(found).toEqual([1, 2, 3].map(() => ['a', '::1,127.0.0.1']));
 });
 
-it('one lookup is under way at a time, so that the program’s own find a thread', () => {
+it('only one lookup runs at a time, to leave threads for the lookups of the program', () => {
   const { find, answer, asked } = scene();
   for (const name of ['a', 'b', 'c']) find(name);
   const first = asked();
@@ -36,7 +36,7 @@ it('one lookup is under way at a time, so that the program’s own find a thread
   expect(asked()).toEqual(['a', 'b']);
 });
 
-it('a name whose requests were served with its former address is still looked up, before names that fail', () => {
+it('a name that was served from its cached address is still looked up, ahead of failing names', () => {
   const { clock, find, found, answer, fail, asked } = scene();
   find('moved');
   answer('127.0.0.1');
@@ -58,7 +58,7 @@ it('a name whose requests were served with its former address is still looked up
   expect(found.filter(([name]) => name === 'moved').at(-1)).toEqual(['moved', '127.0.0.2']);
 });
 
-it('a name for which nobody waits any more is not looked up', () => {
+it('a name with no waiting requests is not looked up', () => {
   const { find, answer, asked } = scene();
   find('a');
   const stop = find('b');
@@ -70,7 +70,7 @@ it('a name for which nobody waits any more is not looked up', () => {
   expect(asked()).toEqual(['a', 'c']);
 });
 
-it('a lookup that takes longer than anybody waits serves the next who asks', () => {
+it('a lookup that finishes after its requests timed out serves the next request', () => {
   const { clock, find, found, answer, asked } = scene();
   find('a');
   clock.pass(2_000);
@@ -86,7 +86,7 @@ it('a lookup that takes longer than anybody waits serves the next who asks', () 
   ]);
 });
 
-it('the former answer serves while the name server fails, for an hour, and a new one replaces it', () => {
+it('the cached answer is used for an hour while the name server fails, and a new one replaces it', () => {
   const { clock, find, found, answer, fail } = scene();
   find('a');
   answer('127.0.0.1');

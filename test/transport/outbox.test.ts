@@ -41,7 +41,7 @@ const frame = (text: string) => ({ bytes: Buffer.from(text), isHeartbeat: false 
 const beat = (text: string) => ({ bytes: Buffer.from(text), isHeartbeat: true });
 
 describe('an outbox', () => {
-  it('holds everything until it is opened, then keeps the order', async () => {
+  it('buffers everything until it is opened, then keeps the order', async () => {
     const reader = new Reader(2);
     const outbox = new Outbox({ bytesMax: 100, messagesMax: 10 });
     for (const text of ['1', '2', '3', '4']) outbox.offer(frame(text));
@@ -53,7 +53,7 @@ describe('an outbox', () => {
     expect(reader.taken).toEqual(['1', '2', '3', '4', '5']);
   });
 
-  it('drops what exceeds its bytes or its messages, and takes more once there is room', async () => {
+  it('drops what exceeds its byte or message limit, and accepts more once there is room', async () => {
     const reader = new Reader(1);
     const outbox = new Outbox({ bytesMax: 10, messagesMax: 3 });
     outbox.open(reader.stream);
@@ -69,7 +69,7 @@ describe('an outbox', () => {
     expect(outbox.offer(frame('4'))).toBe(true);
   });
 
-  it('of waiting heartbeats sends only the newest (S118)', async () => {
+  it('sends only the newest of the queued heartbeats (S118)', async () => {
     const reader = new Reader(1);
     const outbox = new Outbox({ bytesMax: 100, messagesMax: 3 });
     outbox.open(reader.stream);
@@ -81,7 +81,7 @@ describe('an outbox', () => {
     expect(reader.taken).toEqual(['under way', 'vote', 'b3']);
   });
 
-  it('tells once that the reader has caught up, each time that it was behind', async () => {
+  it('signals once each time that a lagging reader has caught up', async () => {
     const reader = new Reader(1);
     let drained = 0;
     const outbox = new Outbox({ bytesMax: 100, messagesMax: 10 }, () => {
@@ -117,7 +117,7 @@ describe('an outbox', () => {
   });
 });
 
-it('an outbox sends a packet in compact form only while it is open and nothing waits', () => {
+it('an outbox sends a packet in compact form only while it is open and its queue is empty', () => {
   const outbox = new Outbox({ bytesMax: 100, messagesMax: 10 });
   const sink = { writableNeedDrain: true, write: () => {}, writeCompact: () => true, end: () => {} };
   const offer = (): boolean => outbox.offerCompact({ kind: 'snapshot', isReply: false, body: [] });

@@ -4,7 +4,7 @@ import { systemClock } from '../../src/platform/index.ts';
 import { confirmedBytes, PacedWriter } from '../../src/transport/bulk/paced-writer.ts';
 import { FlowWindow } from '../../src/transport/flow-window.ts';
 
-it('a writer that waits for its window goes on after a confirmation, although its socket never has to drain', () => {
+it('a writer that waits for its window resumes after a confirmation, even without a drain event', () => {
   const window = new FlowWindow(1);
   const socket = new PassThrough({ highWaterMark: 4 * window.bytes });
   const unblocked = vi.fn();

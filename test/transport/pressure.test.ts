@@ -25,7 +25,7 @@ describe('a heartbeat', () => {
     expect(b.received.findIndex(({ packet }) => packet.kind === 'raft' && packet.message.kind === 'heartbeat')).toBe(0);
   });
 
-  it('is not held up by snapshot, forward and append streams that the peer does not read', async () => {
+  it('is not delayed by snapshot, forward and append streams that the peer does not read', async () => {
     const deaf = new TestNode('b');
     const peer = new RawPeer(deaf.hello(), ['Snapshot', 'Forward', 'Append']);
     open.push(peer);
@@ -49,7 +49,7 @@ describe('a heartbeat', () => {
 });
 
 describe('a peer that does not read (S118)', () => {
-  it('costs a bounded queue: what exceeds it is dropped, with one log line', async () => {
+  it('has a bounded queue: the excess is dropped, with one log line', async () => {
     const deaf = new TestNode('b');
     const peer = new RawPeer(deaf.hello(), ['Snapshot']);
     open.push(peer);
@@ -69,7 +69,7 @@ describe('a peer that does not read (S118)', () => {
 });
 
 describe('a packet that is too large (S114)', () => {
-  it('is left out with a log line, and those beside it arrive', async () => {
+  it('is dropped with a log line, and the other packets arrive', async () => {
     const [a, b] = [await start('a', { limits: { messageBytesMax: 100_000 } }), await start('b')];
     await linked(a, b);
 

@@ -21,7 +21,7 @@ const listening = async (host: string): Promise<number> => {
   return bound !== null && typeof bound === 'object' ? bound.port : 0;
 };
 
-/** A process at 127.0.0.2 that is stopped, with a full queue: who connects hears nothing, as from a host that is gone. */
+/** A process at 127.0.0.2 that is stopped, with a full queue: a connect gets no reply, as from a dead host. */
 const deadAt = async (port: number): Promise<void> => {
   const program = `require('node:net').createServer().listen({ port: ${port}, host: '127.0.0.2', backlog: 1 }, () => {
     console.log('up'); process.kill(process.pid, 'SIGSTOP'); });`;
@@ -49,7 +49,7 @@ const probed = (port: number, hosts: readonly string[], lookupMs = 0, limitMs = 
 };
 
 describe('a probe', () => {
-  it('reaches a host whose name takes longer to look up than a connect may take', async () => {
+  it('reaches a host whose name lookup takes longer than the connect timeout', async () => {
     const port = await listening('127.0.0.1');
 
     expect(await probed(port, ['127.0.0.1'], 450)).toEqual({ kind: 'reached', address: { host: '127.0.0.1', port } });
@@ -67,7 +67,7 @@ describe('a probe', () => {
     expect(both).toEqual({ kind: 'reached', address: { host: '127.0.0.1', port } });
   });
 
-  it('is refused only by all addresses', async () => {
+  it('counts as refused only if all addresses refuse', async () => {
     const port = await listening('127.0.0.1');
 
     expect(await probed(port, ['::1', '127.0.0.1'])).toMatchObject({ kind: 'reached' });

@@ -9,8 +9,8 @@ const world = () => {
   return { lines, clock, notices: new RateLimitedLog(logger, clock) };
 };
 
-describe('what unidentified peers do', () => {
-  it('is told once a minute per source and kind, and how often it was not told', () => {
+describe('activity of unidentified peers', () => {
+  it('is logged once a minute per source and kind, with the number of suppressed lines', () => {
     const { lines, clock, notices } = world();
 
     for (let second = 0; second < 150; second += 1) {
@@ -25,7 +25,7 @@ describe('what unidentified peers do', () => {
     ]);
   });
 
-  it('of another source or another kind is told at once', () => {
+  it('from another source or of another kind is logged at once', () => {
     const { lines, notices } = world();
 
     notices.warn('refused:OLD_RUN', 'x', 'the run is old');
@@ -35,7 +35,7 @@ describe('what unidentified peers do', () => {
     expect(lines).toHaveLength(3);
   });
 
-  it('costs no memory for each of a million sources', () => {
+  it('is forgotten for the oldest source beyond a thousand sources', () => {
     const { lines, notices } = world();
 
     for (let source = 0; source < 1_001; source += 1) notices.warn(`kind ${source % 2}`, String(source), 'knock');
@@ -46,7 +46,7 @@ describe('what unidentified peers do', () => {
     expect(lines).toHaveLength(1_002);
   });
 
-  it('has at most a thousand lines of one kind in a minute, from however many sources', () => {
+  it('logs at most a thousand lines of one kind a minute, from any number of sources', () => {
     const { lines, clock, notices } = world();
 
     for (let source = 0; source < 5_000; source += 1) notices.warn('stranger', String(source), 'knock');

@@ -5,7 +5,7 @@ import type { Hello } from '../../src/transport/index.ts';
 import { type TestNode, Waitable } from './node.ts';
 import { helloTuple } from './raw-stream.ts';
 
-/** A bulk connection of somebody who keeps to no rule. */
+/** A bulk connection of a peer that ignores the protocol. */
 export class RawBulkConnection extends Waitable {
   readonly frames: { readonly kind: FrameKind; readonly body: Buffer }[] = [];
   hasEnded = false;

@@ -17,7 +17,7 @@ export const clientPath = '/holdfast.v1.Client/Session';
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 
-/** A gRPC stream of somebody who keeps to no rule. */
+/** A gRPC stream of a peer that ignores the protocol. */
 export class RawStream extends Waitable {
   readonly answers: Value[] = [];
   status: number | undefined;

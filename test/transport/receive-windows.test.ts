@@ -22,7 +22,7 @@ const kibibyte = 1_024;
 const pinged = (session: ClientHttp2Session | ServerHttp2Session): Promise<void> =>
   new Promise((resolve, reject) => void session.ping((error) => (error === null ? resolve() : reject(error))));
 
-it('a node lets whoever dials it send more ahead than the 64 KiB of HTTP/2', async () => {
+it('a node gives inbound connections a receive window above the 64 KiB of HTTP/2', async () => {
   const node = await start('a');
   const session = connect(`http://${node.address}`).on('error', () => undefined);
   closing.push(() => session.destroy());
@@ -33,7 +33,7 @@ it('a node lets whoever dials it send more ahead than the 64 KiB of HTTP/2', asy
   expect(session.state.remoteWindowSize).toBeGreaterThanOrEqual(256 * kibibyte);
 });
 
-it('a node lets whom it dials send more ahead than the 64 KiB of HTTP/2', async () => {
+it('a node gives outbound connections a receive window above the 64 KiB of HTTP/2', async () => {
   const node = await start('a');
   const server = createServer().listen(0, '127.0.0.1');
   closing.push(() => server.close());
@@ -59,7 +59,7 @@ it.each([
   ['over a bulk connection', undefined, 256],
   ['in small messages over a bulk connection', undefined, 16],
   ['over gRPC', onlyHttp2, 256],
-])('log entries %s travel half a megabyte and more ahead of their answers', async (_, firewall, kibibytes) => {
+])('log entries %s can have half a megabyte or more in flight', async (_, firewall, kibibytes) => {
   const [a, b] = [await start('a'), await start('b')];
   const link = new Link(b.port, { delayMs: 50, bytesPerSecond: 125_000_000, bufferBytes: 16_384 * kibibyte });
   closing.push(() => link.close());
@@ -79,7 +79,7 @@ it.each([
   expect(link.underwayBytesMax).toBeGreaterThan(512 * kibibyte);
 });
 
-it.each([256, 16])('log entries of %d KiB on a slow link leave its buffers to others', async (kibibytes) => {
+it.each([256, 16])('log entries of %d KiB do not fill the buffers of a slow link', async (kibibytes) => {
   const [a, b] = [await start('a'), await start('b')];
   const link = new Link(b.port, { delayMs: 2, bytesPerSecond: 5_000_000, bufferBytes: 16_384 * kibibyte });
   closing.push(() => link.close());

@@ -32,7 +32,7 @@ class StillClock implements Clock {
 }
 
 describe('a link that broke', () => {
-  it('asks the peer’s host at once whether anybody still listens there, waiting for no timer', async () => {
+  it('probes the peer’s port at once, without waiting for a timer', async () => {
     const clock = new StillClock();
     const [a, b] = [await start('a', { clock }), await start('b')];
     a.transport.setPeers([{ nodeId: 'b', address: b.address }]);
@@ -48,7 +48,7 @@ describe('a link that broke', () => {
     ]);
   });
 
-  it('is dialled again as soon as the peer has reached us, waiting for no timer', async () => {
+  it('is redialled as soon as the peer connects to us, without waiting for a timer', async () => {
     const clock = new StillClock();
     const [a, b] = [await start('a', { clock }), await start('b')];
     await b.transport.close();
@@ -63,7 +63,7 @@ describe('a link that broke', () => {
     expect(a.downs).toHaveLength(1);
   });
 
-  it('is up again after the peer has restarted, for its new life alone', async () => {
+  it('is up again after the peer has restarted, for its new incarnation only', async () => {
     const [a, b] = [await start('a'), await start('b')];
     await linked(a, b);
     await b.transport.close();
@@ -79,7 +79,7 @@ describe('a link that broke', () => {
     expect(again.received).toMatchObject([{ packet: heartbeat(a, again, 2) }]);
   });
 
-  it('keeps calling a peer that was never there, and says that it was refused', async () => {
+  it('keeps dialling a peer that was never up, and reports the refused connection', async () => {
     const [a, b] = [await start('a'), await start('b')];
     await b.transport.close();
 
@@ -115,7 +115,7 @@ describe('a link that broke', () => {
     expect(down).toMatchObject({ nodeId: 'b', member: b.member });
   });
 
-  it('treats a name that does not resolve as a peer that is not there yet', async () => {
+  it('treats a name that does not resolve as a peer that is not up yet', async () => {
     const a = await start('a');
 
     a.transport.setPeers([{ nodeId: 'b', address: 'no-such-host.invalid:4000' }]);
@@ -126,7 +126,7 @@ describe('a link that broke', () => {
 });
 
 describe('setPeers', () => {
-  it('leaves unchanged links alone and closes those of former peers', async () => {
+  it('keeps unchanged links and closes those of former peers', async () => {
     const [a, b, c] = [await start('a'), await start('b'), await start('c')];
     await linked(a, b, c);
 
@@ -148,7 +148,7 @@ describe('setPeers', () => {
     expect(a.ups.map(({ member }) => member)).toEqual([b.member]);
   });
 
-  it('reports an address that is none instead of throwing', async () => {
+  it('reports an invalid address instead of throwing', async () => {
     const a = await start('a');
 
     a.transport.setPeers([{ nodeId: 'b', address: 'b:port' }]);

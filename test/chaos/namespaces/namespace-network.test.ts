@@ -62,7 +62,7 @@ describe.skipIf(!canTry)('a network of namespaces', () => {
     return heard().length - before;
   };
 
-  it('cut one way is silent that way, talks the other, and counts its harm', async () => {
+  it('drops traffic in the cut direction only, and counts the affected packets', async () => {
     const { heardByB, heardByC } = await conversation();
     const before = await network.affected();
 
@@ -75,7 +75,7 @@ describe.skipIf(!canTry)('a network of namespaces', () => {
     await until('c hears again', async () => (await growth(heardByC)) > 0);
   });
 
-  it('parted is silent both ways', async () => {
+  it('drops traffic in both directions when partitioned', async () => {
     const { heardByB, heardByC } = await conversation();
 
     await network.separate(['b'], ['a', 'c']);
@@ -84,7 +84,7 @@ describe.skipIf(!canTry)('a network of namespaces', () => {
     expect(await growth(heardByB)).toBe(0);
   });
 
-  it('refuses by RST what there is and what is new, on the ways that are meant only', async () => {
+  it('resets existing and new connections with RST, on the given routes only', async () => {
     const { heardByC } = await conversation();
     const heardByA = run('a', dial, 'b');
     await until('a is heard, too', () => heardByA().includes('!'));

@@ -92,7 +92,7 @@ it.each<[string, boolean, readonly Fault[]]>([
   ['share a node', false, ['kill', 'pause', 'kill all']],
   ['join by themselves', true, ['kill', 'pause', 'empty disk', 'kill all']],
 ])(
-  'jobs of processes that %s violate no rule, and go on after each fault',
+  'jobs of processes that %s violate no invariant, and resume after each fault',
   async (title, joins, faults) => {
     const stream = new RandomStream(rounds, title);
     const founders = Object.fromEntries((await freePorts(3)).map((port, at) => [names[at], `127.0.0.1:${port}`]));

@@ -30,7 +30,7 @@ const isRejected = async (blank: Cli, peers: readonly string[]): Promise<unknown
   );
 
 describe('a node with a flipped bit in its log', () => {
-  it('refuses to serve and says so, the others go on, and replace brings it back', async () => {
+  it('refuses to serve and reports why, the others continue, and replace brings it back', async () => {
     await using serving = await Serving.of(three);
     await using client = await serving.connect(30_000);
     const held = await client.acquireLock('held');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { run } from '../serving.ts';
 
-it('the demo loses its leader, goes on, finds nothing wrong, and leaves nothing behind', async () => {
+it('the demo survives the loss of its leader, finds no violation, and cleans up', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-leftovers-'));
 
   const { code, out } = await run(['demo', '--json', '--seconds', '5'], { TMPDIR: folder });

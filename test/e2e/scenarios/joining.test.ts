@@ -161,7 +161,7 @@ it('processes with the same options become voters, standbys and clients of one c
   expect(emptied.length).toBeGreaterThan(0);
 }, 1_800_000);
 
-it('the example examples/joining.mjs does what it says and ends by itself', async () => {
+it('the example examples/joining.mjs works as described and exits by itself', async () => {
   const root = fileURLToPath(new URL('../../..', import.meta.url));
   const { stdout, stderr } = await promisify(execFile)(process.execPath, ['examples/joining.mjs'], { cwd: root });
 

@@ -10,7 +10,7 @@ const cli = fileURLToPath(new URL('../../../dist/src/cli/main.js', import.meta.u
 const fields = (value: Yaml | undefined): { readonly [key: string]: Yaml } =>
   Object.fromEntries(typeof value === 'object' ? Object.entries(value) : []);
 
-it('a StatefulSet of deploy/kubernetes grows to five nodes, shrinks again, and gets a node back whose volume was lost, as the manual says', async () => {
+it('the StatefulSet grows to five nodes, shrinks, and recovers a node with a lost volume, as documented', async () => {
   const object = new Manifest('deploy/kubernetes/holdfast.yaml').object('StatefulSet', 'holdfast');
   await using set = await StatefulSet.of(
     { ...fields(object), spec: { ...fields(at(object, 'spec')), replicas: '5' } },

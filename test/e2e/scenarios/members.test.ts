@@ -40,7 +40,7 @@ it('a cluster grows from one node to five and shrinks to three under load, one c
   }
 });
 
-it('members that restart one second apart, with replacement of the dead, keep their votes and a leader', async () => {
+it('members that restart one second apart, with --replace-dead on, stay voters and keep a leader', async () => {
   await using serving = await Serving.of(three);
   const standby = await serving.join('d');
   const members = async (...args: readonly string[]): Promise<void> => {

@@ -21,7 +21,7 @@ async function addressesShownAt(endpoint: string): Promise<Readonly<Record<strin
   return Object.fromEntries(members.map(({ id, address }) => [id, address]));
 }
 
-it('a node of the release learns where others have moved, and so do its clients', async (context) => {
+it('a node of the release learns the new addresses of its peers, and so do its clients', async (context) => {
   const released = await builtRelease(release);
   if ('missing' in released) return context.skip(released.missing);
   const former: typeof import('holdfast') = await import(

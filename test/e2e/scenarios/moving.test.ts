@@ -30,7 +30,7 @@ class MovingCluster implements AsyncDisposable {
     for (const id of ids) this.#start(id);
   }
 
-  /** Stops the node as an operator would, and starts it at another address. Nobody else is told. */
+  /** Stops the node as an operator would, and starts it at another address. No other node is reconfigured. */
   async move(id: string, address: string): Promise<void> {
     await this.#nodes.get(id)?.kill('SIGTERM');
     this.addresses = { ...this.addresses, [id]: address };
@@ -101,7 +101,7 @@ it('a cluster whose members all move, one after the other, keeps its locks and c
   const tokens: number[] = [];
   let isOver = false;
   const working = work(client, tokens, () => isOver);
-  // Whoever awaits it hears of an error.
+  // An error is reported to the caller that awaits it.
   working.catch(() => undefined);
 
   for (const [at, id] of [...ids, ...ids.slice(0, 1)].entries()) {

@@ -27,7 +27,7 @@ async function storm(
 }
 
 describe('hundreds of random acquireAll calls over twenty names from three processes', () => {
-  it('finish without a deadlock, and what excludes each other never overlaps', async () => {
+  it('finish without a deadlock, and conflicting holds never overlap', async () => {
     const seed = Math.floor(Math.random() * 1e9);
 
     const { code, out, errors } = await storm(seed, calls);
@@ -37,7 +37,7 @@ describe('hundreds of random acquireAll calls over twenty names from three proce
     expect(Number(finished)).toBe(calls);
   });
 
-  it('would close circles if they took their locks one by one', async () => {
+  it('would deadlock if they acquired their locks one by one', async () => {
     const seed = Math.floor(Math.random() * 1e9);
 
     const { code, out } = await storm(seed, 100, 'one-by-one');

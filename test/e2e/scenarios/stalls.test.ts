@@ -46,7 +46,7 @@ beforeAll(async () => {
 afterAll(() => serving[Symbol.asyncDispose]());
 
 describe.concurrent('a process that blocks its event loop for five seconds', () => {
-  it('says first of all that a lock with a shorter TTL is lost, and others have it', async () => {
+  it('first reports the loss of a lock with a shorter TTL, which others have acquired', async () => {
     await using holder = new Blocking('connect', { endpoints: serving.endpoints, sessionTtl: 2_000 }, 'short');
     await using other = await serving.connect();
     const { token } = await holder.heard('holding');
@@ -72,7 +72,7 @@ describe.concurrent('a process that blocks its event loop for five seconds', () 
 });
 
 describe('a node that is stopped', () => {
-  it('as the leader is replaced, and follows when it goes on; nobody loses a lock', async () => {
+  it('is replaced as leader, and resumes as a follower; no lock is lost', async () => {
     const leader = await serving.leader();
     await using client = await serving.connect(60_000);
     const held = await client.acquireLock('kept');
@@ -90,7 +90,7 @@ describe('a node that is stopped', () => {
 });
 
 describe('a node whose program blocks its event loop for five seconds', () => {
-  it('says first of all that its lock is lost, and then lets go of nothing that others have', async () => {
+  it('first reports the loss of its lock, and then releases nothing that others hold', async () => {
     await serving.node('c').kill('SIGTERM');
     const { addresses } = serving;
     const options = { nodeId: 'c', listen: addresses['c'], dataDir: serving.dataDir('c'), members: addresses };

@@ -20,7 +20,7 @@ describe('a fleet of processes that join by themselves', { timeout }, () => {
     );
   });
 
-  it('founds no cluster while discovery finds one with other founders, and does not join that', () => {
+  it('neither founds nor joins a cluster while discovery finds one with other founders', () => {
     const fleet = new FleetSimulation({ seed: 1, processes: 4, founders: 3, ttlMs: 1_000, locks: 1 });
     fleet.discover = () => [fleet.foreignAddress];
     fleet.run(5_000);

@@ -45,7 +45,7 @@ const checkOvertaken = (options: { readonly ttlMs?: number }): void => {
 };
 
 describe('the lock checker', () => {
-  it('excuses a holder whose machine was stopped with all its clocks until its session had ended', () => {
+  it('tolerates a holder whose machine and clocks were frozen until its session had ended', () => {
     expect(() => checkOvertaken({ ttlMs })).not.toThrow();
   });
 
@@ -53,7 +53,7 @@ describe('the lock checker', () => {
     expect(() => checkOvertaken({})).toThrow(/O1/);
   });
 
-  it('does not excuse a holder whose session cannot have ended', () => {
+  it('reports two holders if the session of the frozen one cannot have ended', () => {
     const lockChecker = new LockChecker(new InvariantChecker([]), {
       isBounded: true,
       afterTurn: (check) => check(),

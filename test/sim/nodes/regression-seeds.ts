@@ -23,7 +23,7 @@ export const nodeRegressions: readonly NodeRegression[] = [
     seed: 81754,
     exclusiveOnly: true,
     without: ['versions'],
-    found: 'an opening that a stream which was read late took along when it ended',
+    found: 'a session open that was dropped when a stream that was read late ended',
   },
   {
     seed: 101144,
@@ -33,7 +33,7 @@ export const nodeRegressions: readonly NodeRegression[] = [
   {
     seed: 65,
     exclusiveOnly: true,
-    found: 'a grant that its client could not hear of, at a node filled by those who waited for it',
+    found: 'a grant that could not reach its client, at a node filled with its waiters',
   },
   {
     seed: 711,
@@ -49,16 +49,16 @@ export const nodeRegressions: readonly NodeRegression[] = [
     ignoresContention: true,
     withoutTransfers: true,
     withoutHandOff: true,
-    found: 'a checker that took a hold for lost whose upgrade its holder did not know yet',
+    found: 'a checker that treated a hold as lost before its holder knew of its upgrade',
   },
   {
     seed: 388,
     withoutHandOff: true,
-    found: 'a node with an empty disk that found nobody, because its cluster had moved',
+    found: 'a node with an empty disk that found no peer, because its cluster had moved',
   },
   {
     seed: 152,
     withoutHandOff: true,
-    found: 'a raise of the level that was checked one turn before it entered the log',
+    found: 'a feature level increase that was checked one turn before it entered the log',
   },
 ];

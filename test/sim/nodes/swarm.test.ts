@@ -35,7 +35,7 @@ describe('whole nodes and clients violate no rule during and after faults', { ti
 });
 
 describe('a seed determines the whole run of nodes and clients', { timeout }, () => {
-  it('which has the same hash twice, and another one than that of another seed', () => {
+  it('so the same seed gives the same hash, and another seed a different one', () => {
     const once = firstRunOf(2);
     const again = simulateNodes(2);
 

@@ -5,7 +5,7 @@ import { simulateNodes } from '../nodes/simulate.ts';
 
 // There is no timeout, because the duration depends only on the machine.
 it.each(nodeRegressions)(
-  'seed $seed of whole nodes passes, which has found $found',
+  'seed $seed of whole nodes passes; it once found $found',
   { timeout: 3_600_000 },
   ({ seed, found: _, ...overrides }) => {
     const outcome = simulateNodes(seed, overrides);

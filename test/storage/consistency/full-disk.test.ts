@@ -52,7 +52,7 @@ describe('a process whose files cannot grow (S38, S102)', () => {
   });
 });
 
-describe('a process without descriptors (S38, S102)', () => {
+describe('a process out of file descriptors (S38, S102)', () => {
   test('stops at the next file that LevelDB needs, and loses no acknowledged data', async () => {
     const script = manyWrites((one) => one.useUpDescriptors());
 
@@ -117,7 +117,7 @@ describe.each(Object.entries(devices))('a disk that returns %s (S38, S102)', (_n
     ['table-1', '.log', checkpointUntilRefused],
     ['table-1', '.ldb', checkpointUntilRefused],
   ] as const)(
-    "to %s's next %s ends the store, and a restart finds all that was acknowledged",
+    "to %s's next %s stops the store, and a restart finds all acknowledged data",
     async (database, ending, untilRefused) => {
       const { machine, recorder } = await member();
       const paths = named(machine, database, ending);
@@ -141,7 +141,7 @@ describe.each(Object.entries(devices))('a disk that returns %s (S38, S102)', (_n
   );
 
   test.each(['log', 'table-1'])(
-    'to a new MANIFEST of %s lets no node start, and the next start finds all',
+    'to a new MANIFEST of %s fails the start, and the next start finds all data',
     async (database) => {
       const { machine, recorder } = await member();
       await recorder.write({ entries: entriesAfter(start, 3) });

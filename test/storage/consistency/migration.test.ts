@@ -25,7 +25,7 @@ async function due(entryBytes = 10): Promise<RecordedMember> {
   return member;
 }
 
-describe('the move of the log into segments', () => {
+describe('the migration of the log to segments', () => {
   it('does not happen below level 3', async () => {
     const member = await RecordedMember.with('LevelDB');
 
@@ -35,7 +35,7 @@ describe('the move of the log into segments', () => {
     expect(logsOf(member)).toEqual(['log']);
   });
 
-  it('waits for the next start if the log is not new, and syncs the segments before it names them', async () => {
+  it('waits for the next start if the log is not new, and syncs the segments before referencing them', async () => {
     const member = await due();
     expect(logsOf(member)).toEqual(['log']);
     const calls: string[] = [];
@@ -52,7 +52,7 @@ describe('the move of the log into segments', () => {
     expect(logsOf(member)).toEqual(['segments']);
   });
 
-  it('happens at once in a new node, and loses no write that comes in between', async () => {
+  it('happens at once in a new node, and loses no concurrent write', async () => {
     const member = await RecordedMember.with('LevelDB');
     let writes = Promise.resolve();
     {
@@ -68,7 +68,7 @@ describe('the move of the log into segments', () => {
     expect(await member.verdictOn(await member.crash())).toBe('whole');
   });
 
-  it('waits for a write that has begun before it', async () => {
+  it('waits for a write in progress', async () => {
     const member = await RecordedMember.with('LevelDB');
     await member.append(10, 5);
     await member.restart();
@@ -144,7 +144,7 @@ describe('the move of the log into segments', () => {
     expect(await member.verdictOn(await member.crash())).toBe('whole');
   });
 
-  it('does not happen beside an open that has timed out and still runs', async () => {
+  it('does not happen while an open that has timed out is still running', async () => {
     const member = await due();
     const { machine } = member;
     let timeOut: (() => void) | undefined;
@@ -173,7 +173,7 @@ describe('the move of the log into segments', () => {
     expect(await member.verdictOn(await member.crash())).toBe('whole');
   });
 
-  it('never lets the old log count again', async () => {
+  it('never falls back to the old log', async () => {
     const member = await due();
     const oldLog = filesIn(member.image, 'log/');
     await member.restart();
@@ -184,7 +184,7 @@ describe('the move of the log into segments', () => {
     expect(await member.verdictOn(new Map([...both].filter(([path]) => !path.startsWith('segments'))))).toBe('refused');
   });
 
-  it('keeps the segments if the identity from before it returns', async () => {
+  it('keeps the segments if the pre-migration identity is put back', async () => {
     const member = await due();
     const identity = fileIn(member.image, 'identity.json');
     await member.restart();

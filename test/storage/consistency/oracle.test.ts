@@ -49,7 +49,7 @@ describe('the check of damaged directories', () => {
     }
   });
 
-  test('detects a vote and a term that are older than promised', async () => {
+  test('detects a vote and a term that are older than acknowledged', async () => {
     const { acknowledged } = sample.expected;
     const voted = promising(() => ({ hardState: { term: 1, votedFor: 'b/1' } }));
     const next = {

@@ -54,7 +54,7 @@ async function checkPair({ sample, plans }: Subject, draws: readonly number[]): 
   return [`${sample.name}: ${JSON.stringify(both)}`, await checkDirectory(image, vouchedFor(sample, both))];
 }
 
-test('two damages at once are detected, or lose no acknowledged data (S96, S97)', {
+test('two faults at once are detected, or lose no acknowledged data (S96, S97)', {
   timeout: 3_600_000,
 }, async () => {
   const draw = fc.nat({ max: 1_000_000 });

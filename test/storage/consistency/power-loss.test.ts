@@ -35,7 +35,7 @@ describe('an incomplete last write after a power loss (S95)', () => {
     );
 
   test.each([1, 4_096, 32_768 - 300, 70_000])(
-    'of an entry of %i bytes goes, whatever is left of it, and all before it stays',
+    'of an entry of %i bytes is dropped, however much remains, and earlier entries are kept',
     async (bytes) => {
       const moments = await copiesDuring(async (recorder, acknowledged) => {
         await recorder.write({ hardState: termOne, entries: entriesAfter(start, 3) });

@@ -11,7 +11,7 @@ const withFile = (image: Image, path: string, bytes: Buffer): Image => changed(i
 const endOf = (file: Buffer): number => file.lastIndexOf(0xff) + 1;
 
 describe('a log in segments whose watermark is behind', () => {
-  it('detects a lost, cut, exchanged, older or damaged file, and damage to the newest write', async () => {
+  it('detects a lost, truncated, swapped, older or damaged file, and damage to the newest write', async () => {
     const member = await RecordedMember.with('segments');
     const earlier = member.image;
     for (const bytes of [60_000, 120_000, 120_000, 25_000, 100]) await member.append(bytes);
@@ -46,7 +46,7 @@ describe('a log in segments whose watermark is behind', () => {
     expect(await member.verdictOn(withFile(await member.crash(), first, fileIn(other.image, first)))).toBe('refused');
   });
 
-  it('drops a write of which any sectors are missing, and accepts a shorter one in its place', async () => {
+  it('drops a write with any missing sectors, and accepts a shorter one in its place', async () => {
     const member = await RecordedMember.with('segments');
     const from = endOf(fileIn(member.image, first));
     await member.append(1_200);
@@ -62,7 +62,7 @@ describe('a log in segments whose watermark is behind', () => {
     }
   });
 
-  it('keeps the former table until the write that installs a snapshot is certainly on the disk', async () => {
+  it('keeps the former table until the write that installs a snapshot is durable', async () => {
     const [member, leader] = [await RecordedMember.with('segments'), await RecordedMember.with('segments')];
     await leader.append(100, 5);
     await leader.recorder.checkpoint(leader.recorder.at(5), { a: '1' });

@@ -54,7 +54,7 @@ function acquired(fleet: FleetSimulation, label: string): Hold {
 }
 
 describe('a cluster whose disks come back after another one was founded', () => {
-  it('grants only when the locks of that one have ended, and with higher tokens', () => {
+  it('grants only after the locks of the other cluster have ended, and with higher tokens', () => {
     const fleet = started(3);
     const mountAgain = foundAnew(fleet);
     const first = acquired(fleet, 'first');
@@ -71,7 +71,7 @@ describe('a member of an earlier cluster', () => {
   it.each([
     ['discovery finds it', ['p3:7400']],
     ['it connects to them', []],
-  ])('does not keep the founders from starting the present one again, if %s', (_, discovered) => {
+  ])('does not keep the founders from restarting the current cluster, if %s', (_, discovered) => {
     // With this seed, the earlier cluster has the higher id.
     const fleet = started(4, 3);
     foundAnew(fleet);
@@ -117,7 +117,7 @@ describe('a cluster', () => {
     }
   });
 
-  it('goes on when a node of an unrelated one gets the address of a member that is gone', () => {
+  it('stays ready when a node of an unrelated cluster takes the address of a dead member', () => {
     const fleet = started(4);
     const { cluster } = fleet;
     const nodes = founders.map((name) => cluster.runtime(name));
@@ -133,7 +133,7 @@ describe('a cluster', () => {
     expect(nodes.map(({ isReady }) => isReady)).toEqual([true, true, true]);
   });
 
-  it('gets back the vote of a founder whose first disk returns after it was replaced', () => {
+  it('makes a founder a voter again when its original disk returns after a replacement', () => {
     const fleet = started(3);
     const votes = (): boolean => fleet.processes.get('p0')?.connection.role === 'voter';
     fleet.kill('p0');
@@ -150,7 +150,7 @@ describe('a cluster', () => {
     expect(fleet.run(30_000, votes), fleet.table.join('\n')).toBe(true);
   });
 
-  it('refuses other founders also when all of its members start with them', () => {
+  it('refuses a changed founder list, even if all members restart with it', () => {
     const fleet = started(3);
     for (const name of founders) fleet.kill(name);
     fleet.cluster.founders = { nodeIds: [...founders, 'p3'], ttlMax: fleetTtlMsMax };
