@@ -33,7 +33,6 @@ const unknown = { name: 'x', token: 1 };
 const calls: Readonly<Record<string, () => PromiseLike<unknown>>> = {
   acquireLock: () => node.acquireLock(busy, soon),
   'acquireLock without waiting': () => node.acquireLock(busy, { timeout: 0 }),
-  'acquireLock with a signal': () => node.acquireLock(busy, { signal: AbortSignal.timeout(20) }),
   'lock.use': () => node.createLock(busy).use(soon, nothing),
   'lock.tryAcquire': () => closed.createLock(busy).tryAcquire(),
   acquireReadLock: () => node.acquireReadLock('busy/rw', soon),
@@ -65,8 +64,6 @@ const calls: Readonly<Record<string, () => PromiseLike<unknown>>> = {
   'election.leader': () => closed.createElection('x').leader(),
   'election.observe': () => closed.createElection('x').observe().next(),
   'mutex.runExclusive': () => new Mutex(node, busy).runExclusive(nothing, soon),
-  'Holdfast.connect': () => Holdfast.connect({ endpoints: ['127.0.0.1:1'], readyTimeout: 20 }),
-  'Holdfast.open': () => Holdfast.open({ dataDir: '/dev/null/data' }),
   'handle.release': () => lost.release(),
   'handle.upgrade': async () => {
     const reader = await node.acquireReadLock('upgraded');
@@ -80,13 +77,21 @@ const calls: Readonly<Record<string, () => PromiseLike<unknown>>> = {
   },
 };
 
+/** These wait for real timers, sockets or files, which virtual time could outrun. */
+const callsInRealTime: typeof calls = {
+  'acquireLock with a signal': () => node.acquireLock(busy, { signal: AbortSignal.timeout(20) }),
+  'Holdfast.connect': () => Holdfast.connect({ endpoints: ['127.0.0.1:1'], readyTimeout: 20 }),
+  'Holdfast.open': () => Holdfast.open({ dataDir: '/dev/null/data' }),
+};
+
 async function callerOf(call: () => PromiseLike<unknown>): Promise<unknown> {
   return await call();
 }
 
 describe('the stack of an error includes the calling line, for', () => {
-  it.each(Object.entries(calls))('%s', async (_name, call) => {
-    const error = await cluster.settle(outcomeOf(callerOf(call)));
+  it.each(Object.entries({ ...calls, ...callsInRealTime }))('%s', async (name, call) => {
+    const outcome = outcomeOf(callerOf(call));
+    const error = await (name in callsInRealTime ? outcome : cluster.settle(outcome));
 
     expect(error).toBeInstanceOf(Error);
     expect(error instanceof Error && error.stack).toMatch(/at (async )?callerOf /);
