@@ -79,7 +79,7 @@ export class TableDatabase {
       if (head.rowCount >= threadRowsMin) {
         // Only one thread can have the database open. The lock of the data directory keeps others out meanwhile.
         await database.close();
-        tally = await readRowsInThread({ ...place, options }, take);
+        tally = await readRowsInThread({ path: place.path, owner: place.tag, options }, take);
         database = await openDatabase(place.path, options);
       }
       const table = new TableDatabase(place, database, head);

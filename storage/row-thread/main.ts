@@ -6,7 +6,10 @@ import { toStorageError } from '../translated.ts';
 import { type RowTally, readVerifiedRows } from '../verified-rows.ts';
 import type { RowThreadMessage, RowThreadTask } from './read-rows.ts';
 
-const { path, tag, options }: RowThreadTask = workerData;
+const { path, owner: tag, options }: RowThreadTask = workerData;
+// Every row would look damaged. After a failure before the first message, the main thread reads the table itself.
+if (typeof tag !== 'number') throw new Error('the task of the thread has no directory tag');
+
 const post = (message: RowThreadMessage): void => parentPort?.postMessage(message);
 
 async function read(): Promise<RowTally> {

@@ -10,10 +10,13 @@ import type { DirectoryTag } from '../record.ts';
 import type { Chunk, RowConsumer } from '../store.ts';
 import type { RowTally } from '../verified-rows.ts';
 
-/** The table that the thread opens, reads and closes. */
+/**
+ * The table that the thread opens, reads and closes. After an upgrade in place, the program of the thread is of another
+ * version than the running process. So the keys of tasks and messages must not change.
+ */
 export interface RowThreadTask {
   readonly path: string;
-  readonly tag: DirectoryTag;
+  readonly owner: DirectoryTag;
   readonly options: DatabaseOptions;
 }
 

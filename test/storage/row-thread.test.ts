@@ -1,7 +1,8 @@
+import { once } from 'node:events';
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Worker } from 'node:worker_threads';
+import { Worker } from 'node:worker_threads';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Database, defaultDatabaseOptions, openDatabase } from '../../storage/database.ts';
 import { rowKey } from '../../storage/keys.ts';
@@ -79,5 +80,30 @@ describe('a large table', () => {
   ])('does not open with %s', async (_name, damage, text) => {
     const error = { code: 'CORRUPT_STORAGE', message: expect.stringContaining(text) };
     await expect(rowsAfter({ damage })).rejects.toMatchObject(error);
+  });
+});
+
+describe('the program of the thread, started by another version after an upgrade in place,', () => {
+  function started(task: object): Worker {
+    const worker = new Worker(new URL('../../dist/storage/row-thread/main.js', import.meta.url), {
+      workerData: { path: join(root, 'original'), options, ...task },
+      execArgv: [],
+    });
+    onTestFinished(async () => void (await worker.terminate()));
+    return worker;
+  }
+
+  it('reads the table for a task with the keys of earlier versions', async () => {
+    const worker = started({ owner: 7 });
+    const messages: unknown[] = [];
+    worker.on('message', (message) => messages.push(message));
+
+    await once(worker, 'exit');
+
+    expect(messages.at(-1)).toMatchObject({ kind: 'done', tally: { rowCount: names.length } });
+  });
+
+  it('does not start for a task that it cannot read, so that no damage is reported', async () => {
+    await expect(once(started({ unknown: 7 }), 'message')).rejects.toThrow('no directory tag');
   });
 });
