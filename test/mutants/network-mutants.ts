@@ -241,6 +241,14 @@ export const networkMutants: readonly Mutant[] = [
     killer: stalls,
   },
   {
+    id: 'bulk-compact-while-ending',
+    guard: 'a connection that is ending accepts no append, whose reply it could not send',
+    in: 'BulkChannel',
+    find: '    if (!isOpener && this.#isEnding) return;\n',
+    plant: '',
+    killer: stalls,
+  },
+  {
     id: 'bulk-blocked-by-window',
     guard: 'what waits for confirmations goes on after any kind of write',
     in: 'PacedWriter',

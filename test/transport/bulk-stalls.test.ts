@@ -1,8 +1,9 @@
+import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { duplexPair } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { type Clock, systemClock, type Timer } from '../../src/platform/index.ts';
 import { BulkChannel } from '../../src/transport/bulk/bulk-channel.ts';
 import { type BulkClass, bulkClasses } from '../../src/transport/bulk/frames.ts';
@@ -87,6 +88,10 @@ class End extends Waitable {
     }
   }
 
+  end(): void {
+    this.#channel.end();
+  }
+
   close(): void {
     this.#channel.close();
   }
@@ -135,4 +140,29 @@ it('everything that a bulk connection has accepted arrives, also if either side 
   let completed = 0;
   await fc.assert(fc.asyncProperty(schedules, run), { numRuns: 80, endOnFailure: true });
   expect(completed).toBeGreaterThan(40);
+});
+
+it.each([
+  ['a compact frame', 10],
+  ['MessagePack', 20_000],
+])('the accepting side of a bulk connection that is ending ignores an append in %s', async (_, size) => {
+  const [opener, acceptor] = connected();
+  onTestFinished(() => {
+    opener.close();
+    acceptor.close();
+  });
+  // The answer to the first ping offers compact frames.
+  await once(opener.socket, 'data');
+  opener.send('append', size);
+  await acceptor.until(() => acceptor.received === 1);
+
+  acceptor.end();
+  let arrived = 0;
+  acceptor.socket.on('data', (data) => {
+    arrived += data.length;
+  });
+  opener.send('append', size);
+  await expect.poll(() => arrived).toBeGreaterThan(size);
+
+  expect(acceptor.received).toBe(1);
 });
