@@ -137,7 +137,7 @@ describe('a restore', () => {
     expect(harness.table.seal.phase).toBe('restored');
   });
 
-  it('unseals the cluster only with the id of the current restore', () => {
+  it('is not completed by an unseal with the id of another restore', () => {
     const harness = restored([counters()]);
     harness.apply({ kind: 'unseal', restore: nonceOf(99) });
     expect(harness.table.isSealed).toBe(true);

@@ -92,7 +92,7 @@ describe('the rows of a table', () => {
     `);
   });
 
-  it('restore an equal table for the other lock kinds too', () => {
+  it('restore a table with the other lock kinds that executes further commands in the same way', () => {
     const harness = tableWithLockKinds();
     const copy = new TableHarness();
     copy.table = restoreTable(rowsOf(harness.table));
