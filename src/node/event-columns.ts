@@ -23,7 +23,7 @@ type Column = 'kind' | 'name' | 'session' | 'token' | 'sequence';
 
 /**
  * The other fields of frequent events. An event that has one of them is stored as an object. A new field does not compile
- * until it is listed here.
+ * until it is listed here or in `Column`.
  */
 const objectFields: {
   readonly [Kind in LockKind]: Readonly<Record<Exclude<FieldOf<EventBody, Kind>, Column>, true>>;
