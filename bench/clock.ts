@@ -21,7 +21,7 @@ export async function until<T>(
   for (;;) {
     const found = await check();
     if (found !== undefined && found !== false) return found;
-    if (nowMs() > giveUpAt) throw new Error(`waited ${timeoutMs} ms in vain for ${what}`);
+    if (nowMs() > giveUpAt) throw new Error(`timed out after ${timeoutMs} ms waiting for ${what}`);
     await pause(5);
   }
 }

@@ -44,7 +44,7 @@ function packageLock(client: Etcd3, ttlS: number, Taken: Etcd3Package['EtcdLockF
 }
 
 /**
- * The recipe of etcd's own concurrency package: a key of one's own below the name, whoever's is the oldest holds, and
+ * The recipe of etcd's own concurrency package: each client has a key below the name, the oldest key holds, and
  * the others each wait for the one before them to go. Uncontended, acquire and release are one request each.
  */
 async function recipeLock(client: Etcd3, ttlS: number): Promise<Acquire> {

@@ -29,8 +29,8 @@ export async function openRedlock({ packages, ports, ttlMs }: RedlockSettings): 
   const Redis = packageAt<RedisPackage>(packages, 'ioredis');
   const Redlock = packageAt<RedlockPackage>(packages, 'redlock');
   // The package waits for an answer of every server: one that is gone must say no at once, not when it is back.
-  const manners = { host: '127.0.0.1', enableOfflineQueue: false, maxRetriesPerRequest: 0 } as const;
-  const clients = ports.map((port) => new Redis({ port, ...manners }));
+  const connectionOptions = { host: '127.0.0.1', enableOfflineQueue: false, maxRetriesPerRequest: 0 } as const;
+  const clients = ports.map((port) => new Redis({ port, ...connectionOptions }));
   // A server that is killed on purpose; the other two go on.
   for (const client of clients) client.on('error', () => undefined);
   await Promise.all(clients.map((client) => new Promise<void>((resolve) => client.once('ready', resolve))));

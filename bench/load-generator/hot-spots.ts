@@ -24,7 +24,7 @@ export function summaryOfProfile({ nodes, samples = [], timeDeltas = [] }: Profi
   return [...times].map(([where, time]) => ({ where, part: time / busy })).sort((a, b) => b.part - a.part);
 }
 
-/** The function, and the last two parts of its file's path: names such as `#write` stand in many files. */
+/** The function, and the last two parts of its file's path: names such as `#write` occur in many files. */
 function placeOf({ functionName, url, lineNumber }: Profiler.Profile['nodes'][number]['callFrame']): string {
   const name = functionName === '' ? '(anonymous)' : functionName;
   if (url === '') return name;

@@ -67,7 +67,7 @@ const handlers: Handlers = {
 };
 
 process.on('message', (message: Message) => {
-  // A failed answer is told; nothing else can reject.
+  // A failed answer is reported; nothing else can reject.
   answer(message).catch((error: unknown) => {
     tell({ kind: 'failed', id: message.id, text: error instanceof Error ? (error.stack ?? '') : String(error) });
   });
@@ -105,7 +105,7 @@ async function gather({ name, count }: Commands['hold']): Promise<Answers['hold'
 }
 
 async function measureMemory(): Promise<Answers['memory']> {
-  // The first collection lets finalizers run, the second collects what they let go.
+  // The first collection lets finalizers run, the second collects what they released.
   for (let pass = 0; pass < 2; pass += 1) {
     globalThis.gc?.();
     await turn();

@@ -50,7 +50,7 @@ class Group {
   }
 
   elect(): void {
-    // A vote is refused by whoever may still have a leader: long enough after the start nobody does.
+    // A vote is refused by a node that may still have a leader: long enough after the start, none does.
     for (let tick = 0; tick < 100 && this.#leader.status.role !== 'leader'; tick += 1) {
       this.#now += 100;
       this.#leader.step({ kind: 'tick' }, this.#now);

@@ -9,7 +9,10 @@ export interface Cost {
 /** Linux counts processor time in hundredths of a second for every program that asks. */
 const ticksPerSecond = 100;
 
-/** The cost so far of `pids`, with all their descendants, and of the disk below `folder`, whoever uses it. */
+/**
+ * The cost so far of `pids`, with all their descendants, and of the disk below `folder`, including use by other
+ * processes.
+ */
 export const costOf = (pids: readonly number[], folder: string): Cost => ({
   cpuUs: existsSync('/proc/self/stat') ? pids.reduce((sum, pid) => sum + cpuUsOf(pid), 0) : undefined,
   flushes: flushesOf(folder),

@@ -12,7 +12,7 @@ export interface ServerCommand {
   readonly env?: Readonly<Record<string, string>> | undefined;
   /** Gets what it prints. */
   readonly log: string;
-  /** Whom it runs as, if not as this process. */
+  /** The user that it runs as, if not that of this process. */
   readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
 }
 

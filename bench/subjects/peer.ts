@@ -110,7 +110,7 @@ class PeerDeployment implements Deployment {
     const leader = await this.#leader();
     const killedAt = nowMs();
     await this.#servers[leader]?.kill();
-    // Its own client may go on only by luck; whoever asks elsewhere is what is measured.
+    // Its own client may continue only by chance, so a client of another server is measured.
     await this.#generators[leader]?.kill();
     return killedAt;
   }

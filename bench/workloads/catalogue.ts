@@ -25,5 +25,8 @@ export const workloads: readonly Workload[] = [
   failover,
 ];
 
-/** Run only when they are named: one takes as long as it is told, another needs an option that earlier revisions lack, and the others say what a figure is made of. */
+/**
+ * Run only when they are named: one runs for a given duration, another needs an option that earlier revisions lack, and
+ * the others say what a figure is made of.
+ */
 export const onlyByName: readonly Workload[] = [soak, profile, floor, handOff];

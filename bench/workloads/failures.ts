@@ -37,7 +37,7 @@ export const holder: Workload = {
     const [victim, waiter] = await Promise.all([deployment.holder(), deployment.at('follower')]);
     await victim.ask('take', { name });
     const taken = waiter.ask('take', { name });
-    // The waiter stands in the queue, and the holder's session has been heard a few times.
+    // The waiter is queued, and the holder's session has sent a few heartbeats.
     await pause(1_000);
     const killedAt = nowMs();
     await victim.kill();

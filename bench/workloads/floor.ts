@@ -11,7 +11,7 @@ const disks: readonly (readonly [Disk, string])[] = [
   ['level', 'LevelDB'],
 ];
 
-/** What bounds one commit from below, whatever stands on it. */
+/** The lower bound for one commit, whatever is built on it. */
 export const floor: Workload = {
   name: 'floor',
   about: 'a commit without a lock service: gRPC to two processes, a synced write in each, nothing else. Only by name',
@@ -41,8 +41,8 @@ async function measured(settings: FloorSettings): Promise<FloorResult> {
   });
   adopt(child);
   let result: FloorResult | undefined;
-  child.once('message', (told: FloorResult) => {
-    result = told;
+  child.once('message', (message: FloorResult) => {
+    result = message;
   });
   const [code] = await once(child, 'exit');
   if (code !== 0 || result === undefined) throw new Error(`the floor's process ended with ${code}`);

@@ -28,7 +28,7 @@ async function measured(settings: MicroSettings): Promise<readonly MicroFigure[]
   });
   adopt(child);
   const figures: MicroFigure[] = [];
-  child.on('message', (told: readonly MicroFigure[]) => figures.push(...told));
+  child.on('message', (reported: readonly MicroFigure[]) => figures.push(...reported));
   const [code] = await once(child, 'exit');
   if (code !== 0 || figures.length === 0) throw new Error(`the micro bench of ${settings.root} ended with ${code}`);
   return figures;

@@ -12,7 +12,7 @@ export interface Round {
   readonly round: number;
   /** On the disk that the service writes to. */
   readonly folder: string;
-  /** A line for whoever watches. */
+  /** Prints a line of progress. */
   readonly say: (line: string) => void;
 }
 

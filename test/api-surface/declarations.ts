@@ -264,7 +264,7 @@ class Reader {
     return [`${symbol.name}<${texts.map((part) => part.join(' | ')).join(', ')}>`];
   }
 
-  /** A type without an exported name is called after the place where it stands. */
+  /** A type without an exported name is named after the place where it occurs. */
   #inner(type: ts.Type, name: string, way: Way): string {
     this.#named(type, name, way);
     return name;

@@ -1,6 +1,8 @@
 import type { Member, TypeSurface } from './surface.ts';
 
-/** The fields of printed JSON, by their path: what stands in a list is `list[].field`. Several lines are one surface. */
+/**
+ * The fields of printed JSON, by their path: a field of a list item is `list[].field`. Several lines are one surface.
+ */
 export function fieldsOf(lines: readonly unknown[]): TypeSurface {
   const found = new Map<string, Set<string>>();
   const add = (path: string, value: unknown): void => {

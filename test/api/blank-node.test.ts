@@ -16,9 +16,9 @@ const asking = (requireLeader: boolean, readyTimeout = 5_000): Promise<HoldfastC
 describe('a blank node', () => {
   it('reports its status to a client that requires no leader, and refuses other clients', async () => {
     const opening = cluster.open('a');
-    const curious = await asking(false);
+    const statusClient = await asking(false);
 
-    const status = await curious.status();
+    const status = await statusClient.status();
     const refused = asking(true, 500);
 
     expect(status).toMatchObject({ nodeId: 'a', role: 'blank', leader: undefined, members: [] });
@@ -28,12 +28,12 @@ describe('a blank node', () => {
 
   it('still reports its status to that client after it joins a cluster, and then grants locks', async () => {
     const opening = cluster.open('a');
-    const curious = await asking(false);
-    const before = await curious.status();
+    const statusClient = await asking(false);
+    const before = await statusClient.status();
 
     await Promise.all([opening, cluster.open('b'), cluster.open('c')]);
-    const handle = await curious.acquireLock('x', { timeout: 10_000 });
-    const after = await curious.status();
+    const handle = await statusClient.acquireLock('x', { timeout: 10_000 });
+    const after = await statusClient.status();
 
     expect([before.clusterId, after.clusterId]).toEqual([undefined, expect.any(String)]);
     expect(handle.isHeld).toBe(true);

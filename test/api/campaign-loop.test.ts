@@ -8,7 +8,7 @@ const retryDelayMs = 1_000;
 
 /** A leader that ends its term when the test says so, and records its events. */
 class Leader {
-  readonly lived: string[] = [];
+  readonly events: string[] = [];
   readonly candidacy: CampaignLoop;
   hold: Hold | undefined;
   fatal: { readonly error: unknown } | undefined;
@@ -24,24 +24,24 @@ class Leader {
         leads: (hold, ended) => {
           this.hold = hold;
           this.end = ended;
-          this.lived.push('leads');
+          this.events.push('leads');
         },
-        stops: () => this.lived.push('is to stop'),
+        stops: () => this.events.push('is to stop'),
         failed: (error) => {
-          this.lived.push(`failed: ${wordFor(error)}`);
+          this.events.push(`failed: ${codeOf(error)}`);
           return this.fatal;
         },
-        over: (failure) => this.lived.push(failure === undefined ? 'over' : `over: ${wordFor(failure.error)}`),
+        over: (failure) => this.events.push(failure === undefined ? 'over' : `over: ${codeOf(failure.error)}`),
       },
     );
     this.candidacy.begin();
   }
 }
 
-const wordFor = (error: unknown): string =>
+const codeOf = (error: unknown): string =>
   error instanceof Error && 'code' in error ? String(error.code) : String(error);
 
-const furnished = (again = true) => {
+const setUp = (again = true) => {
   const { clock, cluster, process, holders } = simulatedProcesses();
   const [one, other] = [process(), process()];
   const leader = new Leader(one, clock, again);
@@ -51,7 +51,7 @@ const furnished = (again = true) => {
 
 describe('a candidate', () => {
   it('leads until it ends its term, and waits before it campaigns again', () => {
-    const { clock, other, leader, holders } = furnished();
+    const { clock, other, leader, holders } = setUp();
     const next = other.acquire('x');
     clock.pass(10);
     const before = next.summary;
@@ -65,28 +65,28 @@ describe('a candidate', () => {
     clock.pass(retryDelayMs);
 
     expect([before, granted, resting]).toEqual(['open', 'granted', 0]);
-    expect(leader.lived).toEqual(['leads', 'leads']);
+    expect(leader.events).toEqual(['leads', 'leads']);
     expect(holders('x')).toEqual([leader.hold?.token]);
   });
 
   it('does not wait after a long term', () => {
-    const { clock, leader } = furnished();
+    const { clock, leader } = setUp();
     clock.pass(retryDelayMs);
 
     leader.end();
     clock.pass(10);
 
-    expect(leader.lived).toEqual(['leads', 'leads']);
+    expect(leader.events).toEqual(['leads', 'leads']);
   });
 
   it('waits longer with each consecutive failure, up to half a minute', () => {
-    const { clock, leader } = furnished();
+    const { clock, leader } = setUp();
     const rests: number[] = [];
     for (let failures = 1; failures <= 8; failures += 1) {
-      const terms = leader.lived.filter((word) => word === 'leads').length;
+      const terms = leader.events.filter((event) => event === 'leads').length;
       leader.end({ error: failures });
       let restMs = 0;
-      while (leader.lived.filter((word) => word === 'leads').length === terms) {
+      while (leader.events.filter((event) => event === 'leads').length === terms) {
         clock.pass(100);
         restMs += 100;
       }
@@ -97,7 +97,7 @@ describe('a candidate', () => {
   });
 
   it('resets its backoff after a successful term', () => {
-    const { clock, leader } = furnished();
+    const { clock, leader } = setUp();
     for (const failure of [{ error: 1 }, { error: 2 }, undefined, { error: 3 }]) {
       leader.end(failure);
       clock.pass(2 * retryDelayMs + 20);
@@ -105,13 +105,13 @@ describe('a candidate', () => {
     leader.end({ error: 4 });
     clock.pass(2 * retryDelayMs - 20);
 
-    expect(leader.lived.at(-1)).toBe('failed: 4');
+    expect(leader.events.at(-1)).toBe('failed: 4');
     clock.pass(100);
-    expect(leader.lived.at(-1)).toBe('leads');
+    expect(leader.events.at(-1)).toBe('leads');
   });
 
   it('signals its work to stop, and resigns once the work has ended', () => {
-    const { clock, other, leader } = furnished();
+    const { clock, other, leader } = setUp();
     const next = other.acquire('x');
     clock.pass(10);
 
@@ -122,12 +122,12 @@ describe('a candidate', () => {
     clock.pass(10);
 
     expect(meanwhile).toEqual(['open', true]);
-    expect(leader.lived).toEqual(['leads', 'is to stop', 'over']);
+    expect(leader.events).toEqual(['leads', 'is to stop', 'over']);
     expect(next.summary).toBe('granted');
   });
 
   it('cancels its campaign when it is stopped', () => {
-    const { clock, other, process, leader, holders } = furnished();
+    const { clock, other, process, leader, holders } = setUp();
     const second = new Leader(process(), clock);
     clock.pass(10);
 
@@ -136,26 +136,26 @@ describe('a candidate', () => {
     leader.end();
     clock.pass(10);
 
-    expect(second.lived).toEqual(['over']);
+    expect(second.events).toEqual(['over']);
     expect(holders('x')).toEqual([]);
     expect(other.events).toEqual([]);
   });
 
   it('cancels its retry delay when it is stopped', () => {
-    const { clock, leader } = furnished();
+    const { clock, leader } = setUp();
     leader.end();
     clock.pass(10);
 
     leader.candidacy.stop();
-    const atOnce = [...leader.lived];
+    const atOnce = [...leader.events];
     clock.pass(10 * retryDelayMs);
 
     expect(atOnce).toEqual(['leads', 'over']);
-    expect(leader.lived).toEqual(atOnce);
+    expect(leader.events).toEqual(atOnce);
   });
 
   it('that has lost its lease campaigns again only when its term has ended', () => {
-    const { clock, one, other, leader } = furnished();
+    const { clock, one, other, leader } = setUp();
     const former = leader.hold;
     const next = other.acquire('x');
     one.gateway.cut();
@@ -163,7 +163,7 @@ describe('a candidate', () => {
     const whenLost = [next.summary, former?.isHeld, former?.loss?.code];
     one.gateway.heal();
     clock.pass(5_000);
-    const waiting = leader.lived.length;
+    const waiting = leader.events.length;
     next.hold.release(() => undefined);
     clock.pass(10);
 
@@ -172,7 +172,7 @@ describe('a candidate', () => {
 
     expect(whenLost).toEqual(['granted', false, 'LOCK_LOST']);
     expect(waiting).toBe(1);
-    expect(leader.lived).toEqual(['leads', 'leads']);
+    expect(leader.events).toEqual(['leads', 'leads']);
     expect(leader.hold?.token).toBeGreaterThan(former?.token ?? 0);
   });
 
@@ -185,7 +185,7 @@ describe('a candidate', () => {
     one.gateway.openingRefusal = undefined;
     clock.pass(retryDelayMs + 10);
 
-    expect(leader.lived).toEqual(['failed: CONNECTION', 'leads']);
+    expect(leader.events).toEqual(['failed: CONNECTION', 'leads']);
   });
 
   it('ends on a non-retryable error, or on one that its listener declares fatal', () => {
@@ -198,45 +198,45 @@ describe('a candidate', () => {
     second.end({ error: 'a failure' });
     clock.pass(10 * retryDelayMs);
 
-    expect(first.lived).toEqual(['over: BACKEND']);
-    expect(second.lived).toEqual(['leads', 'failed: a failure', 'over: the end']);
+    expect(first.events).toEqual(['over: BACKEND']);
+    expect(second.events).toEqual(['leads', 'failed: a failure', 'over: the end']);
   });
 
   it('that is set not to repeat ends after one term, with its error or its loss', () => {
-    const well = furnished(false);
+    const well = setUp(false);
     well.leader.end();
     well.clock.pass(10 * retryDelayMs);
-    const badly = furnished(false);
+    const badly = setUp(false);
     badly.leader.end({ error: 'mine' });
     badly.clock.pass(10 * retryDelayMs);
-    const lost = furnished(false);
+    const lost = setUp(false);
     lost.one.gateway.cut();
     lost.clock.pass(2 * ttlMs);
     lost.leader.end();
     lost.clock.pass(10 * retryDelayMs);
 
-    expect(well.leader.lived).toEqual(['leads', 'over']);
-    expect(badly.leader.lived).toEqual(['leads', 'over: mine']);
-    expect(lost.leader.lived).toEqual(['leads', 'over: LOCK_LOST']);
+    expect(well.leader.events).toEqual(['leads', 'over']);
+    expect(badly.leader.events).toEqual(['leads', 'over: mine']);
+    expect(lost.leader.events).toEqual(['leads', 'over: LOCK_LOST']);
   });
 
   it('skips the retry delay once its provider is closed, and ends with SHUTTING_DOWN', () => {
-    const resting = furnished();
+    const resting = setUp();
     resting.leader.end({ error: 'a failure' });
     resting.clock.pass(10);
     resting.one.pool.close(() => undefined);
-    const leading = furnished();
+    const leading = setUp();
     leading.one.pool.close(() => undefined);
-    const before = [...leading.leader.lived];
+    const before = [...leading.leader.events];
     leading.leader.end();
 
-    expect(resting.leader.lived).toEqual(['leads', 'failed: a failure', 'over: SHUTTING_DOWN']);
+    expect(resting.leader.events).toEqual(['leads', 'failed: a failure', 'over: SHUTTING_DOWN']);
     expect(before).toEqual(['leads']);
-    expect(leading.leader.lived).toEqual(['leads', 'over: SHUTTING_DOWN']);
+    expect(leading.leader.events).toEqual(['leads', 'over: SHUTTING_DOWN']);
   });
 
   it('handles the end of a term once', () => {
-    const { clock, leader } = furnished();
+    const { clock, leader } = setUp();
     const { end } = leader;
 
     end();
@@ -245,6 +245,6 @@ describe('a candidate', () => {
     end();
     clock.pass(2 * retryDelayMs);
 
-    expect(leader.lived).toEqual(['leads', 'leads']);
+    expect(leader.events).toEqual(['leads', 'leads']);
   });
 });

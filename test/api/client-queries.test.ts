@@ -7,7 +7,7 @@ import { VirtualClock } from './virtual-clock.ts';
 type Sent = ClientMessage & { readonly kind: 'query' };
 
 /** The queries of a client, and those that reach the node. */
-const scene = () => {
+const setUp = () => {
   const clock = new VirtualClock();
   const sent: Sent[] = [];
   let ids = 0;
@@ -36,7 +36,7 @@ const rows = (from: number, count: number) => Array.from({ length: count }, (_, 
 
 describe('queries of a client', () => {
   it('are sent to the node 32 at a time, and more follow as answers arrive', () => {
-    const { sent, questions, answer } = scene();
+    const { sent, questions, answer } = setUp();
     const outcomes: QueryOutcome[] = [];
 
     for (let at = 1; at <= 100; at += 1) questions.ask(inspect(at), (outcome) => outcomes.push(outcome));
@@ -48,7 +48,7 @@ describe('queries of a client', () => {
   });
 
   it('are resent in order to the next node', () => {
-    const { sent, questions, answer } = scene();
+    const { sent, questions, answer } = setUp();
     for (let at = 1; at <= 40; at += 1) questions.ask(inspect(at), () => undefined);
     answer(2, null);
     sent.length = 0;
@@ -59,7 +59,7 @@ describe('queries of a client', () => {
   });
 
   it('about many locks are fetched in pages of 1,000, one page at a time', () => {
-    const { sent, questions, answer } = scene();
+    const { sent, questions, answer } = setUp();
     const outcomes: QueryOutcome[] = [];
     questions.ask(list, (outcome) => outcomes.push(outcome));
     questions.ask({ kind: 'sessions', consistency: 'local' }, () => undefined);
@@ -79,7 +79,7 @@ describe('queries of a client', () => {
   });
 
   it('are not blocked by any number of polls for events', () => {
-    const { sent, questions } = scene();
+    const { sent, questions } = setUp();
     const events: Query = { kind: 'events', prefix: '', after: { index: 1, place: 0 } };
 
     for (let at = 1; at <= 100; at += 1) questions.ask(events, () => undefined);

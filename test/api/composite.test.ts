@@ -80,7 +80,7 @@ it('a composite whose session ends is lost once, at its first part, and its rele
 describe('useAll', () => {
   const requests = [{ lock: 'a' }, { lock: 'b' }];
 
-  const scene = () => {
+  const setUp = () => {
     const { clock, cluster, process, holders } = simulatedProcesses();
     const { pool, gateway } = process();
     const logged: string[] = [];
@@ -96,7 +96,7 @@ describe('useAll', () => {
   };
 
   it('rejects with the loss if a lock was lost before the function finished', async () => {
-    const { clock, provider, endSession } = scene();
+    const { clock, provider, endSession } = setUp();
     const using = provider.useAll(requests, () => {
       endSession();
       return 'done';
@@ -107,7 +107,7 @@ describe('useAll', () => {
   });
 
   it('propagates the error of the function even when the locks were lost as well', async () => {
-    const { clock, provider, endSession, logged } = scene();
+    const { clock, provider, endSession, logged } = setUp();
     const mine = new Error('mine');
     const using = provider.useAll(requests, () => {
       endSession();
@@ -120,7 +120,7 @@ describe('useAll', () => {
   });
 
   it('applies its options, and releases the other locks when the function has released one', async () => {
-    const { clock, provider, holders, ownerOf } = scene();
+    const { clock, provider, holders, ownerOf } = setUp();
     let owner: string | null | undefined;
     const using = provider.useAll(requests, { owner: 'ann' }, (handle) => {
       owner = ownerOf('a');
@@ -140,7 +140,7 @@ describe('useAll', () => {
   });
 
   it('returns the result even if the releases are not confirmed', async () => {
-    const { clock, gateway, provider, logged } = scene();
+    const { clock, gateway, provider, logged } = setUp();
     let isInside = false;
     const using = provider.useAll(requests, () => {
       gateway.cut();

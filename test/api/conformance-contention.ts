@@ -24,18 +24,18 @@ export const contending = (pair: () => Pair): void => {
     const { subject, other } = pair();
     const name = freshName();
     const held = await subject.acquireLock(name);
-    const told = listenTo(held);
+    const notifications = listenTo(held);
     const abort = new AbortController();
 
     const waiters = [1, 2].map(() => other.acquireLock(name, { signal: abort.signal }).catch(() => {}));
-    await told.reaches(1);
+    await notifications.reaches(1);
     await expect.poll(async () => (await subject.inspect(name)).waiting).toBe(2);
     abort.abort();
     await Promise.all(waiters);
     await expect.poll(async () => (await subject.inspect(name)).waiting).toBe(0);
-    const while2 = told.count;
+    const while2 = notifications.count;
     const waiting = other.acquireLock(name);
-    await told.reaches(2);
+    await notifications.reaches(2);
 
     expect(while2).toBe(1);
     expect(held.isHeld).toBe(true);
@@ -50,9 +50,9 @@ export const contending = (pair: () => Pair): void => {
     const waiting = other.acquireLock(name);
     await expect.poll(async () => (await subject.inspect(name)).waiting).toBe(1);
 
-    const told = listenTo(held);
-    const inside = told.count;
-    await told.reaches(1);
+    const notifications = listenTo(held);
+    const inside = notifications.count;
+    await notifications.reaches(1);
 
     expect(inside).toBe(0);
     await held.release();
@@ -83,8 +83,8 @@ export const contending = (pair: () => Pair): void => {
   it('is not reported to a removed listener', async () => {
     const { subject, other } = pair();
     const [name, last] = [freshName(), freshName()];
-    const [quiet, loud] = [await subject.acquireLock(name), await subject.acquireLock(last)];
-    const [stopped, heard] = [listenTo(quiet), listenTo(loud)];
+    const [quiet, watched] = [await subject.acquireLock(name), await subject.acquireLock(last)];
+    const [stopped, heard] = [listenTo(quiet), listenTo(watched)];
     stopped.stop();
     // Earlier messages on the same connection have arrived before this answer.
     await subject.inspect(name);
@@ -95,7 +95,7 @@ export const contending = (pair: () => Pair): void => {
     await heard.reaches(1);
 
     expect(stopped.count).toBe(0);
-    await Promise.all([quiet.release(), loud.release()]);
+    await Promise.all([quiet.release(), watched.release()]);
     await Promise.all([first, second].map(async (waiting) => (await waiting).release()));
   });
 
@@ -108,10 +108,10 @@ export const contending = (pair: () => Pair): void => {
       await subject.acquireAll([{ lock: part }]),
     ] as const;
     const [one] = handles[2].parts;
-    const told = [handles[0], handles[1], one ?? handles[0]].map(listenTo);
+    const notifications = [handles[0], handles[1], one ?? handles[0]].map(listenTo);
 
     const waiting = [other.acquireWriteLock(read), other.acquireSemaphore(counted, 1), other.acquireLock(part)];
-    for (const each of told) await each.reaches(1);
+    for (const each of notifications) await each.reaches(1);
 
     await Promise.all(handles.map((handle) => handle.release()));
     for (const each of waiting) await (await each).release();

@@ -7,11 +7,16 @@ export const verifying = (pair: () => Pair): void => {
     const { subject, other } = pair();
     const name = freshName();
     const mine = await subject.acquireLock(name);
-    const told = { name, token: mine.fencingToken };
+    const plainGuard = { name, token: mine.fencingToken };
 
-    const before = await Promise.all([mine.verify(), subject.verify(mine), subject.verify(told), other.verify(told)]);
+    const before = await Promise.all([
+      mine.verify(),
+      subject.verify(mine),
+      subject.verify(plainGuard),
+      other.verify(plainGuard),
+    ]);
     await mine.release();
-    const after = await Promise.all([mine.verify(), subject.verify(mine), other.verify(told)]);
+    const after = await Promise.all([mine.verify(), subject.verify(mine), other.verify(plainGuard)]);
 
     expect(before).toEqual([true, true, true, true]);
     expect(after).toEqual([false, false, false]);

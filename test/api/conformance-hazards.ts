@@ -32,7 +32,7 @@ const tokenAt = (taken: Taken, name: string): number | undefined =>
   'part' in taken ? taken.part(name)?.fencingToken : taken.fencingToken;
 
 /** Rules that hold for all kinds of locks. */
-export const keepingWord = (pair: () => Pair): void => {
+export const commonRules = (pair: () => Pair): void => {
   it.each(kinds)('%s makes a conflicting request wait until it is released', async (_kind, take, rival) => {
     const { subject, other } = pair();
     const name = freshName();

@@ -96,20 +96,20 @@ export const queueing = (pair: () => Pair): void => {
   it('reports the queue position to a waiter once, and again on request', async () => {
     const { subject, other } = pair();
     const name = freshName();
-    const told: QueuePlace[] = [];
-    const onQueued = (place: QueuePlace): void => void told.push(place);
+    const positions: QueuePlace[] = [];
+    const onQueued = (place: QueuePlace): void => void positions.push(place);
     const handle = await subject.acquireLock(name, { onQueued });
     const first = other.acquireLock(name);
     await expect.poll(async () => (await subject.inspect(name)).waiting).toBe(1);
     const second = subject.acquireLock(name, { onQueued });
-    await expect.poll(() => told.length).toBe(1);
+    await expect.poll(() => positions.length).toBe(1);
 
-    expect(told[0]?.position).toBe(2);
+    expect(positions[0]?.position).toBe(2);
     await handle.release();
     await (await first).release();
     const held = await second;
-    expect(await told[0]?.refresh()).toBeNull();
-    expect(told).toHaveLength(1);
+    expect(await positions[0]?.refresh()).toBeNull();
+    expect(positions).toHaveLength(1);
     await held.release();
   });
 
@@ -119,14 +119,16 @@ export const queueing = (pair: () => Pair): void => {
     const handle = await other.acquireLock(two);
     const before = other.acquireLock(two);
     await expect.poll(async () => (await subject.inspect(two)).waiting).toBe(1);
-    const told: QueuePlace[] = [];
-    const both = subject.acquireAll([{ lock: one }, { lock: two }], { onQueued: (place) => void told.push(place) });
-    await expect.poll(() => told[0]?.position).toBe(2);
+    const positions: QueuePlace[] = [];
+    const both = subject.acquireAll([{ lock: one }, { lock: two }], {
+      onQueued: (place) => void positions.push(place),
+    });
+    await expect.poll(() => positions[0]?.position).toBe(2);
 
     await handle.release();
     const next = await before;
 
-    expect(await told[0]?.refresh()).toBe(1);
+    expect(await positions[0]?.refresh()).toBe(1);
     await next.release();
     await (await both).release();
   });

@@ -18,16 +18,16 @@ export const leading = (pair: () => Pair): void => {
     const name = freshName();
     const stop = new AbortController();
     const [begun, mayEnd] = [gate(), gate()];
-    const lived: string[] = [];
+    const events: string[] = [];
     const run = subject.createElection(name).run({
       value: 'v',
       signal: stop.signal,
       lead: async (leadership, signal) => {
-        lived.push(`leads ${leadership.value}`);
-        signal.addEventListener('abort', () => lived.push(`is to stop for ${signal.reason}`));
+        events.push(`leads ${leadership.value}`);
+        signal.addEventListener('abort', () => events.push(`is to stop for ${signal.reason}`));
         begun.open();
         await mayEnd.opened;
-        lived.push('has ended');
+        events.push('has ended');
       },
     });
     await begun.opened;
@@ -41,7 +41,7 @@ export const leading = (pair: () => Pair): void => {
     const successor = await next;
 
     expect(meanwhile.value).toBe('v');
-    expect(lived).toEqual(['leads v', 'is to stop for the night', 'has ended']);
+    expect(events).toEqual(['leads v', 'is to stop for the night', 'has ended']);
     await successor.resign();
   });
 
@@ -77,14 +77,14 @@ export const leading = (pair: () => Pair): void => {
     const { subject, other } = pair();
     const name = freshName();
     const stop = new AbortController();
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     const seen: unknown[] = [];
     let terms = 0;
     const run = subject.createElection(name).run({
       retryDelay: 5,
       signal: stop.signal,
       onError: async (error) => {
-        told.push(error);
+        reported.push(error);
       },
       lead: async () => {
         terms += 1;
@@ -95,7 +95,7 @@ export const leading = (pair: () => Pair): void => {
     });
     await run;
 
-    expect(told).toMatchObject([{ message: 'term 1' }, { message: 'term 2' }]);
+    expect(reported).toMatchObject([{ message: 'term 1' }, { message: 'term 2' }]);
     expect([terms, seen.length]).toEqual([3, 1]);
   });
 
@@ -130,11 +130,11 @@ export const leading = (pair: () => Pair): void => {
   it('does not report an error that was caused by stopping it', async () => {
     const { subject } = pair();
     const stop = new AbortController();
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     const begun = gate();
     const run = subject.createElection(freshName()).run({
       signal: stop.signal,
-      onError: (error) => told.push(error),
+      onError: (error) => reported.push(error),
       lead: (_, signal) =>
         new Promise((_resolve, reject) => {
           signal.addEventListener('abort', () => reject(signal.reason));
@@ -146,7 +146,7 @@ export const leading = (pair: () => Pair): void => {
     stop.abort(new Error('enough'));
     await run;
 
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
   });
 
   it('cancels its campaign when it is stopped, and sends no request if it was stopped before', async () => {

@@ -9,10 +9,10 @@ export const guarding = (pair: () => Pair): void => {
   it('grant a request that is guarded by a current hold of any process', async () => {
     const { subject, other } = pair();
     const guard = await other.acquireLock(freshName());
-    const told = { name: guard.name, token: guard.fencingToken };
+    const plainGuard = { name: guard.name, token: guard.fencingToken };
 
     const held = await Promise.all([
-      subject.acquireLock(freshName(), { guard: told }),
+      subject.acquireLock(freshName(), { guard: plainGuard }),
       other.tryAcquireLock(freshName(), { guard }),
       subject.acquireWriteLock(freshName(), { guard }),
       subject.acquireSemaphore(freshName(), 2, { permits: 2, guard }),

@@ -7,7 +7,7 @@ import { refusingEvents, watching } from './conformance-events.ts';
 import { verifying } from './conformance-fencing.ts';
 import { handingOff } from './conformance-hand-off.ts';
 import { handingOn, refusingTickets } from './conformance-hand-over.ts';
-import { keepingWord } from './conformance-hazards.ts';
+import { commonRules } from './conformance-hazards.ts';
 import { bounding, describing, queueing } from './conformance-hold-options.ts';
 import { leading } from './conformance-leading.ts';
 import { delaying } from './conformance-lock-delay.ts';
@@ -48,7 +48,7 @@ const aboveGateway: readonly (readonly [string, Suite])[] = [
   ['queues', queueing],
   ['a ticket', handingOn],
   ['owners', owning],
-  ['holds of every kind', keepingWord],
+  ['holds of every kind', commonRules],
   ['guards', guarding],
   ['registers', registering],
   ['scheduled jobs', scheduling],

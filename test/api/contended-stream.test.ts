@@ -25,14 +25,14 @@ describe('a client stream', () => {
     const { harness } = withHolder();
     harness.say({ kind: 'watch-hold', session: 1, hold });
     acquire(harness, 2, 2);
-    const told = harness.of('contended');
+    const notifications = harness.of('contended');
     harness.cluster.node.submit({ kind: 'cancel', session: 2, sequence: 3, mark: 0, target: 2 });
 
     harness.say({ kind: 'unwatch-hold', session: 1, hold });
     acquire(harness, 2, 4);
 
-    expect(told).toEqual([['contended', 1, 'x', 1]]);
-    expect(harness.of('contended')).toEqual(told);
+    expect(notifications).toEqual([['contended', 1, 'x', 1]]);
+    expect(harness.of('contended')).toEqual(notifications);
   });
 
   it('reports no contention without a watch, so that older clients never get the message', () => {
@@ -63,10 +63,10 @@ it('messages about contention survive encoding and decoding', () => {
     { kind: 'watch-hold', session: 3, hold: { name: 'x', token: 2 ** 40 } },
     { kind: 'unwatch-hold', session: 3, hold },
   ] as const;
-  const told = { kind: 'contended', session: 3, hold } as const;
+  const notification = { kind: 'contended', session: 3, hold } as const;
 
   expect(asked.map((message) => parseClientMessage(clientTuple(message)))).toEqual(asked);
-  expect(parseServerMessage(serverTuple(told))).toEqual(told);
+  expect(parseServerMessage(serverTuple(notification))).toEqual(notification);
 });
 
 it.each<[string, Value]>([

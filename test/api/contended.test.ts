@@ -10,27 +10,27 @@ const handleOf = (hold: Hold): LockHandle =>
   new LockHandle(hold, { logger: silent, ttlMs: 10_000, verify: async () => true, pool: { outage: undefined } });
 
 /** A process that holds `x`, and another one. */
-const scene = () => {
+const setUp = () => {
   const { clock, process, cluster } = simulatedProcesses();
   const [a, b] = [process(), process()];
   const asked = a.acquire('x');
   clock.pass(10);
-  const told: string[] = [];
-  const tell = (who: string) => () => {
-    told.push(who);
+  const notifications: string[] = [];
+  const notify = (who: string) => () => {
+    notifications.push(who);
   };
   const waitsOn = (who: Process): void => {
     who.acquire('x');
     clock.pass(10);
   };
-  return { clock, cluster, a, b, hold: asked.hold, told, tell, waitsOn };
+  return { clock, cluster, a, b, hold: asked.hold, notifications, notify, waitsOn };
 };
 
 describe('a handle', () => {
   it('watches for contention only while it has a listener', () => {
-    const { clock, a, b, hold, told, tell, waitsOn } = scene();
+    const { clock, a, b, hold, notifications, notify, waitsOn } = setUp();
     const handle = handleOf(hold);
-    const [one, two] = [tell('one'), tell('two')];
+    const [one, two] = [notify('one'), notify('two')];
     const isWatching = (): boolean => a.gateway.watched.length > a.gateway.unwatched.length;
     handle.on('lost', () => {});
     clock.pass(10);
@@ -47,36 +47,36 @@ describe('a handle', () => {
     clock.pass(10);
 
     expect([unasked, listening, halfway, isWatching()]).toEqual([false, true, true, false]);
-    expect(told).toEqual(['one', 'two']);
+    expect(notifications).toEqual(['one', 'two']);
   });
 
   it('registers one watch for all listeners, so a second listener does not notify the first again', () => {
-    const { clock, b, hold, told, tell, waitsOn } = scene();
-    const handle = handleOf(hold).on('contended', tell('one'));
+    const { clock, b, hold, notifications, notify, waitsOn } = setUp();
+    const handle = handleOf(hold).on('contended', notify('one'));
     waitsOn(b);
 
-    handle.on('contended', tell('two')).off('contended', tell('nobody'));
+    handle.on('contended', notify('two')).off('contended', notify('nobody'));
     clock.pass(10);
 
-    expect(told).toEqual(['one']);
+    expect(notifications).toEqual(['one']);
   });
 
   it('reports contention again to a new first listener', () => {
-    const { clock, b, hold, told, tell, waitsOn } = scene();
+    const { clock, b, hold, notifications, notify, waitsOn } = setUp();
     const handle = handleOf(hold);
-    const one = tell('one');
+    const one = notify('one');
     handle.on('contended', one);
     waitsOn(b);
     handle.off('contended', one).on('contended', one);
     clock.pass(10);
 
-    expect(told).toEqual(['one', 'one']);
+    expect(notifications).toEqual(['one', 'one']);
   });
 
   it('ignores a notification that arrives after its release', () => {
-    const { clock, a, b, hold, told, tell, waitsOn } = scene();
+    const { clock, a, b, hold, notifications, notify, waitsOn } = setUp();
     const handle = handleOf(hold);
-    handle.on('contended', tell('one'));
+    handle.on('contended', notify('one'));
     clock.pass(10);
     a.gateway.cut();
     waitsOn(b);
@@ -84,16 +84,16 @@ describe('a handle', () => {
     hold.release(() => {});
     a.gateway.heal();
     clock.pass(10);
-    handle.on('contended', tell('late'));
+    handle.on('contended', notify('late'));
     clock.pass(10);
 
-    expect(told).toEqual([]);
+    expect(notifications).toEqual([]);
     expect(a.gateway.unwatched).toEqual([{ name: 'x', token: hold.token }]);
     expect(a.gateway.watched).toEqual(a.gateway.unwatched);
   });
 
   it('can be released inside its listener, and the next waiter gets the lock', () => {
-    const { clock, cluster, b, hold, waitsOn } = scene();
+    const { clock, cluster, b, hold, waitsOn } = setUp();
     handleOf(hold).on('contended', () => hold.release(() => {}));
 
     waitsOn(b);
@@ -119,8 +119,8 @@ describe('a handle', () => {
     enter();
     enter();
     expect(holds.map(({ token }) => token)).toEqual([holds[0]?.token, holds[0]?.token]);
-    const told: string[] = [];
-    for (const [at, hold] of holds.entries()) handleOf(hold).on('contended', () => told.push(`${at}`));
+    const notifications: string[] = [];
+    for (const [at, hold] of holds.entries()) handleOf(hold).on('contended', () => notifications.push(`${at}`));
     clock.pass(10);
 
     holds[1]?.release(() => {});
@@ -129,7 +129,7 @@ describe('a handle', () => {
     clock.pass(10);
 
     expect(cluster.table.views.inspect('y')?.holders).toHaveLength(1);
-    expect(told).toEqual(['0']);
+    expect(notifications).toEqual(['0']);
   });
 
   it('still reports contention under the new token after an upgrade', () => {
@@ -143,8 +143,8 @@ describe('a handle', () => {
     clock.pass(10);
     const [hold] = holds;
     if (hold === undefined) throw new Error('it is held');
-    const told: number[] = [];
-    handleOf(hold).on('contended', () => told.push(hold.token));
+    const notifications: number[] = [];
+    handleOf(hold).on('contended', () => notifications.push(hold.token));
     const had = hold.token;
     hold.convert({ to: 'W', waits: true, limitMs: undefined }, () => {});
     clock.pass(10);
@@ -153,7 +153,7 @@ describe('a handle', () => {
     clock.pass(10);
 
     expect(hold.token).toBeGreaterThan(had);
-    expect(told).toEqual([hold.token]);
+    expect(notifications).toEqual([hold.token]);
     hold.release(() => {});
     clock.pass(10);
     expect(cluster.table.views.inspect('y')?.holders).toHaveLength(1);
@@ -162,8 +162,8 @@ describe('a handle', () => {
   });
 
   it('cancels its watch when the lock is lost', () => {
-    const { clock, a, b, hold, tell } = scene();
-    handleOf(hold).on('contended', tell('one'));
+    const { clock, a, b, hold, notify } = setUp();
+    handleOf(hold).on('contended', notify('one'));
     const body = { kind: 'force-release', name: 'x', token: undefined, actor: 'ann', reason: '' } as const;
     b.pool.run({ body, undone: 'it was not released' }, () => {});
     clock.pass(0.5);

@@ -56,10 +56,10 @@ describe('a handle, as a Node.js event emitter', () => {
 
   it('watches the queue only while it has a contention listener', async () => {
     const handle = await cluster.node('a').acquireLock('wanted');
-    const told = once(handle, 'contended');
+    const contended = once(handle, 'contended');
     const next = cluster.node('b').acquireLock('wanted');
 
-    expect(await told).toEqual([]);
+    expect(await contended).toEqual([]);
     await handle.release();
     await (await next).release();
   });

@@ -8,7 +8,7 @@ const viewOf = (...addresses: string[]): ClusterView => ({
   members: addresses.map((address, at) => ({ id: `m${at}`, address })),
 });
 
-const scene = (...given: string[]) => {
+const setUp = (...given: string[]) => {
   const clock = new VirtualClock();
   const endpoints = new Endpoints({ endpoints: given }, clock, countingRandom());
   const round = (): readonly string[] => {
@@ -21,7 +21,7 @@ const scene = (...given: string[]) => {
 };
 
 it('an endpoint that failed a moment ago comes after all others', () => {
-  const { clock, round, fail } = scene('a:1', 'b:1', 'c:1');
+  const { clock, round, fail } = setUp('a:1', 'b:1', 'c:1');
   fail('b:1');
 
   const rounds = Array.from({ length: 10 }, () => round());
@@ -33,7 +33,7 @@ it('an endpoint that failed a moment ago comes after all others', () => {
 });
 
 it('addresses that a cluster reported earlier are kept behind the latest ones', () => {
-  const { endpoints, round } = scene('a:1', 'b:1');
+  const { endpoints, round } = setUp('a:1', 'b:1');
   endpoints.learn(viewOf('a:0', 'b:1'));
   endpoints.learn(viewOf('a:2', 'b:1'));
   endpoints.learn(viewOf('a:2', 'b:2'));

@@ -6,7 +6,7 @@ import type { Logger } from '../../src/platform/logger.ts';
 import { Process, simulatedProcesses, ttlMs } from './process.ts';
 
 /** A lock of one process in virtual time. */
-const scene = () => {
+const setUp = () => {
   const { clock, cluster } = simulatedProcesses();
   const process = new Process(cluster, clock);
   const logged: string[] = [];
@@ -35,7 +35,7 @@ const scene = () => {
 
 describe('a handle', () => {
   it('refuses unknown events, and listeners that are not functions', async () => {
-    const { acquired } = scene();
+    const { acquired } = setUp();
     const handle = await acquired();
     const on = (...args: readonly unknown[]): unknown => Reflect.apply(handle.on, handle, args);
 
@@ -49,7 +49,7 @@ describe('a handle', () => {
 
 describe('a handle whose lock is lost', () => {
   it('aborts its signal with the LockLostError before it calls its listeners', async () => {
-    const { acquired, endSession } = scene();
+    const { acquired, endSession } = setUp();
     const handle = await acquired();
     const { signal } = handle;
     const seen: unknown[] = [];
@@ -63,7 +63,7 @@ describe('a handle whose lock is lost', () => {
   });
 
   it('is not current any more, whatever the cluster says of its hold', async () => {
-    const { acquired, endSession } = scene();
+    const { acquired, endSession } = setUp();
     const handle = await acquired();
     const before = await handle.verify();
 
@@ -73,7 +73,7 @@ describe('a handle whose lock is lost', () => {
   });
 
   it('has an aborted signal even if the signal is first read after the loss', async () => {
-    const { acquired, endSession } = scene();
+    const { acquired, endSession } = setUp();
     const handle = await acquired();
 
     endSession();
@@ -82,7 +82,7 @@ describe('a handle whose lock is lost', () => {
   });
 
   it('still notifies the other listeners, and other handles, when a listener throws', async () => {
-    const { acquired, endSession, logged } = scene();
+    const { acquired, endSession, logged } = setUp();
     const handle = await acquired();
     const heard: string[] = [];
     handle.on('lost', () => {
@@ -97,7 +97,7 @@ describe('a handle whose lock is lost', () => {
   });
 
   it('rejects the first release and makes later ones no-ops', async () => {
-    const { acquired, endSession } = scene();
+    const { acquired, endSession } = setUp();
     const handle = await acquired();
     endSession();
 
@@ -107,7 +107,7 @@ describe('a handle whose lock is lost', () => {
   });
 
   it('is disposed of without an error that could mask another', async () => {
-    const { acquired, endSession, logged } = scene();
+    const { acquired, endSession, logged } = setUp();
     const handle = await acquired();
     endSession();
 
@@ -117,7 +117,7 @@ describe('a handle whose lock is lost', () => {
   });
 
   it('does not call removed listeners', async () => {
-    const { acquired, clock, process } = scene();
+    const { acquired, clock, process } = setUp();
     const handle = await acquired();
     const heard: string[] = [];
     const quiet = (): void => {
@@ -140,7 +140,7 @@ describe('a handle whose lock is lost', () => {
 
 describe('use', () => {
   it('rejects with the loss if the lock was lost before the callback finished', async () => {
-    const { lock, clock, endSession } = scene();
+    const { lock, clock, endSession } = setUp();
     const using = lock.use(() => {
       endSession();
       return 'done';
@@ -151,7 +151,7 @@ describe('use', () => {
   });
 
   it('propagates the error of the callback even when the lock was lost as well', async () => {
-    const { lock, clock, endSession } = scene();
+    const { lock, clock, endSession } = setUp();
     const mine = new Error('mine');
     const using = lock.use(() => {
       endSession();
@@ -163,7 +163,7 @@ describe('use', () => {
   });
 
   it('returns the result even if the release is not confirmed', async () => {
-    const { lock, clock, process, logged } = scene();
+    const { lock, clock, process, logged } = setUp();
     let isInside = false;
     const using = lock.use(() => {
       process.gateway.cut();
@@ -181,7 +181,7 @@ describe('use', () => {
   });
 
   it('is a TypeError without a function, or with the options after the function', () => {
-    const { lock } = scene();
+    const { lock } = setUp();
 
     const wrong = expect.objectContaining({ name: 'TypeError', code: 'INVALID_ARGUMENT' });
 

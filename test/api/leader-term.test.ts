@@ -8,7 +8,7 @@ const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {
 /** Runs all pending callbacks. */
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-const furnished = (lead: Lead) => {
+const setUp = (lead: Lead) => {
   const { clock, process } = simulatedProcesses();
   const one = process();
   const asked = one.acquire('x');
@@ -17,38 +17,38 @@ const furnished = (lead: Lead) => {
     new Leadership(asked.hold, { logger: silent, ttlMs, verify: async () => true, pool: { outage: undefined } }, 'v'),
     lead,
   );
-  const told: unknown[] = [];
-  const run = (): void => term.run((failure) => told.push(failure?.error));
+  const outcomes: unknown[] = [];
+  const run = (): void => term.run((failure) => outcomes.push(failure?.error));
   const lose = (): void => {
     one.gateway.cut();
     clock.pass(2 * ttlMs);
   };
-  return { term, told, run, lose };
+  return { term, outcomes, run, lose };
 };
 
 /** Works until it must stop, and rejects with the reason. */
-const obedient: Lead = (_, stop) =>
+const untilStopped: Lead = (_, stop) =>
   new Promise((_resolve, reject) => stop.addEventListener('abort', () => reject(stop.reason)));
 
 it('ends with its work, and with its error', async () => {
-  const well = furnished(() => 5);
-  const badly = furnished(() => {
+  const well = setUp(() => 5);
+  const badly = setUp(() => {
     throw new Error('mine');
   });
   well.run();
   badly.run();
-  const atOnce = [...well.told, ...badly.told];
+  const atOnce = [...well.outcomes, ...badly.outcomes];
   await turn();
 
-  expect([atOnce, well.told]).toEqual([[], [undefined]]);
-  expect(badly.told).toEqual([expect.objectContaining({ message: 'mine' })]);
+  expect([atOnce, well.outcomes]).toEqual([[], [undefined]]);
+  expect(badly.outcomes).toEqual([expect.objectContaining({ message: 'mine' })]);
 });
 
 it('signals its work to stop when the leadership is lost, with the reason', async () => {
   const reasons: unknown[] = [];
-  const { told, run, lose } = furnished(async (leadership, stop) => {
+  const { outcomes, run, lose } = setUp(async (leadership, stop) => {
     stop.addEventListener('abort', () => reasons.push(stop.reason, leadership.isHeld));
-    await obedient(leadership, stop);
+    await untilStopped(leadership, stop);
   });
   run();
   await turn();
@@ -57,7 +57,7 @@ it('signals its work to stop when the leadership is lost, with the reason', asyn
   await turn();
 
   expect(reasons).toEqual([expect.objectContaining({ code: 'LOCK_LOST' }), false]);
-  expect(told).toEqual([undefined]);
+  expect(outcomes).toEqual([undefined]);
 });
 
 it('does not start its work if the leadership was already lost or stopped', async () => {
@@ -65,7 +65,7 @@ it('does not start its work if the leadership was already lost or stopped', asyn
   const lead: Lead = () => {
     begun += 1;
   };
-  const [lost, stopped] = [furnished(lead), furnished(lead)];
+  const [lost, stopped] = [setUp(lead), setUp(lead)];
   lost.lose();
   lost.run();
   stopped.run();
@@ -73,7 +73,7 @@ it('does not start its work if the leadership was already lost or stopped', asyn
   await turn();
 
   expect(begun).toBe(0);
-  expect([lost.told, stopped.told]).toEqual([[undefined], [undefined]]);
+  expect([lost.outcomes, stopped.outcomes]).toEqual([[undefined], [undefined]]);
 });
 
 it.each([
@@ -81,7 +81,7 @@ it.each([
   ['an error that has the reason as its cause', new Error('cancelled', { cause: 'the reason' })],
   ['the reason itself', 'the reason'],
 ])('treats %s after a stop as a normal end', async (_, error) => {
-  const { term, told, run } = furnished(
+  const { term, outcomes, run } = setUp(
     (_leadership, stop) => new Promise((_resolve, reject) => stop.addEventListener('abort', () => reject(error))),
   );
   run();
@@ -90,12 +90,12 @@ it.each([
   term.stop('the reason');
   await turn();
 
-  expect(told).toEqual([undefined]);
+  expect(outcomes).toEqual([undefined]);
 });
 
 it('reports any other error after a stop, and an abort error before a stop', async () => {
-  const early = furnished(() => Promise.reject(new DOMException('aborted', 'AbortError')));
-  const late = furnished(
+  const early = setUp(() => Promise.reject(new DOMException('aborted', 'AbortError')));
+  const late = setUp(
     (_leadership, stop) =>
       new Promise((_resolve, reject) => stop.addEventListener('abort', () => reject(new Error('mine')))),
   );
@@ -105,6 +105,6 @@ it('reports any other error after a stop, and an abort error before a stop', asy
   late.term.stop('the reason');
   await turn();
 
-  expect(early.told).toEqual([expect.objectContaining({ name: 'AbortError' })]);
-  expect(late.told).toEqual([expect.objectContaining({ message: 'mine' })]);
+  expect(early.outcomes).toEqual([expect.objectContaining({ name: 'AbortError' })]);
+  expect(late.outcomes).toEqual([expect.objectContaining({ message: 'mine' })]);
 });

@@ -7,12 +7,12 @@ import { VirtualClock } from './virtual-clock.ts';
 /** A cluster that answers when the test says so. */
 const asked = () => {
   const clock = new VirtualClock();
-  const questions: { readonly query: Query; readonly answer: (told: QueryResult) => void }[] = [];
-  const watch = new LeaderWatch('x', (query, answer) => questions.push({ query, answer }), clock);
-  const told: WatchResult[] = [];
-  const next = (): void => watch.next((sighting) => told.push(sighting));
-  const answer = (told: QueryResult): void => questions.at(-1)?.answer(told);
-  return { clock, watch, questions, told, next, answer };
+  const queries: { readonly query: Query; readonly answer: (result: QueryResult) => void }[] = [];
+  const watch = new LeaderWatch('x', (query, answer) => queries.push({ query, answer }), clock);
+  const results: WatchResult[] = [];
+  const next = (): void => watch.next((result) => results.push(result));
+  const answer = (result: QueryResult): void => queries.at(-1)?.answer(result);
+  return { clock, watch, queries, results, next, answer };
 };
 
 const holder = { session: 1, label: 'n', node: 'n', mode: 'X', permits: 1, owner: null, entries: 1, since: 5 };
@@ -36,19 +36,19 @@ const happened = (index: number, name = 'x', kind = 'granted'): QueryResult => {
 
 const failed = (error: Error): QueryResult => ({ ok: false, error });
 
-const tokensOf = (told: readonly WatchResult[]): readonly unknown[] =>
-  told.map((sighting) => (sighting.ok ? sighting.view.token : sighting.error));
+const tokensOf = (results: readonly WatchResult[]): readonly unknown[] =>
+  results.map((result) => (result.ok ? result.view.token : result.error));
 
 it('inspects the lock, waits for events after that index, and inspects it again', () => {
-  const { questions, told, next, answer } = asked();
+  const { queries, results, next, answer } = asked();
   next();
   answer(vacant(7));
   next();
   answer(happened(9));
   answer(led(10, 3));
 
-  expect(tokensOf(told)).toEqual([null, 3]);
-  expect(questions.map(({ query }) => query)).toMatchObject([
+  expect(tokensOf(results)).toEqual([null, 3]);
+  expect(queries.map(({ query }) => query)).toMatchObject([
     { kind: 'inspect', name: 'x', consistency: 'linearizable' },
     { kind: 'events', prefix: 'x', after: { index: 7, place: wholeEntry } },
     { kind: 'inspect' },
@@ -56,15 +56,15 @@ it('inspects the lock, waits for events after that index, and inspects it again'
 });
 
 it('sends no query until the next value is requested', () => {
-  const { questions, next, answer } = asked();
+  const { queries, next, answer } = asked();
   next();
   answer(vacant(7));
 
-  expect(questions.length).toBe(1);
+  expect(queries.length).toBe(1);
 });
 
 it('does not inspect again for events of longer names, or of waiters', () => {
-  const { questions, next, answer } = asked();
+  const { queries, next, answer } = asked();
   next();
   answer(vacant(7));
   next();
@@ -78,35 +78,35 @@ it('does not inspect again for events of longer names, or of waiters', () => {
     },
   });
 
-  expect(questions.map(({ query }) => query.kind)).toEqual(['inspect', 'events', 'events', 'events']);
-  expect(questions.at(-1)?.query).toMatchObject({ after: { index: 9, place: 0 } });
+  expect(queries.map(({ query }) => query.kind)).toEqual(['inspect', 'events', 'events', 'events']);
+  expect(queries.at(-1)?.query).toMatchObject({ after: { index: 9, place: 0 } });
 });
 
 it('does not report the same state twice', () => {
-  const { questions, told, next, answer } = asked();
+  const { queries, results, next, answer } = asked();
   next();
   answer(led(7, 3));
   next();
   answer(happened(8));
   answer(led(9, 3));
 
-  expect(tokensOf(told)).toEqual([3]);
-  expect(questions.at(-1)?.query).toMatchObject({ kind: 'events', after: { index: 9 } });
+  expect(tokensOf(results)).toEqual([3]);
+  expect(queries.at(-1)?.query).toMatchObject({ kind: 'events', after: { index: 9 } });
 });
 
 it('inspects again when events were lost', () => {
-  const { told, next, answer } = asked();
+  const { results, next, answer } = asked();
   next();
   answer(led(7, 3));
   next();
   answer({ ok: true, appliedIndex: 90, value: { firstIndex: 80 } });
   answer(led(90, 12));
 
-  expect(tokensOf(told)).toEqual([3, 12]);
+  expect(tokensOf(results)).toEqual([3, 12]);
 });
 
 it('ignores the answer of a node that is behind the last seen index', () => {
-  const { clock, told, next, answer } = asked();
+  const { clock, results, next, answer } = asked();
   next();
   answer(led(7, 3));
   next();
@@ -115,11 +115,11 @@ it('ignores the answer of a node that is behind the last seen index', () => {
   clock.pass(1_000);
   answer(led(8, 4));
 
-  expect(tokensOf(told)).toEqual([3, 4]);
+  expect(tokensOf(results)).toEqual([3, 4]);
 });
 
 it('repeats the query after retryable errors', () => {
-  const { clock, questions, told, next, answer } = asked();
+  const { clock, queries, results, next, answer } = asked();
   next();
   answer(failed(new ConnectionError('nobody there')));
   clock.pass(1_000);
@@ -130,35 +130,35 @@ it('repeats the query after retryable errors', () => {
   answer(happened(8));
   answer(led(8, 8));
 
-  expect(tokensOf(told)).toEqual([3, 8]);
-  expect(questions.map(({ query }) => query.kind)).toEqual(['inspect', 'inspect', 'events', 'events', 'inspect']);
+  expect(tokensOf(results)).toEqual([3, 8]);
+  expect(queries.map(({ query }) => query.kind)).toEqual(['inspect', 'inspect', 'events', 'events', 'inspect']);
 });
 
 it('ends on a non-retryable error, and on an answer that it cannot parse', () => {
-  const { told, next, answer } = asked();
+  const { results, next, answer } = asked();
   const closed = new ShuttingDownError('closed');
   next();
   answer(failed(closed));
   next();
   answer({ ok: true, appliedIndex: 1, value: 'nonsense' });
 
-  expect(tokensOf(told)).toEqual([closed, expect.objectContaining({ code: 'BACKEND' })]);
+  expect(tokensOf(results)).toEqual([closed, expect.objectContaining({ code: 'BACKEND' })]);
 });
 
 it('ignores answers once it is closed', () => {
-  const { clock, watch, questions, told, next, answer } = asked();
+  const { clock, watch, queries, results, next, answer } = asked();
   next();
   watch.close();
   answer(failed(new ConnectionError('nobody there')));
   clock.pass(10_000);
 
-  expect([told, questions.length]).toEqual([[], 1]);
+  expect([results, queries.length]).toEqual([[], 1]);
 });
 
 it('treats a holder without metadata as a leader with an empty value', () => {
-  const { told, next, answer } = asked();
+  const { results, next, answer } = asked();
   next();
   answer(led(7, 3, null));
 
-  expect(told).toMatchObject([{ view: { value: '', leader: 'n', node: 'n', since: 5, index: 7 } }]);
+  expect(results).toMatchObject([{ view: { value: '', leader: 'n', node: 'n', since: 5, index: 7 } }]);
 });

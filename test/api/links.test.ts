@@ -61,7 +61,7 @@ afterEach(async () => {
   for (const close of closing.splice(0).reverse()) await close();
 });
 
-const scene = async (): Promise<{ node: HoldfastNode; client: HoldfastClient; proxy: Relay }> => {
+const setUp = async (): Promise<{ node: HoldfastNode; client: HoldfastClient; proxy: Relay }> => {
   const directory = await temporaryDirectory();
   closing.push(async () => directory[Symbol.asyncDispose]());
   const node = await Holdfast.open({ ...quick, dataDir: directory.path, listen: '127.0.0.1:0' });
@@ -76,7 +76,7 @@ const scene = async (): Promise<{ node: HoldfastNode; client: HoldfastClient; pr
 
 describe('a client whose link', () => {
   it('is reset keeps its lock, its queue position and its queries', async () => {
-    const { node, client, proxy } = await scene();
+    const { node, client, proxy } = await setUp();
     const held = await client.acquireLock('kept');
     const taken = await node.acquireLock('taken');
     const waiting = client.acquireLock('taken');
@@ -94,7 +94,7 @@ describe('a client whose link', () => {
   });
 
   it('goes silent detects that and reconnects before its lock is lost', async () => {
-    const { client, proxy } = await scene();
+    const { client, proxy } = await setUp();
     const held = await client.acquireLock('kept');
 
     proxy.silence();
@@ -105,7 +105,7 @@ describe('a client whose link', () => {
   });
 
   it('is reset in the middle of a release releases exactly once (S116)', async () => {
-    const { node, client, proxy } = await scene();
+    const { node, client, proxy } = await setUp();
     const held = await client.acquireLock('x');
 
     const released = held.release();

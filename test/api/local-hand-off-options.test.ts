@@ -124,26 +124,26 @@ describe('callers with other options for the hold', () => {
 describe('a turn', () => {
   it('emits contended when others wait, in this process or elsewhere', async () => {
     const { settle, got, call, other } = callers();
-    const told: number[] = [];
+    const reported: number[] = [];
     void call();
     await settle();
-    got[0]?.on('contended', () => told.push(1));
+    got[0]?.on('contended', () => reported.push(1));
     await settle();
-    const before = told.length;
+    const before = reported.length;
     void call();
     await settle();
     await got[0]?.release();
     await settle();
-    got[1]?.on('contended', () => told.push(2));
+    got[1]?.on('contended', () => reported.push(2));
     await settle();
-    const alone = told.length;
+    const alone = reported.length;
     void call();
     await settle();
     void other.acquire();
     await settle();
 
     expect([before, alone]).toEqual([0, 1]);
-    expect(told).toEqual([1, 2, 2]);
+    expect(reported).toEqual([1, 2, 2]);
   });
 
   it('is the last one after an administrator has asked for a release', async () => {

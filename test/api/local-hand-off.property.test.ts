@@ -78,7 +78,7 @@ const aborted = { kind: 'abort', reason: 'test' } as const;
 
 const by = { actor: 'test', reason: '' };
 
-class Scene {
+class Fixture {
   readonly #simulated = simulatedProcesses(ttlMs);
   readonly actors: readonly Actor[];
   /** Tokens of holds that were released by force. Their holders are notified late. */
@@ -152,12 +152,12 @@ describe('callers that use local hand-off, under any sequence of disconnections,
   it('hold the lock one at a time and in order, and no caller is left waiting', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-        const scene = new Scene();
-        for (const one of steps) scene.take(one);
-        scene.drain();
+        const fixture = new Fixture();
+        for (const one of steps) fixture.take(one);
+        fixture.drain();
 
-        expect(scene.isOver).toBe(true);
-        for (const { process } of scene.actors) expect(process.pool.openRequests).toBe(0);
+        expect(fixture.isOver).toBe(true);
+        for (const { process } of fixture.actors) expect(process.pool.openRequests).toBe(0);
       }),
       { numRuns: runs(60) },
     );

@@ -10,13 +10,13 @@ const lockDelay = 60_000;
 const maxHold = 20_000;
 
 /** A lock of one process in virtual time. */
-const scene = () => {
+const setUp = () => {
   const { clock, cluster } = simulatedProcesses();
   const process = new Process(cluster, clock);
   const { pool, gateway } = process;
   const verify = async (): Promise<boolean> => true;
-  const surroundings = { pool, logger: silentLogger, now: () => clock.now(), scope: new OwnerScope(), verify };
-  const lock = new DistributedLock('x', surroundings);
+  const context = { pool, logger: silentLogger, now: () => clock.now(), scope: new OwnerScope(), verify };
+  const lock = new DistributedLock('x', context);
   const acquired = async (options: AcquireOptions): Promise<LockHandle> => {
     const acquiring = lock.acquire(options);
     clock.pass(20);
@@ -31,7 +31,7 @@ const scene = () => {
 
 describe('a hold with a lock-delay that its process has lost', () => {
   it('without heartbeats is not released: its session expires, and starts the delay', async () => {
-    const { clock, gateway, acquired, seen } = scene();
+    const { clock, gateway, acquired, seen } = setUp();
     const handle = await acquired({ lockDelay });
     gateway.losesBeats = true;
 
@@ -46,7 +46,7 @@ describe('a hold with a lock-delay that its process has lost', () => {
   });
 
   it('at its maximum hold time is not released: the leader ends it, which starts the delay', async () => {
-    const { clock, acquired, seen } = scene();
+    const { clock, acquired, seen } = setUp();
     const handle = await acquired({ lockDelay, maxHold });
 
     clock.pass(maxHold - 500);
@@ -61,7 +61,7 @@ describe('a hold with a lock-delay that its process has lost', () => {
 
 describe('a hold without a lock-delay', () => {
   it('is released when it is lost, also with a delay of 0', async () => {
-    const { clock, gateway, acquired, seen } = scene();
+    const { clock, gateway, acquired, seen } = setUp();
     await acquired({ lockDelay: 0 });
     gateway.losesBeats = true;
 
@@ -72,7 +72,7 @@ describe('a hold without a lock-delay', () => {
   });
 
   it('is requested with a plain acquire if its delay is 0', async () => {
-    const { gateway, acquired } = scene();
+    const { gateway, acquired } = setUp();
 
     await acquired({ lockDelay: 0 });
 
@@ -81,7 +81,7 @@ describe('a hold without a lock-delay', () => {
 });
 
 it('a lock-delay is a whole number of milliseconds, an hour at most', () => {
-  const { lock } = scene();
+  const { lock } = setUp();
 
   expect(() => lock.acquire({ lockDelay: -1 })).toThrow(RangeError);
   expect(() => lock.acquire({ lockDelay: 0.5 })).toThrow(RangeError);

@@ -11,13 +11,13 @@ const marginMs = 2_000;
 const maxHold = 10 * marginMs;
 
 /** A lock of one process in virtual time. */
-const scene = () => {
+const setUp = () => {
   const { clock, cluster } = simulatedProcesses();
   const process = new Process(cluster, clock);
   const { pool } = process;
   const verify = async (): Promise<boolean> => true;
-  const surroundings = { pool, logger: silentLogger, now: () => clock.now(), scope: new OwnerScope(), verify };
-  const lock = new DistributedLock('x', surroundings);
+  const context = { pool, logger: silentLogger, now: () => clock.now(), scope: new OwnerScope(), verify };
+  const lock = new DistributedLock('x', context);
   const acquired = async (options: ReentrantOptions = { maxHold }): Promise<LockHandle> => {
     const acquiring = lock.acquire(options);
     clock.pass(20);
@@ -29,7 +29,7 @@ const scene = () => {
 
 describe('a handle with a maximum hold', () => {
   it('is lost one margin before its maximum hold time, and releases the lock', async () => {
-    const { clock, acquired, holders } = scene();
+    const { clock, acquired, holders } = setUp();
     const grantedAt = clock.now();
     const handle = await acquired();
     clock.pass(maxHold - marginMs - (clock.now() - grantedAt) - 50);
@@ -44,7 +44,7 @@ describe('a handle with a maximum hold', () => {
   });
 
   it('registers its maximum hold time in the cluster, unlike a handle without one', async () => {
-    const { cluster, acquired } = scene();
+    const { cluster, acquired } = setUp();
     const bounds = () => [...cluster.table.views.bounds()].map(({ holdMsMax }) => holdMsMax);
     const plain = await acquired({ metadata: 'm' });
     expect(bounds()).toEqual([]);
@@ -58,7 +58,7 @@ describe('a handle with a maximum hold', () => {
   });
 
   it('is not held when the event loop was blocked past its time, whatever the timers did', async () => {
-    const { clock, acquired } = scene();
+    const { clock, acquired } = setUp();
     const handle = await acquired({ maxHold: 2 * 1_000 });
     expect(handle.remaining()).toBeLessThanOrEqual(1_000);
 
@@ -69,7 +69,7 @@ describe('a handle with a maximum hold', () => {
   });
 
   it('is lost when the clocks jump, because the elapsed time is unknown', async () => {
-    const { clock, acquired } = scene();
+    const { clock, acquired } = setUp();
     const handle = await acquired();
 
     clock.jump({ wallMs: 5_000, uptimeMs: 5_000 });
@@ -80,7 +80,7 @@ describe('a handle with a maximum hold', () => {
   });
 
   it('reports no loss and sends no request after it is released', async () => {
-    const { clock, cluster, acquired } = scene();
+    const { clock, cluster, acquired } = setUp();
     const handle = await acquired();
     const releasing = handle.release();
     clock.pass(20);
@@ -94,7 +94,7 @@ describe('a handle with a maximum hold', () => {
   });
 
   it('shares the deadline with re-entries of its owner, and all are lost before any listener runs', async () => {
-    const { clock, acquired } = scene();
+    const { clock, acquired } = setUp();
     const first = await acquired({ owner: 'ann', maxHold });
     clock.pass(5_000);
     const again = await acquired({ owner: 'ann', reentrant: true });
@@ -108,7 +108,7 @@ describe('a handle with a maximum hold', () => {
   });
 
   it('refuses a maximum hold time that leaves no room for the margin', () => {
-    const { lock } = scene();
+    const { lock } = setUp();
 
     expect(() => lock.acquire({ maxHold: 999 })).toThrow(RangeError);
     expect(() => lock.acquire({ maxHold: 2 * (ttlMs / 10) - 1 })).toThrow('maxHold must be 2000 milliseconds or more');

@@ -3,31 +3,31 @@ import { LockLostError, NotHeldError, TimeoutError } from '../../src/errors.ts';
 import type { Hold } from '../../src/session/hold.ts';
 import { simulatedProcesses, ttlMs } from './process.ts';
 
-const furnished = () => {
+const setUp = () => {
   const { clock, cluster, process } = simulatedProcesses();
   const one = process();
   const asked = one.acquire('x');
   clock.pass(10);
   const { hold } = asked;
-  const told: unknown[] = [];
+  const outcomes: unknown[] = [];
   const proclaim = (value: string, by: Hold = hold): void =>
-    by.proclaim({ value, limitMs: ttlMs }, (error) => told.push(error ?? value));
+    by.proclaim({ value, limitMs: ttlMs }, (error) => outcomes.push(error ?? value));
   const shown = () => cluster.table.views.inspect('x')?.holders.map(({ metadata }) => metadata);
-  return { clock, cluster, one, hold, told, proclaim, shown };
+  return { clock, cluster, one, hold, outcomes, proclaim, shown };
 };
 
 it('a value is visible to queries once it is confirmed', () => {
-  const { clock, told, proclaim, shown } = furnished();
+  const { clock, outcomes, proclaim, shown } = setUp();
 
   proclaim('a');
-  const before = [...told];
+  const before = [...outcomes];
   clock.pass(10);
 
-  expect([before, told, shown()]).toEqual([[], ['a'], ['a']]);
+  expect([before, outcomes, shown()]).toEqual([[], ['a'], ['a']]);
 });
 
 it('values are never reordered, whatever messages are lost, and intermediate values are skipped', () => {
-  const { clock, one, told, proclaim, shown } = furnished();
+  const { clock, one, outcomes, proclaim, shown } = setUp();
   one.gateway.cut();
   for (const value of ['a', 'b', 'c', 'd']) proclaim(value);
   clock.pass(10);
@@ -35,13 +35,13 @@ it('values are never reordered, whatever messages are lost, and intermediate val
   one.gateway.heal();
   clock.pass(100);
 
-  expect(told).toEqual(['a', 'b', 'c', 'd']);
+  expect(outcomes).toEqual(['a', 'b', 'c', 'd']);
   expect(shown()).toEqual(['d']);
   expect(one.pool.isIdle).toBe(false);
 });
 
 it('sends one request at a time', () => {
-  const { clock, cluster, proclaim } = furnished();
+  const { clock, cluster, proclaim } = setUp();
   const before = cluster.table.appliedIndex;
 
   for (let at = 0; at < 100; at += 1) proclaim(String(at));
@@ -51,38 +51,38 @@ it('sends one request at a time', () => {
 });
 
 it('an unconfirmed value has an unknown outcome, and a value queued behind it is never sent', () => {
-  const { clock, one, told, proclaim } = furnished();
+  const { clock, one, outcomes, proclaim } = setUp();
   one.gateway.losesAnswersTo = 2;
   proclaim('a');
   proclaim('b');
 
   clock.pass(ttlMs);
 
-  expect(told).toEqual([expect.any(TimeoutError), expect.any(TimeoutError)]);
-  expect(told).toMatchObject([{ outcome: 'unknown' }, { outcome: 'not-applied' }]);
+  expect(outcomes).toEqual([expect.any(TimeoutError), expect.any(TimeoutError)]);
+  expect(outcomes).toMatchObject([{ outcome: 'unknown' }, { outcome: 'not-applied' }]);
 });
 
 it('a released hold has no value', () => {
-  const { clock, hold, told, proclaim } = furnished();
+  const { clock, hold, outcomes, proclaim } = setUp();
   hold.release(() => undefined);
   proclaim('a');
   clock.pass(10);
 
-  expect(told).toEqual([expect.any(NotHeldError)]);
+  expect(outcomes).toEqual([expect.any(NotHeldError)]);
 });
 
 it('a value that is in flight at the release is applied first, or refused', () => {
-  const { clock, hold, told, proclaim } = furnished();
+  const { clock, hold, outcomes, proclaim } = setUp();
   proclaim('a');
   proclaim('b');
   hold.release(() => undefined);
   clock.pass(10);
 
-  expect(told).toEqual(['a', expect.any(NotHeldError)]);
+  expect(outcomes).toEqual(['a', expect.any(NotHeldError)]);
 });
 
 it('proclamations fail with the loss of the hold when its session ends', () => {
-  const { clock, one, hold, told, proclaim } = furnished();
+  const { clock, one, hold, outcomes, proclaim } = setUp();
   one.gateway.cut();
   clock.pass(ttlMs / 2);
   proclaim('a');
@@ -91,6 +91,6 @@ it('proclamations fail with the loss of the hold when its session ends', () => {
   clock.pass(ttlMs);
   proclaim('c');
 
-  expect(told).toEqual([hold.loss, hold.loss, hold.loss]);
+  expect(outcomes).toEqual([hold.loss, hold.loss, hold.loss]);
   expect(hold.loss).toBeInstanceOf(LockLostError);
 });

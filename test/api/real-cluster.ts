@@ -136,8 +136,8 @@ export class RealCluster {
     await this.#directory[Symbol.asyncDispose]();
   }
 
-  #one(suits: (node: HoldfastNode) => boolean, what: string): HoldfastNode {
-    const found = this.nodes.find(suits);
+  #one(matches: (node: HoldfastNode) => boolean, what: string): HoldfastNode {
+    const found = this.nodes.find(matches);
     if (found === undefined) throw new Error(`no ${what} among ${this.nodes.length} nodes`);
     return found;
   }

@@ -28,10 +28,10 @@ const view: ServerMessage & { readonly kind: 'cluster' } = {
 };
 
 /** A client with its connections, and the messages that it sent on the latest one. */
-const scene = ({ requireLeader = true } = {}) => {
+const setUp = ({ requireLeader = true } = {}) => {
   const clock = new VirtualClock();
   const dialled: ConnectOptions[] = [];
-  const said: ClientMessage[] = [];
+  const sent: ClientMessage[] = [];
   const gateway = new RemoteGateway({
     ...{ endpoints: ['a:1', 'b:1'], clock, random: countingRandom(), logger, label: 'client', insecure: true },
     ...{ clusterId: undefined, requireLeader, pingIntervalMs: 1_000 },
@@ -39,11 +39,11 @@ const scene = ({ requireLeader = true } = {}) => {
       // The real function checks the address, too.
       parseAddress(options.endpoint);
       dialled.push(options);
-      said.length = 0;
+      sent.length = 0;
       const send = (frame: Value): boolean => {
         for (const body of messagesOf(frame) ?? []) {
           const message = parseClientMessage(body);
-          if (message.kind !== 'bad') said.push(message);
+          if (message.kind !== 'bad') sent.push(message);
         }
         return true;
       };
@@ -67,11 +67,11 @@ const scene = ({ requireLeader = true } = {}) => {
   clock.pass(0);
   const pass = (ms: number): void => clock.pass(ms);
   const endpoints = (): readonly string[] => dialled.map(({ endpoint }) => endpoint);
-  return { gateway, said, endpoints, hear, accept, lose, pass };
+  return { gateway, sent, endpoints, hear, accept, lose, pass };
 };
 
 it('a client that reconnects attaches its existing sessions before it opens new ones', () => {
-  const { gateway, said, hear, accept, lose } = scene();
+  const { gateway, sent, hear, accept, lose } = setUp();
   accept();
   gateway.open({ nonce: '1'.repeat(32), ttlMs: 5_000, label: 'l', isHome: false }, listener, () => {});
   hear({ kind: 'opened', id: 1, session: 7 });
@@ -80,11 +80,11 @@ it('a client that reconnects attaches its existing sessions before it opens new 
   lose();
   accept();
 
-  expect(said.map(({ kind }) => kind).filter((kind) => kind !== 'ping')).toEqual(['attach', 'open']);
+  expect(sent.map(({ kind }) => kind).filter((kind) => kind !== 'ping')).toEqual(['attach', 'open']);
 });
 
 it('a client does not dial members that are reported with an invalid address, and continues', () => {
-  const { endpoints, hear, accept, lose } = scene();
+  const { endpoints, hear, accept, lose } = setUp();
   const wrong = ['', 'nowhere', 'b:99999', '[::1:1', 'c:1'];
   const members = wrong.map((address, at) => ({ id: `m${at}`, address }));
   accept();
@@ -96,13 +96,16 @@ it('a client does not dial members that are reported with an invalid address, an
 });
 
 it('a client registers its watches on each new stream, once its session is attached', () => {
-  const { gateway, said, hear, accept, lose } = scene();
-  const told: string[] = [];
-  const ear: SessionListener = { ...listener, contended: ({ name, token }) => told.push(`${name}:${token}`) };
+  const { gateway, sent, hear, accept, lose } = setUp();
+  const events: string[] = [];
+  const contentionListener: SessionListener = {
+    ...listener,
+    contended: ({ name, token }) => events.push(`${name}:${token}`),
+  };
   const watched = (): readonly unknown[] =>
-    said.flatMap((message) => ('hold' in message ? [[message.kind, message.session, message.hold.token]] : []));
+    sent.flatMap((message) => ('hold' in message ? [[message.kind, message.session, message.hold.token]] : []));
   accept();
-  gateway.open({ nonce: '1'.repeat(32), ttlMs: 5_000, label: 'l', isHome: false }, ear, () => {});
+  gateway.open({ nonce: '1'.repeat(32), ttlMs: 5_000, label: 'l', isHome: false }, contentionListener, () => {});
   hear({ kind: 'opened', id: 1, session: 7 });
   for (const token of [1, 2]) gateway.watchHold(7, { name: 'x', token });
   gateway.unwatchHold(7, { name: 'x', token: 1 });
@@ -129,14 +132,14 @@ it('a client registers its watches on each new stream, once its session is attac
     ['watch-hold', 7, 2],
     ['watch-hold', 7, 3],
   ]);
-  expect(told).toEqual(['y:3']);
+  expect(events).toEqual(['y:3']);
 });
 
 it.each([
   [true, ['l:1']],
   [false, []],
 ])('a client with requireLeader %s, served by a follower, then dials %j', (requireLeader, expected) => {
-  const { endpoints, hear, accept } = scene({ requireLeader });
+  const { endpoints, hear, accept } = setUp({ requireLeader });
   accept();
   const before = endpoints().length;
 
@@ -146,7 +149,7 @@ it.each([
 });
 
 it('a client dials a second endpoint in parallel if the first is silent, but not if it answers', () => {
-  const { endpoints, hear, pass } = scene();
+  const { endpoints, hear, pass } = setUp();
   const first = endpoints();
   pass(250);
   const second = endpoints();

@@ -240,11 +240,11 @@ describe('jeopardy', () => {
 
     clock.jump(step);
     const heldAtOnce = asked.hold.isHeld;
-    const toldAtOnce = [...a.events];
+    const immediateEvents = [...a.events];
     clock.pass(10);
 
     expect(heldAtOnce).toBe(false);
-    expect(toldAtOnce).toEqual(['jeopardy']);
+    expect(immediateEvents).toEqual(['jeopardy']);
     expect(asked.hold.isHeld).toBe(true);
     expect(a.events).toEqual(['jeopardy', 'recovered']);
   });

@@ -69,7 +69,7 @@ describe('a session with a request that stays open', () => {
     const a = process();
     clock.pass(10);
     a.acquire('long');
-    const told: string[] = [];
+    const events: string[] = [];
     const enter = () =>
       a.pool.acquire(
         acquireParams({
@@ -80,7 +80,7 @@ describe('a session with a request that stays open', () => {
           waits: true,
           limitMs: undefined,
         }),
-        (outcome) => told.push(outcome.kind),
+        (outcome) => events.push(outcome.kind),
       );
     enter();
     work(clock, a, 4_200);
@@ -88,7 +88,7 @@ describe('a session with a request that stays open', () => {
     enter();
     clock.pass(10);
 
-    expect(told).toEqual(['granted', 'granted']);
+    expect(events).toEqual(['granted', 'granted']);
     expect(cluster.table.views.inspect('mine')?.holders).toMatchObject([{ entries: 2 }]);
     expect(cluster.table.views.sessions()).toHaveLength(3);
     expect(holder.summary).toBe('granted');

@@ -74,9 +74,9 @@ it('a client that may not see locks gets its error without the holder', async ()
   const answer = { ok: true, value: [{ name: 'secret' }], appliedIndex: 1 } as const;
   const visible = new VisibleQueries({ query: (_query, done) => done(answer) }, (name) => name === 'public');
   const query = { kind: 'list', limit: 0, after: undefined, consistency: 'local' } as const;
-  const told: unknown[] = [];
-  visible.query({ ...query, prefix: 'secret' }, (outcome) => told.push(outcome));
-  visible.query({ ...query, prefix: 'public' }, (outcome) => told.push(outcome));
+  const reported: unknown[] = [];
+  visible.query({ ...query, prefix: 'secret' }, (outcome) => reported.push(outcome));
+  visible.query({ ...query, prefix: 'public' }, (outcome) => reported.push(outcome));
 
-  expect(told).toEqual([{ ...answer, value: [] }, answer]);
+  expect(reported).toEqual([{ ...answer, value: [] }, answer]);
 });

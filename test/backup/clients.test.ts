@@ -26,20 +26,20 @@ function recover(cluster: SimulatedCluster, backup: readonly Fact[], clusterId: 
 
 const idOf = (cluster: SimulatedCluster): string => cluster.runtime('a').status().clusterId ?? '';
 
-function scene() {
+function setUp() {
   const { cluster } = readyCluster();
   const { gateway, clock } = cluster.connect('client');
   const options = { gateway, clock, random: cluster.random, ttlMs: 10_000, label: 'client', isHome: false };
   const pool = new SessionPool(options);
-  const told: string[] = [];
+  const events: string[] = [];
   const holds: Hold[] = [];
   const acquire = (): number => {
     const tokens: number[] = [];
     pool.acquire(acquireParams({ name: 'x', waits: true, limitMs: undefined }), (outcome) => {
       if (outcome.kind !== 'granted') throw new Error(outcome.kind);
       outcome.hold.listen({
-        ...{ jeopardy: () => told.push('jeopardy'), contended: () => undefined, recovered: () => undefined },
-        lost: ({ reason }) => told.push(`lost: ${reason}`),
+        ...{ jeopardy: () => events.push('jeopardy'), contended: () => undefined, recovered: () => undefined },
+        lost: ({ reason }) => events.push(`lost: ${reason}`),
       });
       holds.push(outcome.hold);
       tokens.push(outcome.hold.token);
@@ -47,7 +47,7 @@ function scene() {
     cluster.time.until(() => tokens.length > 0, 20_000, 'the lock is granted');
     return tokens[0] ?? 0;
   };
-  return { cluster, gateway, told, holds, acquire };
+  return { cluster, gateway, events, holds, acquire };
 }
 
 const eventsAfter = (cluster: SimulatedCluster, gateway: Gateway, after: EventsQuery['after']): unknown[] => {
@@ -62,15 +62,15 @@ describe('a client that was never restarted', () => {
     ['deadline', 15_000],
     ['session', 0],
   ])('loses its lock (reason: %s), reconnects to the restored cluster, and gets a higher token', (reason, waitMs) => {
-    const { cluster, told, acquire } = scene();
+    const { cluster, events, acquire } = setUp();
     const before = acquire();
     const former = idOf(cluster);
 
     recover(cluster, factsOf(cluster), former, waitMs);
 
-    cluster.time.until(() => told.includes(`lost: ${reason}`), 10_000, 'the client hears of the loss');
+    cluster.time.until(() => events.includes(`lost: ${reason}`), 10_000, 'the client hears of the loss');
     expect(acquire()).toBeGreaterThan(before);
-    expect(told.filter((each) => each !== 'jeopardy')).toEqual([`lost: ${reason}`]);
+    expect(events.filter((each) => each !== 'jeopardy')).toEqual([`lost: ${reason}`]);
     expect([idOf(cluster) === former, cluster.runtime('a').status().succeeds]).toEqual([false, [former]]);
   });
 
@@ -78,7 +78,7 @@ describe('a client that was never restarted', () => {
     ['has given up its lock when the longest session has ended', 10_000, false],
     ['still relies on its lock if nobody waits for that', 0, true],
   ])('and is cut off %s', (_how, waitMs, isHeld) => {
-    const { cluster, holds, acquire } = scene();
+    const { cluster, holds, acquire } = setUp();
     acquire();
     const backup = factsOf(cluster);
     for (const id of ids) cluster.cut('client', id);
@@ -89,7 +89,7 @@ describe('a client that was never restarted', () => {
   });
 
   it('is notified of lost events, whether or not it was waiting for them', () => {
-    const { cluster, gateway, acquire } = scene();
+    const { cluster, gateway, acquire } = setUp();
     acquire();
     const [first] = eventsAfter(cluster, gateway, undefined);
     const [second] = eventsAfter(cluster, gateway, { index: 1, place: 0 });
@@ -107,7 +107,7 @@ describe('a client that was never restarted', () => {
   });
 
   it('does not switch to a cluster that is not the successor of its own', () => {
-    const { cluster, acquire } = scene();
+    const { cluster, acquire } = setUp();
     acquire();
 
     recover(cluster, [{ kind: 'counters', tokens: 5, versions: 0, succeeds: [] }], nonceOf(8));

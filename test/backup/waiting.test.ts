@@ -15,12 +15,12 @@ it.each([
   await lost.settle(lost.node('a').acquireLock('money'));
   const lines = await lost.settle(collected(lost.client().backup()));
   await using cluster = await createTestCluster();
-  const told: number[] = [];
+  const reported: number[] = [];
 
-  const restoring = cluster.node('b').restore(lines, { onWait: (ms) => told.push(ms) });
+  const restoring = cluster.node('b').restore(lines, { onWait: (ms) => reported.push(ms) });
   const waiting = cluster.client().acquireLock('money');
-  await cluster.until(() => told.length > 0);
-  const left = told[0] ?? 0;
+  await cluster.until(() => reported.length > 0);
+  const left = reported[0] ?? 0;
   await cluster.advance(left - 10);
 
   expect(left).toBeGreaterThan(waitMs - 1_000);
@@ -34,8 +34,8 @@ it.each(['a node', 'a client'])('%s whose requests wait for a sealed cluster rep
   await using lost = await createTestCluster({ sessionTtl: 60_000 });
   await lost.settle(lost.node('a').acquireLock('money'));
   const lines = await lost.settle(collected(lost.client().backup()));
-  const told: string[] = [];
-  const tell = (_context: object, text: string): void => void told.push(text);
+  const reported: string[] = [];
+  const tell = (_context: object, text: string): void => void reported.push(text);
   const quiet = (): void => undefined;
   await using cluster = await createTestCluster({ logger: { debug: quiet, info: tell, warn: tell, error: tell } });
   const provider = who === 'a node' ? cluster.node('a') : cluster.client('shop');
@@ -45,12 +45,12 @@ it.each(['a node', 'a client'])('%s whose requests wait for a sealed cluster rep
 
   const waiting = provider.acquireLock('money');
   await cluster.advance(40_000);
-  const early = told.filter((text) => text.includes('sealed'));
+  const early = reported.filter((text) => text.includes('sealed'));
   await cluster.settle(restoring);
   await cluster.settle(waiting);
   await cluster.advance(20_000);
 
-  const all = told.filter((text) => text.includes('sealed'));
+  const all = reported.filter((text) => text.includes('sealed'));
   expect(early).toEqual([expect.stringMatching(/^requests wait for a sealed cluster.*"holdfast unseal"$/)]);
   expect(all.slice(1)).toEqual(['the cluster is not sealed any more']);
 });

@@ -7,13 +7,13 @@ import { describe, expect, it } from 'vitest';
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
 /** The program behind `npm run chaos`. */
-async function chaos(...args: readonly string[]): Promise<{ readonly code: number; readonly complaint: string }> {
+async function chaos(...args: readonly string[]): Promise<{ readonly code: number; readonly stderr: string }> {
   const child = spawn(process.execPath, [`${root}.programs/test/chaos/main.js`, ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
-  const complaint = text(child.stderr);
+  const stderr = text(child.stderr);
   const [code] = await once(child, 'close');
-  return { code, complaint: await complaint };
+  return { code, stderr: await stderr };
 }
 
 describe('the chaos program', () => {
@@ -22,9 +22,9 @@ describe('the chaos program', () => {
     ['a number of nodes that proves little', ['--nodes', '2'], '--nodes takes 3 or 5'],
     ['an unknown mutant', ['--mutant', 'nonsense'], 'no mutant nonsense'],
   ])('refuses %s', async (_what, args, words) => {
-    const { code, complaint } = await chaos(...args);
+    const { code, stderr } = await chaos(...args);
 
-    expect(complaint).toContain(words);
+    expect(stderr).toContain(words);
     expect(code).toBe(64);
   });
 });

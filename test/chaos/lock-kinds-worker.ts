@@ -43,12 +43,12 @@ export class LockKindsWorker {
 
   /** Acquires, uses and releases one or more locks. */
   async turn(): Promise<void> {
-    const dice = this.#random.unit();
-    if (dice < 0.4) return await this.#readOrWrite();
-    if (dice < 0.6) return await this.#takePermits();
-    if (dice < 0.65) return await this.#relimit();
-    if (dice < 0.8) return await this.#takeBoth();
-    if (dice < 0.92) return await this.#takeOneByOne();
+    const roll = this.#random.unit();
+    if (roll < 0.4) return await this.#readOrWrite();
+    if (roll < 0.6) return await this.#takePermits();
+    if (roll < 0.65) return await this.#relimit();
+    if (roll < 0.8) return await this.#takeBoth();
+    if (roll < 0.92) return await this.#takeOneByOne();
     await this.#enterTwice();
   }
 

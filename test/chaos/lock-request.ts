@@ -25,15 +25,15 @@ export const readerWriter = (
 
 /** The call as it is written to the history. */
 export function callOf({ parts, timeout, isOwned, reenters }: LockRequest, client: string): CallToWrite {
-  const asker = { client, ...(isOwned === true ? { owner: client } : {}) };
+  const requester = { client, ...(isOwned === true ? { owner: client } : {}) };
   const wait = timeout === undefined || timeout === 0 ? {} : { wait_ms: timeout };
   const [part, ...others] = parts.map(writtenPart);
   const isTry = timeout === 0;
   if (part === undefined || others.length > 0) {
-    return { f: isTry ? 'tryAcquireAll' : 'acquireAll', ...asker, ...wait, parts: parts.map(writtenPart) };
+    return { f: isTry ? 'tryAcquireAll' : 'acquireAll', ...requester, ...wait, parts: parts.map(writtenPart) };
   }
   return {
-    ...{ f: isTry ? 'tryAcquire' : 'acquire', ...asker, ...wait, ...part },
+    ...{ f: isTry ? 'tryAcquire' : 'acquire', ...requester, ...wait, ...part },
     ...(reenters === true ? { reenters } : {}),
   };
 }

@@ -15,7 +15,7 @@ export interface JournalCounts {
 const ending = '.journal.jsonl';
 
 /** One difference can cause thousands of others. */
-const toldMax = 5;
+const reportedMax = 5;
 
 /** The path of the debug trace of a node. It is not on the disk that has faults. */
 export const journalPath = (folder: string, nodeId: string): string => join(folder, `${nodeId}${ending}`);
@@ -28,10 +28,10 @@ export function compareJournals(folder: string, problems: Problems): JournalCoun
     problems,
   );
   const { violations, compared: entries, states } = verdict;
-  for (const { rule, text } of violations.slice(0, toldMax)) {
+  for (const { rule, text } of violations.slice(0, reportedMax)) {
     problems.add('the journals of nodes disagree', `${rule}: ${text}`);
   }
-  const more = violations.length - toldMax;
+  const more = violations.length - reportedMax;
   if (more > 0) problems.add('the journals of nodes disagree', `and ${more} more`);
   return { nodes: paths.length, entries, states };
 }

@@ -72,7 +72,7 @@ const dial = (): Near => {
 };
 
 /** A connection that has sent data in both directions. */
-async function talking(): Promise<{ readonly near: Near; readonly back: Socket }> {
+async function establishedConnection(): Promise<{ readonly near: Near; readonly back: Socket }> {
   const near = dial();
   near.socket.write('1');
   await until('the first byte', () => far.heard === '1');
@@ -85,7 +85,7 @@ async function talking(): Promise<{ readonly near: Near; readonly back: Socket }
 
 describe('a link', () => {
   it('forwards data and connection close in both directions', async () => {
-    const { near, back } = await talking();
+    const { near, back } = await establishedConnection();
 
     near.socket.end();
     await once(back, 'close');
@@ -95,7 +95,7 @@ describe('a link', () => {
   });
 
   it('that stalls one direction lets the other through, and delivers late', async () => {
-    const { near, back } = await talking();
+    const { near, back } = await establishedConnection();
 
     link.hold('up');
     near.socket.write('2');
@@ -109,7 +109,7 @@ describe('a link', () => {
   });
 
   it('that stalls replies delivers them in order once healed', async () => {
-    const { near, back } = await talking();
+    const { near, back } = await establishedConnection();
 
     link.hold('down');
     back.write('b');
@@ -124,7 +124,7 @@ describe('a link', () => {
   });
 
   it('that stalls does not forward a connection close until it is healed', async () => {
-    const { near, back } = await talking();
+    const { near, back } = await establishedConnection();
 
     link.hold('up');
     near.socket.destroy();
@@ -137,7 +137,7 @@ describe('a link', () => {
   });
 
   it('delays traffic', async () => {
-    const { near } = await talking();
+    const { near } = await establishedConnection();
 
     link.delay(100);
     const startedAt = performance.now();
@@ -149,7 +149,7 @@ describe('a link', () => {
   });
 
   it('that resets breaks existing connections and lets new ones through', async () => {
-    const { near } = await talking();
+    const { near } = await establishedConnection();
 
     link.reset();
     await until('its end', () => near.socket.closed);
@@ -160,7 +160,7 @@ describe('a link', () => {
   });
 
   it('that refuses breaks new connections, too, until it is healed', async () => {
-    await talking();
+    await establishedConnection();
 
     link.refuse();
     const refused = dial();

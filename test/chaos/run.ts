@@ -217,8 +217,8 @@ class RunPhases {
 
   #reportUnfinished(): void {
     for (const worker of this.#workers) {
-      if (worker.doing !== 'done') {
-        this.#parts.problems.add('an operation never ended', `a worker of ${worker.home}: ${worker.doing}`);
+      if (worker.activity !== 'done') {
+        this.#parts.problems.add('an operation never ended', `a worker of ${worker.home}: ${worker.activity}`);
       }
     }
   }

@@ -121,7 +121,7 @@ async function perform({ steps, faults }: Scenario, parts: RunParts): Promise<vo
   history.healed();
   const isWhole = await allJoin(cluster, problems);
   if ((await within(timeoutMs, work)) === undefined) {
-    for (const { worker } of workers) problems.add('an operation never ended', `${worker.home}: ${worker.doing}`);
+    for (const { worker } of workers) problems.add('an operation never ended', `${worker.home}: ${worker.activity}`);
   } else if (isWhole) await stopAll(cluster, problems);
 }
 
@@ -156,7 +156,7 @@ async function inject(
       await pause(ms);
       return victim.thaw();
     case 'isolate':
-      await network.separate([victim.name], namesBeside(victim, hosts));
+      await network.separate([victim.name], namesExcept(victim, hosts));
       await pause(ms);
       return await network.heal();
     default:
@@ -164,7 +164,7 @@ async function inject(
   }
 }
 
-const namesBeside = (victim: Host, hosts: readonly Host[]): readonly string[] =>
+const namesExcept = (victim: Host, hosts: readonly Host[]): readonly string[] =>
   hosts.filter((host) => host !== victim).map(({ name }) => name);
 
 async function allJoin({ hosts }: ProcessCluster, problems: Problems): Promise<boolean> {

@@ -54,7 +54,7 @@ export class Worker {
   /** The name of its session in `inspect`. */
   readonly home: string;
   /** The current operation, for messages. */
-  doing = 'nothing';
+  activity = 'nothing';
 
   constructor(
     seat: { readonly host: Host; readonly seat: number; readonly home: string },
@@ -72,21 +72,21 @@ export class Worker {
 
   /** Works until `stopping` is aborted, and then finishes its current operations. */
   async work(stopping: AbortSignal): Promise<void> {
-    const told = aborted(stopping);
+    const stopRequested = aborted(stopping);
     while (!stopping.aborted) {
       if (this.#host.process === undefined) {
-        this.doing = 'waiting for its process';
-        await Promise.race([this.#host.joined(), told]);
+        this.activity = 'waiting for its process';
+        await Promise.race([this.#host.joined(), stopRequested]);
         continue;
       }
       if (this.#random.chance(kindsPart)) {
-        this.doing = 'something with locks of other kinds';
+        this.activity = 'something with locks of other kinds';
         await this.#kinds.turn();
       } else await this.#turn();
-      this.doing = 'resting';
+      this.activity = 'resting';
       await pause(this.#random.between(1, 15));
     }
-    this.doing = 'done';
+    this.activity = 'done';
   }
 
   /** Acquires and releases a lock once. Returns whether it was granted within the timeout. */
@@ -107,12 +107,12 @@ export class Worker {
 
   async #turn(): Promise<void> {
     const name = this.#context.names.at(this.#random.int(0, 1_000));
-    const dice = this.#random.unit();
-    if (dice < 0.15) return await this.inspect(name);
+    const roll = this.#random.unit();
+    if (roll < 0.15) return await this.inspect(name);
     const held = await this.#acquire(
-      dice < 0.3
+      roll < 0.3
         ? { kind: 'try', name }
-        : { kind: 'acquire', name, timeout: dice < 0.5 ? undefined : this.#random.int(5, 1_500) },
+        : { kind: 'acquire', name, timeout: roll < 0.5 ? undefined : this.#random.int(5, 1_500) },
     );
     if (held === undefined) return;
     await this.#criticalSection(held);
@@ -138,7 +138,7 @@ export class Worker {
     names.operated(name);
     const actor = this.#actor;
     const isContended = contention.arrives(name);
-    this.doing = `${call.kind} ${name}`;
+    this.activity = `${call.kind} ${name}`;
     if (call.kind === 'try') history.invoke(actor, { f: 'tryAcquire', name, client: actor.client });
     else {
       const wait = call.timeout === undefined ? {} : { wait_ms: call.timeout };
@@ -181,7 +181,7 @@ export class Worker {
     }
     names.operated(name);
     const actor = this.#actor;
-    this.doing = `release ${name} (token ${token})`;
+    this.activity = `release ${name} (token ${token})`;
     history.invoke(actor, { f: 'release', name, client: actor.client, token });
     const answer = await process.ask({ kind: 'release', hold });
     tally.operations += 1;
@@ -203,7 +203,7 @@ export class Worker {
     const { history } = this.#context;
     const { name, token } = held;
     const actor = this.#actor;
-    this.doing = `validate ${name} (token ${token})`;
+    this.activity = `validate ${name} (token ${token})`;
     history.invoke(actor, { f: 'validate', name, client: actor.client, token });
     const isHeld = await this.#check(held);
     if (isHeld) history.ok(actor, { held: true });
@@ -216,11 +216,11 @@ export class Worker {
     const { history, resource, tally } = this.#context;
     const { name, token } = held;
     const actor = this.#actor;
-    this.doing = `guarded write under ${name} (token ${token})`;
+    this.activity = `guarded write under ${name} (token ${token})`;
     history.invoke(actor, { f: 'guard', name, client: actor.client, token });
     const isHeld = await this.#check(held);
-    const isCareless = held.process.isRunning && this.#random.chance(0.5);
-    if (isHeld || isCareless) {
+    const ignoresLoss = held.process.isRunning && this.#random.chance(0.5);
+    if (isHeld || ignoresLoss) {
       const accepted = resource.write(name, token);
       if (!accepted) tally.staleWrites += 1;
       history.ok(actor, { accepted });
@@ -241,7 +241,7 @@ export class Worker {
     if (this.#host.process === undefined) return;
     names.operated(name);
     const reader = history.actor(this.home);
-    this.doing = `inspect ${name}`;
+    this.activity = `inspect ${name}`;
     history.invoke(reader, { f: 'holder', name });
     const answer = await this.#host.ask({ kind: 'inspect', seat: this.#seat, name });
     tally.operations += 1;

@@ -42,14 +42,14 @@ export async function openBrowser(): Promise<BrowserContext> {
   return browser;
 }
 
-/** Opens a page, and collects what it complains of: errors, and violations of its security policy. */
-export async function openPage(browser: BrowserContext, url: string): Promise<{ page: Page; complaints: string[] }> {
+/** Opens a page, and collects its problems: errors, and violations of its security policy. */
+export async function openPage(browser: BrowserContext, url: string): Promise<{ page: Page; problems: string[] }> {
   const page = await browser.newPage();
-  const complaints: string[] = [];
+  const problems: string[] = [];
   page.on('console', (message) => {
-    if (message.type() === 'error' || message.type() === 'warning') complaints.push(message.text());
+    if (message.type() === 'error' || message.type() === 'warning') problems.push(message.text());
   });
-  page.on('pageerror', (error) => complaints.push(error.message));
+  page.on('pageerror', (error) => problems.push(error.message));
   await page.goto(url);
-  return { page, complaints };
+  return { page, problems };
 }

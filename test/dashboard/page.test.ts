@@ -35,7 +35,7 @@ describe.skipIf(browserPath === undefined)(
     }, 60_000);
 
     it('searches, opens a lock and returns, by keyboard alone', async () => {
-      const { page, complaints } = await openPage(browser, url);
+      const { page, problems } = await openPage(browser, url);
       await page.getByRole('link', { name: 'order/2' }).waitFor();
 
       await page.keyboard.press('/');
@@ -51,23 +51,23 @@ describe.skipIf(browserPath === undefined)(
       await page.getByRole('heading', { name: 'All locks' }).waitFor();
       expect(await page.locator(':focus').textContent()).toBe('ledger/eu');
       expect(await page.getByPlaceholder('Names that begin with').inputValue()).toBe('ledger');
-      expect(complaints).toEqual([]);
+      expect(problems).toEqual([]);
       await page.close();
     });
 
     it('shows names as text, and invisible characters as escapes', async () => {
-      const { page, complaints } = await openPage(browser, url);
+      const { page, problems } = await openPage(browser, url);
 
       await page.getByRole('link', { name: markup }).waitFor();
       await page.getByRole('link', { name: 'invoice\\u{202e}7811' }).waitFor();
 
       expect(await page.locator('img').count()).toBe(1);
-      expect(complaints).toEqual([]);
+      expect(problems).toEqual([]);
       await page.close();
     });
 
     it('force-releases a lock after showing the affected clients', async () => {
-      const { page, complaints } = await openPage(browser, `${url}/#/lock/ledger%2Feu`);
+      const { page, problems } = await openPage(browser, `${url}/#/lock/ledger%2Feu`);
       const lost = new Promise((resolve) => ledger.on('lost', resolve));
 
       await page.getByRole('button', { name: 'Release by force' }).click();
@@ -82,7 +82,7 @@ describe.skipIf(browserPath === undefined)(
       expect(text).toContain('Next in the queue is billing-2');
       expect(await lost).toMatchObject({ reason: 'forced', by: { actor: 'ops', reason: 'it hangs' } });
       await dialog.getByText('Released.').waitFor();
-      expect(complaints).toEqual([]);
+      expect(problems).toEqual([]);
       await page.close();
     });
 

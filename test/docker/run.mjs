@@ -175,7 +175,7 @@ async function until(what, probe) {
   for (;;) {
     const found = await probe();
     if (found !== undefined && found !== false) return found;
-    if (performance.now() > giveUpAt) throw new Error(`waited ${patienceMs} ms in vain for ${what}`);
+    if (performance.now() > giveUpAt) throw new Error(`timed out after ${patienceMs} ms waiting for ${what}`);
     await pause(50);
   }
 }

@@ -67,7 +67,7 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
 interface Ended {
   readonly code: number | null;
   readonly out: string;
-  readonly complaint: string;
+  readonly stderr: string;
 }
 
 const runner = join(root, 'node_modules', 'vitest', 'vitest.mjs');
@@ -105,15 +105,15 @@ function start(args: readonly string[]): Promise<Ended> {
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, args, { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] });
     let out = '';
-    let complaint = '';
+    let stderr = '';
     child.stdout.on('data', (bytes: Buffer) => {
       out += bytes.toString();
     });
     child.stderr.on('data', (bytes: Buffer) => {
-      complaint += bytes.toString();
+      stderr += bytes.toString();
     });
     child.once('error', reject);
-    child.once('close', (exitCode) => resolve({ code: exitCode, out, complaint }));
+    child.once('close', (exitCode) => resolve({ code: exitCode, out, stderr }));
   });
 }
 
@@ -153,9 +153,9 @@ describe('code in documents', () => {
       const blocks = plain.filter((each) => each.path === path);
       const codes = await Promise.all(blocks.map(({ block }) => elsewhere(transpiled(block), new Map())));
 
-      const { code, complaint, silent } = await runInTurn(path.replace(/\W/g, '-'), codes);
+      const { code, stderr, silent } = await runInTurn(path.replace(/\W/g, '-'), codes);
 
-      expect({ code, complaint }).toEqual({ code: 0, complaint: '' });
+      expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
       expect(silent.map((at) => `line ${blocks[at]?.line}`)).toEqual([]);
     },
     blockMsMax,
@@ -173,7 +173,7 @@ describe('code in documents', () => {
 
       const ended = await (address === undefined ? perform() : servedAt(address, perform));
 
-      expect(ended).toMatchObject({ code: 0, complaint: '' });
+      expect(ended).toMatchObject({ code: 0, stderr: '' });
       expect(ended.out).not.toBe('');
     },
     blockMsMax,

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { blocksOf, type Document, document, documents, spansOf, textAt } from './markdown.ts';
 
-/** What documents tell people to type: lines of shell blocks, and what stands in backticks. */
+/** What documents tell people to type: lines of shell blocks, and inline code. */
 const typedIn = (from: Document): readonly string[] => [
   ...blocksOf(from)
     .filter(({ language }) => language === 'sh')
@@ -52,26 +52,26 @@ const commands: ReadonlyMap<string, ReadonlySet<string>> = new Map(
 describe('the documents mention', () => {
   it('only scripts that package.json has', () => {
     const { scripts }: { readonly scripts: Readonly<Record<string, string>> } = JSON.parse(textAt('package.json'));
-    const told = typed.flatMap(({ path, line }) => {
+    const documented = typed.flatMap(({ path, line }) => {
       const script = scriptIn(line);
       return script === undefined ? [] : [{ path, script }];
     });
 
-    expect(told.length).toBeGreaterThan(5);
-    expect(told.filter(({ script }) => scripts[script] === undefined)).toEqual([]);
+    expect(documented.length).toBeGreaterThan(5);
+    expect(documented.filter(({ script }) => scripts[script] === undefined)).toEqual([]);
   });
 
   it('only commands and flags that holdfast has', () => {
-    const told = typed.flatMap(({ path, line }) => {
+    const documented = typed.flatMap(({ path, line }) => {
       const command = commandIn(line);
       return command === undefined ? [] : [{ path, line, command }];
     });
-    const unknown = told.filter(({ command, line }) => {
+    const unknown = documented.filter(({ command, line }) => {
       const flags = commands.get(command);
       return flags === undefined || flagsIn(line).some((flag) => !flags.has(flag));
     });
 
-    expect(told.length).toBeGreaterThan(8);
+    expect(documented.length).toBeGreaterThan(8);
     expect(unknown).toEqual([]);
   });
 
@@ -79,12 +79,12 @@ describe('the documents mention', () => {
     const pages = ['docs/cli.md', 'docs/configuration.md', 'docs/members.md', 'docs/backup.md']
       .map((path) => document(path).text)
       .join('\n');
-    const untold = [...commands].flatMap(([command, flags]) =>
+    const undocumented = [...commands].flatMap(([command, flags]) =>
       [command, ...flags].filter((word) => !new RegExp(`(?<![\\w-])${word}(?![\\w-])`).test(pages)),
     );
 
     expect(commands.size).toBeGreaterThan(10);
-    expect(untold).toEqual([]);
+    expect(undocumented).toEqual([]);
   });
 
   it('commands, flags and scripts in a form that the check can parse', () => {

@@ -14,7 +14,7 @@ const folder = mkdtempSync(join(tmpdir(), 'holdfast-schema-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** What `holdfast serve` says to this file; undefined if it accepts it. */
-const complaintOf = (values: object): string | undefined => {
+const errorOf = (values: object): string | undefined => {
   const path = join(folder, 'holdfast.json');
   writeFileSync(path, JSON.stringify({ $schema: './holdfast.schema.json', ...values }));
   try {
@@ -46,7 +46,7 @@ const kinds: Readonly<Record<string, string>> = {
 
 describe('the schema of the configuration file', () => {
   it('has each setting, and no other', () => {
-    const known = /known are (.*)/.exec(complaintOf({ unknown: 1 }) ?? '')?.[1]?.split(', ') ?? [];
+    const known = /known are (.*)/.exec(errorOf({ unknown: 1 }) ?? '')?.[1]?.split(', ') ?? [];
     const { $schema, ...settings } = schema.properties;
 
     expect(known.length).toBeGreaterThan(20);
@@ -59,7 +59,7 @@ describe('the schema of the configuration file', () => {
     const disagreements = (values: readonly unknown[], isRight: boolean): readonly unknown[] =>
       values.filter((value) => {
         const file = { ...others, [key]: value };
-        return checked.safeParse(file).success !== isRight || (complaintOf(file) === undefined) !== isRight;
+        return checked.safeParse(file).success !== isRight || (errorOf(file) === undefined) !== isRight;
       });
 
     expect(disagreements(examples[kind]?.right ?? [], true)).toEqual([]);

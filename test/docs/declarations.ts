@@ -4,7 +4,7 @@ import { textAt } from './markdown.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
-/** The sources of the package in one text: a declaration is found wherever its file stands. */
+/** The sources of the package in one text: a declaration is found whichever file contains it. */
 const sources = readdirSync(`${root}src`, { withFileTypes: true, recursive: true })
   .filter((entry) => entry.isFile() && entry.name.endsWith('.ts'))
   .map((entry) => textAt(`${entry.parentPath}/${entry.name}`.slice(root.length)))

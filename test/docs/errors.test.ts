@@ -15,7 +15,7 @@ const exported = Object.entries(holdfast).flatMap(([name, value]) => {
 
 const rows = rowsOf(document('docs/errors.md'));
 
-const told = rows
+const documented = rows
   .filter(([code]) => /^`[A-Z_]+`$/.test(code ?? ''))
   .map(([code, name, , retryable]) => ({ code: unticked(code), name: unticked(name), retryable }));
 
@@ -26,7 +26,7 @@ const byCode = (a: { readonly code: string }, b: { readonly code: string }): num
 describe('the table of errors', () => {
   it('has a row for every code of the package, and no other', () => {
     expect(exported.length).toBeGreaterThan(10);
-    expect([...told].sort(byCode)).toEqual([...exported].sort(byCode));
+    expect([...documented].sort(byCode)).toEqual([...exported].sort(byCode));
   });
 
   it('lists the possible outcomes of each code', () => {

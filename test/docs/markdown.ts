@@ -12,7 +12,7 @@ export interface Document {
   readonly prose: string;
 }
 
-/** A fenced block with what stands after its opening fence, and the line before it. */
+/** A fenced block with the text after its opening fence, and the line before it. */
 export interface Block {
   readonly language: string;
   readonly lead: string;
@@ -54,7 +54,7 @@ export function document(path: string): Document {
   return found;
 }
 
-/** From a heading, given as it stands, to the next one of any level. */
+/** From a heading, given verbatim, to the next one of any level. */
 export function sectionOf(from: Document, heading: string): Document {
   const after = `\n${from.text}`.split(`\n${heading}\n`)[1];
   if (after === undefined) throw new Error(`${from.path} has no heading "${heading}"`);
@@ -94,7 +94,7 @@ export function anchorsOf({ prose }: Document): readonly string[] {
   );
 }
 
-/** What stands in backticks. */
+/** The inline code. */
 export const spansOf = ({ prose }: Document): readonly string[] =>
   [...prose.matchAll(/`([^`\n]+)`/g)].map((match) => match[1] ?? '');
 

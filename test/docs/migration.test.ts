@@ -23,7 +23,7 @@ const callsIn = (cell: string): readonly { readonly of: string; readonly name: s
 const isThere = ({ of, name }: { readonly of: string; readonly name: string }): boolean =>
   known[of]?.has(name) === true;
 
-/** What stands beside the calls of others. */
+/** The code shown next to the calls of other libraries. */
 const ours = rowsOf(document('docs/migration.md'))
   .filter((row) => row.length === 2)
   .flatMap(([, here = '']) => callsIn(here));

@@ -64,10 +64,10 @@ describe('the configuration page', () => {
   it('has a row for each option of a node, and no other', () => {
     const options = membersOf('HoldfastOptions').filter((option) => option !== 'limits');
     const limits = membersOf('LimitOptions').map((option) => `limits.${option}`);
-    const told = nodes.map(({ option }) => option).filter((option) => option !== '');
+    const documented = nodes.map(({ option }) => option).filter((option) => option !== '');
 
     expect(limits.length).toBeGreaterThan(3);
-    expect([...told].sort()).toEqual([...options, ...limits].sort());
+    expect([...documented].sort()).toEqual([...options, ...limits].sort());
   });
 
   it('has a row for each option of a client, and no other', () => {
@@ -75,11 +75,11 @@ describe('the configuration page', () => {
   });
 
   it('has the flag, variable and file key of each setting of the program', () => {
-    const told = nodes.filter(({ fileKey }) => fileKey !== '');
+    const documented = nodes.filter(({ fileKey }) => fileKey !== '');
 
     expect(settingKeys.length).toBeGreaterThan(10);
-    expect(told.map(({ fileKey }) => fileKey).sort()).toEqual([...settingKeys].sort());
-    for (const { option, flag, variable, fileKey } of told) {
+    expect(documented.map(({ fileKey }) => fileKey).sort()).toEqual([...settingKeys].sort());
+    for (const { option, flag, variable, fileKey } of documented) {
       expect({ flag, variable }).toEqual({ flag: flagName(fileKey), variable: variableName(fileKey) });
       if (option !== '') expect(option.replace('limits.', '')).toBe(fileKey);
     }
@@ -108,11 +108,12 @@ describe('the configuration page', () => {
         (key) => [`limits.${key}`, limits[key]] as const,
       ),
     ]);
-    const told = (rows: readonly Row[]) => rows.filter((row) => /^[\d,]+(;|$)/.test(row.default));
+    const documented = (rows: readonly Row[]) => rows.filter((row) => /^[\d,]+(;|$)/.test(row.default));
 
-    expect(told(nodes).length).toBeGreaterThan(8);
-    for (const row of told(nodes)) expect(numberIn(row.default.split(';')[0]), row.option).toBe(actual.get(row.option));
-    for (const row of told(clients)) {
+    expect(documented(nodes).length).toBeGreaterThan(8);
+    for (const row of documented(nodes))
+      expect(numberIn(row.default.split(';')[0]), row.option).toBe(actual.get(row.option));
+    for (const row of documented(clients)) {
       expect(numberIn(row.default.split(';')[0]), row.option).toBe(new Map(Object.entries(client)).get(row.option));
     }
   });
@@ -125,10 +126,10 @@ describe('the configuration page', () => {
 
 describe('the table of test clusters', () => {
   it('has a row for each option, and no other', () => {
-    const told = [...document('docs/testing.md').text.matchAll(/^\| `(\w+)` \|(?:[^|]*\|){4}$/gm)].map(
+    const documented = [...document('docs/testing.md').text.matchAll(/^\| `(\w+)` \|(?:[^|]*\|){4}$/gm)].map(
       (match) => match[1],
     );
 
-    expect(told).toEqual(membersOf('TestClusterOptions'));
+    expect(documented).toEqual(membersOf('TestClusterOptions'));
   });
 });

@@ -4,7 +4,7 @@ import { decodeEvents } from '../../src/queries/events.ts';
 import { membersOf, textsOf } from './declarations.ts';
 import { document, rowsOf, sectionOf } from './markdown.ts';
 
-/** What stands in backticks in the first cells of a table, without arguments: `lead(leadership, stop)` is `lead`. */
+/** The inline code in the first cells of a table, without arguments: `lead(leadership, stop)` is `lead`. */
 const firstCells = (path: string, heading: string): readonly string[] =>
   rowsOf(sectionOf(document(path), heading))
     .filter((_, at, rows) => rows[at + 1]?.[0]?.startsWith('---') !== true)
@@ -14,15 +14,15 @@ const sorted = (texts: readonly string[]): readonly string[] => [...texts].sort(
 
 describe('the table', () => {
   it('of acquire options has each of them, and no other', () => {
-    const told = firstCells('docs/acquire-options.md', '# Acquire options');
+    const documented = firstCells('docs/acquire-options.md', '# Acquire options');
 
-    expect(sorted(told)).toEqual(sorted([...membersOf('AcquireOptions'), ...membersOf('ReentrantOptions')]));
+    expect(sorted(documented)).toEqual(sorted([...membersOf('AcquireOptions'), ...membersOf('ReentrantOptions')]));
   });
 
   it('of election options has each of them, and no other', () => {
-    const told = firstCells('docs/leader-election.md', '## `run`: lead again and again');
+    const documented = firstCells('docs/leader-election.md', '## `run`: lead again and again');
 
-    expect(sorted(told)).toEqual(sorted(membersOf('RunOptions')));
+    expect(sorted(documented)).toEqual(sorted(membersOf('RunOptions')));
   });
 
   it('of loss reasons has each of them, and no other', () => {
@@ -30,8 +30,8 @@ describe('the table', () => {
   });
 
   it('of events has kinds that a client understands', () => {
-    const told = firstCells('docs/events.md', '# Events');
-    const complaintOf = (kind: string): string => {
+    const documented = firstCells('docs/events.md', '# Events');
+    const errorOf = (kind: string): string => {
       try {
         decodeEvents({ events: [{ kind }], next: { index: 0, place: 0 } });
         return '';
@@ -40,8 +40,8 @@ describe('the table', () => {
       }
     };
 
-    expect(told.length).toBeGreaterThan(10);
-    expect(told.filter((kind) => complaintOf(kind) === complaintOf('no-such-kind'))).toEqual([]);
+    expect(documented.length).toBeGreaterThan(10);
+    expect(documented.filter((kind) => errorOf(kind) === errorOf('no-such-kind'))).toEqual([]);
   });
 
   it('of limits matches the values in the code', () => {

@@ -50,7 +50,7 @@ describe('a serving node', () => {
 
     const second = await run([...args, '--health-listen', 'off']);
 
-    expect(second.complaint).toContain(serving.addressOf('a'));
+    expect(second.stderr).toContain(serving.addressOf('a'));
     expect(second.code).toBe(69);
     expect((await serving.status('a'))?.role).toBe('leader');
   });
@@ -62,18 +62,18 @@ describe('a serving node', () => {
     ['a node that is no member', ['--node-id', 'x', '--members', 'a=h:1'], /--members/],
     ['a node id that is none', ['--node-id', 'a/b'], /--node-id/],
     ['two members on one address', ['--node-id', 'a', '--members', 'a=127.0.0.1:1,b=127.0.0.1:1'], /127\.0\.0\.1:1/],
-  ])('refuses to start with %s: 64', async (_name, args, complaint) => {
-    const { code, complaint: said, out } = await run(['serve', '--data-dir', '/nowhere/at-all', ...args]);
+  ])('refuses to start with %s: 64', async (_name, args, message) => {
+    const { code, stderr, out } = await run(['serve', '--data-dir', '/nowhere/at-all', ...args]);
 
-    expect(said).toMatch(complaint);
+    expect(stderr).toMatch(message);
     expect(code).toBe(64);
-    expect(`${said}${out}`).not.toMatch(/ starts|\n +at /);
+    expect(`${stderr}${out}`).not.toMatch(/ starts|\n +at /);
   });
 
   it('reports a failed start on only one stream with --json', async () => {
-    const { code, complaint, out } = await run(['serve', '--json', '--data-dir', '/nowhere', '--node-id', 'a/b']);
+    const { code, stderr, out } = await run(['serve', '--json', '--data-dir', '/nowhere', '--node-id', 'a/b']);
 
-    expect({ code, complaint }).toEqual({ code: 64, complaint: '' });
+    expect({ code, stderr }).toEqual({ code: 64, stderr: '' });
     expect(JSON.parse(out)).toMatchObject({ level: 'fatal', reason: expect.stringContaining('nodeId') });
   });
 
@@ -97,9 +97,9 @@ describe('a serving node', () => {
     const [own = 0, other = 0] = await freePorts(2);
     const members = `b=127.0.0.1:${own},c=127.0.0.1:${other}`;
     const flags = ['--node-id', 'b', '--members', members, '--listen', `127.0.0.1:${own}`, '--health-listen', 'off'];
-    await using lonely = new Cli(['serve', ...flags, '--data-dir', serving.dataDir('b')]);
-    await until('its first line', () => lonely.out.length > 0);
+    await using withoutQuorum = new Cli(['serve', ...flags, '--data-dir', serving.dataDir('b')]);
+    await until('its first line', () => withoutQuorum.out.length > 0);
 
-    expect(await lonely.kill('SIGTERM')).toBe(0);
+    expect(await withoutQuorum.kill('SIGTERM')).toBe(0);
   });
 });

@@ -9,17 +9,20 @@ import { freePorts } from '../api/real-cluster.ts';
 
 const holdfast = new URL('../../dist/src/index.js', import.meta.url).href;
 
-/** As PM2 in cluster mode: two workers run the same program. Each tells what became of its node, and stays until told. */
+/**
+ * As PM2 in cluster mode: two workers run the same program. Each reports the state of its node, and runs until it is
+ * stopped.
+ */
 const program = (options: string): string => `
 import cluster from 'node:cluster';
 import { Holdfast } from ${JSON.stringify(holdfast)};
 if (cluster.isPrimary) {
-  const told = [];
+  const reports = [];
   for (const id of ['a', 'b']) {
     cluster.fork({ ID: id }).on('message', (text) => {
-      told.push(text);
+      reports.push(text);
       // The primary ends after its workers, so that nothing writes to the folder while the test removes it.
-      if (told.length === 2) process.send(told, () => Object.values(cluster.workers).forEach((w) => w.process.kill('SIGKILL')));
+      if (reports.length === 2) process.send(reports, () => Object.values(cluster.workers).forEach((w) => w.process.kill('SIGKILL')));
     });
   }
 } else {
@@ -38,10 +41,10 @@ it.each(['listen', 'healthListen'])(
     writeFileSync(file, program(`${option}: '127.0.0.1:${port}'`));
     const child = fork(fileURLToPath(new URL(`file://${file}`)), [folder], { execArgv: [] });
 
-    const [told] = await once(child, 'message');
+    const [report] = await once(child, 'message');
     await once(child, 'exit');
     rmSync(folder, { recursive: true, force: true });
 
-    expect([...told].sort()).toEqual([expect.stringContaining(`${port}`), 'open']);
+    expect([...report].sort()).toEqual([expect.stringContaining(`${port}`), 'open']);
   },
 );

@@ -48,7 +48,7 @@ describe('three nodes', () => {
     const [status, left] = await Promise.all([run(['status'], environment), run(['locks', '--local'], environment)]);
     expect(status).toMatchObject({
       code: 69,
-      complaint: expect.stringContaining('1 of 3 voters run, and 2 are needed'),
+      stderr: expect.stringContaining('1 of 3 voters run, and 2 are needed'),
     });
     expect(status.out).toMatch(new RegExp(`^${another} .*unreachable`, 'm'));
     // A follower may not have heard that the last grant is committed.

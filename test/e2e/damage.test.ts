@@ -12,23 +12,23 @@ describe('a data directory', () => {
 
     expect(await serve('a')).toMatchObject({
       code: 73,
-      complaint: expect.stringContaining('in use by another process'),
+      stderr: expect.stringContaining('in use by another process'),
     });
     await using client = await serving.connect();
     expect((await client.acquireLock('x')).isHeld).toBe(true);
 
     await serving.node('a').kill('SIGTERM');
-    expect(await serve('b')).toMatchObject({ code: 73, complaint: expect.stringContaining('belongs to node a') });
+    expect(await serve('b')).toMatchObject({ code: 73, stderr: expect.stringContaining('belongs to node a') });
   });
 
   it.each([
     ['a file', '/etc/passwd', /not a directory/],
     ['the directory of something else', '/etc', /holds other files/],
     ['a place below a file', '/etc/passwd/data', /not a directory|ENOTDIR/i],
-  ])('that is %s is refused with 73', async (_name, path, complaint) => {
-    const { code, complaint: said } = await run(['serve', '--listen', '127.0.0.1:0', '--data-dir', path]);
+  ])('that is %s is refused with 73', async (_name, path, message) => {
+    const { code, stderr } = await run(['serve', '--listen', '127.0.0.1:0', '--data-dir', path]);
 
-    expect(said).toMatch(complaint);
+    expect(stderr).toMatch(message);
     expect(code).toBe(73);
   });
 });

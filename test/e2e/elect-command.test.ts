@@ -38,10 +38,10 @@ describe('holdfast elect', () => {
 
     expect(first.out).toMatch(/^one here \d+$/);
     expect(first.code).toBe(9);
-    const [elected, ended, complaint] = first.complaint.split('\n');
+    const [elected, ended, errorLine] = first.stderr.split('\n');
     expect(JSON.parse(elected ?? '')).toMatchObject({ event: 'elected', name: 'one', value: 'here' });
     expect(JSON.parse(ended ?? '')).toMatchObject({ event: 'ended', exitCode: 9 });
-    expect(complaint).toContain('the command ended with exit code 9');
+    expect(errorLine).toContain('the command ended with exit code 9');
   });
 
   it('campaigns again when its command has exited, and reports the failure', async () => {
@@ -51,7 +51,7 @@ describe('holdfast elect', () => {
     const tokens = (await lines(cli, 3)).map(Number);
 
     expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b));
-    expect(cli.complaint).toContain('the command ended with exit code 3; it campaigns again');
+    expect(cli.stderr).toContain('the command ended with exit code 3; it campaigns again');
   });
 
   it('forwards a signal, and no other candidate leads until the command has exited', async () => {
@@ -92,7 +92,7 @@ describe('holdfast elect', () => {
 
     expect([isAlive(pid), isAlive(next)]).toEqual([false, true]);
     expect(await tokenOf('lost')).toBeGreaterThan(token ?? Number.NaN);
-    expect(cli.complaint).toContain('was lost; the command was killed');
+    expect(cli.stderr).toContain('was lost; the command was killed');
   });
 
   it('exits with 76 when its single term is lost', async () => {
@@ -106,20 +106,20 @@ describe('holdfast elect', () => {
   });
 
   it('shows the leader, in human-readable and machine-readable form', async () => {
-    await using people = electing('shown', '--observe');
-    await using programs = electing('shown', '--observe', '--json');
-    await Promise.all([lines(people, 1), lines(programs, 1)]);
+    await using textObserver = electing('shown', '--observe');
+    await using jsonObserver = electing('shown', '--observe', '--json');
+    await Promise.all([lines(textObserver, 1), lines(jsonObserver, 1)]);
     await using leader = electing('shown', '--value', '10.0.0.7:80', ...ticks());
     await processOf(leader);
 
-    const [none, led] = (await lines(programs, 2)).map((line): unknown => JSON.parse(line));
-    const [noneText, ledText] = await lines(people, 2);
+    const [none, led] = (await lines(jsonObserver, 2)).map((line): unknown => JSON.parse(line));
+    const [noneText, ledText] = await lines(textObserver, 2);
 
     expect(none).toMatchObject({ leader: null, token: null });
     expect(led).toMatchObject({ leader: expect.any(String), node: null, value: '10.0.0.7:80' });
     expect(noneText).toMatch(/^\d+ {2}nobody leads$/);
     expect(ledText).toMatch(/^\d+ {2}\S+ {2}token \d+ {2}since \S+Z {2}"10\.0\.0\.7:80"$/);
-    expect(await people.kill('SIGINT')).toBe('SIGINT');
+    expect(await textObserver.kill('SIGINT')).toBe('SIGINT');
   });
 
   it.each([
@@ -130,9 +130,9 @@ describe('holdfast elect', () => {
     ['a grace that is too long', ['x', '--grace', '9s', '--', 'true'], '--grace: expected at most a third'],
     ['a name that is none', ['$x', '--', 'true'], 'name'],
   ])('is refused with 64: %s', async (_name, args, message) => {
-    const { code, complaint } = await refusal(['elect', ...args], environment());
+    const { code, stderr } = await refusal(['elect', ...args], environment());
 
-    expect(complaint).toContain(message);
+    expect(stderr).toContain(message);
     expect(code).toBe(64);
   });
 

@@ -38,7 +38,7 @@ export const ticking = (...words: readonly string[]): Pick<Run, 'command' | 'arg
 export class Guarded {
   readonly ticks: Tick[] = [];
   readonly lines: string[] = [];
-  readonly told: ProgramReport[] = [];
+  readonly reports: ProgramReport[] = [];
   readonly parent: ChildProcess;
   #outputOver = false;
 
@@ -46,7 +46,7 @@ export class Guarded {
     this.parent = spawn(process.execPath, [program('guarded'), JSON.stringify(run)], {
       stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
     });
-    this.parent.on('message', (message: ProgramReport) => this.told.push(message));
+    this.parent.on('message', (message: ProgramReport) => this.reports.push(message));
     const output = this.parent.stdout;
     if (output === null) throw new Error('no output');
     createInterface({ input: output })
@@ -58,7 +58,7 @@ export class Guarded {
 
   /** What the parent heard from its watchdog in the end. */
   async ended(): Promise<unknown> {
-    const last = await until('the end of the command', () => this.told.find(({ kind }) => kind === 'ended'));
+    const last = await until('the end of the command', () => this.reports.find(({ kind }) => kind === 'ended'));
     return last.end;
   }
 
@@ -79,9 +79,9 @@ export class Guarded {
     return Math.max(...this.ticks.map(({ at }) => at ?? 0));
   }
 
-  /** When the lock is lost, as last told. */
+  /** When the lock is lost, as last reported. */
   get heldUntil(): number {
-    return this.told.findLast(({ kind }) => kind === 'held')?.until ?? Number.NaN;
+    return this.reports.findLast(({ kind }) => kind === 'held')?.until ?? Number.NaN;
   }
 
   async tell(order: { readonly kind: string; readonly [key: string]: unknown }): Promise<void> {

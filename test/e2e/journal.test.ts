@@ -13,8 +13,8 @@ const library = new URL('../../dist/unbundled/src/host/trace-file.js', import.me
 /** Votes a hundred times, and prints what was logged. */
 const program = `
 import { openTrace } from ${JSON.stringify(library)};
-const said = [];
-const journal = openTrace(process.argv[1], { error: (_, text) => said.push(text) });
+const errors = [];
+const journal = openTrace(process.argv[1], { error: (_, text) => errors.push(text) });
 const hardState = { term: 1, votedFor: 'b@1' };
 journal.began({ self: 'a@1' }, { hardState }, 1);
 for (let write = 1; write <= 100; write += 1) {
@@ -22,7 +22,7 @@ for (let write = 1; write <= 100; write += 1) {
   journal.stepped({ kind: 'durable', write }, { status: { role: 'follower', term: 1 } });
 }
 journal.close();
-console.log(JSON.stringify(said));
+console.log(JSON.stringify(errors));
 `;
 
 /** Runs it where no file may grow beyond `blocks` of 512 bytes, or 1,024 in some shells. */
@@ -37,10 +37,10 @@ describe('a journal that can no longer be written', () => {
   it.skipIf(process.platform === 'win32')('reports it once, and does not throw', () => {
     const path = join(folder, 'full.jsonl');
 
-    const said = voting(path, 1);
+    const output = voting(path, 1);
 
     const text = readFileSync(path, 'utf8');
-    expect(said).toEqual(['the journal ends here: it cannot be written']);
+    expect(output).toEqual(['the journal ends here: it cannot be written']);
     expect(text.length).toBeLessThanOrEqual(1_024);
     expect(text.endsWith('\n')).toBe(false);
     expect(checkJournals([text])).toMatchObject({ passed: true });
@@ -50,10 +50,10 @@ describe('a journal that can no longer be written', () => {
     const path = join(folder, 'room.jsonl');
     voting(path, 1);
 
-    const said = voting(path, 'unlimited');
+    const output = voting(path, 'unlimited');
 
     const lines = readFileSync(path, 'utf8').trimEnd().split('\n');
-    expect(said).toEqual([]);
+    expect(output).toEqual([]);
     expect(lines.length).toBeGreaterThan(101);
     expect(new Set(lines)).toEqual(new Set(['{"ev":"vote","node":"a","term":1,"for":"b"}']));
   });

@@ -24,8 +24,8 @@ it('prints the same JSON fields and sets the same variables as the release', asy
   const journal = join(folder, 'journal');
   await using serving = await Serving.of(['a'], ['--health-listen', healthListen, '--journal', journal]);
   const printed = async (...args: readonly string[]): Promise<readonly object[]> => {
-    const { out, complaint } = await run([...args], { HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });
-    return linesOf(`${out}\n${complaint}`);
+    const { out, stderr } = await run([...args], { HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });
+    return linesOf(`${out}\n${stderr}`);
   };
   await using client = await serving.connect();
   const holder = await client.acquireLock('held', { owner: 'order/1', metadata: 'host-3' });

@@ -23,7 +23,7 @@ const asking = `sh -c 'printf "who? " > /dev/tty; read -r name < /dev/tty; echo 
 const quoted = (args: readonly string[]): string => args.map((arg) => `'${arg}'`).join(' ');
 
 /** A command that prints its process id, and runs until it is killed. */
-const stubborn = quoted(tickingArgs('SIGTERM', 'SIGINT'));
+const ignoringSignals = quoted(tickingArgs('SIGTERM', 'SIGINT'));
 
 /** The process of such a command, once it runs. */
 async function processOn(shell: Terminal): Promise<number> {
@@ -155,7 +155,7 @@ describe('a command under a lock, on a terminal', () => {
 
   it('is dead before the next grant when its whole job was killed', async () => {
     await using shell = await terminal();
-    shell.line(`holdfast lock killed --ttl 2s ${stubborn}`);
+    shell.line(`holdfast lock killed --ttl 2s ${ignoringSignals}`);
     const pid = await processOn(shell);
     const job = Number((await run(['locks', 'killed', '--json'], environment())).out.match(/:(\d+)"/)?.[1]);
 
@@ -167,7 +167,7 @@ describe('a command under a lock, on a terminal', () => {
 
   it('is dead before the next grant when its job stays stopped, and exit code 76 follows', async () => {
     await using shell = await terminal();
-    shell.line(`holdfast lock forgotten --ttl 2s ${stubborn}`);
+    shell.line(`holdfast lock forgotten --ttl 2s ${ignoringSignals}`);
     const pid = await processOn(shell);
     shell.key(ctrlZ);
     await shell.shows('Stopped');

@@ -27,9 +27,9 @@ describe('holdfast lock', () => {
   });
 
   it('prints lock events as JSON lines on request', async () => {
-    const { code, complaint } = await lock('told', '--json', '--', 'true');
+    const { code, stderr } = await lock('told', '--json', '--', 'true');
 
-    const [acquired, released, ...more] = complaint.split('\n').map((line): unknown => JSON.parse(line));
+    const [acquired, released, ...more] = stderr.split('\n').map((line): unknown => JSON.parse(line));
     const one = { name: 'told', token: expect.any(Number) };
     const which = { ...one, locks: [one] };
     expect(acquired).toEqual({ event: 'acquired', ...which, deadlineMs: expect.any(Number) });
@@ -52,7 +52,7 @@ describe('holdfast lock', () => {
     const late = await lock('busy', '--timeout', '100ms', '--', 'echo', 'mine');
 
     expect(late).toMatchObject({ code: 75, out: '' });
-    expect(late.complaint).toContain('"busy" was not acquired in time');
+    expect(late.stderr).toContain('"busy" was not acquired in time');
   });
 
   it('forwards SIGINT and exits as the command does', async () => {
@@ -105,26 +105,26 @@ describe('holdfast lock', () => {
     ['plaintext beyond loopback', ['status', '--endpoints', '192.0.2.1:7400'], 'insecure'],
     ['a wipe without a yes', ['wipe', '/nowhere'], 'pass --yes'],
   ])('is refused with 64: %s', async (_name, args, message) => {
-    const { code, complaint } = await refusal(args, environment());
+    const { code, stderr } = await refusal(args, environment());
 
-    expect(complaint).toContain(message);
+    expect(stderr).toContain(message);
     expect(code).toBe(64);
   });
 
   it('exits with 73 for a wipe of a path that never held a node', async () => {
-    const { code, complaint } = await run(['wipe', '/nowhere/at-all', '--yes']);
+    const { code, stderr } = await run(['wipe', '/nowhere/at-all', '--yes']);
 
-    expect(complaint).toContain('/nowhere/at-all holds no data of a node');
+    expect(stderr).toContain('/nowhere/at-all holds no data of a node');
     expect(code).toBe(73);
   });
 
   it('exits with 69 when no node is reachable', async () => {
     const args = ['lock', 'x', '--endpoints', '127.0.0.1:1', '--connect-timeout', '300ms', '--', 'true'];
 
-    const { code, complaint } = await run(args);
+    const { code, stderr } = await run(args);
 
     expect(code).toBe(69);
-    expect(complaint).toContain('127.0.0.1:1');
+    expect(stderr).toContain('127.0.0.1:1');
   });
 });
 
@@ -157,7 +157,7 @@ describe('the command of a holdfast lock that is killed', () => {
     expect(isAlive(pid)).toBe(false);
     expect(await holder.end()).toBe(76);
     expect(lastTickOf(holder)).toBeLessThan(JSON.parse(next.out.join('')).at);
-    expect(holder.complaint).toContain('was lost while the command ran');
+    expect(holder.stderr).toContain('was lost while the command ran');
   });
 });
 

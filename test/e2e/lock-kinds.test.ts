@@ -7,7 +7,7 @@ import { isAlive } from './waiting.ts';
 const { environment, run: lock, start: locking } = withOneNode('lock');
 
 /** Prints what the command finds in its environment. */
-const telling = [
+const printEnvironment = [
   '--',
   process.execPath,
   '-e',
@@ -51,8 +51,8 @@ describe('holdfast lock with other lock kinds', () => {
     const other = await lock('kept', '--semaphore', '4', '--', 'true');
 
     expect([plain.code, other.code]).toEqual([64, 64]);
-    expect(plain.complaint).toContain('semaphore');
-    expect(other.complaint).toContain('3');
+    expect(plain.stderr).toContain('semaphore');
+    expect(other.stderr).toContain('3');
   });
 
   it('acquires for an owner, and exits with 75 at once when that owner would wait for itself', async () => {
@@ -63,24 +63,24 @@ describe('holdfast lock with other lock kinds', () => {
 
     expect((await inspected('own')).holders).toMatchObject([{ owner: 'order/42' }]);
     expect(again).toMatchObject({ code: 75, out: '' });
-    expect(again.complaint).toContain('order/42');
+    expect(again.stderr).toContain('order/42');
   });
 });
 
 describe('holdfast lock with several names', () => {
   it('holds all of them, passes each name and token to the command, and releases all', async () => {
-    const { code, out, complaint } = await lock('b', 'a', '--json', ...telling);
+    const { code, out, stderr } = await lock('b', 'a', '--json', ...printEnvironment);
 
-    const told = JSON.parse(out);
-    const [acquired, released] = complaint.split('\n').map((line) => JSON.parse(line));
+    const printed = JSON.parse(out);
+    const [acquired, released] = stderr.split('\n').map((line) => JSON.parse(line));
     expect(code).toBe(0);
-    expect(told).toEqual({
+    expect(printed).toEqual({
       name: 'b',
-      token: told.locks[0].token,
+      token: printed.locks[0].token,
       locks: ['b', 'a'].map((name) => ({ name, token: expect.any(Number) })),
     });
     expect([acquired.event, released.event]).toEqual(['acquired', 'released']);
-    expect([acquired.locks, released.locks]).toEqual([told.locks, told.locks]);
+    expect([acquired.locks, released.locks]).toEqual([printed.locks, printed.locks]);
     expect((await lock('a', 'b', '--timeout', '0', '--', 'true')).code).toBe(0);
   });
 
@@ -116,6 +116,6 @@ describe('holdfast lock with several names', () => {
 
     expect(await holder.end()).toBe(76);
     expect(isAlive(pid)).toBe(false);
-    expect(holder.complaint).toMatch(/^holdfast: one of the locks "x" \(token \d+\), "y" \(token \d+\) was lost while/);
+    expect(holder.stderr).toMatch(/^holdfast: one of the locks "x" \(token \d+\), "y" \(token \d+\) was lost while/);
   });
 });

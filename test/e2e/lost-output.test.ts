@@ -107,20 +107,20 @@ describe('a closed terminal', () => {
 });
 
 /** Runs a line of shell in which `holdfast` is the built program, ended after a minute. */
-async function shell(line: string): Promise<{ readonly code: number | null; readonly complaint: string }> {
+async function shell(line: string): Promise<{ readonly code: number | null; readonly stderr: string }> {
   const child = spawn('sh', ['-c', `holdfast() { timeout -s KILL 60 "$NODE" "$CLI" "$@"; }; ${line}`], {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: { ...process.env, NODE: process.execPath, CLI: cli, ...environment() },
   });
-  const [complaint, [code]] = await Promise.all([text(child.stderr), once(child, 'close')]);
-  return { code, complaint };
+  const [stderr, [code]] = await Promise.all([text(child.stderr), once(child, 'close')]);
+  return { code, stderr };
 }
 
 describe.skipIf(!existsSync('/dev/full'))('a full disk', () => {
   it.each(['locks', 'watch --after 1', 'demo --seconds 600'])('gives exit code 74 and one line: %s', async (args) => {
-    const { code, complaint } = await shell(`holdfast ${args} > /dev/full`);
+    const { code, stderr } = await shell(`holdfast ${args} > /dev/full`);
 
-    expect(complaint).toMatch(/^holdfast: standard output cannot be written: ENOSPC.*\n$/);
+    expect(stderr).toMatch(/^holdfast: standard output cannot be written: ENOSPC.*\n$/);
     expect(code).toBe(74);
   });
 

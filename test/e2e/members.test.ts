@@ -6,7 +6,7 @@ it('members are added, removed and replaced while the cluster serves, with one c
   await using serving = await Serving.of(['a', 'b', 'c']);
   const [endpoint = ''] = serving.endpoints;
   const holdfast = async (...args: readonly string[]): Promise<void> =>
-    expect(await run([...args, '--endpoints', endpoint])).toMatchObject({ code: 0, complaint: '' });
+    expect(await run([...args, '--endpoints', endpoint])).toMatchObject({ code: 0, stderr: '' });
   await using client = await serving.connect(30_000);
   const held = await client.acquireLock('held');
 
@@ -16,7 +16,7 @@ it('members are added, removed and replaced while the cluster serves, with one c
   expect(await joining.end()).toBe(73);
 
   await serving.node('c').kill();
-  expect(await run(['wipe', serving.dataDir('c'), '--yes'])).toMatchObject({ code: 0, complaint: '' });
+  expect(await run(['wipe', serving.dataDir('c'), '--yes'])).toMatchObject({ code: 0, stderr: '' });
   const blank = serving.start('c');
   await until('the blank node to have met the others', () => blank.out.join('\n').includes('holdfast replace'));
   await holdfast('replace', 'c');

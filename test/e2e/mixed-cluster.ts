@@ -21,7 +21,7 @@ const script = `
 
 /** Processes with a node each, every one of them of either version, over directories that stay. */
 export class MixedCluster implements AsyncDisposable {
-  /** The first ones: all processes are told these. */
+  /** The first ones: all processes are configured with these. */
   readonly #members: Readonly<Record<string, string>>;
   /** Where each node listens. */
   readonly #addresses: Map<string, string>;
@@ -49,12 +49,12 @@ export class MixedCluster implements AsyncDisposable {
     const args = ['--input-type=module', '-e', script, entry, JSON.stringify(options)];
     const node = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     this.#nodes.set(id, node);
-    let complaint = '';
+    let stderr = '';
     node.stderr.on('data', (text: Buffer) => {
-      complaint += text.toString();
+      stderr += text.toString();
     });
     const ended = once(node, 'exit').then(([code]) => {
-      throw new Error(`node ${id} of the ${version} version ended with ${code}: ${complaint}`);
+      throw new Error(`node ${id} of the ${version} version ended with ${code}: ${stderr}`);
     });
     ended.catch(() => undefined);
     await Promise.race([once(node.stdout, 'data'), ended]);

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { DirectoriesCopy, type DirectoriesName, type Recorded, recorded } from '../formats/golden.ts';
 import { until } from './waiting.ts';
 
-/** The addresses stand in the data: another run of this test on the same machine may be using them. */
+/** The addresses are stored in the data: another run of this test on the same machine may be using them. */
 const isFree = (port: number): Promise<boolean> =>
   new Promise((resolve) => {
     const server = createServer();

@@ -55,7 +55,7 @@ describe('holdfast release --force', () => {
     const other = await run(['release', 'kept', '--force', '--token', '1', '--json'], environment());
 
     expect(nobody.code).toBe(1);
-    expect(nobody.complaint).toContain('nobody holds "free"');
+    expect(nobody.stderr).toContain('nobody holds "free"');
     expect(other.code).toBe(1);
     expect(JSON.parse(other.out)).toEqual({ name: 'kept', count: 0, tokens: [] });
     expect(held.isHeld).toBe(true);
@@ -68,9 +68,9 @@ describe('holdfast release --force', () => {
     [['release', 'x', '--force', '--token', 'seven'], '--token'],
     [['release', '', '--force'], 'empty'],
   ])('refuses %j with 64', async (args, word) => {
-    const { code, complaint } = await refusal(args, environment());
+    const { code, stderr } = await refusal(args, environment());
 
-    expect(complaint).toContain(word);
+    expect(stderr).toContain(word);
     expect(code).toBe(64);
   });
 });
@@ -85,7 +85,7 @@ describe('holdfast sessions --close', () => {
 
     expect([first.code, again.code]).toEqual([0, 1]);
     expect(await lossOf(held.signal)).toMatchObject({ reason: 'forced', by: { actor: 'ann', reason: '' } });
-    expect(again.complaint).toContain(`no session ${session}`);
+    expect(again.stderr).toContain(`no session ${session}`);
   });
 });
 

@@ -29,15 +29,15 @@ afterAll(async () => {
 });
 
 /** Runs a line of bash in which `holdfast` is the built program. */
-async function bash(line: string): Promise<{ readonly out: string; readonly complaint: string }> {
+async function bash(line: string): Promise<{ readonly out: string; readonly stderr: string }> {
   const script = `holdfast() { "$NODE" "$CLI" "$@"; }; ${line}`;
   const environment = { NODE: process.execPath, CLI: cli, HOLDFAST_ENDPOINTS: serving.endpoints.join(',') };
   const shell = spawn('bash', ['-c', script], {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...process.env, ...environment },
   });
-  const [out, complaint] = await Promise.all([text(shell.stdout), text(shell.stderr)]);
-  return { out: out.trim(), complaint };
+  const [out, stderr] = await Promise.all([text(shell.stdout), text(shell.stderr)]);
+  return { out: out.trim(), stderr };
 }
 
 describe('output to a pipe', () => {
@@ -63,9 +63,9 @@ describe('output to a pipe', () => {
     ['a help text', 'holdfast --help | head -n 1', /^Usage/],
     ['events without end', 'holdfast watch --after 1 --json | head -n 1', /"kind"/],
   ])('ends silently when its reader closes early: %s', async (_name, line, first) => {
-    const { out, complaint } = await bash(`${line}; ${codeOfFirst}`);
+    const { out, stderr } = await bash(`${line}; ${codeOfFirst}`);
 
-    expect(complaint).toBe('');
+    expect(stderr).toBe('');
     expect(out).toMatch(first);
     expect(out.split('\n').at(-1)).toBe('0');
   });
@@ -75,9 +75,9 @@ describe('output to a pipe', () => {
       readdirSync(tmpdir()).filter((name) => name.startsWith('holdfast-demo-'));
     const before = demoFolders();
 
-    const { out, complaint } = await bash(`holdfast demo --seconds 600 | head -n 2; ${codeOfFirst}`);
+    const { out, stderr } = await bash(`holdfast demo --seconds 600 | head -n 2; ${codeOfFirst}`);
 
-    expect(complaint).toBe('');
+    expect(stderr).toBe('');
     expect(out.split('\n').at(-1)).toBe('0');
     expect(demoFolders()).toEqual(before);
   });

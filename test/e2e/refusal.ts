@@ -8,14 +8,14 @@ import { runProgram } from '../../src/cli/index.ts';
 export async function refusal(
   args: readonly string[],
   environment: NodeJS.ProcessEnv = {},
-): Promise<{ readonly code: number; readonly complaint: string }> {
+): Promise<{ readonly code: number; readonly stderr: string }> {
   const { argv } = process;
   const printed: string[] = [];
   const errors = vi.spyOn(process.stderr, 'write').mockImplementation((text) => printed.push(String(text)) > 0);
   for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
   process.argv = [...argv.slice(0, 2), ...args];
   try {
-    return { code: await runProgram(), complaint: printed.join('') };
+    return { code: await runProgram(), stderr: printed.join('') };
   } finally {
     process.argv = argv;
     vi.unstubAllEnvs();

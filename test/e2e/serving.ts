@@ -35,7 +35,7 @@ export class Cli implements AsyncDisposable {
   }
 
   /** All that it wrote to standard error. */
-  get complaint(): string {
+  get stderr(): string {
     return this.errors.join('\n');
   }
 
@@ -59,10 +59,10 @@ export class Cli implements AsyncDisposable {
 export async function run(
   args: readonly string[],
   environment: NodeJS.ProcessEnv = {},
-): Promise<{ readonly code: number | string; readonly out: string; readonly complaint: string }> {
+): Promise<{ readonly code: number | string; readonly out: string; readonly stderr: string }> {
   const cli = new Cli(args, environment);
   const code = await cli.end();
-  return { code, out: cli.out.join('\n'), complaint: cli.complaint };
+  return { code, out: cli.out.join('\n'), stderr: cli.stderr };
 }
 
 /** Real `holdfast serve` processes over real directories; whatever is left of them goes with it. */

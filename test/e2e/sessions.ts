@@ -22,7 +22,7 @@ export interface Shown {
 }
 
 /**
- * Types the commands of a document into real terminals, in the order in which they stand there. The lead of a block says
+ * Types the commands of a document into real terminals, in the order in which they appear. The lead of a block says
  * what it is:
  *
  * - `<!-- file NAME -->`: the content of a file.

@@ -14,7 +14,7 @@ export async function until<T>(
   for (;;) {
     const found = await check();
     if (found !== undefined && found !== false) return found;
-    if (performance.now() > giveUpAt) throw new Error(`waited ${withinMs} ms in vain: ${what}`);
+    if (performance.now() > giveUpAt) throw new Error(`timed out after ${withinMs} ms waiting for: ${what}`);
     await pause(40);
   }
 }

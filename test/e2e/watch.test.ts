@@ -43,10 +43,10 @@ describe('holdfast watch', () => {
   });
 
   it.each(['x', '1.', '-1', '1.2.3'])('refuses the position %s with 64', async (position) => {
-    const { code, complaint } = await run(['watch', `--after=${position}`], environment());
+    const { code, stderr } = await run(['watch', `--after=${position}`], environment());
 
     expect(code).toBe(64);
-    expect(complaint).toContain('--after: expected a position');
+    expect(stderr).toContain('--after: expected a position');
   });
 
   it('exits with 69 when no node is reachable', async () => {
@@ -56,14 +56,14 @@ describe('holdfast watch', () => {
   });
 
   it('exits with 69 for events that are beyond the retention limit of the node', async () => {
-    await using frugal = await Serving.of(['a'], ['--kept-events', '1024']);
-    await using client = await frugal.connect();
+    await using lowRetention = await Serving.of(['a'], ['--kept-events', '1024']);
+    await using client = await lowRetention.connect();
     const handles = await Promise.all(Array.from({ length: 600 }, (_, at) => client.acquireLock(`x/${at}`)));
     await Promise.all(handles.map((handle) => handle.release()));
 
-    const { code, complaint } = await run(['watch', '--after', '0', '--endpoints', frugal.addressOf('a')]);
+    const { code, stderr } = await run(['watch', '--after', '0', '--endpoints', lowRetention.addressOf('a')]);
 
-    expect(complaint).toContain('events');
+    expect(stderr).toContain('events');
     expect(code).toBe(69);
   });
 });

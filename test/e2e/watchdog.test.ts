@@ -46,15 +46,15 @@ describe('a supervised command', () => {
     await using guarded = new Guarded({ ...ticking('SIGINT', 'SIGTERM'), heldMs: longMs });
     await guarded.pids();
 
-    const gotten = (): readonly string[] => guarded.ticks.flatMap(({ got }) => got ?? []);
+    const receivedSignals = (): readonly string[] => guarded.ticks.flatMap(({ got }) => got ?? []);
 
     await guarded.tell({ kind: 'forward', signal: 'SIGINT' });
     // Of two signals that wait for a process at once, either may come first.
-    await until('the first signal', () => gotten().length === 1);
+    await until('the first signal', () => receivedSignals().length === 1);
     await guarded.tell({ kind: 'forward', signal: 'SIGTERM' });
-    await until('both signals', () => gotten().length === 2);
+    await until('both signals', () => receivedSignals().length === 2);
 
-    expect(gotten()).toEqual(['SIGINT', 'SIGTERM']);
+    expect(receivedSignals()).toEqual(['SIGINT', 'SIGTERM']);
   });
 
   it('has its leftover processes killed when it exits', async () => {

@@ -239,10 +239,10 @@ describe('query', () => {
     const held = Array.from({ length: 1_001 }, (_, at) => scoped.request(`${at}`, hold));
     await harness().cluster.until(() => granted === 1_001);
 
-    const { held: told } = await scoped.query();
+    const { held: reported } = await scoped.query();
     finish();
     await Promise.all(held);
 
-    expect(told).toHaveLength(1_001);
+    expect(reported).toHaveLength(1_001);
   });
 });

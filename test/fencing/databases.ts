@@ -35,21 +35,21 @@ interface Program {
 }
 
 /** The output of a program for the given input; its error output becomes an error. */
-const told = ({ path, args, cwd }: Program, input: string): Promise<readonly string[]> =>
+const outputOf = ({ path, args, cwd }: Program, input: string): Promise<readonly string[]> =>
   new Promise((resolve, reject) => {
     const child = spawn(path, args, { cwd, stdio: ['pipe', 'pipe', 'pipe'] });
     let out = '';
-    let complaint = '';
+    let stderr = '';
     child.stdout.setEncoding('utf8').on('data', (part: string) => {
       out += part;
     });
     child.stderr.setEncoding('utf8').on('data', (part: string) => {
-      complaint += part;
+      stderr += part;
     });
     child.once('error', reject);
     child.once('close', (code) => {
       if (code === 0) resolve(out.split('\n').filter((line) => line !== ''));
-      else reject(new Error(complaint));
+      else reject(new Error(stderr));
     });
     child.stdin.end(input);
   });
@@ -74,10 +74,10 @@ async function openSqlite(path: string): Promise<Database> {
   return {
     dialect: 'sqlite',
     run: async ({ text, values }) => {
-      const lines = await told(program, `.parameter init\n${bound(values)}${text};\nSELECT changes();\n`);
+      const lines = await outputOf(program, `.parameter init\n${bound(values)}${text};\nSELECT changes();\n`);
       return Number(lines.at(-1));
     },
-    query: (text) => told(program, `${text};\n`),
+    query: (text) => outputOf(program, `${text};\n`),
     environment: {},
     close: () => rm(folder, { recursive: true, force: true }),
   };
@@ -124,10 +124,13 @@ async function openPostgres(programs: string): Promise<Database> {
   return {
     dialect: 'postgresql',
     run: async ({ text, values }) => {
-      const lines = await told(program, `PREPARE one AS ${text};\nEXECUTE one (${values.map(literal).join(', ')});\n`);
+      const lines = await outputOf(
+        program,
+        `PREPARE one AS ${text};\nEXECUTE one (${values.map(literal).join(', ')});\n`,
+      );
       return Number(lines.at(-1)?.split(' ').at(-1));
     },
-    query: (text) => told(program, `${text};\n`),
+    query: (text) => outputOf(program, `${text};\n`),
     environment: { PGHOST: folder, PGUSER: 'postgres' },
     close: async () => {
       server.kill('SIGINT');

@@ -9,7 +9,7 @@ let pace: VirtualTimeControl;
 afterEach(() => pace.close());
 
 /** Three nodes, and a process beside them that can use any of them, or host one. */
-function scene() {
+function setUp() {
   pace = new VirtualTimeControl();
   const cluster = new SimulatedCluster(['a', 'b', 'c'], { time: pace.time });
   cluster.startAll();
@@ -47,7 +47,7 @@ function scene() {
 }
 
 it('a process keeps its locks and queue positions when it starts to host a node, and when that stops', async () => {
-  const { cluster, connection, provider, settle, hosted } = scene();
+  const { cluster, connection, provider, settle, hosted } = setUp();
   const roles: string[] = [];
   provider.on('role', (role) => roles.push(role));
   const others = ['b:7400', 'c:7400'];
@@ -76,7 +76,7 @@ it('a process keeps its locks and queue positions when it starts to host a node,
 });
 
 it('a process whose list names one node waits for that node, although others could serve it', async () => {
-  const { cluster, connection, provider, settle } = scene();
+  const { cluster, connection, provider, settle } = setUp();
   connection.connect({ endpoints: ['a:7400'], isFixed: true });
   const held = await settle(provider.acquireLock('held'));
   cluster.kill('a');
@@ -92,7 +92,7 @@ it('a process whose list names one node waits for that node, although others cou
 });
 
 it('a process whose own node fails loses its locks with the reason, unless it continues as a client', async () => {
-  const { connection, provider, settle, hosted } = scene();
+  const { connection, provider, settle, hosted } = setUp();
   connection.host(hosted('a'));
   const held = await settle(provider.acquireLock('held'));
 
@@ -111,7 +111,7 @@ it('a process whose own node fails loses its locks with the reason, unless it co
 });
 
 it('a process that its own node has long refused connects as soon as the node is reported ready', async () => {
-  const { connection, hosted } = scene();
+  const { connection, hosted } = setUp();
   const { service, ...rest } = hosted('a');
   let refusals = 0;
   const accept: typeof service.accept = (hello, channel) => {
@@ -130,7 +130,7 @@ it('a process that its own node has long refused connects as soon as the node is
 });
 
 it('a role listener must be a function, and the event must exist', () => {
-  const { provider } = scene();
+  const { provider } = setUp();
   expect(() => provider.on('role', undefined as never)).toThrow(TypeError);
   expect(() => provider.on('leader' as never, () => undefined)).toThrow('role, failed, not "leader"');
 });

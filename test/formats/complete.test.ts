@@ -6,7 +6,7 @@ import { knownFormats } from './known-formats.ts';
 
 /**
  * What release 0.1.0 has no sample of, because a later version brought it: by the name that the test below gives it, with
- * the release that has a sample. Nothing else may stand here: a format that is in no sample can change unnoticed.
+ * the release that has a sample. Nothing else may be listed here: a format that is in no sample can change unnoticed.
  */
 const later: Readonly<Record<string, string>> = {
   'forwarded body address': '0.2.0',

@@ -24,7 +24,7 @@ export interface StateOfNode {
   readonly digest: string;
 }
 
-/** What stands beside the directories of a cluster. */
+/** The files next to the directories of a cluster. */
 export interface Recorded {
   readonly addresses: Readonly<Record<string, string>>;
   readonly limits: { readonly checkpointEntries: number; readonly keptEntries: number };

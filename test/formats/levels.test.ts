@@ -37,7 +37,7 @@ describe('the table of levels', () => {
       const used = kinds
         .filter((kind) => places[kind] === place)
         .flatMap((kind): readonly string[] => knownFormats[kind]);
-      // The type of this query stands in a file of its own.
+      // The type of this query is declared in a separate file.
       const known = place === 'queries' ? [...used, 'events'] : used;
       const declared = Object.values(formatsByLevel).flatMap((formats) => [...formats[place]].map(String));
 

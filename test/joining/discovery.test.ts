@@ -6,8 +6,8 @@ import { NodeClock, VirtualTime } from '../../src/testing/index.ts';
 /** What discovery answers, and what it logs. */
 async function answerOf(source: Parameters<typeof discovererOf>[0]): Promise<readonly [readonly string[], string]> {
   const time = new VirtualTime();
-  const said: string[] = [];
-  const note = (context: object): void => void said.push(JSON.stringify(context));
+  const messages: string[] = [];
+  const note = (context: object): void => void messages.push(JSON.stringify(context));
   const logger: Logger = { debug: note, info: note, warn: note, error: note };
   const discover = discovererOf(source, { clock: new NodeClock(time), logger });
   let found: readonly string[] | undefined;
@@ -17,7 +17,7 @@ async function answerOf(source: Parameters<typeof discovererOf>[0]): Promise<rea
   await new Promise((resolve) => setImmediate(resolve));
   time.advance(10_000);
   if (found === undefined) throw new Error('no answer');
-  return [found, said.join(' ')];
+  return [found, messages.join(' ')];
 }
 
 it.each<[string, Parameters<typeof discovererOf>[0], readonly string[], string]>([
@@ -28,8 +28,8 @@ it.each<[string, Parameters<typeof discovererOf>[0], readonly string[], string]>
   ['an error', () => Promise.reject(new Error('the name server is down')), [], 'the name server is down'],
   ['nothing at all', () => new Promise(() => {}), [], 'no answer within 5000 ms'],
 ])('an answer of discovery can be %s, and is never more than a hint', async (_name, source, addresses, text) => {
-  const [found, said] = await answerOf(source);
+  const [found, messages] = await answerOf(source);
 
   expect(found).toEqual(addresses);
-  expect(said).toContain(text);
+  expect(messages).toContain(text);
 });

@@ -37,18 +37,18 @@ export function bindingsOf(operations: readonly Operation[]): Bindings {
 }
 
 class Assigning {
-  readonly #sights: readonly SeenToken[];
+  readonly #seenTokens: readonly SeenToken[];
   readonly #unknown: readonly Request[];
   /** The highest token that could not be assigned. */
   unassigned: SeenToken | undefined;
 
-  constructor(sights: readonly SeenToken[], unknown: readonly Request[]) {
-    this.#sights = sights;
+  constructor(seen: readonly SeenToken[], unknown: readonly Request[]) {
+    this.#seenTokens = seen;
     this.#unknown = unknown;
   }
 
   *all(binding: Binding = new Map(), at = 0): Generator<Binding, void> {
-    const seen = this.#sights[at];
+    const seen = this.#seenTokens[at];
     if (seen === undefined) return yield binding;
     if (isExplained(seen, binding)) return yield* this.all(binding, at + 1);
     const choices = this.#choices(seen, binding);
@@ -91,8 +91,8 @@ function unexplained(operations: readonly Operation[], requests: readonly Reques
     owned.add(`${token} ${name}`);
   }
   const asked = new Set(requests.filter(({ outcome }) => outcome.kind === 'unknown').map(({ call }) => call.client));
-  const sights = grouped(seenTokens(operations), ({ name, client, token }) => `${token} ${client} ${name}`);
-  return [...sights]
+  const seen = grouped(seenTokens(operations), ({ name, client, token }) => `${token} ${client} ${name}`);
+  return [...seen]
     .flatMap(([key, [first]]) => {
       if (first === undefined || known.has(key)) return [];
       // If another client was granted this token, the search gives a better explanation.
@@ -103,32 +103,32 @@ function unexplained(operations: readonly Operation[], requests: readonly Reques
 
 /** All tokens that were seen, each at its earliest time. */
 function seenTokens(operations: readonly Operation[]): readonly SeenToken[] {
-  const sights = operations.flatMap((by): readonly SeenToken[] => {
+  const seen = operations.flatMap((by): readonly SeenToken[] => {
     if (by.outcome.kind !== 'ok') return [];
     const { at } = by.outcome;
     switch (by.f) {
       case 'holder':
-        return by.outcome.result.holders.map((holder) => ({ ...sightOf(holder, by.call.name), at, by }));
+        return by.outcome.result.holders.map((holder) => ({ ...seenTokenOf(holder, by.call.name), at, by }));
       case 'release':
         if (!by.outcome.result.released) return [];
-        return [{ ...sightOf({ ...by.call, count: by.call.permits }, by.call.name), at, by }];
+        return [{ ...seenTokenOf({ ...by.call, count: by.call.permits }, by.call.name), at, by }];
       case 'downgrade':
         if (!by.outcome.result.done) return [];
-        return [{ ...sightOf(by.call, by.call.name), at, by }];
+        return [{ ...seenTokenOf(by.call, by.call.name), at, by }];
       case 'upgrade':
         if (!by.outcome.result.granted && by.outcome.result.reason !== 'held') return [];
-        return [{ ...sightOf(by.call, by.call.name), at, by }];
+        return [{ ...seenTokenOf(by.call, by.call.name), at, by }];
       case 'validate':
         if (!by.outcome.result.held) return [];
-        return [{ ...sightOf(by.call, by.call.name), at, by }];
+        return [{ ...seenTokenOf(by.call, by.call.name), at, by }];
       default:
         return [];
     }
   });
-  return [...sights].sort((a, b) => (a.at < b.at ? -1 : a.at > b.at ? 1 : 0));
+  return [...seen].sort((a, b) => (a.at < b.at ? -1 : a.at > b.at ? 1 : 0));
 }
 
-const sightOf = (
+const seenTokenOf = (
   { client, token, count }: { readonly client: string; readonly token: number; readonly count?: number | undefined },
   name: string,
 ) => ({ name, client, token, count });

@@ -61,13 +61,13 @@ function tokensIn(operations: readonly Operation[]): readonly number[] {
 /** The tokens that a grant without an answer may have got. A fraction stands for one that no client has seen. */
 const tokensAfter = ({ highest }: PossibleState, { tokens }: Frame): readonly number[] => [highest + 0.01, ...tokens];
 
-const told = { isLoose: false };
+const flags = { isLoose: false };
 
 function possibleOf(operation: Operation, frame: Frame): readonly Possible[] {
   const { invokedAt: from, outcome } = operation;
   const until = outcome.kind === 'ok' ? outcome.at : undefined;
   // A client that received an answer about a hold knows that it has the hold.
-  const heard = outcome.kind === 'ok' ? told : {};
+  const heard = outcome.kind === 'ok' ? flags : {};
   const one = (apply: Possible['apply']): readonly Possible[] => [{ from, until, apply }];
   switch (operation.f) {
     case 'tryAcquireAll': {
@@ -79,7 +79,7 @@ function possibleOf(operation: Operation, frame: Frame): readonly Possible[] {
         return [{ from, until, apply }, ...drops];
       }
       const { result } = operation.outcome;
-      if (result.granted) return one((state) => grant(state, { parts, client, token: result.token, ...told }, frame));
+      if (result.granted) return one((state) => grant(state, { parts, client, token: result.token, ...flags }, frame));
       return one((state) => (parts.every((part) => isFree(state, part, frame)) ? [] : [state]));
     }
     case 'release':

@@ -32,7 +32,7 @@ export const corruptions: Readonly<Record<string, Corruption>> = {
       : [...events, acquired('Z', [end, end + 1], first.token - 1, requestOf(kind))];
   },
   'the lock is granted while another client holds it': (generated) => {
-    const hold = standing(generated);
+    const hold = unreleasedHold(generated);
     if (hold?.heardAt === undefined) return undefined;
     return [
       ...generated.events,
@@ -40,12 +40,12 @@ export const corruptions: Readonly<Record<string, Corruption>> = {
     ];
   },
   'a release is refused during the hold': (generated) => {
-    const hold = standing(generated);
+    const hold = unreleasedHold(generated);
     if (hold?.heardAt === undefined) return undefined;
     return [...generated.events, releaseRefused(hold.client, [hold.heardAt + 0.1, hold.heardAt + 0.2], hold.token)];
   },
   'a read misses a hold': (generated) => {
-    const hold = standing(generated);
+    const hold = unreleasedHold(generated);
     if (hold?.heardAt === undefined) return undefined;
     return [...generated.events, holdersRead([hold.heardAt + 0.1, hold.heardAt + 0.2])];
   },
@@ -70,11 +70,11 @@ export const corruptions: Readonly<Record<string, Corruption>> = {
 };
 
 /** A hold that certainly existed for some time after its grant was received. */
-const standing = ({ knownHolds }: GeneratedHistory): KnownHold | undefined =>
+const unreleasedHold = ({ knownHolds }: GeneratedHistory): KnownHold | undefined =>
   knownHolds.find(({ heardAt, mayEndAt }) => heardAt !== undefined && mayEndAt > heardAt + 1);
 
-const released = (told: readonly KnownHold[]): KnownHold | undefined =>
-  told.find(({ releasedAt, heardAt }) => releasedAt !== undefined && heardAt !== undefined);
+const released = (holds: readonly KnownHold[]): KnownHold | undefined =>
+  holds.find(({ releasedAt, heardAt }) => releasedAt !== undefined && heardAt !== undefined);
 
 /** A request that is incompatible with all holds. */
 const requestOf = (kind: GeneratedHistory['kind']) => (kind === 'semaphore' ? { permits: 3 } : {});

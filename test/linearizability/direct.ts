@@ -28,11 +28,11 @@ function overlaps(history: History, lifetimes: Lifetimes): readonly Violation[] 
   for (const [name, spans] of grouped(certainHolds(history, lifetimes), (span) => span.name)) {
     const settings = withHighestLimit(settingsOf(history.meta, name), name, history);
     const byStart = [...spans].sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0));
-    let standing: Span[] = [];
+    let active: Span[] = [];
     for (const span of byStart) {
-      standing = standing.filter(({ until }) => until === undefined || until > span.from);
-      standing.push(span);
-      const violation = crowdOf(settings, standing, span);
+      active = active.filter(({ until }) => until === undefined || until > span.from);
+      active.push(span);
+      const violation = crowdOf(settings, active, span);
       if (violation !== undefined) violations.push(violation);
     }
   }
@@ -52,20 +52,20 @@ function withHighestLimit(settings: LockSettings, name: string, { operations }: 
   return { ...settings, permits: most };
 }
 
-function crowdOf(settings: LockSettings, standing: readonly Span[], last: Span): Violation | undefined {
+function crowdOf(settings: LockSettings, active: readonly Span[], last: Span): Violation | undefined {
   const { name, token } = last;
   const window = (spans: readonly Span[]): readonly string[] => spans.map(({ request }) => operationText(request));
   switch (settings.kind) {
     case 'semaphore': {
-      const used = standing.reduce((sum, { permits }) => sum + permits, 0);
+      const used = active.reduce((sum, { permits }) => sum + permits, 0);
       if (used <= settings.permits) return undefined;
       const text = `${used} permits were certainly out at ${last.from}, there are ${settings.permits}`;
-      return { rule: 'too-many-permits', lock: name, text, window: window(standing) };
+      return { rule: 'too-many-permits', lock: name, text, window: window(active) };
     }
     case 'mutex':
     case 'rw': {
       const isRw = settings.kind === 'rw';
-      const other = standing.find((span) => span !== last && !(isRw && areCompatible(span.mode, last.mode)));
+      const other = active.find((span) => span !== last && !(isRw && areCompatible(span.mode, last.mode)));
       if (other === undefined) return undefined;
       const text = `tokens ${other.token} and ${token} were certainly held at the same time, at ${last.from}`;
       return { rule: 'two-holders', lock: name, text, window: window([other, last]) };
@@ -171,7 +171,7 @@ function guards(history: History, grants: readonly Grant[]): readonly Violation[
     write.outcome.kind === 'ok' && write.outcome.result.accepted ? [{ ...write, at: write.outcome.at }] : [],
   );
   const owners = grouped(grants, ({ name, token }) => `${token} ${name}`);
-  const askers = grouped(
+  const requesters = grouped(
     requestsIn(history.operations)
       .filter(({ outcome }) => outcome.kind === 'unknown')
       .flatMap((request) => partsOf(request).map(({ name }) => ({ name, request }))),
@@ -184,7 +184,7 @@ function guards(history: History, grants: readonly Grant[]): readonly Violation[
     // A client without an answer may have any token.
     const mayOwn =
       of.every((grant) => isShared(history, grant)) && of.every((grant) => grant.client !== client)
-        ? (askers.get(name) ?? []).some(
+        ? (requesters.get(name) ?? []).some(
             ({ request }) => request.call.client === client && request.invokedAt <= write.at,
           )
         : of.some((grant) => grant.client === client && grant.from <= write.at);

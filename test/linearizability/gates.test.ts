@@ -41,12 +41,12 @@ describe('a run without enough events does not pass', () => {
     const text = historyText(run, endlessHolds);
 
     const good = checkHistory(text, { gates: { [gate]: enough } });
-    const poor = checkHistory(text, { gates: { [gate]: enough + 1 } });
+    const insufficient = checkHistory(text, { gates: { [gate]: enough + 1 } });
 
     expect(good.passed, describeVerdict(good)).toBe(true);
-    expect(poor).toMatchObject({ passed: false, verdict: 'unknown', violations: [] });
-    expect(poor.shortfalls).toHaveLength(1);
-    expect(poor.shortfalls[0]).toContain(words);
+    expect(insufficient).toMatchObject({ passed: false, verdict: 'unknown', violations: [] });
+    expect(insufficient.shortfalls).toHaveLength(1);
+    expect(insufficient.shortfalls[0]).toContain(words);
   });
 
   it('when its faults never ended', () => {

@@ -35,11 +35,11 @@ export class GroupHistoryGenerator {
   act(): void {
     this.#at += 10;
     this.#acts += 1;
-    const dice = this.#random.unit();
+    const roll = this.#random.unit();
     const hold = this.#holds[this.#random.int(0, Math.max(0, this.#holds.length - 1))];
-    if (dice < 0.1) return this.#read();
-    if (hold === undefined || dice < 0.4) return this.#acquire();
-    if (hold.name === 'b' && dice < 0.6) return this.#convert(hold);
+    if (roll < 0.1) return this.#read();
+    if (hold === undefined || roll < 0.4) return this.#acquire();
+    if (hold.name === 'b' && roll < 0.6) return this.#convert(hold);
     this.#holds = this.#holds.filter((each) => each !== hold);
     const { name, client, token } = hold;
     this.#tell({ f: 'release', name, client, token }, { released: true });

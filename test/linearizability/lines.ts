@@ -42,9 +42,9 @@ const head = { process: z.int().min(0), time, ...remarks };
 const client = text.optional();
 const mode = z.enum(['r', 'u', 'w']);
 const part = { name: text, mode: mode.optional(), permits: count.optional(), limit: count.optional() };
-const asker = { client, owner: text.optional(), wait_ms: milliseconds.optional() };
-const wanted = { ...part, ...asker, reenters: z.boolean().optional() };
-const together = { ...asker, parts: z.array(z.strictObject(part)).min(1) };
+const requester = { client, owner: text.optional(), wait_ms: milliseconds.optional() };
+const wanted = { ...part, ...requester, reenters: z.boolean().optional() };
+const together = { ...requester, parts: z.array(z.strictObject(part)).min(1) };
 
 const invoke = { type: z.literal('invoke'), ...head };
 

@@ -7,10 +7,10 @@ import { checkHistory, describeVerdict } from './index.ts';
 /** Steps of which one in fifty has no known result. */
 function longHistory(kind: GeneratedHistory['kind'], length: number): GeneratedHistory {
   const [all = []] = fc.sample(stepsOf({ minLength: length, maxLength: length }), { seed: 7, numRuns: 1 });
-  const fated = all.map(
+  const withResults = all.map(
     (act, at): GeneratedStep => ({ ...act, result: at % 50 !== 7 ? 'heard' : at % 100 === 7 ? 'lost' : 'never' }),
   );
-  return generateHistory(kind, fated);
+  return generateHistory(kind, withResults);
 }
 
 describe.each(['mutex', 'rw', 'semaphore'] as const)(

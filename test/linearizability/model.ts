@@ -142,7 +142,7 @@ export function released(
       : settings.reentrant === 'idempotent'
         ? hold.count
         : 1;
-  return lessened(state, hold, freed);
+  return withReducedCount(state, hold, freed);
 }
 
 /** The state after an upgrade, or undefined if there is no upgradeable read or there are other holds. */
@@ -187,10 +187,10 @@ export function isLimitedTo(state: LockState, limit: number): boolean {
 }
 
 /** The state without the part of a hold that its client has not received. */
-export const dropped = (state: LockState, hold: Hold): LockState => lessened(state, hold, hold.loose);
+export const dropped = (state: LockState, hold: Hold): LockState => withReducedCount(state, hold, hold.loose);
 
 /** The state without a hold. */
-export const lost = (state: LockState, hold: Hold): LockState => lessened(state, hold, hold.count);
+export const lost = (state: LockState, hold: Hold): LockState => withReducedCount(state, hold, hold.count);
 
 /** The library reverts an upgrade without a known result. Returns undefined if the hold is not one. */
 export const putBack = (state: LockState, hold: Hold): LockState | undefined =>
@@ -233,7 +233,7 @@ const replaced = (state: LockState, hold: Hold, by: Hold): LockState => ({
   holds: state.holds.map((each) => (each === hold ? by : each)),
 });
 
-function lessened(state: LockState, hold: Hold, by: number): LockState {
+function withReducedCount(state: LockState, hold: Hold, by: number): LockState {
   const count = hold.count - by;
   const holds = state.holds.flatMap((each) => {
     if (each !== hold) return [each];

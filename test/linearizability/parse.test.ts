@@ -6,7 +6,7 @@ const invoke = '{"type":"invoke","process":1,"time":"10","f":"acquire","name":"l
 const granted = '{"type":"ok","process":1,"time":"20","granted":true,"token":7}';
 
 /** The error message for these lines. */
-function complaintOf(lines: readonly string[]): string {
+function errorOf(lines: readonly string[]): string {
   try {
     parseHistory(lines);
   } catch (error) {
@@ -98,7 +98,7 @@ describe('an invalid line is reported with its number', () => {
     ['a time that goes back', [meta, invoke, granted.replace('"20"', '"9"')], 'line 3: time of process 1 goes back'],
     ['a notice without its client', [meta, '{"type":"notice","f":"expired","time":"3"}'], 'line 2: client'],
     ['a mark without a time', [meta, '{"type":"mark","mark":"healed"}'], 'line 2: time'],
-  ])('%s', (_, lines, complaint) => {
-    expect(complaintOf(lines)).toContain(complaint);
+  ])('%s', (_, lines, message) => {
+    expect(errorOf(lines)).toContain(message);
   });
 });

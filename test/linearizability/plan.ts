@@ -105,7 +105,7 @@ export function planOf(operations: readonly Operation[], around: GroupContext): 
     ns: (at) => Number(at - origin),
   };
   const { ns } = frame;
-  const required = operations.flatMap((operation) => mustsOf(operation, frame));
+  const required = operations.flatMap((operation) => requiredStepsOf(operation, frame));
   for (const [request, { token, at }] of binding) {
     required.push({
       step: grantStep(request, token, frame),
@@ -167,7 +167,7 @@ interface Frame {
   readonly ns: (at: bigint) => number;
 }
 
-function mustsOf(operation: Operation, frame: Frame): Placed[] {
+function requiredStepsOf(operation: Operation, frame: Frame): Placed[] {
   const { outcome } = operation;
   if (outcome.kind !== 'ok') return [];
   const step = stepOf(operation, frame);

@@ -17,7 +17,7 @@ interface RandomChange {
 
 const change = fc.record({ which: fc.nat({ max: 5 }), token: fc.integer({ min: 1, max: 6 }), how: fc.nat({ max: 3 }) });
 
-function twisted(event: Event, { token, how }: RandomChange): Event {
+function mutated(event: Event, { token, how }: RandomChange): Event {
   if (event.kind !== 'call') return event;
   const { result, call, during } = event;
   // The event has no known result.
@@ -32,9 +32,9 @@ function twisted(event: Event, { token, how }: RandomChange): Event {
 
 /** A client cannot release a hold whose grant it never received. */
 function knowsItsTokens(operations: readonly Operation[]): boolean {
-  const told = new Set(grantsOf(operations).map(({ name, client, token }) => `${token} ${client} ${name}`));
+  const granted = new Set(grantsOf(operations).map(({ name, client, token }) => `${token} ${client} ${name}`));
   return only(operations, 'release', 'upgrade', 'downgrade').every(
-    ({ outcome, call }) => outcome.kind === 'ok' || told.has(`${call.token} ${call.client} ${call.name}`),
+    ({ outcome, call }) => outcome.kind === 'ok' || granted.has(`${call.token} ${call.client} ${call.name}`),
   );
 }
 
@@ -58,14 +58,14 @@ describe('the search over two locks', { timeout: 3_600_000 }, () => {
   it('has the same result as a brute-force check of every order', () => {
     const numRuns = runs(200);
     const results = { valid: 0, invalid: 0 };
-    const twists = fc.array(change, { minLength: 1, maxLength: 3 });
+    const mutations = fc.array(change, { minLength: 1, maxLength: 3 });
     fc.assert(
-      fc.property(fc.nat(), fc.integer({ min: 3, max: 6 }), twists, (seed, acts, changes) => {
+      fc.property(fc.nat(), fc.integer({ min: 3, max: 6 }), mutations, (seed, acts, changes) => {
         const generator = new GroupHistoryGenerator({ seed, unheard: 5 });
         for (let at = 0; at < acts; at += 1) generator.act();
         const events = generator.events.map((event, at) => {
           const change = changes.find(({ which }) => which === at);
-          return change === undefined ? event : twisted(event, change);
+          return change === undefined ? event : mutated(event, change);
         });
         const history = parseHistory(historyText(events, pairMeta));
 

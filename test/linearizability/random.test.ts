@@ -49,7 +49,7 @@ interface RandomChange {
   readonly client: number;
 }
 
-const twists = fc.array(
+const mutations = fc.array(
   fc.record({ which: fc.nat({ max: 5 }), token: fc.nat({ max: 6 }), client: fc.nat({ max: 5 }) }),
   {
     minLength: 1,
@@ -57,7 +57,7 @@ const twists = fc.array(
   },
 );
 
-function twisted(event: Event, { token, client }: RandomChange): Event {
+function mutated(event: Event, { token, client }: RandomChange): Event {
   if (event.kind !== 'call') return event;
   const name = ['A0', 'B0', 'C0'][client];
   const call = 'client' in event.call && name !== undefined ? { ...event.call, client: name } : event.call;
@@ -74,11 +74,11 @@ describe('the search', { timeout }, () => {
     const results = { valid: 0, invalid: 0 };
     const numRuns = runs(400);
     fc.assert(
-      fc.property(kinds, steps(6), twists, (kind, all, changes) => {
+      fc.property(kinds, steps(6), mutations, (kind, all, changes) => {
         const { events, meta } = generateHistory(kind, all);
         const changed = events.map((event, at) => {
           const change = changes.find(({ which }) => which + 3 === at);
-          return change === undefined ? event : twisted(event, change);
+          return change === undefined ? event : mutated(event, change);
         });
         const history = parseHistory(historyText(changed, meta));
         const lifetimes = lifetimesOf(history);

@@ -140,7 +140,7 @@ export class RecordedSimulation {
       case 'slow-disk':
         this.#history.recorder.nemesis({
           f: command.kind,
-          phase: simulationLocks.isCure(command.kind) ? 'stop' : 'start',
+          phase: simulationLocks.isRecovery(command.kind) ? 'stop' : 'start',
           node: nodeId,
         });
         return this.#fault(nodeId, command);

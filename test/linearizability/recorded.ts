@@ -63,12 +63,12 @@ export function resultOf(request: RecordedRequest, answer: Answer): ResultToWrit
 export const modeOf = (mode: Mode): ModeToWrite => (mode === 'R' ? 'r' : mode === 'U' ? 'u' : 'w');
 
 function acquireOf({ parts, waits, owner, reenters }: AcquireAll, client: string): CallToWrite {
-  const asker = owner === undefined ? { client } : { client, owner };
+  const requester = owner === undefined ? { client } : { client, owner };
   const [part, ...others] = parts.map(partOf);
   if (part === undefined || others.length > 0) {
-    return { f: waits ? 'acquireAll' : 'tryAcquireAll', ...asker, parts: parts.map(partOf) };
+    return { f: waits ? 'acquireAll' : 'tryAcquireAll', ...requester, parts: parts.map(partOf) };
   }
-  return { f: waits ? 'acquire' : 'tryAcquire', ...asker, ...part, ...(reenters ? { reenters } : {}) };
+  return { f: waits ? 'acquire' : 'tryAcquire', ...requester, ...part, ...(reenters ? { reenters } : {}) };
 }
 
 function partOf({ name, mode, permits, limit }: Part): PartToWrite {

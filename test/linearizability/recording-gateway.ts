@@ -159,10 +159,10 @@ export class RecordingGateway implements Gateway {
     this.#below.replace(nodeId, done);
   }
 
-  #answered(session: SessionId, sequence: Sequence, told: Answer): void {
+  #answered(session: SessionId, sequence: Sequence, original: Answer): void {
     const key = keyOf(session, sequence);
     const asked = this.#requests.get(key);
-    const answer = asked === undefined ? told : this.#bug.changeAnswer(asked.request, told);
+    const answer = asked === undefined ? original : this.#bug.changeAnswer(asked.request, original);
     if (asked !== undefined) this.#write(session, asked, answer);
     else this.#cancelAnswered(session, this.#requests.get(this.#cancels.get(key) ?? ''), answer);
     this.#listeners.get(session)?.answered(sequence, answer);

@@ -56,7 +56,7 @@ const inspected = z.object({ holders: z.array(z.object(holder)), limit: z.number
 /** The faults of a scenario, and the events that end them. */
 export const faults = ['kill', 'restart', 'isolate', 'pause', 'resume', 'cut', 'heal', 'slow-disk'] as const;
 
-export const isCure = (kind: (typeof faults)[number]): boolean =>
+export const isRecovery = (kind: (typeof faults)[number]): boolean =>
   kind === 'restart' || kind === 'resume' || kind === 'heal';
 
 /** The locks of a request, or undefined for the exclusive lock in a scenario without owners. */

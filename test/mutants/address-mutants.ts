@@ -41,7 +41,7 @@ export const addressMutants: readonly Mutant[] = [
   },
   {
     id: 'address-back-and-forth',
-    guard: 'a node that goes back and forth does not fill the log',
+    guard: 'a node whose address keeps changing does not fill the log',
     in: 'AddressWriter',
     find: 'return last === undefined || now - last.at >= last.pauseMs;',
     plant: 'return last === undefined || now >= last.at;',
@@ -81,7 +81,7 @@ export const addressMutants: readonly Mutant[] = [
   },
   {
     id: 'address-unheard-while-blank',
-    guard: 'a node with an empty disk looks for its cluster where a member of it has called from',
+    guard: 'a node with an empty disk looks for its cluster at the address that a member connected from',
     in: 'PeerRegistry',
     find: 'this.#addresses.introduced(hello);\n      return {',
     plant: 'return {',
@@ -89,7 +89,7 @@ export const addressMutants: readonly Mutant[] = [
   },
   {
     id: 'gone-from-an-old-address',
-    guard: 'a refusal at an address that the peer has left does not say that its process is gone',
+    guard: 'a refused connection at a former address of a peer does not mean that its process has exited',
     in: 'PeerLink',
     find: "const isGone = outcome.kind === 'refused' && this.#dialled === this.#home;",
     plant: "const isGone = outcome.kind === 'refused';",

@@ -96,7 +96,7 @@ export const backupMutants: readonly Mutant[] = [
   },
   {
     id: 'events-of-another-log',
-    guard: 'a reader of events is told when its position belongs to a lost cluster',
+    guard: 'a reader of events is notified when its position belongs to a lost cluster',
     in: 'RemoteQueries',
     find: 'if (isOtherCluster) this.#loseEvents();',
     plant: 'if (isOtherCluster && this.#refusal !== undefined) this.#loseEvents();',

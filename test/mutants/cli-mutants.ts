@@ -8,7 +8,7 @@ export const cliMutants: readonly Mutant[] = [
   {
     ...lockArguments,
     id: 'cli-last-dashes',
-    guard: 'the first dashes end the names; later ones are of the command',
+    guard: 'the first dashes end the names; later ones belong to the command',
     find: "argv.indexOf('--')",
     plant: "argv.lastIndexOf('--')",
   },
@@ -22,7 +22,7 @@ export const cliMutants: readonly Mutant[] = [
   {
     ...lockArguments,
     id: 'cli-write-beside',
-    guard: 'a lock to write is no exclusive lock, or readers would be let in',
+    guard: 'a write lock is not requested as an exclusive lock, or readers would be let in',
     find: '  if (kind.write === true) return await client.acquireWriteLock(name, options);\n',
     plant: '',
   },
@@ -35,7 +35,7 @@ export const cliMutants: readonly Mutant[] = [
   },
   {
     id: 'cli-kept-events',
-    guard: 'serve keeps as many events as it is told to',
+    guard: 'serve keeps the configured number of events',
     in: 'completed',
     find: 'keptEvents: given.keptEvents,',
     plant: 'keptEvents: given.keptEntries,',
@@ -67,7 +67,7 @@ export const cliMutants: readonly Mutant[] = [
   },
   {
     id: 'use-hides-error',
-    guard: 'the error of what ran while something was held is not hidden by that of its release',
+    guard: 'an error of the release does not hide the error of the callback',
     in: 'runWhileHeld',
     find: '    await handle[Symbol.asyncDispose]();\n',
     plant: '    await handle.release();\n',
@@ -75,7 +75,7 @@ export const cliMutants: readonly Mutant[] = [
   },
   {
     id: 'use-hides-loss',
-    guard: 'what ran to its end without protection does not look like a success',
+    guard: 'a callback that finished without its lock is not reported as a success',
     in: 'runWhileHeld',
     find: '    if (!(error instanceof TimeoutError)) throw error;\n',
     plant: '',
@@ -83,7 +83,7 @@ export const cliMutants: readonly Mutant[] = [
   },
   {
     id: 'use-all-without-options',
-    guard: 'several locks that are held while something runs are asked for as the options say',
+    guard: 'several locks for one callback are requested with the given options',
     in: 'Provider',
     find: 'return this.acquireAll(requests, options).then(',
     plant: 'return this.acquireAll(requests).then(',
@@ -91,7 +91,7 @@ export const cliMutants: readonly Mutant[] = [
   },
   {
     id: 'use-all-unreleased',
-    guard: 'several locks that are held while something runs are released when it has run',
+    guard: 'several locks for one callback are released when it ends',
     in: 'CompositeHandle',
     find: 'await Promise.allSettled(this.parts.map((part) => part.release()));',
     plant: 'await Promise.allSettled(this.parts.slice(1).map((part) => part.release()));',

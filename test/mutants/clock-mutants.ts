@@ -17,7 +17,7 @@ export const clockMutants: readonly Mutant[] = [
   },
   {
     id: 'time-of-the-table-shown',
-    guard: 'one clock that ran ahead does not spoil the times of all later entries',
+    guard: 'one clock that ran ahead does not distort the times of all later entries',
     in: 'Table',
     find: 'this.#state.aheadMs = counters.time - stamp;',
     plant: 'this.#state.aheadMs = 0;',

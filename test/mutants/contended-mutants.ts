@@ -25,7 +25,7 @@ export const contendedMutants: readonly Mutant[] = [
   },
   {
     id: 'contended-upgrade-hides-the-others',
-    guard: 'those who wait behind an upgrade came before it',
+    guard: 'the waiters behind an upgrade arrived before it',
     in: 'TableReader',
     find: 'const first = Math.min(next.arrival, next.behind?.arrival ?? next.arrival);',
     plant: 'const first = next.arrival;',
@@ -33,7 +33,7 @@ export const contendedMutants: readonly Mutant[] = [
   },
   {
     id: 'contended-is-told-of-the-hold-of-another',
-    guard: 'a session may ask about its own holds alone',
+    guard: 'a session may watch only its own holds',
     in: 'TableReader',
     find: 'hold === undefined || hold.lock.name !== name',
     plant: 'hold === undefined',
@@ -57,7 +57,7 @@ export const contendedMutants: readonly Mutant[] = [
   },
   {
     id: 'contended-in-the-midst-of-a-grant',
-    guard: 'those who are granted by one command do not wait for each other',
+    guard: 'requests that one command grants do not wait for each other',
     in: 'ContentionWatches',
     find: 'this.#deps.clock.soon(() => this.#checkLock(name));',
     plant: 'this.#checkLock(name);',

@@ -7,7 +7,7 @@ const servers = { tests: ['test/dashboard/serve-ui.test.ts'] };
 export const dashboardMutants: readonly Mutant[] = [
   {
     id: 'dashboard-any-host',
-    guard: 'no foreign page reads answers through a name of its own',
+    guard: 'a foreign page cannot read responses through its own host name',
     in: 'checkHost',
     find: 'if (hosts.has(name)) return;',
     plant: "if (hosts.has(name) || name !== '') return;",

@@ -48,7 +48,7 @@ export const delayMutants: readonly Mutant[] = [
   },
   {
     id: 'delay-not-after-overdue',
-    guard: 'a hold whose time was over was lost',
+    guard: 'a hold that exceeded its maximum hold time counts as lost',
     in: 'Requests',
     find: "    if (event.kind === 'lost') this.#delays.begin(hold, emit);\n",
     plant: '',
@@ -104,7 +104,7 @@ export const delayMutants: readonly Mutant[] = [
   },
   {
     id: 'delay-too-short',
-    guard: 'nobody is granted before the delay has passed in true time',
+    guard: 'no request is granted before the delay has passed in real time',
     in: 'LockDelayTimers',
     find: 'now + event.delayMs',
     plant: 'now + event.delayMs * 0.7',
@@ -136,7 +136,7 @@ export const delayMutants: readonly Mutant[] = [
   },
   {
     id: 'delay-waived-by-the-bound',
-    guard: 'a hold whose time is over is ended by the leader, or it would pass for released',
+    guard: 'the leader ends a hold that exceeds its maximum hold time, or it would count as released',
     in: 'Session',
     find: 'if (this.isOpen && !this.#leavesDelays) this.ask',
     plant: 'if (this.isOpen) this.ask',
@@ -144,7 +144,7 @@ export const delayMutants: readonly Mutant[] = [
   },
   {
     id: 'delay-said-by-a-client',
-    guard: 'only the leader says that a delay is over',
+    guard: 'only the leader ends a lock delay',
     in: 'readRequest',
     find: "    case 'delay-over':\n",
     plant: '',

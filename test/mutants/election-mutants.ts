@@ -38,7 +38,7 @@ const proclaiming: readonly Mutant[] = [
   },
   {
     id: 'proclaim-unbounded',
-    guard: 'a value that is too long, or no text, is refused before it enters the log',
+    guard: 'a value that is too long or not a string is refused before it enters the log',
     in: 'parseHoldBody',
     find: "metadata: field.metadata(metadata, 'its metadata')",
     plant: 'metadata: String(metadata)',
@@ -73,7 +73,7 @@ const proclaiming: readonly Mutant[] = [
 const candidacy = { tests: ['test/api/campaign-loop.test.ts'] };
 
 /** Bugs of campaigns. */
-const standing: readonly Mutant[] = [
+const campaigning: readonly Mutant[] = [
   {
     id: 'resigns-before-the-end',
     guard: 'nobody else is elected while anything of a term still runs',
@@ -162,7 +162,7 @@ const observing: readonly Mutant[] = [
   },
   {
     id: 'observer-misses-the-lost',
-    guard: 'an observer looks again when events were lost',
+    guard: 'an observer queries again when events were lost',
     in: 'LeaderWatch',
     find: "if ('firstIndex' in answer || answer.events.some((event) => this.#concerns(event))) return this.#readState();",
     plant:
@@ -197,4 +197,4 @@ const observing: readonly Mutant[] = [
 ];
 
 /** Bugs of elections. */
-export const electionMutants: readonly Mutant[] = [...proclaiming, ...standing, ...observing];
+export const electionMutants: readonly Mutant[] = [...proclaiming, ...campaigning, ...observing];

@@ -75,7 +75,7 @@ export const errorMutants: readonly Mutant[] = [
   },
   {
     id: 'refusals-of-peers-forgotten',
-    guard: 'a node that does not get ready says what its peers answered',
+    guard: 'a node that does not become ready reports what its peers answered',
     in: 'PeerFailures',
     find: '        this.#refused(nodeId, rejection);\n',
     plant: '',
@@ -83,7 +83,7 @@ export const errorMutants: readonly Mutant[] = [
   },
   {
     id: 'position-of-another-cluster-believed',
-    guard: 'a reader whose position the log never reached is told so',
+    guard: 'a position that the log never reached is reported to the reader',
     in: 'askForEvents',
     find: 'if (appliedIndex >= index) return value;',
     plant: 'if (appliedIndex >= 0) return value;',
@@ -91,7 +91,7 @@ export const errorMutants: readonly Mutant[] = [
   },
   {
     id: 'lagging-node-taken-for-another-cluster',
-    guard: 'a reader goes on at a node that merely lags',
+    guard: 'a reader continues at a node that only lags',
     in: 'askForEvents',
     find: 'if (end === undefined || end.appliedIndex >= index) return value;',
     plant: 'if (end !== undefined && end.appliedIndex >= index) return value;',

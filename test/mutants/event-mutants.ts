@@ -128,7 +128,7 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-wake',
-    guard: 'a reader that waits hears of an event when it is applied',
+    guard: 'a waiting reader receives an event when it is applied',
     in: 'EventPolls',
     find: 'buffer.whenMore(() => this.#check(poll))',
     plant: 'buffer.whenMore(() => {})',
@@ -144,7 +144,7 @@ export const eventMutants: readonly Mutant[] = [
   },
   {
     id: 'event-client-patience',
-    guard: 'a client reads on, however long it was cut off',
+    guard: 'a client resumes reading, however long it was disconnected',
     in: 'RemoteQueries',
     find: "query.kind === 'events' ? undefined : clock.after(",
     plant: "query.kind === 'status' ? undefined : clock.after(",

@@ -71,7 +71,7 @@ const readerWriter: readonly Mutant[] = [
   },
   {
     id: 'late-upgrade-kept',
-    guard: 'an upgrade that was granted when it was given up is taken back',
+    guard: 'an upgrade that was granted while it was being cancelled is reverted',
     in: 'Conversion',
     find: "    if (this.#state === 'cancelling') return this.#putBack();\n",
     plant: "    if (this.#state === 'cancelling') return this.#settle(this.#givenUp('applied'));\n",
@@ -211,7 +211,7 @@ const owners: readonly Mutant[] = [
   },
   {
     id: 'deadlock-without-end',
-    guard: 'one command does not walk over all waiters there are',
+    guard: 'one command does not traverse all waiters',
     in: 'cycleThrough',
     find: '      if (steps > searchStepsMax) return undefined;\n',
     plant: '',
@@ -251,7 +251,7 @@ const owners: readonly Mutant[] = [
   },
   {
     id: 'reenters-for-anybody',
-    guard: 'a hold is entered again by its owner in its session alone',
+    guard: 'a hold is reentered only by its owner in its session',
     in: 'Requests',
     find: 'if (hold === undefined || hold.session !== session || hold.terms?.owner !== owner) return undefined;',
     plant: 'if (hold === undefined || hold.terms?.owner !== owner) return undefined;',
@@ -259,7 +259,7 @@ const owners: readonly Mutant[] = [
   },
   {
     id: 'left-at-once',
-    guard: 'a hold ends when it is left as often as it was entered',
+    guard: 'a hold ends when it is released as often as it was acquired',
     in: 'Requests',
     find: 'if (hold.terms !== undefined && hold.terms.entries > 1) {',
     plant: 'if (hold.terms !== undefined && hold.terms.entries > 9) {',
@@ -267,7 +267,7 @@ const owners: readonly Mutant[] = [
   },
   {
     id: 'entries-not-persisted',
-    guard: 'how often a hold was entered is part of checkpoint and snapshot',
+    guard: 'the reentrancy count is part of checkpoint and snapshot',
     in: 'Locks',
     find: '    terms.entries += by;\n    this.#state.changes.holds.put(hold);\n',
     plant: '    terms.entries += by;\n',
@@ -275,7 +275,7 @@ const owners: readonly Mutant[] = [
   },
   {
     id: 'reenters-elsewhere',
-    guard: 'a hold is entered again in the session that has it, even if that has made way for another one',
+    guard: 'a hold is reentered in the session that has it, even after a session rotation',
     in: 'SessionPool',
     find: 'const session = entered ?? this.#usable();',
     plant: 'const session = this.#usable() ?? entered;',
@@ -283,7 +283,7 @@ const owners: readonly Mutant[] = [
   },
   {
     id: 'owner-not-passed',
-    guard: 'the owner of the scope goes with the request',
+    guard: 'the request carries the owner of the scope',
     in: 'acquire',
     find: 'owner = scope.owner, reentrant,',
     plant: 'owner = scope.owner && undefined, reentrant,',

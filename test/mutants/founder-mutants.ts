@@ -9,7 +9,7 @@ const data = { tests: ['test/joining/own-data.test.ts'] };
 export const founderMutants: readonly Mutant[] = [
   {
     id: 'founders-outvoted',
-    guard: 'voters that are no founders are fewer than a majority',
+    guard: 'voters that are not founders are fewer than a majority',
     in: 'areEnoughFounders',
     find: '<= othersMax(voters.length)',
     plant: '<= voters.length',
@@ -49,7 +49,7 @@ export const founderMutants: readonly Mutant[] = [
   },
   {
     id: 'place-for-everybody',
-    guard: 'a cluster that has all members gives no more places',
+    guard: 'a full cluster admits no more members',
     in: 'AutomaticMembers',
     find: 'present >= most',
     plant: 'present >= most + 100',
@@ -73,7 +73,7 @@ export const founderMutants: readonly Mutant[] = [
   },
   {
     id: 'founding-before-claims',
-    guard: 'founders found nothing before members of a cluster that exists could connect',
+    guard: 'founders form no cluster before members of an existing one could connect',
     in: 'Claims',
     find: 'this.#now() - this.#createdAt < claimMs',
     plant: 'this.#now() < this.#createdAt',
@@ -81,7 +81,8 @@ export const founderMutants: readonly Mutant[] = [
   },
   {
     id: 'old-disks-serve',
-    guard: 'a disk of a former cluster does not start a node beside the present one, also while that has no leader',
+    guard:
+      'a disk of a former cluster does not start a node alongside the current cluster, even while that has no leader',
     in: 'successorOf',
     find: 'cluster.clusterId !== own.clusterId && precedes(cluster, own)',
     plant: 'cluster.clusterId !== own.clusterId && cluster.hasLeader && precedes(cluster, own)',

@@ -16,7 +16,7 @@ export const guardMutants: readonly Mutant[] = [
   },
   {
     id: 'guard-of-another-lock',
-    guard: 'a token is current only of the lock that it was given out for',
+    guard: 'a token is current only for the lock that it was issued for',
     in: 'findHold',
     find: 'return hold.lock === lock ? hold : undefined;',
     plant: 'return hold;',
@@ -24,7 +24,7 @@ export const guardMutants: readonly Mutant[] = [
   },
   {
     id: 'guard-repeated-under-another',
-    guard: 'a repetition under another guard is no repetition',
+    guard: 'a request with another guard does not count as a retry',
     in: 'isSameBody',
     find: 'return field.areSameCells(bodyCells(one), bodyCells(other));',
     plant: 'return field.areSameCells(bodyCells(one).slice(3), bodyCells(other).slice(3));',
@@ -80,7 +80,7 @@ export const guardMutants: readonly Mutant[] = [
   },
   {
     id: 'guard-lost-but-current',
-    guard: 'a handle that was lost stays lost, whatever the cluster says of its hold',
+    guard: 'a lost handle stays lost, whatever the cluster reports about its hold',
     in: 'LockHandle',
     find: 'return isCurrent && (this.#hold.isHeld || (this.#hold.loss === undefined && this.#release === undefined));',
     plant: 'return isCurrent;',
@@ -96,7 +96,7 @@ export const guardMutants: readonly Mutant[] = [
   },
   {
     id: 'register-not-compared',
-    guard: 'another version than was expected is not overwritten',
+    guard: 'a version other than the expected one is not overwritten',
     in: 'Registers',
     find: 'expected !== undefined && expected !== version',
     plant: 'expected !== undefined && expected > version',

@@ -32,7 +32,7 @@ export const handOffMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-off-hears-of-nobody',
-    guard: 'a process that hands a lock on asks to be told of other sessions',
+    guard: 'a process that hands a lock off locally subscribes to contention from other sessions',
     in: 'SharedHold',
     find: '    this.#watch();\n',
     plant: '',

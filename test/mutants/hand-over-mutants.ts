@@ -57,7 +57,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'sticky-of-nobody-any-hold',
-    guard: 'only a sticky hold may belong to nobody',
+    guard: 'only a sticky hold may have no session',
     in: 'TableRestorer',
     find: 'if (session === this.#state.orphanSession && !entry.isSticky)',
     plant: 'if (session === this.#state.orphanSession && entry.token === 0)',
@@ -73,7 +73,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-over-any-token',
-    guard: 'a ticket with a token is good once',
+    guard: 'a ticket with a token is valid once',
     in: 'HoldTransfers',
     find: 'return token === undefined || hold.token === token ? hold : undefined;',
     plant: 'return token !== 0 ? hold : undefined;',
@@ -81,7 +81,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-over-keeps-token',
-    guard: 'a hold that changes hands has a new token',
+    guard: 'a transferred hold has a new token',
     in: 'Locks',
     find: '    lock.leave(hold);\n    counters.tokens += 1;\n    hold.token = counters.tokens;\n',
     plant: '    lock.leave(hold);\n    counters.tokens += 1;\n',
@@ -113,7 +113,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-over-leaves-upgrade',
-    guard: 'an upgrade ends with the holder who wanted it',
+    guard: 'an upgrade ends with the holder that requested it',
     in: 'HoldTransfers',
     find: '    if (pendingUpgrade !== undefined) locks.endWait(pendingUpgrade);\n',
     plant: '',
@@ -145,7 +145,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-over-passes-for-force',
-    guard: 'a loss says that the hold was handed over',
+    guard: 'a loss reports that the hold was handed over',
     in: 'revocationCause',
     find: '  isHandedOver\n    ?',
     plant: '  isHandedOver === undefined\n    ?',
@@ -177,7 +177,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-over-leaves-nothing-of-bound',
-    guard: 'a bounded hold goes to no session whose TTL leaves nothing of it',
+    guard: 'a bounded hold is not transferred to a session whose TTL leaves it no time',
     in: 'HoldTransfers',
     find: 'return session.ttlMs > ttlMsMax ?',
     plant: 'return session.ttlMs < 0 ?',
@@ -201,7 +201,7 @@ export const handOverMutants: readonly Mutant[] = [
   },
   {
     id: 'hand-over-not-on-the-wire',
-    guard: 'a remote client is told that a hold was handed over',
+    guard: 'a remote client is notified that a hold was handed over',
     in: 'serverTuple',
     find: 'return isHandedOver === true ? [...cells, true] : cells;',
     plant: 'return cells;',

@@ -16,7 +16,7 @@ export const historyMutants: readonly Mutant[] = [
   },
   {
     id: 'downgrade-too-far',
-    guard: 'a write that is made an upgradeable read keeps other upgradeable reads out',
+    guard: 'a write lock that is downgraded to an upgradeable read excludes other upgradeable reads',
     in: 'Requests',
     find: 'this.#locks.downgrade(hold, to);',
     plant: "this.#locks.downgrade(hold, to === 'U' ? 'R' : to);",
@@ -40,7 +40,7 @@ export const historyMutants: readonly Mutant[] = [
   },
   {
     id: 'reentry-not-counted',
-    guard: 'a hold that was entered again stays until it is left as often',
+    guard: 'a reentered hold stays until it is released as often as it was acquired',
     in: 'Requests',
     find: '    this.#locks.enter(hold, 1);\n    return grantOf(hold);\n',
     plant: '    return grantOf(hold);\n',
@@ -48,7 +48,7 @@ export const historyMutants: readonly Mutant[] = [
   },
   {
     id: 'reenters-other-owner',
-    guard: 'a hold is entered again by its own owner only, not by another one of the session',
+    guard: 'a hold is reentered only by its own owner, not by another owner in the session',
     in: 'Requests',
     find: 'if (hold === undefined || hold.session !== session || hold.terms?.owner !== owner) return undefined;',
     plant: 'if (hold === undefined || hold.session !== session || owner === undefined) return undefined;',
@@ -56,7 +56,7 @@ export const historyMutants: readonly Mutant[] = [
   },
   {
     id: 'deadlock-without-circle',
-    guard: 'whoever waits for another owner is refused only if that one waits for him',
+    guard: 'a request that waits for another owner is refused only if that owner waits for the requester',
     in: 'isSameParty',
     find: 'return owner === other.terms?.owner;',
     plant: 'return owner !== undefined && other.terms?.owner !== undefined;',
@@ -64,7 +64,7 @@ export const historyMutants: readonly Mutant[] = [
   },
   {
     id: 'limit-never-lowered',
-    guard: 'a lowered limit holds from its place in the log on',
+    guard: 'a lowered limit applies from its position in the log',
     in: 'Locks',
     find: '    lock.limit = limit;\n    lock.isKept = true;\n',
     plant: '    lock.limit = Math.max(lock.limit, limit);\n    lock.isKept = true;\n',
@@ -72,7 +72,7 @@ export const historyMutants: readonly Mutant[] = [
   },
   {
     id: 'hold-keeps-old-token',
-    guard: 'a handle goes on under the token of its upgrade',
+    guard: 'a handle uses the new token after an upgrade',
     in: 'Hold',
     find: '    this.#mode = mode;\n    this.#token = token;\n    this.#session',
     plant: '    this.#mode = mode;\n    this.#session',

@@ -49,7 +49,7 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: 'removed-and-never-told',
-    guard: 'a removed node is disconnected, so that it hears of it',
+    guard: 'a removed node is disconnected, so that it learns of its removal',
     in: 'Replica',
     find: 'transport.disconnect(nodeId)',
     plant: 'void nodeId',
@@ -81,7 +81,7 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: 'dead-after-own-stall',
-    guard: 'a leader that was stopped itself takes nobody for dead',
+    guard: 'a leader that was itself paused considers no member dead',
     in: 'VoterKeeper',
     find: 'this.#since === undefined || hasStalled',
     plant: 'this.#since === undefined',

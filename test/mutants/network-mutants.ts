@@ -20,13 +20,13 @@ export const networkMutants: readonly Mutant[] = [
   {
     ...names,
     id: 'network-former-answer',
-    guard: 'the former answer serves while the name server fails',
+    guard: 'the previous answer is used while the name server fails',
     find: 'outcome.ok ? outcome : (former ?? outcome)',
     plant: 'outcome',
   },
   {
     id: 'network-next-address',
-    guard: 'an address that does not answer holds up the next one for a moment only',
+    guard: 'an unresponsive address delays the next one only briefly',
     in: 'Race',
     find: 'if (this.#left.length > 0) this.#headStart',
     plant: 'if (this.#left.length > 99) this.#headStart',
@@ -34,7 +34,7 @@ export const networkMutants: readonly Mutant[] = [
   },
   {
     id: 'network-accepted-window',
-    guard: 'who dials a node may send it more ahead than HTTP/2 begins with',
+    guard: 'the dialling side may send more than the initial HTTP/2 window',
     in: 'ConnectionListener',
     find: '    options.windows.attach(this.server);\n',
     plant: '',
@@ -42,7 +42,7 @@ export const networkMutants: readonly Mutant[] = [
   },
   {
     id: 'network-dialled-window',
-    guard: 'whom a node dials may send it more ahead than HTTP/2 begins with',
+    guard: 'the accepting side may send more than the initial HTTP/2 window',
     in: 'dial',
     find: "    'grpc-node.flow_control_window': receivedAheadBytes,\n",
     plant: '',
@@ -82,7 +82,7 @@ export const networkMutants: readonly Mutant[] = [
   },
   {
     id: 'network-hung-alone',
-    guard: 'another endpoint is dialled beside one that says nothing',
+    guard: 'another endpoint is dialled in parallel with an unresponsive one',
     in: 'Connection',
     find: '      if (!this.#isServed) this.#search();\n    });\n  }\n\n  #dial(',
     plant: '    });\n  }\n\n  #dial(',
@@ -122,7 +122,7 @@ export const networkMutants: readonly Mutant[] = [
   },
   {
     id: 'network-heartbeats-alone',
-    guard: 'a leader that can send no log entries is given up by its followers',
+    guard: 'followers abandon a leader that cannot send log entries',
     in: 'PeerConnection',
     find: '      broken: () => this.#broken(undefined),\n',
     plant: '      broken: () => {},\n',
@@ -202,7 +202,7 @@ export const networkMutants: readonly Mutant[] = [
   },
   {
     id: 'bulk-without-introduction',
-    guard: 'no message is read before the introduction',
+    guard: 'no message is read before the handshake',
     in: 'BulkChannel',
     find: "this.#fail('a message before the introduction');",
     plant: '',
@@ -210,7 +210,7 @@ export const networkMutants: readonly Mutant[] = [
   },
   {
     id: 'bulk-silence',
-    guard: 'a bulk connection that nobody answers is given up',
+    guard: 'an unanswered bulk connection is abandoned',
     in: 'Liveness',
     find: '      this.#events.lost();\n',
     plant: '',
@@ -226,7 +226,7 @@ export const networkMutants: readonly Mutant[] = [
   },
   {
     id: 'bulk-slow-start',
-    guard: 'a firewall that swallows the bulk connection does not delay the start',
+    guard: 'a firewall that drops the bulk connection does not delay the start',
     in: 'BulkRoute',
     find: '() => this.#events.unavailable()',
     plant: '() => {}',
@@ -234,7 +234,7 @@ export const networkMutants: readonly Mutant[] = [
   },
   {
     id: 'bulk-blocked-by-socket',
-    guard: 'what waits for the socket goes on after any kind of write',
+    guard: 'frames that wait for the socket resume after any kind of write',
     in: 'PacedWriter',
     find: "    socket.on('drain', () => this.#report());\n",
     plant: '',
@@ -242,7 +242,7 @@ export const networkMutants: readonly Mutant[] = [
   },
   {
     id: 'bulk-blocked-by-window',
-    guard: 'what waits for confirmations goes on after any kind of write',
+    guard: 'frames that wait for confirmations resume after any kind of write',
     in: 'PacedWriter',
     find: '    this.#report();\n    return true;',
     plant: '    return true;',

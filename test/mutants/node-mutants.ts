@@ -9,7 +9,7 @@ const sessions = {
 export const nodeMutants: readonly Mutant[] = [
   {
     id: 'known-has-no-room',
-    guard: 'a request that the table has already is heard of also where there is no room',
+    guard: 'a request that is already in the table is answered even by a node that has no room',
     in: 'ClientStream',
     find: '(node.hasRoom || node.isKnown(session, sequence))',
     plant: 'node.hasRoom',
@@ -33,7 +33,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'taken-over-silently',
-    guard: 'whose session another stream takes over hears of it, and attaches anew',
+    guard: 'a client whose session another stream takes over is notified and attaches again',
     in: 'PendingRequests',
     find: "    if (former !== listener) former.ended('unknown');\n",
     plant: '',
@@ -41,7 +41,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'late-opening-takes-all',
-    guard: 'a stream that is read late takes nobody his answer to an opening',
+    guard: 'a stream that is read late does not take the answer to an open request from another stream',
     in: 'PendingRequests',
     find: 'openers: [...before, { listener, done }]',
     plant: 'openers: [{ listener, done }]',
@@ -73,7 +73,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'stall-expires',
-    guard: 'a leader that stood still gives everybody a full TTL (S110)',
+    guard: 'a leader that was paused gives every session a full TTL (S110)',
     in: 'SessionDeadlines',
     find: 'if (stoodStill > this.#deps.stallMs) return this.#extendAll(now);',
     plant: 'if (stoodStill < 0) return this.#extendAll(now);',
@@ -98,7 +98,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'compact-before-checkpoint',
-    guard: 'the log goes only after the checkpoint that covers it',
+    guard: 'the log is compacted only after the checkpoint that covers it',
     in: 'Checkpoints',
     find: '    this.#isWriting = true;\n',
     plant: '    this.#isWriting = true;\n    this.#handlers.written(checkpoint.head);\n',
@@ -106,7 +106,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'messages-before-write',
-    guard: 'what attests a write leaves after it',
+    guard: 'a message that acknowledges a write is sent after the write',
     in: 'LogWriter',
     find: '    this.#waiting.push(persist);\n',
     plant: '    this.#waiting.push(persist);\n    this.#handlers.durable(persist.id, persist.thenSend);\n',
@@ -122,7 +122,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'old-copy-admitted',
-    guard: 'a peer that shows an older run of a directory is turned away (S104)',
+    guard: 'a peer that presents an older run of a directory is refused (S104)',
     in: 'PeerRegistry',
     find: '    if (newer !== undefined) {\n',
     plant: '    if (newer !== undefined && newer.run < 0) {\n',
@@ -146,7 +146,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'questions-forgotten',
-    guard: 'a question that is under way is answered when the node ends',
+    guard: 'a pending query is answered when the node stops',
     in: 'Queries',
     find: 'for (const asked of [...this.#open]) this.#settle(asked, outcome);',
     plant: 'for (const { asked } of this.#waiting) this.#settle(asked, outcome);',
@@ -170,7 +170,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'doubt-ends-early',
-    guard: 'only a heartbeat that was sent after a jump of the clocks ends the doubt',
+    guard: 'only a heartbeat that was sent after a clock jump ends jeopardy',
     in: 'SessionLease',
     find: 'if (counter > this.#doubtedUpTo) this.#inDoubt = false;',
     plant: 'this.#inDoubt = false;',
@@ -186,7 +186,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'jump-unnoticed',
-    guard: 'a jump of the clocks puts holds in doubt (S112)',
+    guard: 'a clock jump puts holds in jeopardy (S112)',
     in: 'SessionLease',
     find: '    this.#inDoubt = true;\n',
     plant: '    this.#inDoubt = false;\n',
@@ -210,7 +210,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'listener-before-loss',
-    guard: 'all holds of a session are lost before the first listener hears of it',
+    guard: 'all holds of a session are lost before the first listener runs',
     in: 'Session',
     find: '    for (const hold of holds) hold.markLost(ending, true);\n',
     plant: "    for (const hold of holds) {\n      hold.markLost(ending, true);\n      hold.emit('lost');\n    }\n",
@@ -218,7 +218,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'mark-passes-open-request',
-    guard: 'the mark stands below the oldest request whose final outcome is not known',
+    guard: 'the mark stays below the oldest request whose final outcome is not known',
     in: 'SequenceTracker',
     find: '    while (this.#settledAbove.delete(this.#mark + 1)) this.#mark += 1;\n',
     plant: '    this.#mark = Math.max(this.#mark, sequence);\n',

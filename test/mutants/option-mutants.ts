@@ -32,7 +32,7 @@ const asked: readonly Mutant[] = [
   },
   {
     id: 'metadata-without-bound',
-    guard: 'nobody fills the table with one hold',
+    guard: 'one hold cannot fill the table',
     in: 'validateMetadata',
     find: 'return validateText(metadata, metadataBytesMax, true);',
     plant: 'return validateText(metadata, metadataBytesMax * 2, true);',
@@ -96,7 +96,7 @@ const asked: readonly Mutant[] = [
   },
   {
     id: 'metadata-not-carried',
-    guard: 'what the options say reaches the cluster',
+    guard: 'the options reach the cluster',
     in: 'acquire',
     find: 'owner === undefined && options === undefined',
     plant: 'owner === undefined',
@@ -112,7 +112,7 @@ const ofHolder = { tests: ['test/api/max-hold.test.ts'] };
 const bounded: readonly Mutant[] = [
   {
     id: 'bound-not-kept-back',
-    guard: 'the holder stops a margin before others may go on',
+    guard: 'the holder stops a margin before others can be granted the lock',
     in: 'startMaxHold',
     find: 'holdMsMax - maxHoldMargin(holdMsMax, ttlMs));',
     plant: 'holdMsMax);',
@@ -128,7 +128,7 @@ const bounded: readonly Mutant[] = [
   },
   {
     id: 'bound-outlives-a-jump',
-    guard: 'after a jump of the clocks nobody knows how much of the time has passed',
+    guard: 'after a clock jump the elapsed hold time is unknown',
     in: 'Session',
     find: "bound?.end('the clocks jumped while its time was bounded');",
     plant: 'bound?.check();',
@@ -153,7 +153,7 @@ const bounded: readonly Mutant[] = [
   },
   {
     id: 'bound-outlives-release',
-    guard: 'a hold that was released has no time to count any more, and is not released again',
+    guard: 'a released hold has no timer any more, and is not released again',
     in: 'Hold',
     find: "    this.#state = 'released';\n    this.#maxHoldDeadline?.remove(this);\n",
     plant: "    this.#state = 'released';\n",
@@ -169,7 +169,7 @@ const bounded: readonly Mutant[] = [
   },
   {
     id: 'bound-not-begun',
-    guard: 'the leader hears of the hold, or nobody would end it for a holder that hangs',
+    guard: 'the leader learns of the hold, or it would never end if its holder hangs',
     in: 'Session',
     find: "if (startMaxHold(hold, this.#holds, this.#deps)) this.ask({ kind: 'begun', name: hold.name, token: hold.token });",
     plant: 'startMaxHold(hold, this.#holds, this.#deps);',
@@ -177,7 +177,7 @@ const bounded: readonly Mutant[] = [
   },
   {
     id: 'bound-counted-on-from-before',
-    guard: 'a new leader counts anew: it does not know when the hold began',
+    guard: 'a new leader restarts the timer: it does not know when the hold began',
     in: 'MaxHoldTimers',
     find: 'this.#count(token, name, now + holdMsMax);\n  }\n\n  /** A holder',
     plant: 'this.#count(token, name, now);\n  }\n\n  /** A holder',
@@ -217,7 +217,7 @@ const bounded: readonly Mutant[] = [
   },
   {
     id: 'bound-ends-before-it-has-begun',
-    guard: 'a hold whose holder does not count yet is not overdue',
+    guard: 'a hold whose holder has not started its timer is not overdue',
     in: 'Requests',
     find: 'if (hold.token !== token || hold.terms?.hasBegun !== true) continue;',
     plant: 'if (hold.token !== token) continue;',
@@ -249,7 +249,7 @@ const bounded: readonly Mutant[] = [
   },
   {
     id: 'bound-said-by-a-client',
-    guard: 'only the leader says that a hold is overdue',
+    guard: 'only the leader declares a hold overdue',
     in: 'readRequest',
     find: "    case 'overdue':\n    case 'delay-over':\n",
     plant: "    case 'delay-over':\n",

@@ -14,7 +14,7 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     id: 'vote-before-durable',
-    guard: 'a vote leaves once it is durable (S02)',
+    guard: 'a vote is sent only once it is durable (S02)',
     in: 'DurabilityTracker',
     find: 'const ballot = this.hardStateIsDurable ? 0 : this.#hardStateId;',
     plant: 'const ballot = 0;',
@@ -30,7 +30,7 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     id: 'truncate-always',
-    guard: 'entries that are held already stay (S20)',
+    guard: 'entries that are already in the log are kept (S20)',
     in: 'take',
     find: '    return;\n  }\n  if (held !== undefined) state.truncateFrom(entry.index);',
     plant: '  }\n  if (held !== undefined) state.truncateFrom(entry.index);',
@@ -38,7 +38,7 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     id: 'stale-vote-reply',
-    guard: 'an answer of an older term is no vote (S07)',
+    guard: 'a reply from an older term does not count as a vote (S07)',
     in: 'Core',
     find: 'if (message.term < state.term) return ignore(this.#answerStale(message));',
     plant: "if (message.term < state.term && message.kind !== 'vote-reply') return ignore(this.#answerStale(message));",
@@ -78,7 +78,7 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     id: 'vote-for-any-log',
-    guard: 'only a candidate whose log is as good gets a vote',
+    guard: 'only a candidate whose log is at least as up to date gets a vote',
     in: 'isUpToDate',
     find: 'return request.lastTerm > term || (request.lastTerm === term && request.lastIndex >= index);',
     plant: 'return request.lastTerm >= 0 * term && index >= 0;',
@@ -94,7 +94,7 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     id: 'ack-of-another-life',
-    guard: 'replies to requests of before say nothing (S25)',
+    guard: 'replies to stale requests are ignored (S25)',
     in: 'Progress',
     find: 'if (this.#reverted || (reply.request !== 0 && reply.request <= this.#first)) return false;',
     plant: 'if (this.#reverted || (reply.request !== 0 && reply.request + this.#first < 0)) return false;',
@@ -134,7 +134,7 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     id: 'read-while-transferring',
-    guard: 'nobody answers reads while leadership may be moving (S44)',
+    guard: 'no read is answered during a leadership transfer (S44)',
     in: 'Leader',
     find: 'mayAnswer = this.#transfer === undefined && this.#isVoter() && this.#state.diskStalledAt === undefined;',
     plant: 'mayAnswer = this.#isVoter() && this.#state.diskStalledAt === undefined;',
@@ -190,7 +190,7 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     id: 'truncation-keeps-configuration',
-    guard: 'a configuration that was cut off the log counts no more (S51)',
+    guard: 'a configuration that was truncated from the log no longer applies (S51)',
     in: 'RaftState',
     find: '    this.membership.truncated(index);\n',
     plant: '',
@@ -198,7 +198,7 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     id: 'write-outlives-truncation',
-    guard: 'a write under way attests nothing for what was cut since (S32)',
+    guard: 'a write in progress does not acknowledge entries that were truncated since (S32)',
     in: 'DurabilityTracker',
     find: 'for (const pending of this.#pending) pending.upTo = Math.min(pending.upTo, index);',
     plant: 'for (const pending of this.#pending) pending.upTo = Math.max(pending.upTo, 0 * index);',
@@ -206,7 +206,7 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     id: 'heartbeats-are-enough',
-    guard: 'a leader that gets no append through gives way, although its heartbeats are answered',
+    guard: 'a leader whose appends all fail steps down, although its heartbeats are answered',
     in: 'PeerContact',
     find: '    this.#isStuck = true;\n',
     plant: '',

@@ -17,7 +17,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: 'former-stream-kept',
-    guard: 'a session that is attached anew is answered on the newer stream',
+    guard: 'a reattached session is answered on the newer stream',
     in: 'PendingRequests',
     find: '    known.listener = listener;\n',
     plant: '',
@@ -33,7 +33,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: 'opening-not-settled',
-    guard: 'an opening that was decided inside an installed snapshot is answered by it',
+    guard: 'an open request that was decided inside an installed snapshot is answered from it',
     in: 'PendingRequests',
     find: '      if (opened !== undefined) this.#opened(nonce, opened.session);\n',
     plant: '',
@@ -41,7 +41,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: 'end-not-settled',
-    guard: 'a session that ended inside an installed snapshot hears of it',
+    guard: 'a session that ended inside an installed snapshot is notified',
     in: 'PendingRequests',
     find: "        this.#ended(session, 'unknown');\n        continue;\n",
     plant: '        continue;\n',
@@ -57,7 +57,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: 'unknown-without-barrier',
-    guard: 'no session is said to have ended by a table that a quorum has not confirmed to be current',
+    guard: 'a session is reported as ended only from a table that a quorum has confirmed as current',
     in: 'ClientStream',
     find: '    this.#attaching.add(session);\n    this.#tryAttach(session, nonce, false);\n',
     plant: '    this.#attaching.add(session);\n    this.#tryAttach(session, nonce, true);\n',
@@ -65,7 +65,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: 'deadline-without-timer',
-    guard: 'a holder is told at its deadline, not at the next heartbeat or check',
+    guard: 'a holder is notified at its deadline, not at the next heartbeat or check',
     in: 'Session',
     find: '    this.#armDeadline();\n    return hold;\n',
     plant: '    return hold;\n',

@@ -31,7 +31,7 @@ export const sharingMutants: readonly Mutant[] = [
   },
   {
     id: 'sharing-network-disk',
-    guard: 'a node on a network file system is not shared unless its locks are said to be reliable',
+    guard: 'a node on a network file system is not shared unless its locks are declared reliable',
     in: 'SharedNode',
     find: 'if (network === undefined) return;',
     plant: "if (network !== '') return;",

@@ -72,7 +72,7 @@ export const sideMutants: readonly Mutant[] = [
   },
   {
     id: 'side-mutex-cancel',
-    guard: 'a mutex that is cancelled rejects those who wait',
+    guard: 'a cancelled mutex rejects its waiters',
     in: 'Mutex',
     find: 'this.#waiting.add(controller);',
     plant: '',

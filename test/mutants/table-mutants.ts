@@ -6,7 +6,7 @@ const table = { tests: ['test/table'] };
 export const tableMutants: readonly Mutant[] = [
   {
     id: 'grant-to-dead-session',
-    guard: 'nothing is granted to a session that is not there',
+    guard: 'nothing is granted to an unknown session',
     in: 'SessionTerminator',
     find: '        locks.endWait(waiter);\n',
     plant: '',
@@ -22,7 +22,7 @@ export const tableMutants: readonly Mutant[] = [
   },
   {
     id: 'expiry-without-version',
-    guard: 'an expiry is void once the session was heard after it was proposed (S84)',
+    guard: 'an expiry is void if the session was active after it was proposed (S84)',
     in: 'Table',
     find: 'if (known !== undefined && known.version !== version) return;',
     plant: 'if (known !== undefined && version < 0) return;',
@@ -30,7 +30,7 @@ export const tableMutants: readonly Mutant[] = [
   },
   {
     id: 'cancel-leaks-grant',
-    guard: 'a cancel that comes after the grant says so (S89)',
+    guard: 'a cancel that arrives after the grant reports the grant (S89)',
     in: 'WaiterRemoval',
     find: "if (request.answer.kind === 'granted') return { kind: 'already-granted', token: request.answer.token };",
     plant: "if (request.answer.kind === 'granted') return answers.cancelled;",
@@ -56,7 +56,7 @@ export const tableMutants: readonly Mutant[] = [
   },
   {
     id: 'stale-executed',
-    guard: 'what lies below the mark is not executed',
+    guard: 'a request below the mark is not executed',
     in: 'Table',
     find: 'if (command.sequence <= session.mark) return answers.stale;',
     plant: 'if (command.sequence < 0) return answers.stale;',
@@ -81,7 +81,7 @@ export const tableMutants: readonly Mutant[] = [
   },
   {
     id: 'two-holders',
-    guard: 'a mode is granted only beside modes that it goes with',
+    guard: 'a mode is granted only together with compatible modes',
     in: 'Lock',
     find: '        return this.holders.length === 0;\n',
     plant: '        return this.holders.length <= 1;\n',

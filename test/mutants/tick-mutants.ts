@@ -7,7 +7,7 @@ const simulated = { tests: ['test/sim/fleet/scenarios/shared-jobs.test.ts'] };
 export const tickMutants: readonly Mutant[] = [
   {
     id: 'tick-not-read-again',
-    guard: 'a job looks again whether its slot is done when it has the lock',
+    guard: 'a job checks again whether its slot is done once it has the lock',
     in: 'SlotRecord',
     find: 'if (record.has(due))',
     plant: 'if (record.has(0))',
@@ -47,7 +47,7 @@ export const tickMutants: readonly Mutant[] = [
   },
   {
     id: 'tick-repeated-by-call',
-    guard: 'a call passes the error of its work on',
+    guard: 'a call propagates the error of its work',
     in: 'SlotRecord',
     find: 'hasBegun = true',
     plant: 'hasBegun = false',

@@ -6,8 +6,8 @@ const quiet = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {}
 
 describe('a refusal for an old run', () => {
   const oldRun = { code: 'OLD_RUN', text: 'b says run 2, the cluster knows run 5' } as const;
-  const condemned = (by: 'peer' | 'us'): readonly string[] => {
-    const said: string[] = [];
+  const quarantineMessages = (by: 'peer' | 'us'): readonly string[] => {
+    const messages: string[] = [];
     const identity = { clusterId: 'c', nodeId: 'a', incarnation: 'i', run: 1 };
     const self = { boot: 'x', address: 'a:1', first: { a: 'a:1', b: 'b:1' } };
     const members = new PeerRegistry(identity, self, {
@@ -23,21 +23,21 @@ describe('a refusal for an old run', () => {
       replica: () => undefined,
       moved: () => {},
       form: () => {},
-      outlived: (text) => said.push(text),
+      outlived: (text) => messages.push(text),
       removed: () => {},
       wasMember: () => true,
       now: () => 0,
       graceMs: 0,
     });
     admission.refused('b', { ...oldRun, by });
-    return said;
+    return messages;
   };
 
   it('quarantines the node that receives it from a peer', () => {
-    expect(condemned('peer')).toHaveLength(1);
+    expect(quarantineMessages('peer')).toHaveLength(1);
   });
 
   it('does not quarantine the node that refused an old copy', () => {
-    expect(condemned('us')).toEqual([]);
+    expect(quarantineMessages('us')).toEqual([]);
   });
 });

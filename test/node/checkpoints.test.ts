@@ -11,9 +11,9 @@ const configuration = { voters: [], outgoing: [], learners: [] };
 
 /** The checkpoints of a node that takes one after each entry. A write to its disk ends when `end` is called. */
 function node() {
-  const owed: (() => void)[] = [];
+  const pendingCallbacks: (() => void)[] = [];
   let isSlow = false;
-  const schedule = (_: number, run: () => void): void => (isSlow ? void owed.push(run) : run());
+  const schedule = (_: number, run: () => void): void => (isSlow ? void pendingCallbacks.push(run) : run());
   const store = new MemoryStore(new MemoryDisk(), { nodeId: 'a', incarnation: '1'.repeat(32), schedule });
   store.open(
     () => {},
@@ -47,7 +47,7 @@ function node() {
     applier.apply([{ ...body, chain }]);
   };
   const end = (): void => {
-    for (const run of owed.splice(0)) run();
+    for (const run of pendingCallbacks.splice(0)) run();
   };
   return { checkpoints, applier, taken, apply, end };
 }

@@ -85,15 +85,15 @@ describe('a node that fails', () => {
   it('does not affect its remote clients: they keep their locks through another node', () => {
     const { cluster, leader } = readyCluster();
     const client = clientOf(cluster, 'client');
-    const told: string[] = [];
+    const reported: string[] = [];
     const holds: Hold[] = [];
     client.acquire(request('x'), (outcome) => {
-      if (outcome.kind !== 'granted') return void told.push(outcome.kind);
+      if (outcome.kind !== 'granted') return void reported.push(outcome.kind);
       holds.push(outcome.hold);
       outcome.hold.listen({
-        jeopardy: () => told.push('jeopardy'),
-        recovered: () => told.push('recovered'),
-        lost: () => told.push('lost'),
+        jeopardy: () => reported.push('jeopardy'),
+        recovered: () => reported.push('recovered'),
+        lost: () => reported.push('lost'),
       });
     });
     cluster.time.until(() => holds.length === 1, 5_000, 'the lock is held');
@@ -103,7 +103,7 @@ describe('a node that fails', () => {
     cluster.time.until(() => cluster.failures(leader).length > 0, 5_000, 'it fails');
     cluster.time.advance(120_000);
 
-    expect(told).not.toContain('lost');
+    expect(reported).not.toContain('lost');
     expect(holds.map((hold) => hold.isHeld)).toEqual([true]);
   });
 });

@@ -6,17 +6,17 @@ import { fallBehind, untilCaughtUp, upToDate } from './lagging-follower.ts';
 const nonceOf = (n: number): string => n.toString(16).padStart(32, '0');
 
 /** A listener that records only the notifications of waiters. */
-const ear = (told: string[]): SessionListener => ({
+const recordingListener = (notifications: string[]): SessionListener => ({
   answered: () => {},
   beatAcknowledged: () => {},
   holdRevoked: () => {},
   revokeRequested: () => {},
-  contended: ({ name }) => told.push(name),
+  contended: ({ name }) => notifications.push(name),
   ended: () => {},
 });
 
 describe('the node of a holder', () => {
-  const scene = () => {
+  const setUp = () => {
     const { cluster, leader, followers } = readyCluster();
     const holder = openOn(cluster, followers[0], 1);
     const other = openOn(cluster, leader, 2);
@@ -32,7 +32,7 @@ describe('the node of a holder', () => {
   };
 
   it('notifies a watching session of waiters, whichever node they use', () => {
-    const { runtime, holder, other, hold, waits, cluster } = scene();
+    const { runtime, holder, other, hold, waits, cluster } = setUp();
     waits(other);
     const unasked = holder.contentions.length;
 
@@ -46,7 +46,7 @@ describe('the node of a holder', () => {
   });
 
   it('does not notify a session that has stopped watching', () => {
-    const { runtime, holder, other, hold, waits } = scene();
+    const { runtime, holder, other, hold, waits } = setUp();
     runtime.watchHold(holder.session, hold);
     runtime.unwatchHold(holder.session, hold);
 
@@ -56,9 +56,9 @@ describe('the node of a holder', () => {
   });
 
   it('drops the watches when another stream takes the session over, or its stream ends', () => {
-    const { runtime, holder, other, hold, waits } = scene();
+    const { runtime, holder, other, hold, waits } = setUp();
     const [second, third]: [string[], string[]] = [[], []];
-    const [taker, last] = [ear(second), ear(third)];
+    const [taker, last] = [recordingListener(second), recordingListener(third)];
     runtime.watchHold(holder.session, hold);
     runtime.attach(holder.session, nonceOf(1), taker);
     waits(other);
@@ -73,15 +73,15 @@ describe('the node of a holder', () => {
   });
 
   it('still notifies the session when its previous stream ends late', () => {
-    const { runtime, holder, other, hold, waits } = scene();
-    const told: string[] = [];
-    runtime.attach(holder.session, nonceOf(1), ear(told));
+    const { runtime, holder, other, hold, waits } = setUp();
+    const notifications: string[] = [];
+    runtime.attach(holder.session, nonceOf(1), recordingListener(notifications));
     runtime.watchHold(holder.session, hold);
 
     runtime.detach(holder.session, holder);
     waits(other);
 
-    expect(told).toEqual(['x']);
+    expect(notifications).toEqual(['x']);
   });
 
   it('notifies the session of waiters that it learns of from a snapshot', () => {

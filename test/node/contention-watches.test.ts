@@ -13,16 +13,18 @@ import { restoreTable } from '../table/table-harness.ts';
 
 const perSessionMax = 3;
 
-/** The contention watches of a node with sessions 1 to 4. `told` has `session:name:token` of each notification. */
+/** The contention watches of a node with sessions 1 to 4. Notifications are recorded as `session:name:token`. */
 class WatchedTable {
   readonly clock = new VirtualClock();
-  readonly told: string[] = [];
+  readonly notifications: string[] = [];
   table = new Table(defaultTableLimits);
   readonly watches = new ContentionWatches({
     clock: this.clock,
     perSessionMax,
     views: () => this.table.views,
-    listenerOf: (session) => ({ contended: ({ name, token }) => this.told.push(`${session}:${name}:${token}`) }),
+    listenerOf: (session) => ({
+      contended: ({ name, token }) => this.notifications.push(`${session}:${name}:${token}`),
+    }),
   });
   #index = 0;
   readonly #sequences = new Map<number, number>();
@@ -87,12 +89,12 @@ describe('a hold that is watched', () => {
     const watched = new WatchedTable();
     watched.acquire(1, 'x');
     watched.watch(1, x);
-    const before = [...watched.told];
+    const before = [...watched.notifications];
 
     watched.acquire(2, 'x');
     watched.acquire(3, 'x');
 
-    expect([before, watched.told]).toEqual([[], ['1:x:1']]);
+    expect([before, watched.notifications]).toEqual([[], ['1:x:1']]);
   });
 
   it('is notified asynchronously of a waiter that is already queued', () => {
@@ -101,10 +103,10 @@ describe('a hold that is watched', () => {
     watched.acquire(2, 'x');
 
     watched.watches.add(1, x);
-    const inside = [...watched.told];
+    const inside = [...watched.notifications];
     watched.clock.pass(1);
 
-    expect([inside, watched.told]).toEqual([[], ['1:x:1']]);
+    expect([inside, watched.notifications]).toEqual([[], ['1:x:1']]);
   });
 
   it('is notified again only after the queue was empty', () => {
@@ -116,13 +118,13 @@ describe('a hold that is watched', () => {
 
     watched.cancel(2, first);
     watched.acquire(4, 'x');
-    const whileSomeWait = watched.told.length;
+    const whileSomeWait = watched.notifications.length;
     watched.apply({ kind: 'close', session: 4 });
     watched.cancel(3, second);
     watched.acquire(2, 'x');
 
     expect(whileSomeWait).toBe(1);
-    expect(watched.told).toEqual(['1:x:1', '1:x:1']);
+    expect(watched.notifications).toEqual(['1:x:1', '1:x:1']);
   });
 
   it('is not notified again for a repeated request', () => {
@@ -135,7 +137,7 @@ describe('a hold that is watched', () => {
 
     watched.apply({ kind: 'acquire', session: 3, sequence: second, mark: 0, name: 'x', mode: 'X', waits: true });
 
-    expect(watched.told).toHaveLength(1);
+    expect(watched.notifications).toHaveLength(1);
   });
 
   it('is notified of requests for several locks, and for permits', () => {
@@ -148,7 +150,7 @@ describe('a hold that is watched', () => {
     watched.acquire(2, 'y', 'S');
     watched.acquireAll(3, ['free', 'x'], 'W');
 
-    expect(watched.told).toEqual(['1:y:2', '1:x:1']);
+    expect(watched.notifications).toEqual(['1:y:2', '1:x:1']);
   });
 
   it('is notified of an upgrade by another holder, but not of its own', () => {
@@ -159,11 +161,11 @@ describe('a hold that is watched', () => {
     watched.watch(2, { name: 'x', token: 2 });
 
     watched.upgrade(1, 'x', 1);
-    const byUpgrade = [...watched.told];
+    const byUpgrade = [...watched.notifications];
     watched.acquire(3, 'x', 'R');
 
     expect(byUpgrade).toEqual(['2:x:2']);
-    expect(watched.told).toEqual(['2:x:2', '1:x:1']);
+    expect(watched.notifications).toEqual(['2:x:2', '1:x:1']);
   });
 
   it('is not notified again when an upgrade overtakes the waiters', () => {
@@ -177,7 +179,7 @@ describe('a hold that is watched', () => {
     watched.cancel(1, upgrade);
     watched.acquire(4, 'x', 'W');
 
-    expect(watched.told).toEqual(['2:x:2']);
+    expect(watched.notifications).toEqual(['2:x:2']);
   });
 
   it('is notified of waiters once it is in the table, if this node lags', () => {
@@ -186,12 +188,12 @@ describe('a hold that is watched', () => {
     watched.acquire(1, 'x');
     watched.acquire(3, 'x');
     watched.watch(1, { name: 'x', token: 2 });
-    const before = [...watched.told];
+    const before = [...watched.notifications];
 
     watched.release(2, 'x', 1);
     watched.clock.pass(1);
 
-    expect([before, watched.told]).toEqual([[], ['1:x:2']]);
+    expect([before, watched.notifications]).toEqual([[], ['1:x:2']]);
   });
 
   it('is notified under its new token after an upgrade, and no longer under the old one', () => {
@@ -207,7 +209,7 @@ describe('a hold that is watched', () => {
     watched.release(2, 'x', 2);
     watched.clock.pass(1);
 
-    expect(watched.told).toEqual(['1:x:1', '1:x:3']);
+    expect(watched.notifications).toEqual(['1:x:1', '1:x:3']);
   });
 
   it('is notified of waiters that arrive in a snapshot', () => {
@@ -220,7 +222,7 @@ describe('a hold that is watched', () => {
     watched.watches.checkAll();
     watched.watches.checkAll();
 
-    expect(watched.told).toEqual(['1:x:1']);
+    expect(watched.notifications).toEqual(['1:x:1']);
   });
 });
 
@@ -233,10 +235,10 @@ describe('no notification is sent', () => {
 
     watched.release(2, 'x', 1);
     watched.clock.pass(1);
-    const before = [...watched.told];
+    const before = [...watched.notifications];
     watched.acquire(2, 'x', 'W');
 
-    expect([before, watched.told]).toEqual([[], ['1:x:2']]);
+    expect([before, watched.notifications]).toEqual([[], ['1:x:2']]);
   });
 
   it.each([
@@ -252,7 +254,7 @@ describe('no notification is sent', () => {
     watched.acquire(4, 'x');
     watched.acquire(4, 'y');
 
-    expect(watched.told).toEqual([]);
+    expect(watched.notifications).toEqual([]);
   });
 
   it('for watches beyond the maximum number of holds per session', () => {
@@ -263,7 +265,7 @@ describe('no notification is sent', () => {
       watched.watch(1, { name, token: at + 1 });
     }
 
-    expect(watched.told).toEqual(['1:a:1', '1:b:2', '1:c:3']);
+    expect(watched.notifications).toEqual(['1:a:1', '1:b:2', '1:c:3']);
   });
 
   it.each<[string, (watched: WatchedTable) => void]>([
@@ -282,7 +284,7 @@ describe('no notification is sent', () => {
     watched.acquire(2, 'x');
     watched.acquire(3, 'x');
 
-    expect([before, watched.watches.areSome, watched.told]).toEqual([true, false, []]);
+    expect([before, watched.watches.areSome, watched.notifications]).toEqual([true, false, []]);
   });
 
   it('if the watch is dropped before the notification is due', () => {
@@ -294,7 +296,7 @@ describe('no notification is sent', () => {
     watched.watches.drop(1, 1);
     watched.clock.pass(1);
 
-    expect(watched.told).toEqual([]);
+    expect(watched.notifications).toEqual([]);
   });
 });
 

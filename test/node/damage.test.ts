@@ -22,8 +22,8 @@ describe('damage and replacement', () => {
     cluster.time.advance(2_000);
     const outside = cluster.runtime(lost).status().role;
     let outcome: unknown;
-    cluster.runtime(cluster.leader() ?? '').replace(lost, (said) => {
-      outcome = said;
+    cluster.runtime(cluster.leader() ?? '').replace(lost, (result) => {
+      outcome = result;
     });
     cluster.time.until(() => outcome !== undefined, 20_000, 'the replacement ends');
     cluster.untilReady();
@@ -56,8 +56,8 @@ describe('damage and replacement', () => {
     cluster.time.advance(5_000);
 
     let outcome: unknown;
-    cluster.runtime(cluster.leader() ?? '').replace(lost, (said) => {
-      outcome = said;
+    cluster.runtime(cluster.leader() ?? '').replace(lost, (result) => {
+      outcome = result;
     });
     cluster.time.until(() => outcome !== undefined, 20_000, 'the replacement ends');
 
@@ -118,8 +118,8 @@ describe('damage and replacement', () => {
       cluster.time.advance(500);
     };
     const replace = (which: string): void =>
-      cluster.runtime(leader).replace(lost, (said) => {
-        outcomes.set(which, said);
+      cluster.runtime(leader).replace(lost, (result) => {
+        outcomes.set(which, result);
       });
     renew();
     replace('first');
@@ -142,8 +142,8 @@ describe('damage and replacement', () => {
     const leader = cluster.untilReady();
     let outcome: unknown;
 
-    cluster.runtime(leader).replace('b', (said) => {
-      outcome = said;
+    cluster.runtime(leader).replace('b', (result) => {
+      outcome = result;
     });
 
     expect(outcome).toMatchObject({ ok: false, failure: { code: 'INVALID_ARGUMENT' } });

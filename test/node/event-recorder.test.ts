@@ -47,7 +47,7 @@ const acquire = (session: number, sequence: number, name = 'x'): Command => ({
   ...{ kind: 'acquire', session, sequence, mark: 0, name, mode: 'X', waits: true },
 });
 
-const told = (events: readonly ClusterEvent[]): readonly string[] =>
+const summarize = (events: readonly ClusterEvent[]): readonly string[] =>
   events.map((event) => `${event.kind}:${'session' in event ? event.session : ''}`);
 
 describe('the event recorder', () => {
@@ -71,7 +71,7 @@ describe('the event recorder', () => {
 
     const events = table.apply(acquire(1, 1), acquire(2, 1), acquire(2, 1), acquire(1, 1), openAs(1));
 
-    expect(told(events)).toEqual(['granted:1', 'queued:2']);
+    expect(summarize(events)).toEqual(['granted:1', 'queued:2']);
   });
 
   it('records each lock that one request waits for', () => {
@@ -127,10 +127,10 @@ describe('the event recorder', () => {
       },
     );
 
-    expect(told(granted)).toEqual(['queued:1', 'released:2', 'converted:1']);
+    expect(summarize(granted)).toEqual(['queued:1', 'released:2', 'converted:1']);
     expect(granted.at(-1)).toMatchObject({ kind: 'converted', name: 'x', had: 1, token: 3, mode: 'W' });
-    expect(told(weaker)).toEqual(['converted:1', 'granted:2']);
-    expect(told(ended).toSorted()).toEqual(['cancelled:1', 'queued:1', 'released:1']);
+    expect(summarize(weaker)).toEqual(['converted:1', 'granted:2']);
+    expect(summarize(ended).toSorted()).toEqual(['cancelled:1', 'queued:1', 'released:1']);
   });
 
   it('records the waiters that a lower semaphore limit removes', () => {
@@ -164,7 +164,7 @@ describe('the event recorder', () => {
       behind(1, { kind: 'release', session: 1, sequence: 2, mark: 0, name: 'x', token: 1 }),
     );
 
-    expect(told(events)).toEqual(['queued:2', 'cancelled:2', 'released:1']);
+    expect(summarize(events)).toEqual(['queued:2', 'cancelled:2', 'released:1']);
   });
 
   it('records the lock of a cancelled wait, and nothing if no request was waiting', () => {
@@ -187,7 +187,7 @@ describe('the event recorder', () => {
 
     const events = table.apply({ kind: 'close', session: 1 }, { kind: 'close', session: 1 });
 
-    expect(told(events)).toEqual(['lost:1', 'cancelled:1', 'session-ended:1', 'granted:2']);
+    expect(summarize(events)).toEqual(['lost:1', 'cancelled:1', 'session-ended:1', 'granted:2']);
     expect(events[1]).toMatchObject({ name: 'other', sequence: 2 });
   });
 
@@ -208,7 +208,7 @@ describe('the event recorder', () => {
 
     const events = table.apply(start(2));
 
-    expect(told(events)).toEqual(['lost:1', 'session-ended:1', 'cancelled:2', 'session-ended:2']);
+    expect(summarize(events)).toEqual(['lost:1', 'session-ended:1', 'cancelled:2', 'session-ended:2']);
   });
 
   it('records who opened a session, without its secret', () => {

@@ -3,13 +3,13 @@ import { tokenFloor } from '../../src/commands/index.ts';
 import { SimulatedCluster } from '../../src/testing/index.ts';
 import { grantedTo, openOn, three } from './client.ts';
 
-const olds = { min: 1, max: 1 };
+const oldLevels = { min: 1, max: 1 };
 
 function clusterOf(ids: readonly string[], old: readonly string[] = [], afterMs = 0): SimulatedCluster {
   const cluster = new SimulatedCluster(ids);
   cluster.time.advance(afterMs);
   cluster.hasTimedTokens = true;
-  for (const id of old) cluster.levelsOf.set(id, olds);
+  for (const id of old) cluster.levelsOf.set(id, oldLevels);
   cluster.startAll();
   return cluster;
 }

@@ -11,20 +11,20 @@ const holding = () => {
   const pool = new SessionPool({
     ...{ gateway, clock, random: cluster.random, ttlMs: 10_000, label: 'client', isHome: false },
   });
-  const told: string[] = [];
+  const events: string[] = [];
   const holds: Hold[] = [];
   pool.acquire(acquireParams({ name: 'x', waits: true, limitMs: undefined }), (outcome) => {
     if (outcome.kind !== 'granted') return;
     holds.push(outcome.hold);
     outcome.hold.listen({
-      jeopardy: () => told.push('jeopardy'),
-      recovered: () => told.push('recovered'),
-      lost: () => told.push('lost'),
+      jeopardy: () => events.push('jeopardy'),
+      recovered: () => events.push('recovered'),
+      lost: () => events.push('lost'),
     });
   });
   cluster.time.until(() => holds.length === 1, 5_000, 'the lock is held');
   cluster.time.advance(3_000);
-  return { cluster, leader, clock, told, isHeld: () => holds[0]?.isHeld === true };
+  return { cluster, leader, clock, events, isHeld: () => holds[0]?.isHeld === true };
 };
 
 /** Less than the time between two heartbeats. */
@@ -32,22 +32,22 @@ const soonMs = 500;
 
 describe('a remote client whose link broke', () => {
   it('keeps its locks, and emits no event, when another node takes over its session', () => {
-    const { cluster, leader, told, isHeld } = holding();
+    const { cluster, leader, events, isHeld } = holding();
 
     cluster.breakStreams(leader);
     cluster.time.advance(5_000);
 
-    expect([isHeld(), told]).toEqual([true, []]);
+    expect([isHeld(), events]).toEqual([true, []]);
   });
 
   it('learns at once of a loss that happened while its machine and its clocks were paused', () => {
-    const { cluster, clock, told } = holding();
+    const { cluster, clock, events } = holding();
 
     clock.freeze();
     cluster.time.advance(30_000);
     clock.resume();
-    cluster.time.until(() => told.includes('lost'), soonMs, 'it hears of the loss');
+    cluster.time.until(() => events.includes('lost'), soonMs, 'it hears of the loss');
 
-    expect(told).toEqual(['lost']);
+    expect(events).toEqual(['lost']);
   });
 });

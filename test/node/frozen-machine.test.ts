@@ -43,7 +43,7 @@ describe('a virtual machine that was stopped together with its clocks', () => {
     const { cluster, holder } = thawed();
 
     cluster.heal();
-    cluster.time.until(() => holder.told.at(-1)?.startsWith('lost') === true, 5_000, 'the holder hears of it');
+    cluster.time.until(() => holder.events.at(-1)?.startsWith('lost') === true, 5_000, 'the holder hears of it');
 
     expect(holder.isHeld).toBe(false);
   });

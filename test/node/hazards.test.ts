@@ -160,8 +160,8 @@ describe('requests to a leader', () => {
     const [asked, other] = followers;
     let outcome: AdminOutcome | undefined;
 
-    cluster.runtime(asked).replace(other, (said) => {
-      outcome = said;
+    cluster.runtime(asked).replace(other, (result) => {
+      outcome = result;
     });
     cluster.kill(leader);
     cluster.time.until(() => outcome !== undefined, 20_000, 'it is answered');
@@ -175,8 +175,8 @@ describe('requests to a leader', () => {
     let outcome: AdminOutcome | undefined;
 
     cluster.cut(asked, leader);
-    cluster.runtime(asked).replace(other, (said) => {
-      outcome = said;
+    cluster.runtime(asked).replace(other, (result) => {
+      outcome = result;
     });
     cluster.time.advance(20);
     cluster.heal();
@@ -196,8 +196,8 @@ describe('requests to a leader', () => {
     cluster.time.advance(1_000);
     cluster.linkMs = (_from, to) => (to === lost ? 100_000 : 1);
 
-    cluster.runtime(asked).replace(lost, (said) => {
-      outcome = said;
+    cluster.runtime(asked).replace(lost, (result) => {
+      outcome = result;
     });
     cluster.time.advance(6_000);
     const beforehand = outcome;
@@ -214,8 +214,8 @@ describe('requests to a leader', () => {
     let outcome: QueryOutcome | undefined;
 
     cluster.isolate(asked);
-    cluster.runtime(asked).query({ kind: 'inspect', name: 'x', consistency: 'linearizable' }, (said) => {
-      outcome = said;
+    cluster.runtime(asked).query({ kind: 'inspect', name: 'x', consistency: 'linearizable' }, (result) => {
+      outcome = result;
     });
     cluster.time.until(() => outcome !== undefined, 30_000, 'it is answered');
 
@@ -238,7 +238,7 @@ describe('a pending query to the cluster', () => {
     const outcomes: QueryOutcome[] = [];
 
     cluster.isolate(leader);
-    runtime.query({ kind: 'inspect', name: 'x', consistency: 'linearizable' }, (said) => outcomes.push(said));
+    runtime.query({ kind: 'inspect', name: 'x', consistency: 'linearizable' }, (result) => outcomes.push(result));
     cluster.time.advance(20);
     end(runtime, disk);
     client.acquire('x');

@@ -7,7 +7,7 @@ import { acquireParams } from '../acquire-params.ts';
 
 /** A session at a simulated node with one hold, and the events of the hold. */
 export class Holder {
-  readonly told: string[] = [];
+  readonly events: string[] = [];
   readonly pool: SessionPool;
   readonly #cluster: SimulatedCluster;
   #hold: Hold | undefined;
@@ -35,12 +35,12 @@ export class Holder {
 
   ask(name: string): Acquisition {
     return this.pool.acquire(acquireParams({ name, waits: true, limitMs: undefined }), (outcome) => {
-      if (outcome.kind !== 'granted') return void this.told.push(outcome.kind);
+      if (outcome.kind !== 'granted') return void this.events.push(outcome.kind);
       this.#hold = outcome.hold;
       outcome.hold.listen({
-        jeopardy: () => this.told.push('jeopardy'),
-        recovered: () => this.told.push('recovered'),
-        lost: (error: LockLostError) => this.told.push(`lost:${error.reason}`),
+        jeopardy: () => this.events.push('jeopardy'),
+        recovered: () => this.events.push('recovered'),
+        lost: (error: LockLostError) => this.events.push(`lost:${error.reason}`),
       });
     });
   }

@@ -14,8 +14,8 @@ class Stream {
   constructor(cluster: SimulatedCluster, nodeId: string) {
     const hello = { clusterId: undefined, label: 'any', requireLeader: false };
     const send = (frame: Value): boolean => {
-      const said = messagesOf(frame) ?? [];
-      this.heard.push(...said.filter((body) => Array.isArray(body) && body[0] !== 'cluster'));
+      const messages = messagesOf(frame) ?? [];
+      this.heard.push(...messages.filter((body) => Array.isArray(body) && body[0] !== 'cluster'));
       return true;
     };
     const accepted = cluster.processes.get(nodeId)?.service.accept(hello, { send, close: () => {} });

@@ -16,40 +16,40 @@ function recordAt(recorded: number | undefined) {
 
 it('a level is recorded once, before data of it can be written', () => {
   const { record, writes, end } = recordAt(undefined);
-  const told: string[] = [];
+  const reported: string[] = [];
 
-  record.require(1, () => told.push('first'));
-  record.require(2, () => told.push('second'));
-  record.require(2, () => told.push('again'));
-  const before = [record.covers(1), record.covers(2), ...told];
+  record.require(1, () => reported.push('first'));
+  record.require(2, () => reported.push('second'));
+  record.require(2, () => reported.push('again'));
+  const before = [record.covers(1), record.covers(2), ...reported];
   end();
 
   expect(before).toEqual([true, false, 'first']);
-  expect([record.covers(2), ...told]).toEqual([true, 'first', 'second', 'again']);
+  expect([record.covers(2), ...reported]).toEqual([true, 'first', 'second', 'again']);
   expect(writes.map(({ level }) => level)).toEqual([2]);
 });
 
 it('a higher level that is requested meanwhile is recorded after the first', () => {
   const { record, writes, end } = recordAt(1);
-  const told: number[] = [];
+  const reported: number[] = [];
 
-  for (const level of [2, 3]) record.require(level, () => told.push(level));
+  for (const level of [2, 3]) record.require(level, () => reported.push(level));
   end();
-  const between = [...told];
+  const between = [...reported];
   end();
 
-  expect([between, told]).toEqual([[2], [2, 3]]);
+  expect([between, reported]).toEqual([[2], [2, 3]]);
   expect(writes.map(({ level }) => level)).toEqual([2, 3]);
 });
 
 it('a failed write or an unknown level stops the node, and no waiting callback runs', () => {
   const { record, failures, end } = recordAt(1);
-  const told: number[] = [];
+  const reported: number[] = [];
 
-  record.require(2, () => told.push(2));
+  record.require(2, () => reported.push(2));
   end(new Error('the disk is gone'));
-  record.require(4, () => told.push(4));
+  record.require(4, () => reported.push(4));
 
-  expect(told).toEqual([]);
+  expect(reported).toEqual([]);
   expect(failures).toEqual(['the disk is gone', expect.stringContaining('feature level 4')]);
 });

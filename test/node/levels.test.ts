@@ -12,9 +12,9 @@ const ids = ['a', 'b', 'c'] as const;
 const tokens: RaiseRequest = { kind: 'tokens', above: 1_000 };
 
 /** Three nodes; those in `olds` run an earlier version, which knows only level 1. */
-function clusterOf(olds: readonly string[] = [], options: SimulatedClusterOptions = {}): SimulatedCluster {
+function clusterOf(oldIds: readonly string[] = [], options: SimulatedClusterOptions = {}): SimulatedCluster {
   const cluster = new SimulatedCluster(ids, options);
-  for (const id of olds) cluster.levelsOf.set(id, old);
+  for (const id of oldIds) cluster.levelsOf.set(id, old);
   cluster.startAll();
   cluster.untilReady();
   return cluster;
@@ -121,8 +121,8 @@ describe('a request that needs a new level', () => {
   });
 
   it('reaches the cluster from a remote client, and only through a node that knows it', () => {
-    const outcomes = [[], [...ids]].map((olds) => {
-      const cluster = clusterOf(olds);
+    const outcomes = [[], [...ids]].map((oldIds) => {
+      const cluster = clusterOf(oldIds);
       const { gateway } = cluster.connect('client');
       // It first finds any node, and then changes to the leader.
       cluster.time.advance(2_000);
@@ -304,18 +304,18 @@ describe('the identity of a data directory has the level', () => {
 
   it('before the installation of a snapshot that was taken at that level', () => {
     const found: string[] = [];
-    const world = upToDate();
-    const { cluster, lagging, leader } = world;
+    const upgraded = upToDate();
+    const { cluster, lagging, leader } = upgraded;
     cluster.kill(lagging);
     tooEarly(cluster, found);
     cluster.start(lagging);
     cluster.untilReady();
 
     // The connections of a node that is cut off look open for a while, so the level is raised without it.
-    fallBehind(world);
+    fallBehind(upgraded);
     const outcome = raised(cluster, leader);
     const before = cluster.disks.get(lagging)?.image.identity?.level;
-    for (let n = 0; n < 20; n += 1) grantedTo(cluster, world.client, `later-${n}`);
+    for (let n = 0; n < 20; n += 1) grantedTo(cluster, upgraded.client, `later-${n}`);
     cluster.heal();
     untilCaughtUp(cluster, lagging);
 

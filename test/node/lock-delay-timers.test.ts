@@ -10,7 +10,7 @@ const turn = { session: 1, mark: 0 } as const;
 const by = { actor: 'ann', reason: 'it hangs' } as const;
 
 /** The timers of a leader. Its table has two permits of one semaphore with a lock delay. */
-function scene() {
+function setUp() {
   const table = new Table(defaultTableLimits);
   const proposed: { readonly command: LockDelayExpired; readonly refused: () => void }[] = [];
   const timers = new LockDelayTimers(
@@ -37,7 +37,7 @@ function scene() {
 
 describe('the leader times a lock delay', () => {
   it('from when it applies the end of the hold, and proposes its expiry once and not early', () => {
-    const { timers, force, proposed } = scene();
+    const { timers, force, proposed } = setUp();
     timers.lead(true, 0);
     force(1_000, 1);
 
@@ -51,7 +51,7 @@ describe('the leader times a lock delay', () => {
   });
 
   it('again in full when it becomes leader, and not at all while it is not the leader', () => {
-    const { timers, force, tokens } = scene();
+    const { timers, force, tokens } = setUp();
     force(0, 1);
     timers.sweep(10 * delayMs);
     timers.lead(true, 4_000);
@@ -68,7 +68,7 @@ describe('the leader times a lock delay', () => {
   });
 
   it('again after its proposal was refused', () => {
-    const { timers, force, proposed } = scene();
+    const { timers, force, proposed } = setUp();
     timers.lead(true, 0);
     force(0, 1);
     timers.sweep(delayMs);
@@ -80,7 +80,7 @@ describe('the leader times a lock delay', () => {
   });
 
   it('from the start when another hold of the name is lost, and stops once an operator ends it', () => {
-    const { table, timers, force, tokens } = scene();
+    const { table, timers, force, tokens } = setUp();
     timers.lead(true, 0);
     force(0, 1);
     force(3_000, 2);

@@ -31,8 +31,8 @@ describe('a node with little disk left', () => {
     expect(cluster.runtime(next).status()).toMatchObject({ role: 'leader', term });
     expect(grantedTo(cluster, holder, 'x')).toBeGreaterThan(0);
     for (const id of three) {
-      const said = heard.filter((line) => line.startsWith(`${id}: `));
-      expect(said).toEqual([expect.stringContaining('almost full'), expect.stringContaining('room again')]);
+      const lines = heard.filter((line) => line.startsWith(`${id}: `));
+      expect(lines).toEqual([expect.stringContaining('almost full'), expect.stringContaining('room again')]);
     }
   });
 

@@ -8,7 +8,7 @@ const turn = { session: 1, mark: 0 } as const;
 const begun = { ...turn, kind: 'begun', sequence: 2, name: 'x', token: 1 } as const;
 
 /** The timers of a leader. Its table has an upgradeable read with a maximum hold time. */
-function scene() {
+function setUp() {
   const table = new Table(defaultTableLimits);
   const proposed: { readonly command: MaxHoldExpired; readonly refused: () => void }[] = [];
   const timers = new MaxHoldTimers(
@@ -32,7 +32,7 @@ function scene() {
 
 describe('the leader times the maximum hold time', () => {
   it('from the start of the hold, and does not end it early', () => {
-    const { timers, begin, proposed } = scene();
+    const { timers, begin, proposed } = setUp();
     timers.lead(true, 0);
     timers.sweep(1_000_000);
     begin(1_000_000);
@@ -47,7 +47,7 @@ describe('the leader times the maximum hold time', () => {
   });
 
   it('again in full when it becomes leader', () => {
-    const { timers, begin, tokens } = scene();
+    const { timers, begin, tokens } = setUp();
     begin(0);
     timers.lead(true, 4_000);
 
@@ -60,7 +60,7 @@ describe('the leader times the maximum hold time', () => {
   });
 
   it('without a restart when the holder reports the start again, and not at all while it is not the leader', () => {
-    const { timers, begin, tokens } = scene();
+    const { timers, begin, tokens } = setUp();
     timers.lead(true, 0);
     begin(0);
     timers.begun(begun, 4_000);
@@ -74,7 +74,7 @@ describe('the leader times the maximum hold time', () => {
   });
 
   it('again after its proposal was refused', () => {
-    const { timers, begin, proposed } = scene();
+    const { timers, begin, proposed } = setUp();
     timers.lead(true, 0);
     begin(0);
     timers.sweep(holdMsMax);
@@ -86,7 +86,7 @@ describe('the leader times the maximum hold time', () => {
   });
 
   it('no longer once the hold has ended', () => {
-    const { timers, begin, apply, tokens } = scene();
+    const { timers, begin, apply, tokens } = setUp();
     timers.lead(true, 0);
     begin(0);
 
@@ -97,7 +97,7 @@ describe('the leader times the maximum hold time', () => {
   });
 
   it('across an upgrade, and proposes the expiry again if the upgrade made it stale', () => {
-    const { table, timers, begin, apply, tokens, proposed } = scene();
+    const { table, timers, begin, apply, tokens, proposed } = setUp();
     timers.lead(true, 0);
     begin(0);
     timers.sweep(holdMsMax);

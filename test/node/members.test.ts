@@ -213,9 +213,9 @@ describe('a node that joins', () => {
 
 describe('a member that does not answer', () => {
   it('is named in the log of each leader, and again when it is back', () => {
-    const told: string[] = [];
+    const reported: string[] = [];
     const tell = (_about: object, text: string): void => {
-      if (text.includes('answer')) told.push(text);
+      if (text.includes('answer')) reported.push(text);
     };
     const quiet = (): void => undefined;
     const cluster = new SimulatedCluster(three, { logger: { debug: quiet, info: tell, warn: tell, error: tell } });
@@ -225,15 +225,15 @@ describe('a member that does not answer', () => {
 
     cluster.kill(dead);
     cluster.time.advance(4_000);
-    const early = [...told];
+    const early = [...reported];
     cluster.time.advance(60_000);
-    const late = [...told];
+    const late = [...reported];
     cluster.start(dead);
     cluster.time.advance(5_000);
 
     expect(early).toEqual([]);
     expect(late).toEqual([`${dead} does not answer: start it again, or replace it if its disk is lost`]);
-    expect(told.slice(1)).toEqual([`${dead} answers again`]);
+    expect(reported.slice(1)).toEqual([`${dead} answers again`]);
   });
 });
 
@@ -295,14 +295,14 @@ describe('a voter that is silent', () => {
     back.kill(restarted);
     back.time.advance(minute);
     back.start(restarted);
-    const lonely = withStandby();
-    lonely.kill('d');
-    lonely.kill(lonely.followers()[0] ?? '');
+    const degraded = withStandby();
+    degraded.kill('d');
+    degraded.kill(degraded.followers()[0] ?? '');
     const off = withStandby();
     ask(off, policy({ replacesDead: false }));
     off.kill(off.followers()[0] ?? '');
 
-    const clusters = [back, lonely, off];
+    const clusters = [back, degraded, off];
     for (const cluster of clusters) cluster.time.advance(10 * minute);
 
     expect(clusters.map(membersOf)).toEqual(clusters.map(() => '(d) a b c'));

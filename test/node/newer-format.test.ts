@@ -42,8 +42,8 @@ describe('data of a newer version', () => {
     const cluster = restartedWith(key, cells);
     const refused = cluster.runtime('a').status();
     let outcome: unknown;
-    cluster.runtime('a').whenReady((said) => {
-      outcome = said;
+    cluster.runtime('a').whenReady((result) => {
+      outcome = result;
     });
 
     cluster.kill('a');

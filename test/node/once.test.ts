@@ -123,14 +123,14 @@ describe('a grant', () => {
       }
 
       cluster.kill('solo');
-      const told = client.history.length;
+      const historyLength = client.history.length;
       cluster.start('solo');
       cluster.untilReady();
       const later = openOn(cluster, 'solo', 2, { isHome: false, ttlMs: 3_600_000 });
       const token = grantedTo(cluster, later, 'last');
 
       return {
-        atLeast: told + 1,
+        atLeast: historyLength + 1,
         token,
         atMost: asked + 1,
         first: client.history.map((_, place) => client.token(place + 1)),

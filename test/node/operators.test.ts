@@ -14,7 +14,7 @@ describe('the node of a holder', () => {
 
     operator.order({ ...force, kind: 'request-revoke' });
     operator.order(force);
-    cluster.time.until(() => holder.takenAway.length > 0, 5_000, 'it is told');
+    cluster.time.until(() => holder.takenAway.length > 0, 5_000, 'the notification');
 
     const notice = { name: 'x', token, by: { session: operator.session, ...by } };
     expect(holder.revokes).toEqual([notice]);
@@ -28,15 +28,15 @@ describe('the node of a holder', () => {
     const [holder, operator] = [openOn(cluster, followers[0], 1), openOn(cluster, leader, 2)];
 
     operator.order({ kind: 'end-session', target: holder.session, ...by });
-    cluster.time.until(() => holder.ended_ !== undefined, 5_000, 'it is told');
+    cluster.time.until(() => holder.ended_ !== undefined, 5_000, 'the notification');
 
     expect(holder.ended_).toBe('closed');
     expect(holder.endedBy).toEqual({ session: operator.session, ...by });
   });
 
   it('logs the actor of a forced action once, on the leader', () => {
-    const told: object[] = [];
-    const tell = (about: object, text: string): void => void (text.includes('by force') && told.push(about));
+    const reported: object[] = [];
+    const tell = (about: object, text: string): void => void (text.includes('by force') && reported.push(about));
     const quiet = (): void => undefined;
     const { cluster, leader, followers } = readyCluster({
       logger: { debug: quiet, info: tell, warn: quiet, error: quiet },
@@ -46,9 +46,9 @@ describe('the node of a holder', () => {
 
     operator.order(force);
     operator.order({ kind: 'end-session', target: holder.session, ...by });
-    cluster.time.until(() => holder.ended_ !== undefined, 5_000, 'it is told');
+    cluster.time.until(() => holder.ended_ !== undefined, 5_000, 'the notification');
 
-    expect(told).toMatchObject([
+    expect(reported).toMatchObject([
       { lock: 'x', token, ...by },
       { session: holder.session, ...by },
     ]);

@@ -86,7 +86,7 @@ describe('the chunks of a snapshot (S68)', () => {
     ],
   ];
 
-  it.each(chunkFaults)('may be %s: the table is installed entirely or not at all', (_what, isInVain, fault) => {
+  it.each(chunkFaults)('may be %s: the table is installed entirely or not at all', (_what, isFutile, fault) => {
     const harness = laggingFollower();
     const { cluster, lagging } = harness;
     let third = 0;
@@ -103,7 +103,7 @@ describe('the chunks of a snapshot (S68)', () => {
     untilCaughtUp(cluster, lagging);
 
     expect(third).toBe(transfers);
-    expect(transfers > 1).toBe(isInVain);
+    expect(transfers > 1).toBe(isFutile);
     expect(digestOf(cluster, lagging)).toBe(digestOf(cluster, cluster.leader() ?? ''));
     expect(three.flatMap((id) => cluster.failures(id))).toEqual([]);
   });
@@ -148,8 +148,8 @@ describe('a snapshot that is installed', () => {
     untilCaughtUp(cluster, lagging);
     cluster
       .runtime(lagging)
-      .query({ kind: 'list', prefix: '', limit: 100, after: undefined, consistency: 'local' }, (said) =>
-        names.push(JSON.stringify(said)),
+      .query({ kind: 'list', prefix: '', limit: 100, after: undefined, consistency: 'local' }, (result) =>
+        names.push(JSON.stringify(result)),
       );
     cluster.time.until(() => names.length > 0, 1_000, 'it is answered');
 
@@ -192,11 +192,11 @@ describe('a snapshot that is installed', () => {
 
     cluster
       .runtime(lagging)
-      .query({ kind: 'inspect', name: 'kept-39', consistency: 'linearizable' }, (said) => answers.push(said));
+      .query({ kind: 'inspect', name: 'kept-39', consistency: 'linearizable' }, (result) => answers.push(result));
     cluster.time.until(() => answers.length > 0, 20_000, 'it is answered');
 
     expect(answers).toMatchObject([{ ok: true, value: { holders: [{}] } }]);
-    expect(answers.every((said) => said.ok && said.appliedIndex >= commitIndex)).toBe(true);
+    expect(answers.every((result) => result.ok && result.appliedIndex >= commitIndex)).toBe(true);
   });
 
   it('after a read error is sent again: the error is logged, and fails the transfer, not the leader (S38)', () => {
@@ -214,15 +214,15 @@ describe('a snapshot that is installed', () => {
       return new Proxy(store, { get: (of, key) => (key === 'readSnapshot' ? readSnapshot : bound(of, key)) });
     });
 
-    const said: string[] = [];
+    const result: string[] = [];
     cluster.logged = (nodeId, text) => {
-      if (nodeId === leader) said.push(text);
+      if (nodeId === leader) result.push(text);
     };
 
     cluster.heal();
     untilCaughtUp(cluster, lagging);
 
-    expect(said.filter((text) => text.includes('cannot be read'))).toHaveLength(failures);
+    expect(result.filter((text) => text.includes('cannot be read'))).toHaveLength(failures);
     expect(failures).toBeGreaterThan(0);
     expect(cluster.failures(leader)).toEqual([]);
     expect(digestOf(cluster, lagging)).toBe(digestOf(cluster, cluster.leader() ?? ''));

@@ -90,7 +90,7 @@ describe('a holder that is paused', () => {
     cluster.time.advance(60_000);
 
     expect([atOnce, holder.isHeld, waiter.isHeld]).toEqual([true, true, false]);
-    expect(holder.told.filter((word) => word.startsWith('lost'))).toEqual([]);
+    expect(holder.events.filter((event) => event.startsWith('lost'))).toEqual([]);
   });
 
   it('for longer reports the loss as soon as it resumes, and never claims a lock that another holds', () => {
@@ -101,15 +101,15 @@ describe('a holder that is paused', () => {
 
     cluster.pause(follower);
     cluster.time.until(() => waiter.isHeld, 30_000, 'the next one holds');
-    const toldAsleep = [...holder.told];
+    const eventsWhileAsleep = [...holder.events];
     const heldOnWaking = holder.isHeld;
     cluster.resume(follower);
     cluster.time.advance(1);
-    const toldOnWaking = [...holder.told];
+    const eventsOnWaking = [...holder.events];
     waiter.hold?.release(() => {});
     const again = new Holder(cluster, follower).get('x');
 
-    expect([toldAsleep, heldOnWaking, toldOnWaking]).toEqual([[], false, ['lost:deadline']]);
+    expect([eventsWhileAsleep, heldOnWaking, eventsOnWaking]).toEqual([[], false, ['lost:deadline']]);
     expect(again.isHeld).toBe(true);
     expect(again.hold?.token).toBeGreaterThan(waiter.hold?.token ?? Number.NaN);
   });
@@ -121,11 +121,11 @@ describe('a holder that is paused', () => {
     cluster.suspend(follower);
     cluster.time.advance(5_000);
     cluster.resume(follower);
-    const atOnce = [holder.isHeld, ...holder.told];
+    const atOnce = [holder.isHeld, ...holder.events];
     cluster.time.advance(5_000);
 
     expect(atOnce).toEqual([false, 'jeopardy']);
-    expect([holder.isHeld, ...holder.told]).toEqual([true, 'jeopardy', 'recovered']);
+    expect([holder.isHeld, ...holder.events]).toEqual([true, 'jeopardy', 'recovered']);
   });
 
   it('while its machine sleeps past the TTL never holds again', () => {
@@ -145,7 +145,7 @@ describe('a holder that is paused', () => {
     }
 
     expect(heldAtTimes).not.toContain(true);
-    expect(holder.told).toEqual(['jeopardy', 'lost:session']);
+    expect(holder.events).toEqual(['jeopardy', 'lost:session']);
     expect(waiter.isHeld).toBe(true);
   });
 });
@@ -170,7 +170,7 @@ describe('a leader that stalls (S110, S111)', () => {
     expect(next).not.toBe(leader);
     for (const id of three) expect(cluster.runtime(id).status()).toMatchObject({ term, leader: next });
     expect(holders.map((holder) => holder.isHeld)).toEqual([true, true, true]);
-    expect(holders.flatMap((holder) => holder.told).filter((word) => word.startsWith('lost'))).toEqual([]);
+    expect(holders.flatMap((holder) => holder.events).filter((event) => event.startsWith('lost'))).toEqual([]);
   });
 
   it.each(ways)('and %s gives no stale answer on waking', (_, way) => {
@@ -181,8 +181,8 @@ describe('a leader that stalls (S110, S111)', () => {
     cluster.time.advance(1_000);
     const holder = new Holder(cluster, follower).get('x');
 
-    cluster.runtime(leader).query({ kind: 'inspect', name: 'x', consistency: 'linearizable' }, (said) => {
-      outcomes.push(said);
+    cluster.runtime(leader).query({ kind: 'inspect', name: 'x', consistency: 'linearizable' }, (result) => {
+      outcomes.push(result);
     });
     cluster.resume(leader);
     cluster.time.until(() => outcomes.length > 0, 10_000, 'it is answered');
@@ -200,7 +200,7 @@ describe('a leader that stalls (S110, S111)', () => {
     cluster.time.advance(60_000);
 
     expect(holders.map((holder) => holder.isHeld)).toEqual([true, true, true]);
-    expect(holders.flatMap((holder) => holder.told).filter((word) => word.startsWith('lost'))).toEqual([]);
+    expect(holders.flatMap((holder) => holder.events).filter((event) => event.startsWith('lost'))).toEqual([]);
   });
 
   it('acknowledges no heartbeat that arrived during the stall', () => {
@@ -233,7 +233,7 @@ describe('a follower that stalls (S111)', () => {
     cluster.time.advance(5_000);
 
     for (const id of three) expect(cluster.runtime(id).status()).toMatchObject({ term, leader });
-    expect([holder.isHeld, holder.told]).toEqual([true, []]);
+    expect([holder.isHeld, holder.events]).toEqual([true, []]);
   });
 });
 
@@ -250,8 +250,8 @@ describe('a wall clock that is set (S112)', () => {
 
     for (const id of three) expect(cluster.runtime(id).status()).toMatchObject({ term, leader });
     expect(holders.map((holder) => holder.isHeld)).toEqual([true, true, true]);
-    const doubts = stepMs > 0 ? ['jeopardy', 'recovered'] : [];
-    expect(holders.map((holder) => holder.told)).toEqual([doubts, doubts, doubts]);
+    const expectedEvents = stepMs > 0 ? ['jeopardy', 'recovered'] : [];
+    expect(holders.map((holder) => holder.events)).toEqual([expectedEvents, expectedEvents, expectedEvents]);
   });
 
   it('back on the leader keeps the start times of holds between the new time and now', () => {
@@ -259,8 +259,8 @@ describe('a wall clock that is set (S112)', () => {
     const first = new Holder(cluster, follower).get('x');
     const sinceOf = (name: string): number => {
       let since: number | undefined;
-      cluster.runtime(leader).query({ kind: 'inspect', name, consistency: 'local' }, (said) => {
-        since = said.ok ? JSON.parse(JSON.stringify(said.value)).holders[0].since : undefined;
+      cluster.runtime(leader).query({ kind: 'inspect', name, consistency: 'local' }, (result) => {
+        since = result.ok ? JSON.parse(JSON.stringify(result.value)).holders[0].since : undefined;
       });
       cluster.time.until(() => since !== undefined, 5_000, 'it is answered');
       return since ?? Number.NaN;

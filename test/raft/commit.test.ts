@@ -196,13 +196,13 @@ describe('a leader', () => {
 
   test('does not count what a peer acknowledged before it lost its log (S34)', () => {
     const node = new Node('a', { configuration: votersOf('a', 'b', 'c', 'd', 'e') }).step({ kind: 'campaign' });
-    const [friends, others] = [
+    const [supporters, others] = [
       ['b', 'c'],
       ['c', 'd', 'e'],
     ] as const;
-    for (const from of friends) node.receive(preVoteReply({ term: 1, from }));
-    for (const from of friends) node.receive(voteReply({ term: 1, from }));
-    for (const from of friends) node.receive(accepted({ term: 1, from, match: 1 }));
+    for (const from of supporters) node.receive(preVoteReply({ term: 1, from }));
+    for (const from of supporters) node.receive(voteReply({ term: 1, from }));
+    for (const from of supporters) node.receive(accepted({ term: 1, from, match: 1 }));
     node.propose('x');
     const requests = node.sent('append').map(({ request }) => request);
     const acknowledged = (from: string): number => {

@@ -71,18 +71,18 @@ describe('6: how a configuration changes', () => {
   test.each([
     ['of only the old configuration', ['b', 'c']],
     ['of only the new configuration', ['d', 'e']],
-  ])('6: while joint, a majority %s neither elects nor commits', (_which, friends) => {
-    const [standing, leading] = [new Node('a', { configuration: apart }), new Node('a', { configuration: apart })];
-    for (const node of [standing, leading]) {
+  ])('6: while joint, a majority %s neither elects nor commits', (_which, supporters) => {
+    const [campaigning, leading] = [new Node('a', { configuration: apart }), new Node('a', { configuration: apart })];
+    for (const node of [campaigning, leading]) {
       node.step({ kind: 'campaign' });
       for (const from of ['b', 'd']) node.receive(preVoteReply({ term: 1, from }));
     }
     for (const from of ['b', 'd']) leading.receive(voteReply({ term: 1, from }));
 
-    for (const from of friends) standing.receive(voteReply({ term: 1, from }));
-    for (const from of friends) leading.receive(accepted({ term: 1, from, match: 1 }));
+    for (const from of supporters) campaigning.receive(voteReply({ term: 1, from }));
+    for (const from of supporters) leading.receive(accepted({ term: 1, from, match: 1 }));
 
-    expect(standing.status.role).toBe('candidate');
+    expect(campaigning.status.role).toBe('candidate');
     expect(leading.status).toMatchObject({ role: 'leader', commitIndex: 0 });
   });
 

@@ -180,19 +180,19 @@ describe('5.4.3: state machine safety', () => {
 
   test('5.4.3: no two servers apply different entries at one index, through any sequence of leaders', () => {
     const cluster = CoreCluster.of(five);
-    const reigns = [
+    const leaderships = [
       ['a', 'b', 'c'],
       ['c', 'd', 'e'],
       ['e', 'a', 'b'],
       ['b', 'c', 'd'],
       ['c', 'a', 'e'],
     ] as const;
-    for (const [leader, friend, other] of reigns) {
-      cluster.forget().connect([leader, friend, other]);
+    for (const [leader, supporter, other] of leaderships) {
+      cluster.forget().connect([leader, supporter, other]);
       cluster.elect(leader).propose(`safe with ${leader}`);
       cluster.settle();
       // The last proposal of each leader reaches at most one follower, and may or may not survive.
-      cluster.loses = ({ kind, to }) => kind === 'append' && to !== friend;
+      cluster.loses = ({ kind, to }) => kind === 'append' && to !== supporter;
       cluster.node(leader).propose(`last of ${leader}`);
       cluster.round();
       cluster.loses = () => false;
@@ -204,7 +204,7 @@ describe('5.4.3: state machine safety', () => {
     const logs = five.map((id) => cluster.node(id).applied);
     const longest = logs.reduce((one, other) => (other.length > one.length ? other : one));
     const words = longest.map(({ payload }) => textOf(payload));
-    expect(words.filter((word) => word.startsWith('safe'))).toHaveLength(reigns.length);
+    expect(words.filter((word) => word.startsWith('safe'))).toHaveLength(leaderships.length);
     expect(words.filter((word) => word.startsWith('last'))).toEqual(['last of b', 'last of c']);
     for (const applied of logs) expect(applied).toEqual(longest.slice(0, applied.length));
   });

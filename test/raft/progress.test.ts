@@ -10,7 +10,7 @@ import { accepted, rejected } from './messages.ts';
 const log = new Log(chainOf, genesis, logOf(Array.from({ length: 40 }, (_, at) => 1 + Math.floor(at / 8))));
 const limits = { ...defaultCoreLimits, inflightMessagesMax: 4, inflightBytesMax: 40 };
 
-const happening = fc.oneof(
+const anyEvent = fc.oneof(
   fc.record({ kind: fc.constant('send' as const), count: fc.integer({ min: 0, max: 6 }) }),
   fc.record({ kind: fc.constant('accept' as const), request: fc.nat(20), match: fc.nat(40) }),
   fc.record({ kind: fc.constant('reject' as const), request: fc.nat(20), prevIndex: fc.nat(40), hint: fc.nat(40) }),
@@ -20,11 +20,11 @@ const happening = fc.oneof(
 
 test('for any replies in any order, match never decreases, next stays above it, and the window is bounded', () => {
   fc.assert(
-    fc.property(fc.array(happening, { maxLength: 60 }), (happenings) => {
+    fc.property(fc.array(anyEvent, { maxLength: 60 }), (events) => {
       const progress = new Progress('b', { next: 41, since: 0, contactAt: 0 });
       let request = 0;
       let match = 0;
-      for (const event of happenings) {
+      for (const event of events) {
         if (event.kind === 'send' && progress.isOpen(limits) && progress.next <= 40) {
           const entries = log.batch(progress.next, { entriesMax: event.count + 1, bytesMax: 30 });
           request += 1;

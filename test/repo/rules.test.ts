@@ -48,8 +48,8 @@ describe('the repository', () => {
 });
 
 /** What the rules say of one planted file, apart from that it is imported by nobody. */
-const complaintsAbout = (path: string, text: string): readonly string[] =>
-  violationsIn([{ path, text }]).filter((complaint) => !complaint.includes('nobody imports it'));
+const violationsFor = (path: string, text: string): readonly string[] =>
+  violationsIn([{ path, text }]).filter((violation) => !violation.includes('nobody imports it'));
 
 describe('a planted violation is reported', () => {
   it.each([
@@ -68,7 +68,7 @@ describe('a planted violation is reported', () => {
     ["Node's modules in a pure folder", 'src/table/rows.ts', "import { crc32 } from 'node:zlib';"],
     ['an import of a test', 'src/locks/lock.ts', "import { noMutant } from '../test/sim/mutant.ts';"],
   ])('%s', (_name, path, text) => {
-    expect(complaintsAbout(path, text)).toHaveLength(1);
+    expect(violationsFor(path, text)).toHaveLength(1);
   });
 
   it.each([
@@ -84,43 +84,43 @@ describe('a planted violation is reported', () => {
   ])('%s in a pure folder', (_name, expression) => {
     const text = `export const planted = ${expression};`;
 
-    expect(complaintsAbout('raft/core.ts', text)).toHaveLength(1);
-    expect(complaintsAbout('src/platform/system-clock.ts', text)).toEqual([]);
+    expect(violationsFor('raft/core.ts', text)).toHaveLength(1);
+    expect(violationsFor('src/platform/system-clock.ts', text)).toEqual([]);
   });
 
   it('instanceof of a built-in class, outside the command line', () => {
     const text = 'export const isError = (thrown: unknown) => thrown instanceof Error;';
 
-    expect(complaintsAbout('src/locks/lock.ts', text)).toHaveLength(1);
-    expect(complaintsAbout('src/cli/main.ts', text)).toEqual([]);
+    expect(violationsFor('src/locks/lock.ts', text)).toHaveLength(1);
+    expect(violationsFor('src/cli/main.ts', text)).toEqual([]);
   });
 
   it('a dynamic import, outside the command line', () => {
     const text = "export const load = () => import('./handle.ts');";
     const part = "export const load = () => loadPart(() => import('./handle.ts'), 'src/locks/handle.js');";
 
-    expect(complaintsAbout('src/locks/lock.ts', text)).toHaveLength(1);
-    expect(complaintsAbout('src/locks/lock.ts', part)).toEqual([]);
-    expect(complaintsAbout('src/cli/main.ts', text)).toEqual([]);
+    expect(violationsFor('src/locks/lock.ts', text)).toHaveLength(1);
+    expect(violationsFor('src/locks/lock.ts', part)).toEqual([]);
+    expect(violationsFor('src/cli/main.ts', text)).toEqual([]);
   });
 
   it('a long file, a long function, a default export, an unfinished-work marker', () => {
     const lines = (count: number) => '  x += 1;\n'.repeat(count);
 
-    expect(complaintsAbout('src/locks/lock.ts', '// a line\n'.repeat(401))).toHaveLength(1);
-    expect(complaintsAbout('src/locks/lock.ts', `export function f(x: number) {\n${lines(59)}}\n`)).toHaveLength(1);
-    expect(complaintsAbout('src/locks/lock.ts', 'export default class Lock {}\n')).toHaveLength(1);
-    expect(complaintsAbout('src/locks/lock.ts', `// ${'TO'}${'DO'}: later\n`)).toHaveLength(1);
+    expect(violationsFor('src/locks/lock.ts', '// a line\n'.repeat(401))).toHaveLength(1);
+    expect(violationsFor('src/locks/lock.ts', `export function f(x: number) {\n${lines(59)}}\n`)).toHaveLength(1);
+    expect(violationsFor('src/locks/lock.ts', 'export default class Lock {}\n')).toHaveLength(1);
+    expect(violationsFor('src/locks/lock.ts', `// ${'TO'}${'DO'}: later\n`)).toHaveLength(1);
   });
 
   it('files that import each other', () => {
-    const complaints = violationsIn([
+    const violations = violationsIn([
       { path: 'raft/index.ts', text: "export { a } from './a.ts';" },
       { path: 'raft/a.ts', text: "import { type B } from './b.ts';" },
       { path: 'raft/b.ts', text: "import { a } from './a.ts';" },
     ]);
 
-    expect(complaints).toEqual(['raft/a.ts > raft/b.ts > raft/a.ts: an import cycle']);
+    expect(violations).toEqual(['raft/a.ts > raft/b.ts > raft/a.ts: an import cycle']);
   });
 
   it('a file that only its test imports', () => {
@@ -143,6 +143,6 @@ describe('what is allowed is not reported', () => {
     ['words in comments and fields', 'raft/core.ts', '/** No Date. */\nexport const o = { random: 1, process: 2 };'],
     ['sixty lines', 'src/locks/lock.ts', `export function f(x: number) {\n${'  x += 1;\n'.repeat(58)}}\n`],
   ])('%s', (_name, path, text) => {
-    expect(complaintsAbout(path, text)).toEqual([]);
+    expect(violationsFor(path, text)).toEqual([]);
   });
 });

@@ -9,10 +9,10 @@ const functionLinesMax = 60;
 /** Every rule of the repository that neither compiler nor linter sees, over `sources`. Returns the violations. */
 export function violationsIn(sources: readonly Source[]): readonly Violation[] {
   const files = sources.map(parse);
-  return [...files.flatMap(complaintsOf), ...deadFiles(files), ...cycles(files)];
+  return [...files.flatMap(violationsOf), ...deadFiles(files), ...cycles(files)];
 }
 
-const complaintsOf = (file: Parsed): readonly Violation[] => [
+const violationsOf = (file: Parsed): readonly Violation[] => [
   ...imports(file),
   ...purity(file),
   ...foreignClasses(file),
@@ -60,12 +60,12 @@ const impureProperty = /^(random|localeCompare|toLocale\w*)$/;
 
 function purity(file: Parsed): readonly Violation[] {
   if (folderOf(file.path)?.isPure !== true) return [];
-  const complaints: Violation[] = [];
+  const violations: Violation[] = [];
   file.nodes.forEach((node) => {
     const name = impurity(node);
-    if (name !== undefined) complaints.push(`${file.path}:${lineOf(file.tree, node)}: a pure folder uses ${name}`);
+    if (name !== undefined) violations.push(`${file.path}:${lineOf(file.tree, node)}: a pure folder uses ${name}`);
   });
-  return complaints;
+  return violations;
 }
 
 function impurity(node: ts.Node): string | undefined {
@@ -96,14 +96,14 @@ const classesOfEveryContext = new Set([
  */
 function foreignClasses(file: Parsed): readonly Violation[] {
   if (!/^(raft|storage|src(?!\/cli))\//.test(file.path)) return [];
-  const complaints: Violation[] = [];
+  const violations: Violation[] = [];
   file.nodes.forEach((node) => {
     if (!ts.isBinaryExpression(node) || node.operatorToken.kind !== ts.SyntaxKind.InstanceOfKeyword) return;
     const name = node.right.getText(file.tree);
     if (!classesOfEveryContext.has(name)) return;
-    complaints.push(`${file.path}:${lineOf(file.tree, node)}: instanceof ${name} fails across VM contexts`);
+    violations.push(`${file.path}:${lineOf(file.tree, node)}: instanceof ${name} fails across VM contexts`);
   });
-  return complaints;
+  return violations;
 }
 
 /**
@@ -112,14 +112,14 @@ function foreignClasses(file: Parsed): readonly Violation[] {
  */
 function dynamicImports(file: Parsed): readonly Violation[] {
   if (!/^(raft|storage|src(?!\/cli))\//.test(file.path)) return [];
-  const complaints: Violation[] = [];
+  const violations: Violation[] = [];
   file.nodes.forEach((node) => {
     if (!ts.isCallExpression(node) || node.expression.kind !== ts.SyntaxKind.ImportKeyword) return;
     const { parent: caller } = node.parent;
     if (ts.isCallExpression(caller) && caller.expression.getText(file.tree) === 'loadPart') return;
-    complaints.push(`${file.path}:${lineOf(file.tree, node)}: import() fails in VM contexts, use loadPart`);
+    violations.push(`${file.path}:${lineOf(file.tree, node)}: import() fails in VM contexts, use loadPart`);
   });
-  return complaints;
+  return violations;
 }
 
 /** Not the name of a field, a member or a key. */
@@ -132,17 +132,17 @@ const isReference = ({ parent, text }: ts.Identifier): boolean =>
 
 function lengths(file: Parsed): readonly Violation[] {
   const lines = file.text.trimEnd().split('\n').length;
-  const complaints: Violation[] = [];
-  if (lines > fileLinesMax) complaints.push(`${file.path}: ${lines} lines, at most ${fileLinesMax}`);
+  const violations: Violation[] = [];
+  if (lines > fileLinesMax) violations.push(`${file.path}: ${lines} lines, at most ${fileLinesMax}`);
   file.nodes.forEach((node) => {
     if (!isFunction(node)) return;
     const first = lineOf(file.tree, node);
     const length = file.tree.getLineAndCharacterOfPosition(node.end).line + 2 - first;
     if (length > functionLinesMax && !isSuite(node)) {
-      complaints.push(`${file.path}:${first}: a function of ${length} lines, at most ${functionLinesMax}`);
+      violations.push(`${file.path}:${first}: a function of ${length} lines, at most ${functionLinesMax}`);
     }
   });
-  return complaints;
+  return violations;
 }
 
 const isFunction = (node: ts.Node): boolean =>
@@ -167,20 +167,20 @@ function isSuite(node: ts.Node): boolean {
 function defaultExports(file: Parsed): readonly Violation[] {
   // A tool's configuration file has no say in how it is read.
   if (/(^|\/)[\w-]+\.config\.ts$/.test(file.path)) return [];
-  const complaints: Violation[] = [];
+  const violations: Violation[] = [];
   file.nodes.forEach((node) => {
     const isDefault =
       ts.isExportAssignment(node) ||
       node.kind === ts.SyntaxKind.DefaultKeyword ||
       (ts.isExportSpecifier(node) && node.name.text === 'default');
     if (isDefault) {
-      complaints.push(`${file.path}:${lineOf(file.tree, node)}: a default export; name it`);
+      violations.push(`${file.path}:${lineOf(file.tree, node)}: a default export; name it`);
     }
   });
-  return complaints.slice(0, 1);
+  return violations.slice(0, 1);
 }
 
-// Put together so that this file does not complain about itself.
+// Put together so that this file does not violate its own rule.
 const unfinished = new RegExp(`\\b(${['TO', 'FIX', 'XX', 'HA'].join('|')})(DO|ME|X|CK)\\b`);
 
 const unfinishedWords = (file: Parsed): readonly Violation[] =>

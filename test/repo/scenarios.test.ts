@@ -31,7 +31,7 @@ const tested = new Set(sources.flatMap((source) => [...marksInTitles(source)]));
 describe('every scenario of test/scenarios.md', () => {
   it('is covered by a test, or a row of test/README.md says why it cannot be', () => {
     expect(scenarios.length).toBeGreaterThan(95);
-    expect(gapsIn({ scenarios, tested, excused: new Set(marksOf(rows)) })).toEqual([]);
+    expect(gapsIn({ scenarios, tested, exempt: new Set(marksOf(rows)) })).toEqual([]);
   });
 
   it('that has no test has a reason', () => {
@@ -42,10 +42,10 @@ describe('every scenario of test/scenarios.md', () => {
 });
 
 describe('a planted gap is reported', () => {
-  const sound = { scenarios: ['S01', 'S02'], tested: new Set(['S01']), excused: new Set(['S02']) };
+  const sound = { scenarios: ['S01', 'S02'], tested: new Set(['S01']), exempt: new Set(['S02']) };
 
   it.each([
-    ['a scenario without test and row', { excused: new Set<string>() }, 'S02 has neither a test nor a row'],
+    ['a scenario without test and row', { exempt: new Set<string>() }, 'S02 has neither a test nor a row'],
     [
       'a row for what has a test',
       { tested: new Set(['S01', 'S02']) },
@@ -58,12 +58,12 @@ describe('a planted gap is reported', () => {
     ],
     [
       'a row for what is listed nowhere',
-      { excused: new Set(['S02', 'S77']) },
+      { exempt: new Set(['S02', 'S77']) },
       'S77 is no scenario that test/scenarios.md lists',
     ],
-  ])('%s', (_what, gap, complaint) => {
+  ])('%s', (_what, gap, message) => {
     expect(gapsIn(sound)).toEqual([]);
-    expect(gapsIn({ ...sound, ...gap })).toEqual([complaint]);
+    expect(gapsIn({ ...sound, ...gap })).toEqual([message]);
   });
 
   it('because a mark counts only in titles, however the test is declared', () => {

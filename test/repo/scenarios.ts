@@ -29,18 +29,18 @@ export interface Coverage {
   /** Those in titles of tests. */
   readonly tested: ReadonlySet<string>;
   /** Those that a row explains away. */
-  readonly excused: ReadonlySet<string>;
+  readonly exempt: ReadonlySet<string>;
 }
 
 /** What is wrong with the coverage, in the words of its reader; empty if nothing is. */
-export function gapsIn({ scenarios, tested, excused }: Coverage): readonly string[] {
+export function gapsIn({ scenarios, tested, exempt }: Coverage): readonly string[] {
   const known = new Set(scenarios);
-  const strange = [...tested, ...excused].filter((each) => !known.has(each));
+  const unknown = [...tested, ...exempt].filter((each) => !known.has(each));
   return [
     ...scenarios.flatMap((each) => {
-      if (tested.has(each) && excused.has(each)) return [`${each} has a test and a row that says why it has none`];
-      return tested.has(each) || excused.has(each) ? [] : [`${each} has neither a test nor a row`];
+      if (tested.has(each) && exempt.has(each)) return [`${each} has a test and a row that says why it has none`];
+      return tested.has(each) || exempt.has(each) ? [] : [`${each} has neither a test nor a row`];
     }),
-    ...[...new Set(strange)].map((each) => `${each} is no scenario that test/scenarios.md lists`),
+    ...[...new Set(unknown)].map((each) => `${each} is no scenario that test/scenarios.md lists`),
   ];
 }

@@ -113,17 +113,17 @@ export class CoreSimulation implements Environment {
     const { from, to } = snapshot;
     const { electionTimeout, network } = this.conditions;
     const sender = this.processes.get(from);
-    let isTold = false;
-    const tell = (delivered: boolean): void => {
-      if (isTold) return;
-      isTold = true;
+    let isReported = false;
+    const report = (delivered: boolean): void => {
+      if (isReported) return;
+      isReported = true;
       sender?.hear({ kind: 'snapshot-sent', to, delivered });
     };
-    this.time.at(electionTimeout * 3, () => tell(false));
+    this.time.at(electionTimeout * 3, () => report(false));
     this.time.at(network.delay * this.#stream.int(1, 5), () => {
       this.network.carry(snapshot, () => {
         const isTaken = this.processes.get(to)?.receive(snapshot) ?? false;
-        this.network.carry({ from: to, to: from }, () => tell(isTaken));
+        this.network.carry({ from: to, to: from }, () => report(isTaken));
       });
     });
   }

@@ -98,7 +98,7 @@ export class LogImage {
 
   #check(entry: Entry): void {
     const last = this.last;
-    assertRule(entry.index === last.index + 1, 'I21', () => `entry ${entry.index} stands after ${last.index}`);
+    assertRule(entry.index === last.index + 1, 'I21', () => `entry ${entry.index} follows ${last.index}`);
     assertRule(entry.term >= last.term, 'I21', () => `entry ${entry.index}: term ${entry.term} after ${last.term}`);
     assertRule(entry.chain === this.#chainOf(last.chain, entry), 'I3', () => `entry ${entry.index} breaks the chain`);
   }

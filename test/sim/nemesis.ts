@@ -115,8 +115,8 @@ export class Nemesis {
   #restartLater(member: MemberId): void {
     if (this.#isOver) return;
     // Half of the restarts are immediate, while peers still wait for answers.
-    const haste = this.#stream.chance(0.5) ? 0.02 : 1;
-    this.#simulation.time.at(this.#stream.exponential(this.#simulation.conditions.lasts.crash) * haste, () => {
+    const timeScale = this.#stream.chance(0.5) ? 0.02 : 1;
+    this.#simulation.time.at(this.#stream.exponential(this.#simulation.conditions.lasts.crash) * timeScale, () => {
       if (!this.#gone.has(member)) this.#simulation.processes.get(member)?.start();
     });
   }

@@ -76,10 +76,10 @@ export class Workload {
   /** The leader, a former leader that does not know it yet, or any process. */
   #anyProcess(): Process | undefined {
     const { leader, up } = this.#simulation;
-    const luck = this.#stream.unit();
-    const former = luck < 0.4 ? up.filter((process) => process.status?.role === 'leader' && process !== leader) : [];
+    const roll = this.#stream.unit();
+    const former = roll < 0.4 ? up.filter((process) => process.status?.role === 'leader' && process !== leader) : [];
     if (former.length > 0) return this.#stream.pick(former);
-    if (leader !== undefined && luck < 0.7) return leader;
+    if (leader !== undefined && roll < 0.7) return leader;
     return up.length === 0 ? undefined : this.#stream.pick(up);
   }
 

@@ -86,7 +86,7 @@ describe('a log damaged in the middle', () => {
 
   test('by a missing write is quarantined, detected by the sequence numbers alone', async () => {
     const machine = await damaged();
-    // Only the first block: what stands behind it would not fit its fragments any more.
+    // Only the first block: the data after it would not fit its fragments any more.
     await alter(await machine.newest('log', '.log'), (bytes) => {
       const [, , gone] = recordsIn(bytes).records;
       if (gone === undefined) throw new Error('three writes are needed');

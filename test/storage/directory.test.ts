@@ -60,8 +60,8 @@ test('a damaged lock database is recreated but keeps its LOCK file, which anothe
 test('a directory that another process uses is refused, and free once that one is killed (S103)', async () => {
   const machine = await make();
   const child = spawn(process.execPath, ['--input-type=module', '-e', holder, built, machine.dataDir]);
-  const [said] = await once(createInterface(child.stdout), 'line');
-  expect(said).toBe('open');
+  const [reply] = await once(createInterface(child.stdout), 'line');
+  expect(reply).toBe('open');
 
   await expect(openAt(machine.dataDir)).rejects.toMatchObject({
     code: 'DATA_DIR_IN_USE',
@@ -74,12 +74,12 @@ test('a directory that another process uses is refused, and free once that one i
   expect((await machine.open()).found).toMatchObject({ kind: 'blank', identity: { run: 2 } });
 });
 
-/** What a process of its own is told when it opens the directory. */
+/** The result that a separate process gets when it opens the directory. */
 async function openElsewhere(dataDir: string): Promise<string> {
   const child = spawn(process.execPath, ['--input-type=module', '-e', holder, built, dataDir]);
   try {
-    const [said] = await once(createInterface(child.stdout), 'line');
-    return String(said);
+    const [reply] = await once(createInterface(child.stdout), 'line');
+    return String(reply);
   } finally {
     child.kill('SIGKILL');
   }

@@ -178,7 +178,7 @@ test('valid snappy data is decompressed, and invalid data is refused', () => {
 
   expect(unpack('00')).toBe('');
   expect(unpack('03 08 616263')).toBe('abc');
-  // A copy of 5 that stands 2 back and reaches into itself; then one of each longer form.
+  // A copy of length 5 at offset 2, which overlaps itself; then one of each longer form.
   expect(unpack('07 04 6162 05 02')).toBe('abababa');
   expect(unpack('06 08 616263 0a 0300')).toBe('abcabc');
   expect(unpack('06 08 616263 0b 03000000')).toBe('abcabc');

@@ -60,7 +60,7 @@ export class LevelMachine {
     for (const store of this.#stores.splice(0)) await asked<void>((done) => store.close(done));
   }
 
-  /** What a crash at this moment would leave, as a machine of its own: all files as they stand. */
+  /** What a crash at this moment would leave, as a machine of its own: all files in their current state. */
   async crashed(): Promise<LevelMachine> {
     const copy = await LevelMachine.make(this.#options);
     await cp(this.dataDir, copy.dataDir, { recursive: true });

@@ -31,23 +31,23 @@ const entryAt = (index: number, term = 1): Entry => {
   return { ...body, chain: chainOf(0, body) };
 };
 
-interface World {
+interface Fixture {
   readonly disk: MemoryDisk;
   /** Completions that the disk owes, oldest first; empty while `held` is false. */
-  readonly owed: (() => void)[];
+  readonly pendingCallbacks: (() => void)[];
   held: boolean;
   start(): { store: MemoryStore; opened: Opened };
 }
 
-function world(): World {
+function setUp(): Fixture {
   const disk = new MemoryDisk();
-  const self: World = {
+  const self: Fixture = {
     disk,
-    owed: [],
+    pendingCallbacks: [],
     held: false,
     start: () => {
       const schedule = (_: number, run: () => void): void => {
-        if (self.held) self.owed.push(run);
+        if (self.held) self.pendingCallbacks.push(run);
         else run();
       };
       const store = new MemoryStore(disk, { nodeId: 'a', incarnation: 'i1', schedule });
@@ -57,8 +57,8 @@ function world(): World {
   return self;
 }
 
-function formed(): World & { store: MemoryStore } {
-  const made = world();
+function formed(): Fixture & { store: MemoryStore } {
+  const made = setUp();
   const { store } = made.start();
   valueIn(now((done: Callback<unknown>) => store.form({ clusterId: 'c', configuration }, done)));
   return Object.assign(made, { store });
@@ -73,7 +73,7 @@ test('a power cut keeps the writes the caller names and no others', () => {
 
     machine.disk.powerOff(keep);
     machine.held = false;
-    for (const run of machine.owed) run();
+    for (const run of machine.pendingCallbacks) run();
 
     const { opened } = machine.start();
     expect(opened).toMatchObject({ kind: 'member', restored: { entries: keep === 1 ? [{ index: 1 }] : [] } });

@@ -35,8 +35,8 @@ afterEach(async () => {
 async function opened(modulePath: string): Promise<string> {
   const child = spawn(process.execPath, [program, modulePath, dataDir], { stdio: ['ignore', 'pipe', 'inherit'] });
   processes.push(child);
-  const [said] = await once(createInterface(child.stdout), 'line');
-  return String(said);
+  const [reply] = await once(createInterface(child.stdout), 'line');
+  return String(reply);
 }
 
 test.for([

@@ -53,8 +53,8 @@ class Opener {
   async does(step: string): Promise<string> {
     const answer = Promise.race([once(this.#lines, 'line'), once(this.#child, 'exit').then(() => ['no answer'])]);
     this.#child.stdin?.write(`${step}\n`);
-    const [said] = await answer;
-    return String(said);
+    const [reply] = await answer;
+    return String(reply);
   }
 }
 
@@ -97,10 +97,10 @@ test('a directory stays locked against other processes after its own process has
   expect(await owner.does('open')).toBe('ok');
   expect(await owner.does('backup')).toBe('ok');
 
-  const said = await new Opener().does('open');
+  const reply = await new Opener().does('open');
 
-  expect(said).toMatch(/^DATA_DIR_IN_USE .* in use by another process/);
-  expect(said).toContain(`process ${owner.pid}`);
+  expect(reply).toMatch(/^DATA_DIR_IN_USE .* in use by another process/);
+  expect(reply).toContain(`process ${owner.pid}`);
   expect(await owner.does('write')).toBe('ok');
   expect(await run()).toBe(1);
 });

@@ -56,7 +56,7 @@ async function pack(): Promise<LevelMachine> {
   return machine;
 }
 
-function complaintAbout(file: Buffer): string | undefined {
+function problemIn(file: Buffer): string | undefined {
   try {
     checkTableFile(file, 'a table file');
     return undefined;
@@ -87,11 +87,11 @@ describe('damaged table files (S71)', () => {
     for (let bit = 0; bit < file.length * 8; bit += 1) {
       const offset = bit >> 3;
       file[offset] = (file[offset] ?? 0) ^ (1 << (bit & 7));
-      if (complaintAbout(file) === undefined) unseen.push(offset - file.length);
+      if (problemIn(file) === undefined) unseen.push(offset - file.length);
       file[offset] = (file[offset] ?? 0) ^ (1 << (bit & 7));
     }
 
-    expect(complaintAbout(file)).toBeUndefined();
+    expect(problemIn(file)).toBeUndefined();
     expect(unseen).toEqual([]);
   });
 
@@ -114,7 +114,7 @@ describe('damaged table files (S71)', () => {
     const machine = await compacted();
     const path = await machine.newest('table-1', '.ldb');
     const whole = await readFile(path);
-    // The footer: 48 bytes, among them where the index stands; before it, the index itself.
+    // The footer: 48 bytes, among them the position of the index; before it, the index itself.
     for (let bit = 0; bit < 8 * 80; bit += 3) {
       const bytes = Buffer.from(whole);
       const offset = whole.length - 80 + (bit >> 3);
@@ -137,7 +137,7 @@ describe('damaged table files (S71)', () => {
     for (const { from, to } of blocks) {
       for (const offset of [from, from + 1, (from + to) >> 1, to - 1, to, to + 4]) {
         file[offset] = (file[offset] ?? 0) ^ 8;
-        if (complaintAbout(file) === undefined) unseen.push(offset);
+        if (problemIn(file) === undefined) unseen.push(offset);
         file[offset] = (file[offset] ?? 0) ^ 8;
       }
     }

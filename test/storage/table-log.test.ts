@@ -67,7 +67,7 @@ describe("LevelDB's log of a table, damaged in the middle", () => {
 
   test('by a missing batch is quarantined, detected by the sequence numbers alone', async () => {
     const machine = await damaged();
-    // Only the first block: what stands behind it would not fit its fragments any more.
+    // Only the first block: the data after it would not fit its fragments any more.
     await alter(await tableLog(machine), (bytes) => {
       const [, , gone] = recordsIn(bytes).records;
       if (gone === undefined) throw new Error('three batches are needed');

@@ -34,7 +34,7 @@ const orders = ['force-release', 'steal', 'request-revoke', 'end-session'] as co
 /** Makes commands from plans. Most are valid, and some are what a faulty or malicious client could send. */
 export class CommandGenerator {
   readonly #model: Model;
-  readonly #said: Command[] = [];
+  readonly #history: Command[] = [];
   readonly #highest = new Map<number, number>();
 
   constructor(model: Model) {
@@ -43,7 +43,7 @@ export class CommandGenerator {
 
   write(plan: Plan): Command {
     const command = this.#write(plan);
-    this.#said.push(command);
+    this.#history.push(command);
     return command;
   }
 
@@ -51,7 +51,7 @@ export class CommandGenerator {
     const [who, when, what] = picks;
     switch (kind) {
       case 'again':
-        return this.#said[who % Math.max(1, this.#said.length)] ?? { kind: 'close', session: 1 };
+        return this.#history[who % Math.max(1, this.#history.length)] ?? { kind: 'close', session: 1 };
       case 'started':
         return { kind, ...runOf(who, what), boot: String(1 + (when % 2)) };
       case 'open':

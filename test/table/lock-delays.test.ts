@@ -24,7 +24,7 @@ import {
 const delayMs = 5_000;
 
 /** Session 1 holds `x` with a lock delay, session 2 waits for it, and session 3 is open. */
-function scene() {
+function setUp() {
   const harness = new TableHarness();
   const run = { node: 'n1', incarnation: 'a'.repeat(32), run: 1 };
   harness.apply({ kind: 'started', ...run, boot: '1' });
@@ -38,18 +38,18 @@ function scene() {
 }
 
 const ends = {
-  'its session expired': ({ harness }: ReturnType<typeof scene>) =>
+  'its session expired': ({ harness }: ReturnType<typeof setUp>) =>
     harness.apply({ kind: 'expire', session: 1, version: 3 }),
-  'its node restarted': ({ harness, run }: ReturnType<typeof scene>) =>
+  'its node restarted': ({ harness, run }: ReturnType<typeof setUp>) =>
     harness.apply({ kind: 'started', ...run, run: 2, boot: '2' }),
-  'an operator closed its session': ({ harness }: ReturnType<typeof scene>) => harness.apply(endSession([3, 1], 1)),
-  'it was released by force': ({ harness }: ReturnType<typeof scene>) => harness.apply(forceRelease([3, 1], 'x')),
-  'its maximum hold time expired': ({ harness, token }: ReturnType<typeof scene>) => harness.apply(overdue('x', token)),
+  'an operator closed its session': ({ harness }: ReturnType<typeof setUp>) => harness.apply(endSession([3, 1], 1)),
+  'it was released by force': ({ harness }: ReturnType<typeof setUp>) => harness.apply(forceRelease([3, 1], 'x')),
+  'its maximum hold time expired': ({ harness, token }: ReturnType<typeof setUp>) => harness.apply(overdue('x', token)),
 };
 
 describe('a hold with a lock delay', () => {
   it.each(Object.entries(ends))('blocks all waiters when %s, until the delay is over', (_, end) => {
-    const at = scene();
+    const at = setUp();
     const { harness, token, seen } = at;
 
     const events = end(at);
@@ -65,13 +65,13 @@ describe('a hold with a lock delay', () => {
   });
 
   const letGo = {
-    'is released': ({ harness, token }: ReturnType<typeof scene>) => harness.apply(release([1, 3], 'x', token)),
-    'is closed with its session': ({ harness }: ReturnType<typeof scene>) =>
+    'is released': ({ harness, token }: ReturnType<typeof setUp>) => harness.apply(release([1, 3], 'x', token)),
+    'is closed with its session': ({ harness }: ReturnType<typeof setUp>) =>
       harness.apply({ kind: 'close', session: 1 }),
   };
 
   it.each(Object.entries(letGo))('leaves no delay when it %s by its own process', (_, end) => {
-    const at = scene();
+    const at = setUp();
 
     end(at);
 
@@ -79,7 +79,7 @@ describe('a hold with a lock delay', () => {
   });
 
   it('does not delay a steal, which ends the current delay', () => {
-    const { harness, token, seen } = scene();
+    const { harness, token, seen } = setUp();
     harness.ask(forceRelease([3, 1], 'x', token));
 
     expect(harness.ask(steal([3, 2], 'x'))).toMatchObject({ kind: 'granted' });
@@ -198,7 +198,7 @@ describe('a lock in its lock delay', () => {
   ] as const;
 
   it.each(rows)('is not restored from a row %s', (_, value) => {
-    const { harness, token } = scene();
+    const { harness, token } = setUp();
     harness.ask(forceRelease([3, 1], 'x', token));
     const broken = rowsOf(harness.table).map((row) => (row.key.startsWith('v') ? { ...row, value } : row));
 

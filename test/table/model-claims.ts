@@ -104,7 +104,11 @@ export class ModelClaims {
     const ahead = queue[queue.indexOf(claim) - 1];
     const others = this.holdersOf(claim.name).filter(({ token }) => token !== claim.upgrades);
     const holders =
-      claim.mode === 'S' ? (this.fits(claim) ? [] : others) : others.filter(({ mode }) => !isBeside(claim.mode, mode));
+      claim.mode === 'S'
+        ? this.fits(claim)
+          ? []
+          : others
+        : others.filter(({ mode }) => !areCompatible(claim.mode, mode));
     return ahead === undefined ? holders : [...holders, ahead];
   }
 
@@ -150,7 +154,7 @@ export class ModelClaims {
   /** Whether the request is compatible with all holds. */
   fits(claim: ModelClaim): boolean {
     const others = this.holdersOf(claim.name).filter(({ token }) => token !== claim.upgrades);
-    if (claim.mode !== 'S') return others.every(({ mode }) => isBeside(claim.mode, mode));
+    if (claim.mode !== 'S') return others.every(({ mode }) => areCompatible(claim.mode, mode));
     const out = others.reduce((sum, { permits }) => sum + permits, 0);
     return out + claim.permits <= (this.kept.get(claim.name) ?? claim.limit);
   }
@@ -305,7 +309,7 @@ export const kinds: Readonly<Record<Mode, LockKind>> = {
   S: 'semaphore',
 };
 
-const isBeside = (one: Mode, other: Mode): boolean => ['RR', 'RU', 'UR'].includes(one + other);
+const areCompatible = (one: Mode, other: Mode): boolean => ['RR', 'RU', 'UR'].includes(one + other);
 
 /** The owner. Without one, each hold is independent, together with its upgrade. */
 const partyOf = ({ owner, token, upgrades, session, sequence, name }: ModelClaim): string =>

@@ -107,7 +107,7 @@ export class ModelOperators extends ModelClaims {
         const meant = this.#meant(command);
         const delay = this.delays.byName.get(command.name);
         if (delay !== undefined) this.delays.end(command.name, command.token ?? delay.token);
-        const answer = { kind: 'force-released', ...told(meant) } as const;
+        const answer = { kind: 'force-released', ...toResult(meant) } as const;
         this.#endByForce(meant, by, true);
         this.grantNext([command.name]);
         return meant.length === 0 ? { kind: 'not-held' } : answer;
@@ -118,7 +118,7 @@ export class ModelOperators extends ModelClaims {
         for (const { name, session: holder, token = 0 } of meant) {
           this.events.push({ kind: 'revoke-requested', name, session: holder, token, by });
         }
-        return { kind: 'revoke-requested', ...told(meant) };
+        return { kind: 'revoke-requested', ...toResult(meant) };
       }
       case 'end-session':
         if (this.session(command.target) === undefined) return { kind: 'not-closed', why: 'unknown' };
@@ -177,7 +177,7 @@ export class ModelOperators extends ModelClaims {
   }
 }
 
-const told = (holds: readonly ModelClaim[]) => ({
+const toResult = (holds: readonly ModelClaim[]) => ({
   count: holds.length,
   tokens: holds.slice(0, reportedTokensMax).map(({ token = 0 }) => token),
 });

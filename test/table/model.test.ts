@@ -25,7 +25,7 @@ const tight = {
 
 /** Runs the steps on the table and the model, and compares their events and final states. */
 function live(steps: readonly Step[], limits: Partial<typeof tight>): void {
-  const { harness, model } = tell(steps, limits, (said, expected) => expect(said).toEqual(expected));
+  const { harness, model } = runSteps(steps, limits, (actual, expected) => expect(actual).toEqual(expected));
   expectSame(harness, model);
   harness.checkpoint();
   const written = [...harness.disk].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -33,13 +33,13 @@ function live(steps: readonly Step[], limits: Partial<typeof tight>): void {
 }
 
 /** All events of the table for these steps. The model is used only to generate the commands. */
-const saidTo = (steps: readonly Step[], limits: Partial<typeof tight>): readonly TableEvent[] =>
-  tell(steps, limits, () => {}).harness.events;
+const eventsFor = (steps: readonly Step[], limits: Partial<typeof tight>): readonly TableEvent[] =>
+  runSteps(steps, limits, () => {}).harness.events;
 
-function tell(
+function runSteps(
   steps: readonly Step[],
   limits: Partial<typeof tight>,
-  compare: (said: readonly TableEvent[], expected: readonly TableEvent[]) => void,
+  compare: (actual: readonly TableEvent[], expected: readonly TableEvent[]) => void,
 ): { readonly harness: TableHarness; readonly model: Model } {
   const harness = new TableHarness(limits);
   const model = new Model({ ...defaultTableLimits, ...limits });
@@ -129,7 +129,7 @@ function expectSame({ table }: TableHarness, model: Model): void {
 }
 
 /** A short description of an event. */
-function wordFor(event: TableEvent): string {
+function labelOf(event: TableEvent): string {
   switch (event.kind) {
     case 'answered':
       if (event.answer.kind === 'deadlock') return `deadlock of ${Math.min(event.answer.cycle.length, 3)}`;
@@ -152,7 +152,7 @@ function wordFor(event: TableEvent): string {
   }
 }
 
-const everyWord = [
+const allLabels = [
   ...['started', 'not started', 'session-opened', 'refused limit-exceeded', 'refused superseded', 'refused mismatch'],
   ...['ended closed', 'ended expired', 'ended superseded', 'ended unknown', 'granted', 'released', 'lost', 'queued'],
   ...['busy', 'cancelled', 'already-granted', 'not-held', 'stale', 'mismatch', 'session-expired', 'converted'],
@@ -203,10 +203,10 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
       takeOver([2, 1], { name: 'r', secret }),
     ];
 
-    const said = steps.map((command) => harness.apply(command, 1));
+    const actual = steps.map((command) => harness.apply(command, 1));
 
-    expect(said).toEqual(steps.map((command) => model.apply(1, command)));
-    expect(said.at(-1)?.filter(({ kind }) => kind === 'granted')).toHaveLength(2);
+    expect(actual).toEqual(steps.map((command) => model.apply(1, command)));
+    expect(actual.at(-1)?.filter(({ kind }) => kind === 'granted')).toHaveLength(2);
   });
 
   it('agree under tight limits', () => {
@@ -219,31 +219,31 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
   });
 
   it('are driven to every answer and every limit by the generated commands', () => {
-    const told = [randomSteps, transferSteps].flatMap((some) => fc.sample(some, { numRuns: 300, seed: 4 }));
+    const sequences = [randomSteps, transferSteps].flatMap((some) => fc.sample(some, { numRuns: 300, seed: 4 }));
 
-    expect(missing([...everyWord, ...everyLimit], 5, told, [tight, {}])).toEqual([]);
+    expect(missing([...allLabels, ...everyLimit], 5, sequences, [tight, {}])).toEqual([]);
   });
 
   it('are driven to deadlock cycles of one, two and more steps', () => {
-    const told = fc.sample(deadlockSteps, { numRuns: 200, seed: 5 });
+    const sequences = fc.sample(deadlockSteps, { numRuns: 200, seed: 5 });
 
-    expect(missing(everyCycle, 3, told, [{}])).toEqual([]);
+    expect(missing(everyCycle, 3, sequences, [{}])).toEqual([]);
   });
 });
 
 /** The descriptions that occur less often than required. Stops as soon as there are none. */
 function missing(
-  words: readonly string[],
+  labels: readonly string[],
   times: number,
-  told: readonly (readonly Step[])[],
+  sequences: readonly (readonly Step[])[],
   limits: readonly Partial<typeof tight>[],
 ): readonly string[] {
-  const left = new Map(words.map((word) => [word, times]));
-  for (const steps of told) {
-    for (const word of limits.flatMap((some) => saidTo(steps, some).map(wordFor))) {
-      const count = left.get(word) ?? 0;
-      if (count > 1) left.set(word, count - 1);
-      else left.delete(word);
+  const left = new Map(labels.map((label) => [label, times]));
+  for (const steps of sequences) {
+    for (const label of limits.flatMap((some) => eventsFor(steps, some).map(labelOf))) {
+      const count = left.get(label) ?? 0;
+      if (count > 1) left.set(label, count - 1);
+      else left.delete(label);
     }
     if (left.size === 0) break;
   }

@@ -13,7 +13,7 @@ import {
   tokenOf,
 } from './table-harness.ts';
 
-const furnished = () => {
+const setUp = () => {
   const harness = new TableHarness();
   harness.open(1);
   harness.open(2);
@@ -24,7 +24,7 @@ const furnished = () => {
 
 describe('a proclamation', () => {
   it('replaces the metadata of the hold, and emits an event', () => {
-    const { harness, token, hold, shown } = furnished();
+    const { harness, token, hold, shown } = setUp();
 
     const events = harness.apply(proclaim([1, 2], hold, 'b'));
 
@@ -36,7 +36,7 @@ describe('a proclamation', () => {
   });
 
   it('is accepted only from the holder, with the right token and name', () => {
-    const { harness, token, hold, shown } = furnished();
+    const { harness, token, hold, shown } = setUp();
 
     const answers = [
       harness.ask(proclaim([2, 1], hold, 'b')),
@@ -49,7 +49,7 @@ describe('a proclamation', () => {
   });
 
   it('is refused for a released hold, and does not affect the next holder', () => {
-    const { harness, token, hold, shown } = furnished();
+    const { harness, token, hold, shown } = setUp();
     harness.ask(acquireWith({ metadata: 'next' }, undefined, [2, 1], exclusive('x')));
     harness.ask(release([1, 2], 'x', token));
 
@@ -58,7 +58,7 @@ describe('a proclamation', () => {
   });
 
   it('is executed once, however often it is retried', () => {
-    const { harness, hold, shown } = furnished();
+    const { harness, hold, shown } = setUp();
     harness.ask(proclaim([1, 2], hold, 'b'));
     harness.ask(proclaim([1, 3], hold, 'c'));
 
@@ -71,7 +71,7 @@ describe('a proclamation', () => {
   });
 
   it('survives a checkpoint and a restart, for holds acquired with or without options', () => {
-    const { harness, hold, shown } = furnished();
+    const { harness, hold, shown } = setUp();
     const plain = tokenOf(harness.ask(acquire([2, 1], 'plain')));
     harness.checkpoint();
     harness.ask(proclaim([1, 2], hold, 'b'));
@@ -86,7 +86,7 @@ describe('a proclamation', () => {
   });
 
   it('does not affect the next holder of a plain lock', () => {
-    const { harness } = furnished();
+    const { harness } = setUp();
     const plain = tokenOf(harness.ask(acquire([2, 1], 'plain')));
     harness.ask(proclaim([2, 2], { name: 'plain', token: plain }, 'c'));
     harness.ask(acquire([1, 2], 'plain'));
@@ -98,7 +98,7 @@ describe('a proclamation', () => {
   });
 
   it('on one lock of a request for several does not affect the others', () => {
-    const { harness, shown } = furnished();
+    const { harness, shown } = setUp();
     const request = acquireWith({ metadata: 'all' }, undefined, [2, 1], [exclusive('p'), read('q')]);
     const token = tokenOf(harness.ask(request));
 
@@ -108,7 +108,7 @@ describe('a proclamation', () => {
   });
 
   it('works for a read hold too', () => {
-    const { harness, shown } = furnished();
+    const { harness, shown } = setUp();
     const token = tokenOf(harness.ask(acquireAll([2, 1], read('r'))));
 
     expect(harness.ask(proclaim([2, 2], { name: 'r', token }, 'c'))).toEqual({ kind: 'proclaimed' });

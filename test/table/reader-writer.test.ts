@@ -68,7 +68,7 @@ describe('a reader-writer lock', () => {
 });
 
 describe('an upgrade', () => {
-  const furnished = () => {
+  const setUp = () => {
     const harness = harnessWith(3);
     const reader = tokenOf(harness.ask(acquireAll([1, 1], read('x'))));
     const token = tokenOf(harness.ask(acquireAll([2, 1], readUpgradeable('x'))));
@@ -77,7 +77,7 @@ describe('an upgrade', () => {
   };
 
   it('waits at the head of the queue, and gets a new token', () => {
-    const { harness, reader, token } = furnished();
+    const { harness, reader, token } = setUp();
 
     const answer = harness.ask(upgrade([2, 2], { name: 'x', token }));
     const waiting = queue(harness);
@@ -91,7 +91,7 @@ describe('an upgrade', () => {
   });
 
   it('keeps its queue position across a restart', () => {
-    const { harness, token } = furnished();
+    const { harness, token } = setUp();
     harness.ask(upgrade([2, 2], { name: 'x', token }));
 
     harness.restart();
@@ -100,7 +100,7 @@ describe('an upgrade', () => {
   });
 
   it('that is retried gets the same answer, and is not executed again', () => {
-    const { harness, reader, token } = furnished();
+    const { harness, reader, token } = setUp();
     harness.ask(upgrade([2, 2], { name: 'x', token }));
     harness.ask(release([1, 2], 'x', reader));
     const first = harness.ask(upgrade([2, 2], { name: 'x', token }));
@@ -112,7 +112,7 @@ describe('an upgrade', () => {
   });
 
   it('keeps the upgradeable read when it is cancelled', () => {
-    const { harness, token } = furnished();
+    const { harness, token } = setUp();
     harness.ask(upgrade([2, 2], { name: 'x', token }));
 
     harness.ask(cancel([2, 3], 2));
@@ -122,7 +122,7 @@ describe('an upgrade', () => {
   });
 
   it('is cancelled when the hold is released, and the writer behind it is next', () => {
-    const { harness, reader, token } = furnished();
+    const { harness, reader, token } = setUp();
     harness.ask(upgrade([2, 2], { name: 'x', token }));
 
     const events = harness.apply(release([2, 3], 'x', token));
@@ -143,13 +143,13 @@ describe('an upgrade', () => {
   });
 
   it('of a hold of another session is refused', () => {
-    const { harness, token } = furnished();
+    const { harness, token } = setUp();
 
     expect(harness.ask(upgrade([3, 2], { name: 'x', token }))).toEqual({ kind: 'not-held' });
   });
 
   it('is forgotten below the mark once its hold ends, and can be restored until then', () => {
-    const { harness, reader, token } = furnished();
+    const { harness, reader, token } = setUp();
     harness.ask(upgrade([2, 2], { name: 'x', token }));
     harness.ask(acquireAll([2, 3, 2], read('y')));
     harness.ask(release([1, 2], 'x', reader));

@@ -5,7 +5,7 @@ const yearMs = 365 * 86_400_000;
 const now = 1_700_000_000_000;
 
 /** A table with three sessions, and one entry with a time that is a year in the future. */
-const misled = (): TableHarness => {
+const withFutureEntry = (): TableHarness => {
   const harness = withThreeSessions();
   const token = tokenOf(harness.ask({ ...acquire([1, 1], 'x') }));
   harness.apply(release([1, 2], 'x', token), now + yearMs);
@@ -16,7 +16,7 @@ const sinceOf = ({ table }: TableHarness, name: string, present?: number) => tab
 
 describe('after one entry was stamped by a clock that ran ahead', () => {
   it('holders, waiters and sessions are shown with the timestamps of their own entries', () => {
-    const harness = misled();
+    const harness = withFutureEntry();
     harness.apply(acquire([1, 3], 'y'), now);
     harness.apply(acquire([2, 1], 'y'), now + 5);
     harness.apply({ kind: 'open', nonce: 'f'.repeat(32), ttlMs: 1_000, home: undefined, label: '' }, now + 7);
@@ -30,7 +30,7 @@ describe('after one entry was stamped by a clock that ran ahead', () => {
   });
 
   it('a waiter that is granted is shown with the timestamp of the grant', () => {
-    const harness = misled();
+    const harness = withFutureEntry();
     const token = tokenOf(harness.ask(acquire([1, 3], 'y')));
     harness.apply(acquire([2, 1], 'y'), now + 5);
 
@@ -40,7 +40,7 @@ describe('after one entry was stamped by a clock that ran ahead', () => {
   });
 
   it('the rows store the table time, which never decreases', () => {
-    const harness = misled();
+    const harness = withFutureEntry();
     harness.apply(acquire([1, 3], 'y'), now);
 
     const hold = rowsOf(harness.table).find(({ key }) => key.startsWith('t'));
@@ -50,7 +50,7 @@ describe('after one entry was stamped by a clock that ran ahead', () => {
   });
 
   it('no time is shown in the future, even after a restart, which drops the timestamps', () => {
-    const harness = misled();
+    const harness = withFutureEntry();
     harness.apply(acquire([1, 3], 'y'), now);
     harness.apply(acquire([3, 1], 'z'), now + yearMs);
     harness.restart();

@@ -52,10 +52,10 @@ describe('the stored form of a take-over', () => {
   it.each([
     ['an orphaned hold that is not sticky', (value: readonly unknown[]) => [...value.slice(0, 10), [5, secret]]],
     ['an orphaned hold without options', (value: readonly unknown[]) => value.slice(0, 5)],
-  ])('is refused with %s', (_name, spoil) => {
+  ])('is refused with %s', (_name, corrupt) => {
     const rows = rowsOf(handed().table).map(({ key, value = [] }) => ({
       key,
-      value: key.startsWith('t') && value[1] === 0 ? spoil(value) : value,
+      value: key.startsWith('t') && value[1] === 0 ? corrupt(value) : value,
     }));
 
     expect(() => restoreTable(rows as ReturnType<typeof rowsOf>)).toThrow(MalformedRowError);

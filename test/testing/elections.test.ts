@@ -11,7 +11,7 @@ const nodesOf = (cluster: TestCluster): { readonly one: string; readonly two: st
 
 /** A candidate that works until it is to stop and a while longer, and what it lived through. */
 class Worker {
-  readonly lived: string[] = [];
+  readonly events: string[] = [];
   readonly tokens: number[] = [];
   readonly stop: AbortController = new AbortController();
   readonly run: Promise<unknown>;
@@ -27,13 +27,13 @@ class Worker {
           this.isAtWork = true;
           this.isHeld = () => leadership.isHeld;
           this.tokens.push(leadership.fencingToken);
-          this.lived.push('leads');
+          this.events.push('leads');
           await new Promise((resolve) => stop.addEventListener('abort', resolve, { once: true }));
-          this.lived.push(`is to stop: ${stop.reason?.code ?? stop.reason}`);
+          this.events.push(`is to stop: ${stop.reason?.code ?? stop.reason}`);
           const from = cluster.now;
           await cluster.until(() => cluster.now >= from + afterMs);
           this.isAtWork = false;
-          this.lived.push('has ended');
+          this.events.push('has ended');
         },
         ...rest,
       }),
@@ -74,7 +74,7 @@ describe('a leader', () => {
       .createElection('x')
       .campaign('two')
       .then((leadership) => {
-        seenAtElection = [first.isHeld(), first.isAtWork, ...first.lived];
+        seenAtElection = [first.isHeld(), first.isAtWork, ...first.events];
         return leadership;
       });
 
@@ -88,7 +88,7 @@ describe('a leader', () => {
 
     // The lease was lost, so the successor did not wait for its work; only its own next campaign did.
     expect(seenAtElection).toEqual([false, true, 'leads', 'is to stop: LOCK_LOST']);
-    expect(first.lived).toEqual([
+    expect(first.events).toEqual([
       ...['leads', 'is to stop: LOCK_LOST', 'has ended'],
       ...['leads', 'is to stop: the end', 'has ended'],
     ]);
@@ -124,7 +124,7 @@ describe('a leader', () => {
     await cluster.settle(cluster.node(one).close());
     const outcome = await cluster.settle(worker.run);
 
-    expect(worker.lived).toEqual(['leads', 'is to stop: LOCK_LOST', 'has ended']);
+    expect(worker.events).toEqual(['leads', 'is to stop: LOCK_LOST', 'has ended']);
     expect(outcome).toBe('SHUTTING_DOWN');
   });
 
@@ -142,11 +142,11 @@ describe('a leader', () => {
     await cluster.advance(8_000);
     cluster.heal();
     await cluster.advance(20_000);
-    const lived = [...worker.lived];
+    const events = [...worker.events];
     worker.stop.abort('the end');
     await cluster.settle(worker.run);
 
-    expect(lived).toEqual(['leads']);
+    expect(events).toEqual(['leads']);
   });
 });
 

@@ -14,9 +14,9 @@ describe('a fault', () => {
     const cluster = await start({ sessionTtl: 5_000 });
     const { one, two } = nodesOf(cluster);
     const handle = await cluster.node(one).acquireLock('x');
-    const told: string[] = [];
-    handle.on('jeopardy', () => told.push('jeopardy'));
-    handle.on('lost', ({ reason }) => told.push(reason));
+    const events: string[] = [];
+    handle.on('jeopardy', () => events.push('jeopardy'));
+    handle.on('lost', ({ reason }) => events.push(reason));
     let heldAtGrant: boolean | undefined;
     const next = cluster
       .node(two)
@@ -29,7 +29,7 @@ describe('a fault', () => {
     await cluster.settle(next);
 
     expect(heldAtGrant).toBe(false);
-    expect(told).toEqual(['jeopardy', 'deadline']);
+    expect(events).toEqual(['jeopardy', 'deadline']);
   });
 
   it('partitions the cluster, and a client on the minority side waits until it is healed', async () => {

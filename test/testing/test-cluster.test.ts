@@ -70,7 +70,7 @@ describe('a test cluster', () => {
   });
 
   it('runs identically with the same seed, and differently with another', async () => {
-    const story = async (seed: number): Promise<string> => {
+    const traceOf = async (seed: number): Promise<string> => {
       const cluster = await start({ seed });
       const first = cluster.leader;
       const at = cluster.now;
@@ -80,10 +80,10 @@ describe('a test cluster', () => {
       return `${first} at ${at}, then ${cluster.leader} at ${cluster.now}`;
     };
 
-    const stories = await Promise.all([1, 1, 2, 3, 4].map(story));
+    const traces = await Promise.all([1, 1, 2, 3, 4].map(traceOf));
 
-    expect(stories[1]).toBe(stories[0]);
-    expect(new Set(stories).size).toBeGreaterThan(1);
+    expect(traces[1]).toBe(traces[0]);
+    expect(new Set(traces).size).toBeGreaterThan(1);
   });
 
   it('stays alive while a test fakes the timers of Node', async () => {

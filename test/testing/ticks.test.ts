@@ -30,11 +30,11 @@ describe('a scheduled job', () => {
 
     const limited = node.oncePerTick('report', midnight, () => 'done', { at: 'end', timeout: 4_000 });
     await expect(cluster.settle(limited)).rejects.toMatchObject({ retryable: true });
-    const patient = node.oncePerTick('report', midnight, () => 'done', { at: 'end' });
+    const retrying = node.oncePerTick('report', midnight, () => 'done', { at: 'end' });
     await cluster.advance(60_000);
     cluster.restart(second);
 
-    expect(await cluster.settle(patient)).toEqual({ ran: true, value: 'done' });
+    expect(await cluster.settle(retrying)).toEqual({ ran: true, value: 'done' });
   });
 
   it('propagates a timeout of its own work, and is not repeated by the same call', async () => {

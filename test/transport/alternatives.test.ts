@@ -13,7 +13,7 @@ afterEach(async () => {
 });
 
 /** An address that no longer has a listener. */
-async function deserted(): Promise<string> {
+async function unusedAddress(): Promise<string> {
   const node = await start('gone');
   await node.transport.close();
   return node.address;
@@ -23,7 +23,7 @@ describe('a peer with several known addresses', () => {
   it('is found at the last one, after an unused address and one of another node', async () => {
     const [a, b, c] = [await start('a'), await start('b'), await start('c')];
 
-    a.transport.setPeers([{ nodeId: 'b', address: await deserted(), alternatives: () => [c.address, b.address] }]);
+    a.transport.setPeers([{ nodeId: 'b', address: await unusedAddress(), alternatives: () => [c.address, b.address] }]);
     await a.until(() => a.ups.length > 0);
 
     expect(a.ups).toMatchObject([{ member: b.member }]);
@@ -41,7 +41,7 @@ describe('a peer with several known addresses', () => {
 
   it('counts as gone only when its last working address refuses connections', async () => {
     const [a, b] = [await start('a'), await start('b')];
-    const former = await deserted();
+    const former = await unusedAddress();
     a.transport.setPeers([{ nodeId: 'b', address: b.address, alternatives: () => [former] }]);
     await a.until(() => a.ups.length > 0);
 

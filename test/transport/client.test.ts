@@ -22,7 +22,7 @@ afterEach(async () => {
   await Promise.all(open.splice(0).map((one) => one.close()));
 });
 
-/** One end of a client's stream, which writes down what it is told. */
+/** One end of a client's stream, which records what it receives. */
 class End extends Waitable implements ClientChannelHandlers {
   readonly received: Value[] = [];
   readonly ends: { readonly text: string; readonly refused: Refused | undefined }[] = [];
@@ -58,7 +58,7 @@ class RecordingAcceptor extends Waitable implements ClientAcceptor {
     return { hello: this.answer, handlers: end };
   }
 
-  guest(place = 0): Promise<{ readonly end: End; readonly channel: ClientChannel }> {
+  inbound(place = 0): Promise<{ readonly end: End; readonly channel: ClientChannel }> {
     return this.until(() => this.accepted[place]);
   }
 }
@@ -85,15 +85,15 @@ describe('a client stream', () => {
 
     const { end, channel } = dialled(node.address, { opened: (hello) => hellos.push(hello) });
     for (let i = 0; i < 100; i += 1) channel.send([i, new Uint8Array(3)]);
-    const guest = await acceptor.guest();
-    await guest.end.until(() => guest.end.received.length === 100);
-    guest.channel.send('well');
-    guest.channel.send('done');
+    const inbound = await acceptor.inbound();
+    await inbound.end.until(() => inbound.end.received.length === 100);
+    inbound.channel.send('well');
+    inbound.channel.send('done');
     await end.until(() => end.received.length === 2);
 
     expect(acceptor.hellos).toEqual([expect.objectContaining({ label: 'worker 1', requireLeader: true })]);
     expect(hellos).toEqual([acceptor.answer]);
-    expect(guest.end.received).toEqual(Array.from({ length: 100 }, (_, i) => [i, new Uint8Array(3)]));
+    expect(inbound.end.received).toEqual(Array.from({ length: 100 }, (_, i) => [i, new Uint8Array(3)]));
     expect(end.received).toEqual(['well', 'done']);
   });
 
@@ -102,16 +102,16 @@ describe('a client stream', () => {
     const node = await start(acceptor);
     const { end, channel } = dialled(node.address);
     channel.send('hello');
-    const guest = await acceptor.guest();
-    await guest.end.until(() => guest.end.received.length > 0);
+    const inbound = await acceptor.inbound();
+    await inbound.end.until(() => inbound.end.received.length > 0);
 
     channel.send('goodbye');
     channel.close();
-    await guest.end.until(() => guest.end.ends.length > 0);
+    await inbound.end.until(() => inbound.end.ends.length > 0);
     await end.until(() => end.ends.length > 0);
 
-    expect(guest.end.received).toEqual(['hello', 'goodbye']);
-    expect(guest.end.ends).toEqual([{ text: 'the client ended the stream or its connection', refused: undefined }]);
+    expect(inbound.end.received).toEqual(['hello', 'goodbye']);
+    expect(inbound.end.ends).toEqual([{ text: 'the client ended the stream or its connection', refused: undefined }]);
     expect(end.ends).toEqual([{ text: 'closed by this side', refused: undefined }]);
   });
 
@@ -119,23 +119,23 @@ describe('a client stream', () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor);
     const { end } = dialled(node.address);
-    const guest = await acceptor.guest();
+    const inbound = await acceptor.inbound();
 
-    guest.channel.send('moved');
-    guest.channel.close();
+    inbound.channel.send('moved');
+    inbound.channel.close();
     await end.until(() => end.ends.length > 0);
-    await guest.end.until(() => guest.end.ends.length > 0);
+    await inbound.end.until(() => inbound.end.ends.length > 0);
 
     expect(end.received).toEqual(['moved']);
     expect(end.ends).toMatchObject([{ text: expect.stringContaining('the node ended the stream') }]);
-    expect(guest.end.ends).toEqual([{ text: 'closed by this side', refused: undefined }]);
+    expect(inbound.end.ends).toEqual([{ text: 'closed by this side', refused: undefined }]);
   });
 
   it('notifies the client that the node is gone', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor);
     const { end } = dialled(node.address);
-    await acceptor.guest();
+    await acceptor.inbound();
 
     await node.transport.close();
     await end.until(() => end.ends.length > 0);
@@ -148,12 +148,12 @@ describe('a client stream', () => {
     const node = await start(acceptor);
     const proxy = new TcpProxy(node.port);
     dialled(await proxy.listen());
-    const guest = await acceptor.guest();
+    const inbound = await acceptor.inbound();
 
     proxy.close();
-    await guest.end.until(() => guest.end.ends.length > 0);
+    await inbound.end.until(() => inbound.end.ends.length > 0);
 
-    expect(guest.end.ends).toMatchObject([{ text: 'the client ended the stream or its connection' }]);
+    expect(inbound.end.ends).toMatchObject([{ text: 'the client ended the stream or its connection' }]);
   });
 
   it('is detected as dead on both sides when the network goes silent', async () => {
@@ -162,50 +162,50 @@ describe('a client stream', () => {
     const proxy = new TcpProxy(node.port);
     open.push(proxy);
     const { end } = dialled(await proxy.listen(), { keepalive: 50 });
-    const guest = await acceptor.guest();
+    const inbound = await acceptor.inbound();
 
     proxy.freeze();
     await end.until(() => end.ends.length > 0);
-    await guest.end.until(() => guest.end.ends.length > 0);
+    await inbound.end.until(() => inbound.end.ends.length > 0);
 
-    expect([end.ends.length, guest.end.ends.length]).toEqual([1, 1]);
+    expect([end.ends.length, inbound.end.ends.length]).toEqual([1, 1]);
   });
 
   it('makes a fast sender wait for a slow reader, and signals when to resume', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor);
     const { end } = dialled(node.address);
-    const guest = await acceptor.guest();
+    const inbound = await acceptor.inbound();
 
     let sent = 0;
-    while (guest.channel.send(new Uint8Array(200_000))) sent += 1;
-    await guest.end.until(() => guest.end.drains > 0);
+    while (inbound.channel.send(new Uint8Array(200_000))) sent += 1;
+    await inbound.end.until(() => inbound.end.drains > 0);
     await end.until(() => end.received.length === sent + 1);
 
-    expect(guest.end.drains).toBe(1);
-    expect(guest.channel.send('more')).toBe(true);
+    expect(inbound.end.drains).toBe(1);
+    expect(inbound.channel.send('more')).toBe(true);
   });
 
   it('is closed with a reason when a slow reader exceeds the queue limit', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor, { limits: { clientQueueBytesMax: 500_000 } });
     const { end } = dialled(node.address);
-    const guest = await acceptor.guest();
+    const inbound = await acceptor.inbound();
 
-    for (let i = 0; i < 40; i += 1) guest.channel.send(new Uint8Array(200_000));
-    await guest.end.until(() => guest.end.ends.length > 0);
+    for (let i = 0; i < 40; i += 1) inbound.channel.send(new Uint8Array(200_000));
+    await inbound.end.until(() => inbound.end.ends.length > 0);
     await end.until(() => end.ends.length > 0);
 
-    expect(guest.end.ends).toMatchObject([{ text: 'the other side reads too slowly: its queue is full' }]);
+    expect(inbound.end.ends).toMatchObject([{ text: 'the other side reads too slowly: its queue is full' }]);
   });
 
   it('ends when a frame from the node is bad', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor);
     const { end } = dialled(node.address, { limits: { messageBytesMax: 1_000 } });
-    const guest = await acceptor.guest();
+    const inbound = await acceptor.inbound();
 
-    guest.channel.send(new Uint8Array(1_001));
+    inbound.channel.send(new Uint8Array(1_001));
     await end.until(() => end.ends.length > 0);
 
     expect(end.received).toEqual([]);
@@ -218,16 +218,16 @@ describe('a client stream', () => {
     const rawStream = new RawStream(node.address, clientPath);
     open.push(rawStream);
     rawStream.say(['hello', 1, 'client', null, 'x', true]);
-    const guest = await acceptor.guest();
+    const inbound = await acceptor.inbound();
 
     rawStream.sayBytes(Uint8Array.from([0x81, 0x01, 0x01]));
-    await guest.end.until(() => guest.end.ends.length > 0);
+    await inbound.end.until(() => inbound.end.ends.length > 0);
     dialled(node.address).channel.send('hello');
-    const other = await acceptor.guest(1);
+    const other = await acceptor.inbound(1);
     await other.end.until(() => other.end.received.length > 0);
 
-    expect(guest.end.received).toEqual([]);
-    expect(guest.end.ends).toMatchObject([{ text: 'malformed message: an unsupported type (0x81)' }]);
+    expect(inbound.end.received).toEqual([]);
+    expect(inbound.end.ends).toMatchObject([{ text: 'malformed message: an unsupported type (0x81)' }]);
   });
 });
 
@@ -245,14 +245,14 @@ describe('connecting', () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor, { limits: { clientStreamsMax: 1 } });
     const first = dialled(node.address);
-    const guest = await acceptor.guest();
+    const inbound = await acceptor.inbound();
 
     const second = dialled(node.address);
     await second.end.until(() => second.end.ends.length > 0);
     first.channel.close();
-    await guest.end.until(() => guest.end.ends.length > 0);
+    await inbound.end.until(() => inbound.end.ends.length > 0);
     dialled(node.address);
-    await acceptor.guest(1);
+    await acceptor.inbound(1);
 
     expect(second.end.ends).toMatchObject([{ refused: { code: 'OVERLOADED' } }]);
   });

@@ -28,7 +28,7 @@ interface Pair {
   close(): Promise<void>;
 }
 
-const knock: Packet = { kind: 'snapshot', isReply: false, body: 'is anybody there?' };
+const probe: Packet = { kind: 'snapshot', isReply: false, body: 'is anybody there?' };
 
 /** Two nodes on loopback, behind proxies that let all connections through, or only HTTP/2. */
 async function pairOnLoopback(firewall?: typeof onlyHttp2): Promise<Pair> {
@@ -48,7 +48,7 @@ async function pairOnLoopback(firewall?: typeof onlyHttp2): Promise<Pair> {
         [b, a],
       ] as const) {
         const hasArrived = (): boolean => {
-          from.transport.send(to.member, [knock]);
+          from.transport.send(to.member, [probe]);
           return to.received.length > 0;
         };
         await expect.poll(hasArrived, { timeout: 10_000 }).toBe(true);
@@ -73,7 +73,7 @@ const networks: readonly (readonly [string, () => Promise<Pair>])[] = [
   ['the simulated network', async () => new SimulatedPair()],
 ];
 
-const isKnock = (packet: Packet): boolean => packet.kind === 'snapshot' && packet.body === knock.body;
+const isProbe = (packet: Packet): boolean => packet.kind === 'snapshot' && packet.body === probe.body;
 
 describe.each(networks)('%s', (_, open) => {
   let pair: Pair | undefined;
@@ -90,7 +90,7 @@ describe.each(networks)('%s', (_, open) => {
     return made;
   };
   const packetsOf = ({ node }: Side): readonly Packet[] =>
-    node.received.map(({ packet }) => packet).filter((packet) => !isKnock(packet));
+    node.received.map(({ packet }) => packet).filter((packet) => !isProbe(packet));
 
   it('carries requests and replies of all classes, unchanged and with their sender', async () => {
     const { a, b, until } = await linked();

@@ -3,7 +3,7 @@ import { type NameOutcome, Names } from '../../src/transport/names.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
 
 /** A name server that answers when the test says so, and what was found by those who asked. */
-const scene = () => {
+const setUp = () => {
   const clock = new VirtualClock();
   const asked: { readonly name: string; readonly answer: (outcome: NameOutcome) => void }[] = [];
   const names = new Names((name, answer) => void asked.push({ name, answer }));
@@ -16,7 +16,7 @@ const scene = () => {
 };
 
 it('concurrent requests for a name share one lookup', () => {
-  const { find, found, answer, asked } = scene();
+  const { find, found, answer, asked } = setUp();
   for (let n = 0; n < 3; n += 1) find('a');
 
   answer('::1', '127.0.0.1', '::1');
@@ -26,7 +26,7 @@ it('concurrent requests for a name share one lookup', () => {
 });
 
 it('only one lookup runs at a time, to leave threads for the lookups of the program', () => {
-  const { find, answer, asked } = scene();
+  const { find, answer, asked } = setUp();
   for (const name of ['a', 'b', 'c']) find(name);
   const first = asked();
 
@@ -37,7 +37,7 @@ it('only one lookup runs at a time, to leave threads for the lookups of the prog
 });
 
 it('a name that was served from its cached address is still looked up, ahead of failing names', () => {
-  const { clock, find, found, answer, fail, asked } = scene();
+  const { clock, find, found, answer, fail, asked } = setUp();
   find('moved');
   answer('127.0.0.1');
   find('dead');
@@ -59,7 +59,7 @@ it('a name that was served from its cached address is still looked up, ahead of 
 });
 
 it('a name with no waiting requests is not looked up', () => {
-  const { find, answer, asked } = scene();
+  const { find, answer, asked } = setUp();
   find('a');
   const stop = find('b');
   find('c');
@@ -71,7 +71,7 @@ it('a name with no waiting requests is not looked up', () => {
 });
 
 it('a lookup that finishes after its requests timed out serves the next request', () => {
-  const { clock, find, found, answer, asked } = scene();
+  const { clock, find, found, answer, asked } = setUp();
   find('a');
   clock.pass(2_000);
   answer('127.0.0.1');
@@ -87,7 +87,7 @@ it('a lookup that finishes after its requests timed out serves the next request'
 });
 
 it('the cached answer is used for an hour while the name server fails, and a new one replaces it', () => {
-  const { clock, find, found, answer, fail } = scene();
+  const { clock, find, found, answer, fail } = setUp();
   find('a');
   answer('127.0.0.1');
   find('a');

@@ -56,7 +56,7 @@ export interface TestNodeOptions {
   readonly tls?: TlsSecurity | undefined;
 }
 
-/** A transport on loopback with a node around it that only writes down what it is told. */
+/** A transport on loopback with a node around it that only records what it receives. */
 export class TestNode extends Waitable implements PeerHandlers {
   readonly nodeId: string;
   readonly member: string;

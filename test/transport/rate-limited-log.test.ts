@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { RateLimitedLog } from '../../src/transport/rate-limited-log.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
 
-const world = () => {
+const setUp = () => {
   const lines: object[] = [];
   const clock = new VirtualClock();
   const logger = { debug: () => {}, info: () => {}, warn: (fields: object) => void lines.push(fields) };
@@ -11,7 +11,7 @@ const world = () => {
 
 describe('activity of unidentified peers', () => {
   it('is logged once a minute per source and kind, with the number of suppressed lines', () => {
-    const { lines, clock, notices } = world();
+    const { lines, clock, notices } = setUp();
 
     for (let second = 0; second < 150; second += 1) {
       notices.warn('stranger', '10.0.0.9', 'a connection ended without a valid introduction');
@@ -26,7 +26,7 @@ describe('activity of unidentified peers', () => {
   });
 
   it('from another source or of another kind is logged at once', () => {
-    const { lines, notices } = world();
+    const { lines, notices } = setUp();
 
     notices.warn('refused:OLD_RUN', 'x', 'the run is old');
     notices.warn('refused:WRONG_CLUSTER', 'x', 'another cluster');
@@ -36,7 +36,7 @@ describe('activity of unidentified peers', () => {
   });
 
   it('is forgotten for the oldest source beyond a thousand sources', () => {
-    const { lines, notices } = world();
+    const { lines, notices } = setUp();
 
     for (let source = 0; source < 1_001; source += 1) notices.warn(`kind ${source % 2}`, String(source), 'knock');
     notices.warn('kind 0', '1000', 'knock');
@@ -47,7 +47,7 @@ describe('activity of unidentified peers', () => {
   });
 
   it('logs at most a thousand lines of one kind a minute, from any number of sources', () => {
-    const { lines, clock, notices } = world();
+    const { lines, clock, notices } = setUp();
 
     for (let source = 0; source < 5_000; source += 1) notices.warn('stranger', String(source), 'knock');
     expect(lines).toHaveLength(1_000);

@@ -65,7 +65,7 @@ export class RawStream extends Waitable {
   }
 }
 
-/** A peer's hello as it stands on the wire, with some fields replaced by their place. */
+/** A peer's hello in its wire format, with some fields replaced by their place. */
 export function helloTuple(hello: Hello, replaced: Readonly<Record<number, Value>> = {}): Value {
   const tuple: Value[] = [
     'hello',

@@ -5,7 +5,7 @@ import type { SimulatedProcess } from '../../src/testing/simulated-process.ts';
 import type { PeerTransport } from '../../src/transport/index.ts';
 import { TestNode } from './node.ts';
 
-/** One of two simulated processes. Its node is never started, and only writes down what it is told. */
+/** One of two simulated processes. Its node is never started, and only records what it receives. */
 interface SimulatedSide {
   readonly node: TestNode;
   readonly transport: PeerTransport;

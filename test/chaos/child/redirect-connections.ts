@@ -11,7 +11,7 @@ interface Target {
  */
 export function redirectConnections(ports: Readonly<Record<string, number>>): void {
   const direct: unknown = Reflect.get(Socket.prototype, 'connect');
-  if (typeof direct !== 'function') throw new Error('this Node has no Socket.connect to stand before');
+  if (typeof direct !== 'function') throw new Error('this Node has no Socket.connect to wrap');
   Object.defineProperty(Socket.prototype, 'connect', {
     configurable: true,
     writable: true,

@@ -30,7 +30,7 @@ struct orders {
   int64_t write_error; /* errno of every write; 0: none */
   int64_t sync_hits;
   int64_t write_hits;
-  int64_t wall_reads; /* times of day that were told with an offset */
+  int64_t wall_reads; /* times of day that were returned with an offset */
 };
 
 enum { NOTHING = 0, DELAY = 1, FAIL = 2, HANG = 3 };

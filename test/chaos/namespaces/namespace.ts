@@ -60,12 +60,12 @@ export class Namespace {
   /** Passes these lines to nft in the namespace. All or none of them are applied. */
   async rule(lines: string): Promise<void> {
     const child = spawn('ip', ['netns', 'exec', this.name, 'nft', '-f', '-'], { stdio: ['pipe', 'ignore', 'pipe'] });
-    const complaint = text(child.stderr);
+    const stderr = text(child.stderr);
     const closed = once(child, 'close');
     child.stdin.on('error', () => undefined);
     child.stdin.end(lines);
     await closed;
-    if (child.exitCode !== 0) throw new Error(`nft refused rules in ${this.name}: ${await complaint}`);
+    if (child.exitCode !== 0) throw new Error(`nft refused rules in ${this.name}: ${await stderr}`);
   }
 
   /** Returns the output of nft in the namespace. */

@@ -1,10 +1,11 @@
-// Holds a lock and, once told to, blocks its event loop; then it says what its handle says before anything else has run.
+// Holds a lock and, once told to, blocks its event loop; then it reports the state of its handle before anything else
+// has run.
 // Arguments: `open` or `connect` with the JSON of its options, the name of the lock, and for how many milliseconds to
 // block.
 import { Holdfast } from 'holdfast';
 
-const [door, options, name, blockMs] = process.argv.slice(2);
-const provider = await Holdfast[door](JSON.parse(options));
+const [method, options, name, blockMs] = process.argv.slice(2);
+const provider = await Holdfast[method](JSON.parse(options));
 const handle = await provider.acquireLock(name);
 const { signal } = handle;
 const events = [];

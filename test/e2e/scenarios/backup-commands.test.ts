@@ -12,7 +12,7 @@ const tryLock = (serving: Serving) => run(['lock', 'x', '--timeout', '1s', '--',
 async function backedUp(serving: Serving): Promise<string> {
   const file = join(serving.folder, 'backup.jsonl');
   expect(await tryLock(serving)).toMatchObject({ code: 0 });
-  expect(await run(['backup', file], environmentOf(serving))).toMatchObject({ code: 0, complaint: '' });
+  expect(await run(['backup', file], environmentOf(serving))).toMatchObject({ code: 0, stderr: '' });
   return file;
 }
 
@@ -46,16 +46,16 @@ describe('holdfast restore', () => {
     const file = await backedUp(lost);
     await using serving = await Serving.of(['a'], ['--sealed']);
     const killed = new Cli(['restore', file], environmentOf(serving));
-    await until('the wait for old holders', () => killed.complaint.includes('the cluster opens in'));
+    await until('the wait for old holders', () => killed.stderr.includes('the cluster opens in'));
     await killed.kill();
 
-    expect(await tryLock(serving)).toMatchObject({ code: 75, complaint: expect.stringContaining('sealed') });
+    expect(await tryLock(serving)).toMatchObject({ code: 75, stderr: expect.stringContaining('sealed') });
     expect(await run(['restore', file, '--no-wait'], environmentOf(serving))).toMatchObject({ code: 0 });
     expect(await run(['lock', 'x', '--timeout', '10s', '--', 'true'], environmentOf(serving))).toMatchObject({
       code: 0,
     });
     expect(await run(['restore', file], environmentOf(serving))).toMatchObject({
-      ...{ code: 64, complaint: expect.stringContaining('open already') },
+      ...{ code: 64, stderr: expect.stringContaining('open already') },
     });
   });
 
@@ -68,7 +68,7 @@ describe('holdfast restore', () => {
 
     const refused = await run(['restore', file], environmentOf(serving));
 
-    expect(refused).toMatchObject({ code: 64, complaint: expect.stringContaining('line 3 of the backup is missing') });
+    expect(refused).toMatchObject({ code: 64, stderr: expect.stringContaining('line 3 of the backup is missing') });
     expect(await tryLock(serving)).toMatchObject({ code: 75 });
     expect(await run(['unseal', '--no-wait'], environmentOf(serving))).toMatchObject({ code: 0 });
   });

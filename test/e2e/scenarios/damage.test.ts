@@ -40,15 +40,15 @@ describe('a node with a flipped bit in its log', () => {
 
     const damaged = serving.start('c');
     expect(await damaged.end()).toBe(73);
-    expect(damaged.complaint).toMatch(/quarantine/i);
-    expect(damaged.complaint).toContain('holdfast replace c');
+    expect(damaged.stderr).toMatch(/quarantine/i);
+    expect(damaged.stderr).toContain('holdfast replace c');
     await (await client.acquireLock('without c', { timeout: 20_000 })).release();
 
     const wiped = await run(['wipe', serving.dataDir('c'), '--yes']);
-    expect(wiped).toMatchObject({ code: 0, complaint: '' });
+    expect(wiped).toMatchObject({ code: 0, stderr: '' });
     await isRejected(serving.start('c'), ['a', 'b']);
     const replaced = await run(['replace', 'c', '--endpoints', `${serving.addressOf('a')},${serving.addressOf('b')}`]);
-    expect(replaced).toMatchObject({ code: 0, complaint: '' });
+    expect(replaced).toMatchObject({ code: 0, stderr: '' });
 
     // Only with the vote of the new c is there a quorum now.
     await serving.node('b').kill();
@@ -65,6 +65,6 @@ describe('a node with a flipped bit in its log', () => {
     const startedAt = performance.now();
     const unfinished = await run(['replace', 'b', '--endpoints', endpoints, '--timeout', '1500ms']);
     expect(performance.now() - startedAt).toBeLessThan(15_000);
-    expect(unfinished).toMatchObject({ code: 69, complaint: expect.stringContaining('holdfast status') });
+    expect(unfinished).toMatchObject({ code: 69, stderr: expect.stringContaining('holdfast status') });
   });
 });

@@ -15,9 +15,9 @@ const program = fileURLToPath(new URL('../programs/joining.mjs', import.meta.url
 
 /** See test/README.md. */
 const size = Number(process.env['HOLDFAST_TEST_PROCESSES'] ?? 6);
-const tells = process.env['HOLDFAST_TEST_PROCESSES'] !== undefined;
+const isSizeGiven = process.env['HOLDFAST_TEST_PROCESSES'] !== undefined;
 /** With five, any two voters can be replaced. */
-const founderCount = tells ? 5 : 3;
+const founderCount = isSizeGiven ? 5 : 3;
 const sessionTtl = 2_000;
 
 interface Grant {
@@ -134,7 +134,7 @@ it('processes with the same options become voters, standbys and clients of one c
   await using fleet = await Fleet.start();
   const voters = Math.min(5, size);
   const formedMs = await fleet.untilVoters(voters);
-  if (tells) {
+  if (isSizeGiven) {
     await until('the standbys', () => fleet.with('standby').length >= Math.min(2, size - 5), 600_000);
     await until('all processes', () => fleet.roles.size === size, 600_000);
     // A process too many would have asked for a place by then.
@@ -145,7 +145,7 @@ it('processes with the same options become voters, standbys and clients of one c
     console.log(`two voters killed: five again after ${await fleet.untilVoters(5)} ms`);
   }
 
-  const kept = tells ? await fleet.restartAll(false) : [];
+  const kept = isSizeGiven ? await fleet.restartAll(false) : [];
   const emptied = await fleet.restartAll(true);
 
   for (const grants of [kept, emptied]) {
@@ -155,7 +155,7 @@ it('processes with the same options become voters, standbys and clients of one c
     expect(new Set(clusters).size).toBe(clusters.length);
     expect(times).toEqual(times.toSorted((one, other) => one - other));
     const disks = grants === kept ? 'their' : 'empty';
-    if (tells)
+    if (isSizeGiven)
       console.log(`restarted with ${disks} disks: ${clusters.length} clusters, ${longestGapMs} ms without a grant`);
   }
   expect(emptied.length).toBeGreaterThan(0);

@@ -26,8 +26,8 @@ it('the StatefulSet grows to five nodes, shrinks, and recovers a node with a los
   const first = set.podNames.slice(0, 3).map((name) => set.start(name));
   await ready(first);
   const holdfast = async (...args: readonly string[]): Promise<void> => {
-    const { code, complaint } = await run([...args, '--endpoints', first[0]?.address('grpc') ?? '']);
-    expect(code, complaint).toBe(0);
+    const { code, stderr } = await run([...args, '--endpoints', first[0]?.address('grpc') ?? '']);
+    expect(code, stderr).toBe(0);
   };
 
   const more = set.podNames.slice(3).map((name) => set.start(name, join));

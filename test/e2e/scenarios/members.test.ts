@@ -18,7 +18,7 @@ it('a cluster grows from one node to five and shrinks to three under load, one c
   const load = new Load(client, { callers: 64, locks: 32 });
   const members = async (...args: readonly string[]): Promise<number> => {
     const done = await run(['members', ...args, '--endpoints', serving.endpoints.join(',')]);
-    expect(done).toMatchObject({ code: 0, complaint: '' });
+    expect(done).toMatchObject({ code: 0, stderr: '' });
     return (await client.members()).filter(({ role }) => role !== 'standby').length;
   };
 
@@ -32,7 +32,7 @@ it('a cluster grows from one node to five and shrinks to three under load, one c
   expect(await load.end()).toBe('');
   expect(sizes).toEqual([3, 5, 3]);
   expect(await removed?.end()).toBe(73);
-  expect(removed?.complaint).toContain('node e was removed from its cluster');
+  expect(removed?.stderr).toContain('node e was removed from its cluster');
   expect(kept.isHeld).toBe(true);
   expect(await until('an answer of the new cluster', () => client.verify(kept))).toBe(true);
   if (process.env['HOLDFAST_TEST_ROUNDS'] !== undefined) {
@@ -45,7 +45,7 @@ it('members that restart one second apart, with --replace-dead on, stay voters a
   const standby = await serving.join('d');
   const members = async (...args: readonly string[]): Promise<void> => {
     const done = await run(['members', ...args, '--endpoints', serving.endpoints.join(',')]);
-    expect(done).toMatchObject({ code: 0, complaint: '' });
+    expect(done).toMatchObject({ code: 0, stderr: '' });
   };
   await members('add', 'd', '--standby');
   await members('policy', '--replace-dead', 'on', '--dead-after', '1m');

@@ -43,7 +43,7 @@ class MovingCluster implements AsyncDisposable {
     return answers.every((members) => members !== undefined && this.#isRight(members));
   }
 
-  /** Whether `holdfast status`, which is told of this node only, finds all nodes, and each names all addresses. */
+  /** Whether `holdfast status`, given only this node, finds all nodes, and each names all addresses. */
   async isShownBy(id: string): Promise<boolean> {
     const { out } = await run(['status', '--json', '--endpoints', this.addresses[id] ?? '']);
     const { nodes }: { readonly nodes: readonly { readonly endpoint: string; readonly status?: NodeStatus }[] } =

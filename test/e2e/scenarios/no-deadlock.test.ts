@@ -15,15 +15,15 @@ async function storm(
 ): Promise<{ readonly code: number; readonly out: string; readonly errors: string }> {
   const args = ['examples/no-deadlock.mjs', String(seed), String(count), ...more];
   const child = spawn(process.execPath, args, { cwd: fileURLToPath(root), stdio: ['ignore', 'pipe', 'pipe'] });
-  const told = { out: '', errors: '' };
+  const output = { out: '', errors: '' };
   child.stdout.setEncoding('utf8').on('data', (part: string) => {
-    told.out += part;
+    output.out += part;
   });
   child.stderr.setEncoding('utf8').on('data', (part: string) => {
-    told.errors += part;
+    output.errors += part;
   });
   const [code] = await once(child, 'close');
-  return { code, ...told };
+  return { code, ...output };
 }
 
 describe('hundreds of random acquireAll calls over twenty names from three processes', () => {

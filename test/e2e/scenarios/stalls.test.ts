@@ -17,15 +17,19 @@ interface ProgramReport {
 /** A process that holds a lock and blocks its event loop once it is told to. */
 class Blocking implements AsyncDisposable {
   readonly #child: ChildProcess;
-  readonly #told: ProgramReport[] = [];
+  readonly #reports: ProgramReport[] = [];
 
-  constructor(door: 'open' | 'connect', options: object, name: string) {
-    this.#child = fork(program, [door, JSON.stringify(options), name, String(blockMs)]);
-    this.#child.on('message', (message: ProgramReport) => this.#told.push(message));
+  constructor(method: 'open' | 'connect', options: object, name: string) {
+    this.#child = fork(program, [method, JSON.stringify(options), name, String(blockMs)]);
+    this.#child.on('message', (message: ProgramReport) => this.#reports.push(message));
   }
 
   async heard(kind: ProgramReport['kind']): Promise<ProgramReport> {
-    return await until(`"${kind}" from the process`, () => this.#told.find((told) => told.kind === kind), 60_000);
+    return await until(
+      `"${kind}" from the process`,
+      () => this.#reports.find((report) => report.kind === kind),
+      60_000,
+    );
   }
 
   block(): void {

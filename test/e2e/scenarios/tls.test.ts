@@ -66,7 +66,7 @@ class Certificates {
   }
 
   async make(directory: string, ...args: readonly string[]): Promise<void> {
-    expect(await run(['cert', ...args, '--dir', directory])).toMatchObject({ code: 0, complaint: '' });
+    expect(await run(['cert', ...args, '--dir', directory])).toMatchObject({ code: 0, stderr: '' });
   }
 
   /** Gives each node another certificate of the same authority. */

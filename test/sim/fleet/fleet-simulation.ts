@@ -46,7 +46,7 @@ export class FleetSimulation {
       this.oracle.observer(() => this.cluster.processes.get(nodeId)?.runtime.status().clusterId);
   }
 
-  /** `founders`: those that the process was told. Default: all of them. */
+  /** `founders`: those that the process was configured with. Default: all of them. */
   start(name: string, founders: Readonly<Record<string, string>> = this.founders): void {
     const { cluster } = this;
     const { ttlMs } = this.options;
@@ -110,7 +110,7 @@ export class FleetSimulation {
     const leader = this.leader();
     if (leader === undefined) return false;
     const { voters, standbys } = this.members();
-    // A name that stands there twice is being replaced, and its data do not count yet.
+    // A name that occurs twice is being replaced, and its data do not count yet.
     if (voters.some((id) => standbys.includes(id))) return false;
     const { clusterId } = this.cluster.runtime(leader).status();
     const left = voters.filter(

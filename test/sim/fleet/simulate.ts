@@ -200,7 +200,7 @@ class FleetRun {
     this.#lost = new Map();
   }
 
-  /** A founder comes back without its disk, and was told of wrong other founders. Somebody corrects that later. */
+  /** A founder comes back without its disk, and with a wrong list of founders, which is corrected later. */
   #mistakeFounders(): void {
     const { fleet } = this;
     const [name, address] = this.#stream.pick(Object.entries(fleet.founders));

@@ -18,7 +18,7 @@ export class AddressChanges {
   readonly #cluster: SimulatedCluster;
   readonly #callbacks: AddressChangeCallbacks;
   readonly #stream: RandomStream;
-  readonly #told = new Map<string, Members>();
+  readonly #configuredMembers = new Map<string, Members>();
   #ports = 7400;
   #hasFormed = false;
 
@@ -26,13 +26,13 @@ export class AddressChanges {
     this.#cluster = cluster;
     this.#callbacks = callbacks;
     this.#stream = new RandomStream(seed, 'addresses');
-    cluster.membersFor = (nodeId) => this.#told.get(nodeId) ?? cluster.members;
+    cluster.membersFor = (nodeId) => this.#configuredMembers.get(nodeId) ?? cluster.members;
   }
 
   /** The nodes form a new cluster, at their first addresses. */
   newCluster(): void {
     this.#hasFormed = false;
-    this.#told.clear();
+    this.#configuredMembers.clear();
     for (const [id, address] of Object.entries(this.#cluster.members)) this.#cluster.addresses.set(id, address);
   }
 
@@ -45,7 +45,7 @@ export class AddressChanges {
     const hasMoved = processes.get(nodeId)?.address !== address;
     if (hasMoved) this.#callbacks.moved(nodeId, address);
     const isForgotten = !hasMoved && this.#isKnownAt(nodeId, address) && this.#stream.chance(0.7);
-    this.#told.set(nodeId, isForgotten ? members : Object.fromEntries(addresses));
+    this.#configuredMembers.set(nodeId, isForgotten ? members : Object.fromEntries(addresses));
   }
 
   /** All blank nodes need the same list of members. Otherwise they cannot form a cluster. */

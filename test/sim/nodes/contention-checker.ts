@@ -3,7 +3,7 @@ import type { InvariantChecker } from '../invariant-checker.ts';
 import type { Claim } from './lock-checker.ts';
 
 /**
- * O11: a holder is told of a waiter only while it has the hold, and only if another request has waited for it. An
+ * O11: a holder is notified of a waiter only while it has the hold, and only if another request has waited for it. An
  * upgrade of the same hold does not count.
  */
 export class ContentionChecker {
@@ -34,7 +34,7 @@ export class ContentionChecker {
     this.#checker.assert(
       !isOver,
       'O11',
-      () => `${by.name} is told that ${name} (${token}) is wanted, which it has not`,
+      () => `${by.name} is notified of contention for ${name} (${token}), which it does not hold`,
     );
     // Callers of the same process wait without a request to the cluster.
     if (isShared) return;

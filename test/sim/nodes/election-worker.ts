@@ -147,9 +147,9 @@ export class ElectionWorker implements CampaignCallbacks {
   /** Some observers ask again at once and some later. Sometimes there is a second observer. */
   #observe(): void {
     const { simulation, connection, stream } = this.#options;
-    this.#watch.next((sighting) => {
-      this.#saw(sighting, this.#check);
-      if (!sighting.ok) return;
+    this.#watch.next((result) => {
+      this.#saw(result, this.#check);
+      if (!result.ok) return;
       connection.clock.after(stream.chance(0.5) ? 0 : stream.exponential(1_000), () => {
         if (simulation.isOver) return;
         if (stream.chance(0.3)) this.#observeOnce();
@@ -161,14 +161,14 @@ export class ElectionWorker implements CampaignCallbacks {
   #observeOnce(): void {
     const { simulation, connection } = this.#options;
     const expect = simulation.electionChecker.expectation(connection.name);
-    new LeaderWatch(name, this.#ask, connection.clock).once((sighting) => this.#saw(sighting, expect));
+    new LeaderWatch(name, this.#ask, connection.clock).once((result) => this.#saw(result, expect));
   }
 
-  #saw(sighting: WatchResult, check: (view: ElectionView) => void): void {
+  #saw(result: WatchResult, check: (view: ElectionView) => void): void {
     const { simulation, connection } = this.#options;
-    if (!sighting.ok || !connection.isAlive()) return;
+    if (!result.ok || !connection.isAlive()) return;
     simulation.count('observations');
-    simulation.check(() => check(sighting.view));
+    simulation.check(() => check(result.view));
   }
 
   readonly #ask: QueryCluster = (query, done) => {

@@ -91,11 +91,11 @@ export class EventChecker {
     // Times are not compared, because a node never shows a time that is later than its own clock.
     const page = events.map((event) => ({ event, text: JSON.stringify({ ...event, time: undefined }) }));
     const left = known.find(({ text }) => !page.some((one) => one.text === text));
-    this.#checker.assert(left === undefined, 'O7', () => `${name} is not told ${left?.text}, as others were`);
+    this.#checker.assert(left === undefined, 'O7', () => `${name} does not receive ${left?.text}, as others did`);
     for (const { event, text } of page) {
       if (known.some((one) => one.text === text)) continue;
       const isNew = isBefore(this.#readTo, event) || this.#gaps.some((gap) => isWithin(event, gap));
-      this.#checker.assert(isNew, 'O7', () => `${name} is told ${text}, which was left out for others`);
+      this.#checker.assert(isNew, 'O7', () => `${name} receives ${text}, which was left out for others`);
       this.#seen.push({ index: event.index, place: event.place, text });
       this.#checker.count('events');
     }

@@ -27,7 +27,7 @@ export interface Claim {
   readonly by: HolderProcess;
   /** The holder has requested the release. */
   isReleased: boolean;
-  /** The holder was told of the loss. */
+  /** The holder was notified of the loss. */
   knowsLoss: boolean;
   /**
    * The value of `sleptMs` of the process when the cluster last confirmed the hold. If the process has slept since
@@ -56,7 +56,7 @@ export interface InspectedLock {
  * Checks the rules of locks from the view of their users. O1: incompatible holds never exist at the same time, and a
  * holder learns of a loss before the next grant. O2: tokens rise, and under one token turns do. O5: a linearizable read includes all that was known
  * when it was requested. O6: the cluster ends no session whose holder may still rely on its locks. O10: after a holder
- * was told that its hold was revoked, it no longer has it, and at the end all holders have been told.
+ * was notified that its hold was revoked, it no longer has it, and at the end all holders have been notified.
  */
 export class LockChecker implements HoldEvents {
   readonly registers: RegisterChecker;
@@ -72,7 +72,7 @@ export class LockChecker implements HoldEvents {
   readonly #tokens = new Set<number>();
   /** The newest turn of each token, and who had it. */
   readonly #turns = new Map<number, { readonly by: HolderProcess; readonly turn: number }>();
-  /** Tokens of revoked holds. Their holders may be told after the next grant. */
+  /** Tokens of revoked holds. Their holders may be notified after the next grant. */
   readonly #forced = new Set<number>();
   /** The token of each upgraded hold before its upgrade. */
   readonly #former = new Map<number, number>();
@@ -141,8 +141,8 @@ export class LockChecker implements HoldEvents {
     this.#checker.assert(rises, 'O2', () => `${by.name} gets ${name} with token ${token} after ${moment.tokenHighest}`);
     this.#tokens.add(token);
     this.#tokenHighest = Math.max(this.#tokenHighest, token);
-    const said = { isReleased: false, knowsLoss: hold.loss !== undefined };
-    const claim: Claim = { hold, by, ...said, isShared: false, sleptMs: by.sleptMs, grantedMs: by.clock.now() };
+    const reported = { isReleased: false, knowsLoss: hold.loss !== undefined };
+    const claim: Claim = { hold, by, ...reported, isShared: false, sleptMs: by.sleptMs, grantedMs: by.clock.now() };
     const claims = this.#claims.get(name) ?? new Set();
     this.#checkNotified(claims, claim);
     this.#claims.set(name, claims.add(claim));
@@ -220,7 +220,7 @@ export class LockChecker implements HoldEvents {
       this.#forced.add(each);
   }
 
-  /** O10: after the faults, all holders of revoked holds have been told. */
+  /** O10: after the faults, all holders of revoked holds have been notified. */
   checkAtEnd(): void {
     for (const [name, claims] of this.#claims) {
       for (const { hold, by, knowsLoss } of claims) {
@@ -239,7 +239,8 @@ export class LockChecker implements HoldEvents {
       // After a machine was stopped with its clocks, its sessions may seem valid for up to one TTL.
       const mayBeMisled = by.clock.frozenSince(by.clock.now() - this.#ttlMs) > 0;
       const mayNotKnow = hold.token > next.hold.token || !by.isAlive || by.isStopped || isInDoubt || mayBeMisled;
-      const text = (): string => `${by.name} was not told of the loss of ${hold.name} (token ${hold.token}) in time`;
+      const text = (): string =>
+        `${by.name} was not notified of the loss of ${hold.name} (token ${hold.token}) in time`;
       if (!mayNotKnow && !knowsLoss) this.#unlessForced([hold], ([left]) => left === undefined, text);
     }
   }
@@ -254,7 +255,7 @@ export class LockChecker implements HoldEvents {
         this.#checker.assert(
           isOver,
           'O10',
-          () => `${by.name} was told the loss of ${name}, and holds it (${hold.token})`,
+          () => `${by.name} was notified of the loss of ${name}, and holds it (${hold.token})`,
         );
       }
       const holders = [...claims].filter(
@@ -279,9 +280,13 @@ export class LockChecker implements HoldEvents {
         ({ hold }) => hold.token === token && hold.owner === undefined,
       );
       for (const { hold } of claims) {
-        const said = hold.options?.metadata ?? null;
-        if (said !== null) this.#checker.count('metadata');
-        this.#checker.assert(metadata === said, 'O5', () => `${name} (token ${token}) shows ${metadata}, not ${said}`);
+        const reported = hold.options?.metadata ?? null;
+        if (reported !== null) this.#checker.count('metadata');
+        this.#checker.assert(
+          metadata === reported,
+          'O5',
+          () => `${name} (token ${token}) shows ${metadata}, not ${reported}`,
+        );
       }
     }
   }
@@ -292,8 +297,8 @@ export class LockChecker implements HoldEvents {
    */
   #isExcusedByFreeze({ hold, by, grantedMs }: Claim): boolean {
     const leftMs = hold.remainingMs;
-    const vouchedMs = by.clock.now() + leftMs - (this.#ttlMs - marginOf(this.#ttlMs));
-    return leftMs <= by.clock.frozenSince(hold.bound === undefined ? vouchedMs : Math.min(vouchedMs, grantedMs));
+    const guaranteedMs = by.clock.now() + leftMs - (this.#ttlMs - marginOf(this.#ttlMs));
+    return leftMs <= by.clock.frozenSince(hold.bound === undefined ? guaranteedMs : Math.min(guaranteedMs, grantedMs));
   }
 
   /** A grant can be reported before the revocation of the former hold is processed here, so the check runs later. */
@@ -305,7 +310,7 @@ export class LockChecker implements HoldEvents {
   }
 
   /** Returns a function that checks the answer to an inspection that is requested now. */
-  expectation(name: string): (sight: InspectedLock) => void {
+  expectation(name: string): (inspected: InspectedLock) => void {
     const claim = this.#newest.get(name);
     const token = claim?.hold.token ?? 0;
     const cluster = this.#clusters;

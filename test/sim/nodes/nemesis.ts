@@ -156,9 +156,9 @@ export class NodeNemesis {
   #startLater(nodeId: string): void {
     if (this.#isOver) return;
     // Half of the restarts are immediate, while peers still wait for answers.
-    const haste = this.#stream.chance(0.5) ? 0.02 : 1;
+    const timeScale = this.#stream.chance(0.5) ? 0.02 : 1;
     const { cluster, conditions } = this.#simulation;
-    cluster.time.at(this.#stream.exponential(conditions.lasts.down) * haste, () => {
+    cluster.time.at(this.#stream.exponential(conditions.lasts.down) * timeScale, () => {
       if (!this.#isOver && !cluster.isAlive(nodeId)) this.#start(nodeId);
     });
   }
@@ -254,9 +254,9 @@ export class NodeNemesis {
     const how = this.#stream.pick(['rotten', 'lost', 'wiped', 'rolled back', 'restored'] as const);
     this.#simulation.trace(victim, `its disk is ${how}`);
     // Only a copy from before the current run can be distinguished from the original.
-    const isTellable = older !== undefined && (older.identity?.run ?? 0) < (disk.image.identity?.run ?? 0);
-    if (how === 'restored' && isTellable) this.#restore(victim, older);
-    else if (how === 'rolled back' && isTellable) disk.rollBackLog(older);
+    const isDistinguishable = older !== undefined && (older.identity?.run ?? 0) < (disk.image.identity?.run ?? 0);
+    if (how === 'restored' && isDistinguishable) this.#restore(victim, older);
+    else if (how === 'rolled back' && isDistinguishable) disk.rollBackLog(older);
     else if (how === 'lost') disk.loseLog();
     else if (how === 'wiped') disk.wipe();
     else disk.damage('a checksum does not hold');

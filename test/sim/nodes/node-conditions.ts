@@ -35,7 +35,7 @@ export interface NodeConditions {
   readonly hasOperators: boolean;
   /** Some holds are sticky or are transferred to other sessions. */
   readonly transfersHolds: boolean;
-  /** All holders ask to be told of waiters. */
+  /** All holders subscribe to contention. */
   readonly watchesContention: boolean;
   /** Tasks of a worker hand exclusive locks to each other. */
   readonly sharesHolds: boolean;
@@ -90,7 +90,7 @@ export interface NodeOverrides {
   readonly clients?: number;
   /** All locks are exclusive, and there is no election. */
   readonly exclusiveOnly?: boolean;
-  /** No holder asks to be told of waiters. */
+  /** No holder subscribes to contention. */
   readonly ignoresContention?: boolean;
   /** There are no transfers and no sticky holds. */
   readonly withoutTransfers?: boolean;

@@ -248,8 +248,8 @@ export class NodeSimulation {
     }
   }
 
-  #hasRecordedNewer(nodeId: string, { nodeId: guest, incarnation, run }: Hello): boolean {
-    const recorded = this.#tableChecker.recorded(guest);
+  #hasRecordedNewer(nodeId: string, { nodeId: dialer, incarnation, run }: Hello): boolean {
+    const recorded = this.#tableChecker.recorded(dialer);
     const knows = (recorded?.since ?? Number.POSITIVE_INFINITY) <= this.cluster.runtime(nodeId).status().appliedIndex;
     return knows && recorded?.incarnation === incarnation && recorded.run > run;
   }

@@ -38,20 +38,20 @@ export class OldCopies {
 
   /** Two nodes have accepted each other. */
   linked(one: Hello, other: Hello): void {
-    this.#checkGuest(one, other);
-    this.#checkGuest(other, one);
+    this.#checkDialer(one, other);
+    this.#checkDialer(other, one);
     this.#remember(one, other);
     this.#remember(other, one);
   }
 
-  #checkGuest(host: Hello, guest: Hello): void {
-    const member = memberOf(guest);
+  #checkDialer(host: Hello, dialer: Hello): void {
+    const member = memberOf(dialer);
     if (!this.#copies.has(member)) return;
     const met = this.#met.get(host.boot)?.get(member);
-    const knows = (met !== undefined && isNewer(met, guest)) || this.#callbacks.hasRecordedNewer(host.nodeId, guest);
-    this.#checker.assert(!knows, 'N2', () => `${host.nodeId} lets an old copy of ${guest.nodeId} in`);
+    const knows = (met !== undefined && isNewer(met, dialer)) || this.#callbacks.hasRecordedNewer(host.nodeId, dialer);
+    this.#checker.assert(!knows, 'N2', () => `${host.nodeId} lets an old copy of ${dialer.nodeId} in`);
     this.#checker.count('undetected copies');
-    this.#callbacks.acceptedUnknowingly(guest.nodeId);
+    this.#callbacks.acceptedUnknowingly(dialer.nodeId);
   }
 
   #remember(who: Hello, met: Hello): void {

@@ -117,11 +117,19 @@ export class RegisterWorker {
       const isCurrent = decodeFlag(outcome.value);
       checker.count('verifications');
       this.#simulation.check(() => {
-        checker.assert(!isCurrent || !isOver, 'O5', () => `${hold.name} stands with ${token}, but was given out since`);
+        checker.assert(
+          !isCurrent || !isOver,
+          'O5',
+          () => `${hold.name} is verified with ${token}, but was granted again since`,
+        );
         const isItsOwn =
           !claim.isReleased && hold.token === token && !hold.isConverting && !lockChecker.wasForced(token);
-        const mustStand = isItsOwn && lockChecker.isBounded && hold.isHeld;
-        checker.assert(isCurrent || !mustStand, 'O5', () => `${hold.name} is held with ${token}, but does not stand`);
+        const mustBeCurrent = isItsOwn && lockChecker.isBounded && hold.isHeld;
+        checker.assert(
+          isCurrent || !mustBeCurrent,
+          'O5',
+          () => `${hold.name} is held with ${token}, but fails verification`,
+        );
       });
     });
   }

@@ -303,9 +303,13 @@ export class Worker implements HolderProcess {
       const settle = this.#ask(`release ${hold.name}`);
       const { knowsLoss } = claim;
       hold.release((outcome) => {
-        const isSaid = !knowsLoss || outcome.kind === 'lost';
+        const isLossReported = !knowsLoss || outcome.kind === 'lost';
         this.#simulation.check(() =>
-          this.#simulation.checker.assert(isSaid, 'O10', () => `${this.name} releases ${hold.name}, which it has lost`),
+          this.#simulation.checker.assert(
+            isLossReported,
+            'O10',
+            () => `${this.name} releases ${hold.name}, which it has lost`,
+          ),
         );
         settle();
         if (outcome.kind === 'released') this.#transferWorker.released(hold);

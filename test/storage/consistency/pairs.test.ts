@@ -42,7 +42,7 @@ function inOrder(draws: readonly number[], plans: Subject['plans']): readonly Da
   return [...(first ? [first] : []), ...both.filter((damage) => damage.kind !== 'pieces' && !others.includes(damage))];
 }
 
-const stands = (image: Image, damage: Damage): boolean =>
+const isApplicable = (image: Image, damage: Damage): boolean =>
   pathsOf(damage).every((path) =>
     [...image.keys()].some((file) => file === path || (file.startsWith(`${path}/`) && file !== `${path}/`)),
   );
@@ -50,7 +50,7 @@ const stands = (image: Image, damage: Damage): boolean =>
 async function checkPair({ sample, plans }: Subject, draws: readonly number[]): Promise<readonly [string, Verdict]> {
   const both = inOrder(draws, plans);
   let image = sample.image;
-  for (const damage of both) if (stands(image, damage)) image = damaged(image, damage, sample);
+  for (const damage of both) if (isApplicable(image, damage)) image = damaged(image, damage, sample);
   return [`${sample.name}: ${JSON.stringify(both)}`, await checkDirectory(image, vouchedFor(sample, both))];
 }
 

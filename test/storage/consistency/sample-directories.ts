@@ -31,41 +31,41 @@ interface SampleScript {
   readonly ends: 'stopped' | 'crashed';
   readonly isSingleVoter?: boolean;
   readonly writeBufferBytes?: number;
-  readonly tell: (scene: SampleContext) => Promise<SampleContext>;
+  readonly populate: (context: SampleContext) => Promise<SampleContext>;
 }
 
 const termOne = { term: 1, votedFor: 'a/1' };
 const rowsNamed = (from: number, count: number, bytes: number): Record<string, string> =>
   Object.fromEntries(Array.from({ length: count }, (_, at) => [`row-${from + at}`, `${from + at};`.repeat(bytes / 4)]));
 
-async function begin(scene: SampleContext): Promise<SampleContext> {
-  const { recorder, remember } = scene;
+async function begin(context: SampleContext): Promise<SampleContext> {
+  const { recorder, remember } = context;
   await recorder.write({ hardState: termOne });
   await recorder.write({ entries: entriesAfter(start, 1) });
   remember();
   await recorder.write({ entries: entriesAfter(recorder.last, 1) });
   await recorder.write({ entries: entriesAfter(recorder.last, 2) });
-  return scene;
+  return context;
 }
 
 const scripts: readonly SampleScript[] = [
-  { name: 'a new log, cut off', ends: 'crashed', tell: begin },
+  { name: 'a new log, cut off', ends: 'crashed', populate: begin },
   {
     name: 'a single voter, stopped',
     ends: 'stopped',
     isSingleVoter: true,
-    tell: async (scene) => {
-      await begin(scene);
-      await scene.recorder.checkpoint(scene.recorder.at(2), { a: '1', b: '2' });
-      await scene.recorder.checkpoint(scene.recorder.at(3), { b: undefined, c: '3' });
-      await scene.recorder.checkpoint(scene.recorder.at(4), { d: '4' });
-      return scene;
+    populate: async (context) => {
+      await begin(context);
+      await context.recorder.checkpoint(context.recorder.at(2), { a: '1', b: '2' });
+      await context.recorder.checkpoint(context.recorder.at(3), { b: undefined, c: '3' });
+      await context.recorder.checkpoint(context.recorder.at(4), { d: '4' });
+      return context;
     },
   },
   {
     name: 'a log after a restart, stopped',
     ends: 'stopped',
-    tell: async (first) => {
+    populate: async (first) => {
       await begin(first);
       await first.recorder.checkpoint(first.recorder.at(2), { a: '1', b: '2' });
       const second = await first.restart();
@@ -79,8 +79,8 @@ const scripts: readonly SampleScript[] = [
     name: 'rotated logs and table files, stopped',
     ends: 'stopped',
     writeBufferBytes: 64 * 1024,
-    tell: async (scene) => {
-      const { recorder, remember } = scene;
+    populate: async (context) => {
+      const { recorder, remember } = context;
       await recorder.write({ hardState: termOne });
       for (let round = 0; round < 18; round += 1) {
         await recorder.write({ entries: entriesAfter(recorder.last, 8, { bytes: 1_024 }) });
@@ -88,14 +88,14 @@ const scripts: readonly SampleScript[] = [
       }
       await recorder.checkpoint(recorder.at(40), rowsNamed(0, 80, 1_024));
       await recorder.checkpoint(recorder.at(100), rowsNamed(20, 30, 1_200));
-      return scene;
+      return context;
     },
   },
   {
     name: 'truncations and a prefix that is gone, cut off',
     ends: 'crashed',
-    tell: async (scene) => {
-      const { recorder, remember } = scene;
+    populate: async (context) => {
+      const { recorder, remember } = context;
       await recorder.write({ hardState: termOne, entries: entriesAfter(start, 10) });
       const other = entriesAfter(recorder.at(4), 3, { term: 2 });
       await recorder.write({ hardState: { term: 2, votedFor: undefined }, truncateFrom: 5, entries: other });
@@ -104,28 +104,28 @@ const scripts: readonly SampleScript[] = [
       remember();
       await recorder.write({ hardState: { term: 3, votedFor: 'b/1' }, truncateFrom: 7 });
       await recorder.write({ entries: entriesAfter(recorder.last, 2, { term: 3 }) });
-      return scene;
+      return context;
     },
   },
   {
     name: 'a compacted log with leftovers, stopped',
     ends: 'stopped',
-    tell: async (scene) => {
-      const { recorder, remember } = scene;
+    populate: async (context) => {
+      const { recorder, remember } = context;
       await recorder.write({ hardState: termOne, entries: entriesAfter(start, 200) });
       await recorder.checkpoint(recorder.at(180), rowsNamed(0, 12, 64));
       await recorder.write({ base: recorder.at(170) });
       remember();
       await recorder.write({ entries: entriesAfter(recorder.last, 2) });
-      return scene;
+      return context;
     },
   },
   {
     name: 'an installed snapshot, cut off',
     ends: 'crashed',
-    tell: async (scene) => {
-      const { recorder, remember } = scene;
-      await begin(scene);
+    populate: async (context) => {
+      const { recorder, remember } = context;
+      await begin(context);
       await recorder.checkpoint(recorder.at(2), { old: 'row' });
       const sender = await LevelMachine.make({ after: never });
       try {
@@ -141,7 +141,7 @@ const scripts: readonly SampleScript[] = [
         recorder.store.readSnapshot();
         await recorder.install(head, rows);
         await recorder.write({ entries: entriesAfter(recorder.last, 2) });
-        return scene;
+        return context;
       } finally {
         await sender.remove();
       }
@@ -150,8 +150,8 @@ const scripts: readonly SampleScript[] = [
   {
     name: 'entries longer than a block, cut off',
     ends: 'crashed',
-    tell: async (scene) => {
-      const { recorder, remember } = scene;
+    populate: async (context) => {
+      const { recorder, remember } = context;
       await recorder.write({ hardState: termOne, entries: entriesAfter(start, 1, { bytes: 40_000 }) });
       remember();
       // The header of a fragment needs 7 bytes. With only 3 left in the block, LevelDB writes padding.
@@ -160,7 +160,7 @@ const scripts: readonly SampleScript[] = [
       // The same for the log of the table.
       await recorder.checkpoint(recorder.at(1), { a: 'x'.repeat(32_543) });
       await recorder.checkpoint(recorder.at(2), { b: '2' });
-      return scene;
+      return context;
     },
   },
 ];
@@ -183,16 +183,16 @@ async function makeSampleDirectory(script: SampleScript): Promise<SampleDirector
     const remember = (): void => {
       earlier = imageOf(machine.dataDir);
     };
-    const sceneOf = (recorder: StoreRecorder): SampleContext => ({
+    const contextOf = (recorder: StoreRecorder): SampleContext => ({
       machine,
       recorder,
       remember,
       restart: async () => {
         await machine.stop();
-        return sceneOf(new StoreRecorder((await machine.open()).store, recorder.expected));
+        return contextOf(new StoreRecorder((await machine.open()).store, recorder.expected));
       },
     });
-    const { recorder } = await script.tell(sceneOf(new StoreRecorder(store)));
+    const { recorder } = await script.populate(contextOf(new StoreRecorder(store)));
     if (script.ends === 'stopped') {
       await machine.stop();
       recorder.stopped();

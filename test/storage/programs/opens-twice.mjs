@@ -22,9 +22,9 @@ const asked = (call) =>
 let store;
 async function openBy({ LevelStore }) {
   const opened = new LevelStore({ dataDir, nodeId: 'n1' });
-  const said = await asked((done) => opened.open(() => undefined, done));
-  if (said === 'ok') store = opened;
-  return said;
+  const reply = await asked((done) => opened.open(() => undefined, done));
+  if (reply === 'ok') store = opened;
+  return reply;
 }
 
 const workers = [];
@@ -80,8 +80,8 @@ let term = 0;
 
 const steps = {
   open: async () => {
-    const said = await openBy(await import(modulePath));
-    return said === 'ok' ? await asked((done) => store.form(genesis, done)) : said;
+    const reply = await openBy(await import(modulePath));
+    return reply === 'ok' ? await asked((done) => store.form(genesis, done)) : reply;
   },
   write: () => {
     term += 1;
@@ -93,8 +93,8 @@ const steps = {
     return 'ok';
   },
   race: async () => {
-    const said = await Promise.all([1, 2, 3, 4].map(openInThread));
-    return said
+    const replies = await Promise.all([1, 2, 3, 4].map(openInThread));
+    return replies
       .map((one) => one.split(' ', 1)[0])
       .sort()
       .join(' ');
