@@ -7,7 +7,7 @@ const storage = { tests: ['test/storage'] };
 export const storageMutants: readonly Mutant[] = [
   {
     id: 'torn-middle-accepted',
-    guard: 'damage before a later record is no torn tail (S96)',
+    guard: 'damage before a later record is not a torn tail (S96)',
     in: 'preflight',
     find: 'if (!damage.isTail) throw error;',
     plant: 'if (!damage.isTail && damage.offset < 0) throw error;',
@@ -23,7 +23,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'vote-rolled-back',
-    guard: 'a hard state behind the watermark is not believed (S105)',
+    guard: 'a hard state behind the watermark is rejected (S105)',
     in: 'compareWithMark',
     find: 'if (hardState.term < mark.hardState.term || losesVote(mark.hardState, hardState)) {',
     plant: 'if (hardState.term < 0 && losesVote(mark.hardState, hardState)) {',
@@ -55,7 +55,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'empty-under-old-data',
-    guard: 'a log without an identity is no empty node (S97)',
+    guard: 'a log without an identity does not count as a blank node (S97)',
     in: 'readIdentity',
     find: '    await refuseOrphans(layout);\n',
     plant: '',
@@ -119,7 +119,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'sequence-gap-ignored',
-    guard: 'batches that vanished whole are missed by their sequence numbers (S96)',
+    guard: 'lost batches are detected by their sequence numbers (S96)',
     in: 'sequenceAfter',
     find: '    if (!fits) {',
     plant: '    if (!fits && sequence < 0) {',
@@ -135,7 +135,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'later-log-ignored',
-    guard: 'a torn end before a later record was once whole (S96)',
+    guard: 'an incomplete record before a later one is damage (S96)',
     in: 'preflight',
     find: 'if (torn !== undefined && records.length > 0) throw torn;',
     plant: 'if (torn !== undefined && records.length < 0) throw torn;',
@@ -143,7 +143,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'table-files-believed',
-    guard: 'table files are checked before LevelDB believes them (S98)',
+    guard: 'table files are checked before LevelDB reads them (S98)',
     in: 'preflight',
     find: '    checkTableFile(await readFile(path), path);\n',
     plant: '',
@@ -183,7 +183,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'table-behind-base',
-    guard: 'a table older than the beginning of the log is no table (S71)',
+    guard: 'a table older than the beginning of the log is rejected (S71)',
     in: 'compareWithTable',
     find: 'if (position.index < base.index)',
     plant: 'if (position.index < base.index - 1_000_000)',
@@ -191,7 +191,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'seal-ignored',
-    guard: 'a hard state that fails its checksum is not believed (S105)',
+    guard: 'a hard state that fails its checksum is rejected (S105)',
     in: 'unwrapRecord',
     find: 'if (record.readUInt32BE(1) !== tag || record.readUInt32BE(5) !== checksumOf(key, tag, body)) {',
     plant: 'if (record.readUInt32BE(1) + checksumOf(key, tag, body) < 0) {',
@@ -199,7 +199,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'identity-believed',
-    guard: 'an identity with a changed field is not believed (S97)',
+    guard: 'an identity with a changed field is rejected (S97)',
     in: 'parseIdentity',
     find: 'if (check !== checkOf(identity)) throw',
     plant: 'if (check === undefined && checkOf(identity) < 0) throw',
@@ -215,7 +215,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'descriptor-taken-for-damage',
-    guard: 'a disk that fails is no damage, and damage no failing disk (S102)',
+    guard: 'a failing disk and damaged data are told apart (S102)',
     in: 'toStorageError',
     find: "if (codes.includes('LEVEL_CORRUPTION') || handleOutsideFile.test(text))",
     plant: 'if (codes.length > 0 || handleOutsideFile.test(text))',
@@ -255,7 +255,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'newer-rows-condemned',
-    guard: 'sound data of a newer version is no damage',
+    guard: 'valid data of a newer version is not reported as damage',
     in: 'newerVersion',
     find: 'version > knownVersion;',
     plant: 'version > knownVersion + 1_000;',

@@ -100,7 +100,7 @@ async function reached(cluster: DemoCluster, { what, isReached }: Stage, signal:
   const giveUpAt = monotonicNow() + timeoutMs;
   while (!isReached()) {
     if (cluster.failure !== undefined) throw new CommandFailure(1, cluster.failure);
-    if (monotonicNow() > giveUpAt) throw new CommandFailure(1, `waited ${timeoutMs} ms in vain for ${what}`);
+    if (monotonicNow() > giveUpAt) throw new CommandFailure(1, `timed out after ${timeoutMs} ms waiting for ${what}`);
     await pause(10, undefined, { signal });
   }
 }
