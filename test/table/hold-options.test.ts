@@ -169,3 +169,19 @@ describe('a hold with a maximum hold time', () => {
     expect(harness.apply(overdue('r', reader + 1))).toMatchObject([{ kind: 'lost', reason: 'overdue' }]);
   });
 });
+
+describe('the metadata of a hold', () => {
+  it('is shown by its waiting upgrade, and stays after the upgrade', () => {
+    const harness = harnessWith(2);
+    const upgradeable = { ...read('r'), mode: 'U' } as const;
+    const token = tokenOf(harness.ask(acquireWith({ metadata: 'job 7' }, undefined, [1, 1], upgradeable)));
+    const reader = tokenOf(harness.ask(acquireAll([2, 1], read('r'))));
+
+    harness.ask(upgrade([1, 2], { name: 'r', token }));
+    const waiting = harness.table.views.inspect('r')?.queue;
+    harness.ask(release([2, 2], 'r', reader));
+
+    expect(waiting).toMatchObject([{ session: 1, metadata: 'job 7' }]);
+    expect(harness.table.views.inspect('r')?.holders).toMatchObject([{ session: 1, mode: 'W', metadata: 'job 7' }]);
+  });
+});
