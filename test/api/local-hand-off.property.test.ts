@@ -144,9 +144,18 @@ class Fixture {
 
   get isOver(): boolean {
     const isSettled = this.actors.every(({ callers }) => callers.every((caller) => caller.isSettled));
-    return isSettled && this.#simulated.holders('x').length === 0;
+    const isQuiet = this.actors.every(({ process }) => process.pool.openRequests === 0);
+    return isSettled && isQuiet && this.#simulated.holders('x').length === 0;
   }
 }
+
+/** The lock is free at the end, while the former holder's acknowledgement of the revocation is still on its way. */
+const unacknowledgedRevocation: Step[] = [
+  { kind: 'ask', who: 0, limitMs: undefined },
+  { kind: 'pass', ms: 3 },
+  { kind: 'force-release', who: 1 },
+  { kind: 'pass', ms: 4 },
+];
 
 describe('callers that use local hand-off, under any sequence of disconnections, losses and cancellations', () => {
   it('hold the lock one at a time and in order, and no caller is left waiting', () => {
@@ -157,9 +166,8 @@ describe('callers that use local hand-off, under any sequence of disconnections,
         fixture.drain();
 
         expect(fixture.isOver).toBe(true);
-        for (const { process } of fixture.actors) expect(process.pool.openRequests).toBe(0);
       }),
-      { numRuns: runs(60) },
+      { numRuns: runs(60), examples: [[unacknowledgedRevocation]] },
     );
   });
 });
