@@ -31,6 +31,8 @@ export class ProxiedCluster {
   /** The faults that are in force, and the connections that they have disturbed. */
   readonly #faults: Map<Fault, Set<ProxiedConnection>>;
   #isClosed = false;
+  /** The load waits for this. */
+  #pause: Promise<unknown> | undefined;
 
   private constructor(
     directory: Awaited<ReturnType<typeof temporaryDirectory>>,
@@ -105,6 +107,13 @@ export class ProxiedCluster {
     return performance.now() - since;
   }
 
+  /** Like `grants`, without new load meanwhile. A node that is behind would catch up only with the bandwidth left over. */
+  grantsWithoutLoad(name: string): Promise<number> {
+    const granted = this.grants(name);
+    this.#pause = granted;
+    return granted;
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all(this.#load);
@@ -127,6 +136,7 @@ export class ProxiedCluster {
     for (let round = 0; !this.#isClosed; round += 1) {
       const some = locks.slice(0, 1 + ((round * 17) % locks.length));
       await node.useAll(some, { timeout: 60_000 }, () => {}).catch(() => setImmediate());
+      await this.#pause;
     }
   }
 }
