@@ -20,4 +20,5 @@ export const regressionSeeds: readonly RegressionSeed[] = [
     seed: 922,
     found: "an acknowledgement of entries that the same write overwrote, which the simulator's disk did not hold back",
   },
+  { seed: 1470, found: 'a simulated operator who took the voters of a former leader for the result of a change' },
 ];

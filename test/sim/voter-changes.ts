@@ -2,6 +2,7 @@ import { type Configuration, isJoint, type MemberChange, type MemberId } from '.
 import { RandomStream } from '../../src/testing/random-stream.ts';
 import type { CoreSimulation } from './core-simulation.ts';
 import type { Nemesis } from './nemesis.ts';
+import type { Process } from './process.ts';
 import type { Replacement } from './replacement.ts';
 
 /** Takes the vote from members, which keep running, and gives it back later. Only one change at a time. */
@@ -13,6 +14,7 @@ export class VoterChanges {
   /** Former voters, in the order in which they left. */
   readonly #former: MemberId[] = [];
   #wanted: readonly MemberId[] | undefined;
+  #newestTerm = 0;
 
   constructor(simulation: CoreSimulation, nemesis: Nemesis, replacement: Replacement) {
     this.#simulation = simulation;
@@ -36,7 +38,7 @@ export class VoterChanges {
   }
 
   #begin(): void {
-    const configuration = this.#simulation.leader?.status?.configuration;
+    const configuration = this.#leader()?.status?.configuration;
     if (configuration === undefined || this.#nemesis.isOver || !isPlain(configuration)) return;
     const voters = configuration.voters.map(({ id }) => id);
     const [returning] = this.#former;
@@ -55,7 +57,8 @@ export class VoterChanges {
   #ask(): void {
     const wanted = this.#wanted;
     if (wanted === undefined) return;
-    const { leader, time, conditions, requests, checker } = this.#simulation;
+    const { time, conditions, requests, checker } = this.#simulation;
+    const leader = this.#leader();
     const status = leader?.status;
     if (leader !== undefined && status !== undefined && isPlain(status.configuration)) {
       const voters = status.configuration.voters.map(({ id }) => id);
@@ -68,6 +71,15 @@ export class VoterChanges {
       if (!isDone) requests.change(leader, this.#nextChange(status.configuration, wanted));
     }
     time.at(conditions.electionTimeout, () => this.#ask());
+  }
+
+  /** Never one of an earlier term than the last: its configuration may lack changes that were made since. */
+  #leader(): Process | undefined {
+    const { leader } = this.#simulation;
+    const term = leader?.status?.term ?? 0;
+    if (term < this.#newestTerm) return undefined;
+    this.#newestTerm = term;
+    return leader;
   }
 
   #nextChange({ voters, learners }: Configuration, wanted: readonly MemberId[]): MemberChange {
