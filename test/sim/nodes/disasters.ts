@@ -21,6 +21,9 @@ interface SimulatedBackup {
 const answerMs = 5_000;
 const againMs = 200;
 
+const hasTokens = (facts: readonly Fact[]): boolean =>
+  facts.some((fact) => fact.kind === 'counters' && fact.tokens > 0);
+
 /**
  * Loses all disks of a cluster, and restores an older backup into a new one that has the same addresses, while the other
  * faults continue. Remote clients are not restarted. The rules for users apply to all clusters of a run together: tokens
@@ -85,9 +88,11 @@ export class Disasters {
     const simulation = this.#simulation;
     const { cluster, nodeIds, conditions } = simulation;
     const lost = nodeIds.map((id) => cluster.runtime(id).status().clusterId).find((id) => id !== undefined);
-    // A cluster that was founded by a clock that was ahead needs a backup of its own.
+    // A cluster that was founded by a clock that was ahead needs a backup of its own, with its first token.
     const isClockRight = !conditions.faults.some((fault) => fault === 'clocks' || fault === 'wall-clock');
-    const known = this.#backups.filter(({ clusterId }) => isClockRight || clusterId === lost);
+    const known = this.#backups.filter(
+      ({ clusterId, facts }) => isClockRight || (clusterId === lost && hasTokens(facts)),
+    );
     // The oldest one may have been restored before.
     const backup = this.#stream.chance(0.5) ? known.at(-1) : known[0];
     if (backup === undefined || this.#isRecovering) return;
