@@ -1,31 +1,35 @@
 import { violation } from './invariant.ts';
-import { type Append, commitNotice } from './message.ts';
+import { type Append, commitNotice, durableNotice } from './message.ts';
 import type { RaftState } from './raft-state.ts';
 import type { Entry, LogIndex } from './types.ts';
 
-/** The follower's side of log replication: appends new entries, truncates conflicting ones and replies (paper, 5.3). */
-export function receiveAppend(state: RaftState, append: Append): void {
+/**
+ * The follower's side of log replication: appends new entries, truncates conflicting ones and replies (paper, 5.3).
+ * Returns whether this log agrees with the leader's up to the end of the message.
+ */
+export function receiveAppend(state: RaftState, append: Append): boolean {
   checkShape(append);
   const { log } = state;
   const { prevIndex, prevTerm, entries } = append;
   // Every later leader has all entries that are committed here, so the log cannot differ at or below the commit index.
   const agrees = prevIndex <= state.commit ? committedAgrees(state, append) : log.agreesAt(prevIndex, prevTerm);
-  const needsReply = append.request !== commitNotice;
+  const needsReply = append.request !== commitNotice && append.request !== durableNotice;
   if (!agrees) {
     if (needsReply) reject(state, append);
-    return;
+    return false;
   }
   for (const entry of entries) take(state, entry);
   const verified = prevIndex + entries.length;
   const commit = Math.min(append.commit, verified);
   if (commit > state.commit) state.commitTo(commit);
-  if (!needsReply) return;
+  if (!needsReply) return true;
   const match = Math.max(verified, state.commit);
   const { self, term } = state;
   state.post(
     { kind: 'append-reply', from: self, to: append.from, term, accepted: true, request: append.request, match },
     match,
   );
+  return true;
 }
 
 /** Entries of one message are contiguous and their terms never fall. A leader that breaks this must not be followed. */

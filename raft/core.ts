@@ -165,13 +165,13 @@ export class Core {
       case 'message':
         return this.#receive(input.message, role);
       case 'propose':
-        return ignore(role.propose(input.id, input.payload));
+        return ignore(role.propose(input.id, input.payload, input.awaitedBy ?? []));
       case 'durable':
         return state.completed(input.write) ? role.durable() : undefined;
       case 'applied':
         return ignore(state.appliedTo(input.index));
       case 'read':
-        return ignore(role.read(input.id));
+        return ignore(role.read(input.id, input.leadershipOnly === true));
       case 'compact':
         return ignore(state.compactTo(input.index));
       case 'snapshot-received':

@@ -1,12 +1,12 @@
 import { receiveAppend } from './append.ts';
 import type { Member } from './config.ts';
 import { violation } from './invariant.ts';
-import type { Heartbeat, Message, ReadReply } from './message.ts';
+import { type Append, durableNotice, type Heartbeat, type Message, type ReadReply } from './message.ts';
 import type { RaftState } from './raft-state.ts';
 import { ReadRequests } from './read-index.ts';
 import { type RoleState, refuseProposal, refuseRead, type Transition } from './role.ts';
 import type { PeerProgress } from './status.ts';
-import type { MemberId } from './types.ts';
+import type { LogIndex, MemberId } from './types.ts';
 
 /** Follows the leader, or waits until there is one (paper, 5.2). */
 export class Follower implements RoleState {
@@ -23,6 +23,8 @@ export class Follower implements RoleState {
    * timeout.
    */
   #waived = false;
+  /** Up to here, this log agrees with that on the leader's disk, and the two copies are enough for a commit. */
+  #durableAtLeader: LogIndex = 0;
 
   constructor(state: RaftState, leader: MemberId | undefined, deadline: number | undefined) {
     this.#state = state;
@@ -54,7 +56,7 @@ export class Follower implements RoleState {
     switch (message.kind) {
       case 'append':
         this.#recordContact(message.from);
-        receiveAppend(this.#state, message);
+        this.#append(message);
         return undefined;
       case 'heartbeat':
         this.#recordContact(message.from);
@@ -99,7 +101,9 @@ export class Follower implements RoleState {
     return undefined;
   }
 
-  durable(): undefined {}
+  durable(): undefined {
+    this.#commitWithLeader();
+  }
 
   propose(id: number): void {
     refuseProposal(this.#state, id, { reason: 'not-leader', leader: this.#leader });
@@ -156,6 +160,23 @@ export class Follower implements RoleState {
     this.#heardAt = this.#state.now;
     this.#waived = false;
     this.#deadline = this.#state.electionDeadline();
+  }
+
+  #append(message: Append): void {
+    const agrees = receiveAppend(this.#state, message);
+    if (!agrees || message.request !== durableNotice) return;
+    this.#durableAtLeader = Math.max(this.#durableAtLeader, message.prevIndex);
+    this.#commitWithLeader();
+  }
+
+  /**
+   * Commits what is durable both here and at the leader. This is the leader's own rule, applied one round trip earlier. As
+   * there, copies count only for an entry of the current term (paper, 5.4.2).
+   */
+  #commitWithLeader(): void {
+    const { commit, durableIndex, log, term } = this.#state;
+    const reached = Math.min(this.#durableAtLeader, durableIndex);
+    if (reached > commit && log.agreesAt(reached, term)) this.#state.commitTo(reached);
   }
 
   #heartbeat(message: Heartbeat): void {

@@ -13,16 +13,25 @@ export type Input =
   /** Time has passed. Timers fire only here, and one tick makes at most one election decision. */
   | { readonly kind: 'tick' }
   | { readonly kind: 'message'; readonly message: Message }
-  /** Appends a `commands` entry. The result appears once in `Effects.proposals`, with the same `id`. */
-  | { readonly kind: 'propose'; readonly id: number; readonly payload: Uint8Array }
+  /**
+   * Appends a `commands` entry. The result appears once in `Effects.proposals`, with the same `id`. `awaitedBy` names
+   * followers whose clients wait for the entry: they get it first, and commit it themselves if they can.
+   */
+  | {
+      readonly kind: 'propose';
+      readonly id: number;
+      readonly payload: Uint8Array;
+      readonly awaitedBy?: readonly MemberId[];
+    }
   /** The write with this id and all before it are durable. Repeated and late reports are ignored. */
   | { readonly kind: 'durable'; readonly write: number }
   /** The state machine has executed all entries up to `index`. */
   | { readonly kind: 'applied'; readonly index: LogIndex }
   /**
    * Asks for a read index, which also confirms that the leader is current. The result appears once in `Effects.reads`.
+   * With `leadershipOnly`, a leader's answer never waits for a disk, but may lack entries that a follower has just committed.
    */
-  | { readonly kind: 'read'; readonly id: number }
+  | { readonly kind: 'read'; readonly id: number; readonly leadershipOnly?: boolean }
   /**
    * A durable checkpoint covers `index`, so the log up to it may be dropped. The driver decides how many entries to
    * keep for slow peers.

@@ -138,7 +138,7 @@ export class Leader implements RoleState {
     this.#advance();
   }
 
-  propose(id: number, payload: Uint8Array): void {
+  propose(id: number, payload: Uint8Array, awaitedBy: readonly MemberId[]): void {
     const reason = this.#refusal() ?? this.#quota.refusal(payload.length);
     if (reason !== undefined) {
       refuseProposal(this.#state, id, { reason, leader: this.#state.self });
@@ -146,6 +146,7 @@ export class Leader implements RoleState {
     }
     const { index, term } = this.#state.add('commands', payload);
     this.#quota.added(payload.length);
+    for (const peer of awaitedBy) this.#replication.peers.get(peer)?.recordAwaited(index);
     this.#state.outbox.answerProposal({ id, kind: 'accepted', index, term });
   }
 
@@ -171,8 +172,8 @@ export class Leader implements RoleState {
     this.#change(id, refusalOfAddress(configuration, member), withAddress(configuration, member));
   }
 
-  read(id: number): void {
-    this.#ask({ kind: 'local', id });
+  read(id: number, leadershipOnly: boolean): void {
+    this.#ask({ kind: 'local', id, leadershipOnly });
   }
 
   transfer(to: MemberId | undefined): void {
@@ -245,6 +246,7 @@ export class Leader implements RoleState {
     if (reached <= commit || !log.agreesAt(reached, term)) return;
     this.#quota.committed(reached);
     this.#state.commitTo(reached);
+    this.#confirm();
   }
 
   /** Starts one heartbeat round. It serves the heartbeat timer and all reads of this turn. */
@@ -255,7 +257,7 @@ export class Leader implements RoleState {
     this.#round += 1;
     this.#replication.beat(this.#round);
     if (!forReads) return;
-    this.#reads.begin(this.#round, this.#state.commit);
+    this.#reads.begin(this.#round, this.#state.commit, this.#replication.durableSent);
     this.#confirm();
   }
 
@@ -266,8 +268,9 @@ export class Leader implements RoleState {
   }
 
   #confirm(): void {
-    const { outbox, self, term } = this.#state;
-    for (const { index, requesters } of this.#reads.confirm(this.#replication.peers.round(this.#round))) {
+    if (!this.#reads.isWaiting) return;
+    const { outbox, self, term, commit } = this.#state;
+    for (const { index, requesters } of this.#reads.confirm(this.#replication.peers.round(this.#round), commit)) {
       for (const requester of requesters) {
         if (requester.kind === 'local') outbox.answerRead({ id: requester.id, kind: 'confirmed', index, term });
         else

@@ -47,7 +47,7 @@ export interface VoteReply extends Envelope {
 /** Log entries, or an empty probe for the position where the logs agree (paper, 5.3). */
 export interface Append extends Envelope {
   readonly kind: 'append';
-  /** Numbered by the leader, rising within its term, or `commitNotice`. The reply repeats it. */
+  /** Numbered by the leader, rising within its term, or one of the notices below. The reply repeats it. */
   readonly request: number;
   readonly prevIndex: LogIndex;
   readonly prevTerm: Term;
@@ -62,6 +62,13 @@ export interface Append extends Envelope {
  * the leader ignores.
  */
 export const commitNotice: number = Number.MAX_SAFE_INTEGER;
+
+/**
+ * The `request` of an empty append which says that the leader's log is durable up to `prevIndex`, and that the leader and
+ * the receiver are a quorum. So the receiver can commit these entries as soon as they are durable there. It needs no reply.
+ * Earlier versions take it for a probe and reply, which tells the leader that they need a `commitNotice`.
+ */
+export const durableNotice: number = commitNotice - 1;
 
 export type AppendReply = AppendAccepted | AppendRejected;
 

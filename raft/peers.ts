@@ -45,6 +45,11 @@ export class Peers {
     return Math.max(0, reachedByQuorum(this.#configuration, this.#matchOf));
   }
 
+  /** Whether this member and `peer` alone are a quorum. */
+  isQuorumWith(peer: MemberId): boolean {
+    return reachedByQuorum(this.#configuration, (id) => (id === this.#self || id === peer ? 1 : 0)) === 1;
+  }
+
   /** The newest heartbeat round that a quorum has answered. `own` is the newest round sent. */
   round(own: number): number {
     this.#own = own;

@@ -39,6 +39,10 @@ export class Progress {
   readonly #contact: PeerContact;
   #round = 0;
   #commitSent: LogIndex = 0;
+  #awaited: LogIndex = 0;
+  /** The largest index in a `durableNotice` to the peer. */
+  #durableSent: LogIndex = 0;
+  #knowsDurableNotices = true;
   #reverted = false;
 
   constructor(id: MemberId, start: { readonly next: LogIndex; readonly since: number; readonly contactAt: number }) {
@@ -91,6 +95,11 @@ export class Progress {
     return this.#commitSent;
   }
 
+  /** The last entry that clients of the peer wait for. */
+  get awaited(): LogIndex {
+    return this.#awaited;
+  }
+
   get flightBytes(): number {
     return this.#inflightBytes;
   }
@@ -108,6 +117,28 @@ export class Progress {
 
   recordCommitSent(commit: LogIndex): void {
     this.#commitSent = Math.max(this.#commitSent, commit);
+  }
+
+  recordAwaited(index: LogIndex): void {
+    this.#awaited = index;
+  }
+
+  /** Whether a `durableNotice` for `index` lets the peer commit entries that it waits for. */
+  wantsDurableNotice(index: LogIndex, commit: LogIndex): boolean {
+    const known = Math.max(commit, this.#durableSent);
+    if (this.#awaited <= known || index <= known) return false;
+    return this.#knowsDurableNotices && this.#mode === 'replicate' && !this.#reverted;
+  }
+
+  recordDurableSent(index: LogIndex): void {
+    this.#durableSent = index;
+  }
+
+  /** The peer has replied to a `durableNotice`, so it runs an earlier version and has committed nothing because of one. */
+  durableNoticeIgnored(): void {
+    this.#knowsDurableNotices = false;
+    this.#durableSent = 0;
+    this.#commitSent = 0;
   }
 
   /** Whether entries may be sent now. */
@@ -147,6 +178,8 @@ export class Progress {
       this.#matchAsOf = asOf;
     }
     this.#land(reply.match);
+    // The peer commits these entries itself, so it needs no commit notice for them.
+    this.recordCommitSent(Math.min(this.#match, this.#durableSent));
     // In `probe` and `snapshot` mode, only a reply that reaches `next` starts replication. A late reply just raises
     // `match`.
     if (this.#mode !== 'replicate' && this.#match >= this.#next - 1) {
@@ -176,6 +209,9 @@ export class Progress {
   /** A connection to the peer broke. `patience`: see `PeerContact`. */
   disconnected(now: number, patience: number): void {
     this.#contact.broke(now, patience);
+    // Notices may be lost, and the peer may return with another version.
+    this.#durableSent = 0;
+    this.#knowsDurableNotices = true;
   }
 
   /** Unacknowledged appends are probably lost. */

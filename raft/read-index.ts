@@ -2,13 +2,17 @@ import type { LogIndex, MemberId } from './types.ts';
 
 /** The origin of a read: this node or a follower. */
 export type ReadRequester =
-  | { readonly kind: 'local'; readonly id: number }
+  | { readonly kind: 'local'; readonly id: number; readonly leadershipOnly: boolean }
   | { readonly kind: 'peer'; readonly from: MemberId; readonly read: number };
 
 /** Reads that share one read index. */
 export interface ReadBatch {
   readonly index: LogIndex;
   readonly requesters: readonly ReadRequester[];
+}
+
+interface WaitingBatch extends ReadBatch {
+  readonly round: number;
 }
 
 /** Maximum number of reads that wait at one member. Further reads are refused. */
@@ -20,7 +24,7 @@ export const readsMax = 65_536;
  */
 export class ReadIndexRounds {
   #asked: ReadRequester[] = [];
-  #rounds: (ReadBatch & { readonly round: number })[] = [];
+  #rounds: WaitingBatch[] = [];
   #waiting = 0;
 
   /** Whether reads were added since the last round began. */
@@ -36,18 +40,32 @@ export class ReadIndexRounds {
     return true;
   }
 
-  /** All new reads wait for `round`, which is about to be sent. `index` is the current commit index. */
-  begin(round: number, index: LogIndex): void {
-    this.#rounds.push({ round, index, requesters: this.#asked });
+  /** Whether reads wait for a round or a commit. */
+  get isWaiting(): boolean {
+    return this.#rounds.length > 0;
+  }
+
+  /**
+   * All new reads wait for `round`, which is about to be sent. `commit` is the leader's commit index. A follower may have
+   * committed, and answered its clients, up to `durableSent`. So reads must see these entries, too.
+   */
+  begin(round: number, commit: LogIndex, durableSent: LogIndex): void {
+    const index = Math.max(commit, durableSent);
+    const early = this.#asked.filter(isLeadershipOnly);
+    const others = this.#asked.filter((requester) => !isLeadershipOnly(requester));
+    if (early.length > 0) this.#rounds.push({ round, index: commit, requesters: early });
+    if (others.length > 0) this.#rounds.push({ round, index, requesters: others });
     this.#asked = [];
   }
 
-  /** A quorum has answered `round`, which also confirms all earlier rounds. */
-  confirm(round: number): readonly ReadBatch[] {
-    let confirmed = 0;
-    while ((this.#rounds[confirmed]?.round ?? Number.POSITIVE_INFINITY) <= round) confirmed += 1;
-    if (confirmed === 0) return [];
-    const batches = this.#rounds.splice(0, confirmed);
+  /**
+   * A quorum has answered `round`, which also confirms all earlier rounds. A read index above `commit` is not returned yet:
+   * if this leader fails, the log may never reach it.
+   */
+  confirm(round: number, commit: LogIndex): readonly ReadBatch[] {
+    const isReady = (batch: WaitingBatch): boolean => batch.round <= round && batch.index <= commit;
+    const batches = this.#rounds.filter(isReady);
+    if (batches.length > 0) this.#rounds = this.#rounds.filter((batch) => !isReady(batch));
     for (const batch of batches) this.#waiting -= batch.requesters.length;
     return batches;
   }
@@ -61,6 +79,8 @@ export class ReadIndexRounds {
     return requesters;
   }
 }
+
+const isLeadershipOnly = (requester: ReadRequester): boolean => requester.kind === 'local' && requester.leadershipOnly;
 
 /** The reads of a follower, which it sends to the leader of its term. */
 export class ReadRequests {

@@ -1,9 +1,9 @@
 import { violation } from './invariant.ts';
-import { type AppendReply, commitNotice } from './message.ts';
+import { type AppendReply, commitNotice, durableNotice } from './message.ts';
 import { Peers } from './peers.ts';
 import { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
-import type { Entry, MemberId } from './types.ts';
+import type { Entry, LogIndex, MemberId } from './types.ts';
 
 /** The round of a heartbeat that needs no reply. */
 const noRound = 0;
@@ -14,12 +14,19 @@ export class Replication {
   readonly #state: RaftState;
   /** The number of the last append in this term. 0 is reserved for acknowledgements of snapshots. */
   #request = 0;
+  #durableSent: LogIndex = 0;
+
   /** The members in `granted` have just voted for this leader, which counts as contact. */
   constructor(state: RaftState, granted: ReadonlySet<MemberId>) {
     this.#state = state;
     this.peers = new Peers(state.self, state.membership.configuration);
     this.followConfiguration();
     for (const progress of this.peers.all) if (granted.has(progress.id)) progress.recordContact(state.now);
+  }
+
+  /** The largest index in a `durableNotice`. A follower may have committed up to here, even if this leader has not. */
+  get durableSent(): LogIndex {
+    return this.#durableSent;
   }
 
   /** Applies the configuration that is in force. */
@@ -32,7 +39,8 @@ export class Replication {
   /** Returns true if the peer's `match` rose. */
   replied(progress: Progress, reply: AppendReply): boolean {
     const { log, now } = this.#state;
-    if (reply.request === commitNotice) return false;
+    if (reply.request === durableNotice) progress.durableNoticeIgnored();
+    if (reply.request === durableNotice || reply.request === commitNotice) return false;
     // An empty append passes where larger ones do not.
     const isNews = !reply.accepted || reply.match > progress.match || reply.match >= log.last.index;
     if (isNews) progress.recordContact(now);
@@ -55,11 +63,13 @@ export class Replication {
     progress.broken(this.#request);
   }
 
-  /** Sends every peer the entries that it needs, within the limits of its window. */
+  /** Sends every peer the entries that it needs, within the limits of its window. Peers whose clients wait come first. */
   flush(): void {
+    for (const progress of this.peers.all) if (progress.awaited >= progress.next) this.#stream(progress);
     for (const progress of this.peers.all) {
       this.#stream(progress);
-      this.#announce(progress);
+      this.#announceDurable(progress);
+      this.#announceCommit(progress);
     }
   }
 
@@ -133,9 +143,8 @@ export class Replication {
     this.#post(progress, entries, this.#request);
   }
 
-  #post(progress: Progress, entries: readonly Entry[], request: number): void {
+  #post(progress: Progress, entries: readonly Entry[], request: number, prevIndex = progress.next - 1): void {
     const { log, self, term, commit } = this.#state;
-    const prevIndex = progress.next - 1;
     const prevTerm =
       log.termAt(prevIndex) ?? violation(`an append after ${prevIndex}, the log begins at ${log.base.index}`);
     this.#state.post({
@@ -154,11 +163,25 @@ export class Replication {
   }
 
   /**
+   * Lets a peer whose clients wait commit without a further round trip. Not during a configuration change, because the
+   * quorum is not settled then.
+   */
+  #announceDurable(progress: Progress): void {
+    const { commit, durableIndex, membership } = this.#state;
+    const index = Math.min(durableIndex, progress.next - 1);
+    if (!progress.wantsDurableNotice(index, commit)) return;
+    if (membership.effective.index > commit || !this.peers.isQuorumWith(progress.id)) return;
+    this.#post(progress, [], durableNotice, index);
+    progress.recordDurableSent(index);
+    this.#durableSent = Math.max(this.#durableSent, index);
+  }
+
+  /**
    * Announces a new commit index at once, because clients of other nodes wait for their locks. A heartbeat can name only
    * entries that the peer has acknowledged. An empty append follows the entries on their connection and lets the peer
    * compare the logs, so it does not have to wait for that.
    */
-  #announce(progress: Progress): void {
+  #announceCommit(progress: Progress): void {
     const { log, commit } = this.#state;
     if (progress.reverted) return;
     if (progress.mode === 'replicate' && progress.next > log.base.index) {

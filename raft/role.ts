@@ -47,11 +47,11 @@ export interface RoleState {
   tick(wasPaused: boolean): Transition | undefined;
   /** A further write is durable. */
   durable(): Transition | undefined;
-  propose(id: number, payload: Uint8Array): void;
+  propose(id: number, payload: Uint8Array, awaitedBy: readonly MemberId[]): void;
   replace(id: number, member: Member, replaces: MemberId): void;
   changeMembers(id: number, change: MemberChange): void;
   updateAddress(id: number, member: Member): void;
-  read(id: number): void;
+  read(id: number, leadershipOnly: boolean): void;
   transfer(to: MemberId | undefined): void;
   unreachable(peer: MemberId, refused: boolean): void;
   snapshotSent(to: MemberId, delivered: boolean): void;

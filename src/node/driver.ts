@@ -60,7 +60,7 @@ const idleTicksPerElection = 4;
 
 /**
  * The event loop of a node. Each turn feeds all waiting inputs to the core, and then carries out what the core asks
- * for: send, write and apply. A turn is synchronous. An exception in it is a violated invariant, which stops the driver
+ * for: write, send and apply. A turn is synchronous. An exception in it is a violated invariant, which stops the driver
  * for good.
  */
 export class Driver {
@@ -224,11 +224,12 @@ export class Driver {
   #perform(effects: Effects, now: number): void {
     const { core, applier, reads, handlers, observer } = this.#deps;
     observer?.asked(effects, core.status);
-    this.#send(effects.send);
+    // The write begins first, because it takes longest, and a follower that commits by itself waits for it.
     if (effects.persist !== undefined) {
       if (effects.persist.write.install !== undefined) handlers.installing(effects.persist.write);
       this.#logWriter.ask(effects.persist);
     }
+    this.#send(effects.send);
     const last = effects.apply.at(-1);
     if (last !== undefined) {
       applier.apply(effects.apply);

@@ -191,10 +191,11 @@ export class Forwarder {
       commands.push(command);
     }
     this.#handlers.waiting.forwarded(from, commands);
-    this.#handlers.proposals.take(commands, (receipt) => {
+    const answer = (receipt: Receipt): void => {
       if (receipt === 'accepted') this.#acceptedFrom(from, id);
       else this.#send(from, true, receiptOf(id, receipt));
-    });
+    };
+    this.#handlers.proposals.take(commands, answer, from);
     this.#handlers.wake();
     return undefined;
   }

@@ -1,4 +1,4 @@
-import type { Core, ProposalAnswer } from '../../raft/index.ts';
+import type { Core, MemberId, ProposalAnswer } from '../../raft/index.ts';
 import { type Command, commandTuple, levelOfTuple, parseCommand } from '../commands/index.ts';
 import { encodeBatch } from './batch-codec.ts';
 import type { EnqueueDelay } from './enqueue-delay.ts';
@@ -20,6 +20,8 @@ const covered = { values: 8, bytesBeyond: 9 };
 interface GatheredCommand {
   readonly command: Command;
   readonly handler: ReceiptHandler;
+  /** The follower that has forwarded the command. */
+  readonly from: MemberId | undefined;
 }
 
 /** Selects commands. */
@@ -51,19 +53,19 @@ export class ProposalBatcher {
   }
 
   /** Adds the commands of sessions, if this node leads and accepts them. Of the calls of `handler`, the last one counts. */
-  take(commands: readonly Command[], handler: ReceiptHandler): void {
+  take(commands: readonly Command[], handler: ReceiptHandler, from?: MemberId): void {
     if (this.#deps.core.role !== 'leader') return handler('try-there');
     const isRefused = this.#deps.refused();
     const accepted = isRefused === undefined ? commands : commands.filter((command) => !isRefused(command));
-    this.add(accepted, handler);
+    this.add(accepted, handler, from);
     // This may come before or after the receipt for the accepted commands. In both cases the refused ones are sent
     // again later.
     if (accepted.length < commands.length) handler('slow-down');
   }
 
   /** Adds commands. `handler` is called once for each log entry that contains some of them. */
-  add(commands: readonly Command[], handler: ReceiptHandler): void {
-    for (const command of commands) this.#waiting.push({ command, handler });
+  add(commands: readonly Command[], handler: ReceiptHandler, from?: MemberId): void {
+    for (const command of commands) this.#waiting.push({ command, handler, from });
   }
 
   get isEmpty(): boolean {
@@ -95,19 +97,21 @@ export class ProposalBatcher {
     const mustWait = this.#deps.delayed();
     let tuples: (readonly unknown[])[] = [];
     let handlers: ReceiptHandler[] = [];
+    let awaitedBy: MemberId[] = [];
     let bytes = 0;
     const propose = (): void => {
       if (tuples.length === 0) return;
       const id = this.takeId();
       this.#answered.set(id, handlers);
-      this.#deps.core.step({ kind: 'propose', id, payload: encodeBatch(stamp, tuples) }, now);
+      this.#deps.core.step({ kind: 'propose', id, payload: encodeBatch(stamp, tuples), awaitedBy }, now);
       tuples = [];
       handlers = [];
+      awaitedBy = [];
       bytes = 0;
     };
     const later: GatheredCommand[] = [];
     for (const each of this.#waiting) {
-      const { command, handler } = each;
+      const { command, handler, from } = each;
       if (mustWait?.(command) === true) {
         later.push(each);
         continue;
@@ -130,6 +134,7 @@ export class ProposalBatcher {
       if (tuples.length >= batchCommandsMax || bytes + size > limits.batchBytesMax) propose();
       tuples.push(tuple);
       if (handlers.at(-1) !== handler) handlers.push(handler);
+      if (from !== undefined && !awaitedBy.includes(from)) awaitedBy.push(from);
       bytes += size;
     }
     propose();

@@ -22,18 +22,16 @@ export class ReadBarriers {
    * round.
    */
   ask(now: number, done: (outcome: ReadOutcome) => void): void {
-    const id = this.#nextId;
-    this.#nextId += 1;
-    this.#asked.set(id, done);
-    this.#core.step({ kind: 'read', id }, now);
+    this.#core.step({ kind: 'read', id: this.#add(done) }, now);
   }
 
-  /** Like `ask`, but waits until this node's table has caught up as well. */
+  /** Confirms that this node still leads, and waits until its table has what it has committed. Waits for no disk. */
   confirm(now: number, done: (isLeader: boolean) => void): void {
-    this.ask(now, (outcome) => {
+    const id = this.#add((outcome) => {
       if (outcome.ok) this.whenApplied(outcome.index, () => done(true));
       else done(false);
     });
+    this.#core.step({ kind: 'read', id, leadershipOnly: true }, now);
   }
 
   answered(answer: ReadAnswer): void {
@@ -55,5 +53,12 @@ export class ReadBarriers {
     const due = this.#waiting.filter((read) => read.index <= index);
     this.#waiting = this.#waiting.filter((read) => read.index > index);
     for (const read of due) read.run();
+  }
+
+  #add(done: (outcome: ReadOutcome) => void): number {
+    const id = this.#nextId;
+    this.#nextId += 1;
+    this.#asked.set(id, done);
+    return id;
   }
 }

@@ -79,7 +79,8 @@ export class SessionDeadlines {
   /** Adds heartbeats that arrived in this turn. They share one round. */
   beat(beats: readonly SessionHeartbeat[], handler: BeatHandler): void {
     if (!this.#leads) return;
-    const mine = beats.filter((beat) => this.#deadlines.has(beat.session) && !this.#expiring.has(beat.session));
+    // Unknown sessions are left out after the round, because a follower can open one before this node knows of it.
+    const mine = beats.filter((beat) => !this.#expiring.has(beat.session));
     if (mine.length === 0) return;
     for (const beat of mine) this.#gathering.beats.push(beat);
     this.#gathering.handlers.push({ handler, beats: mine });

@@ -9,6 +9,7 @@ import { electionMutants } from './election-mutants.ts';
 import { errorMutants } from './error-mutants.ts';
 import { eventMutants } from './event-mutants.ts';
 import { familyMutants } from './family-mutants.ts';
+import { followerCommitMutants } from './follower-commit-mutants.ts';
 import { founderMutants } from './founder-mutants.ts';
 import { guardMutants } from './guard-mutants.ts';
 import { handOffMutants } from './hand-off-mutants.ts';
@@ -32,6 +33,7 @@ import { tickMutants } from './tick-mutants.ts';
 /** All bugs that `npm run mutants` plants, one at a time. */
 export const catalogue: readonly Mutant[] = [
   ...raftMutants,
+  ...followerCommitMutants,
   ...tableMutants,
   ...familyMutants,
   ...guardMutants,

@@ -128,8 +128,8 @@ export const raftMutants: readonly Mutant[] = [
     id: 'read-by-earlier-round',
     guard: 'a read is confirmed by a round that was sent after it (S41)',
     in: 'ReadIndexRounds',
-    find: 'while ((this.#rounds[confirmed]?.round ?? Number.POSITIVE_INFINITY) <= round) confirmed += 1;',
-    plant: 'while ((this.#rounds[confirmed]?.round ?? Number.POSITIVE_INFINITY) <= round + 1) confirmed += 1;',
+    find: 'batch.round <= round &&',
+    plant: 'batch.round <= round + 1 &&',
     killer: raft,
   },
   {

@@ -30,7 +30,9 @@ describe('a follower learns of a commit', () => {
   it('after the commit notice delay if only a session of another follower waits', () => {
     const { cluster, followers } = readyCluster({ timings });
     const appliedAt = (nodeId: string): number => cluster.runtime(nodeId).status().appliedIndex;
-    grantedTo(cluster, openOn(cluster, followers[0], 1), 'lock');
+    const client = openOn(cluster, followers[0], 1);
+    cluster.time.advance(2 * timings.commitNoticeDelay);
+    grantedTo(cluster, client, 'lock');
 
     const behind = [100, 150].map((ms) => {
       cluster.time.advance(ms);

@@ -58,6 +58,18 @@ describe('a heartbeat', () => {
     expect(acknowledged).toEqual([]);
   });
 
+  it('of a session that the leader does not know is acknowledged only if it knows it after the round', () => {
+    const { deadlines, confirm, acknowledged } = leading();
+    const [opening, unknown] = [2, 3].map((session) => ({ session, counter: 1 }));
+
+    deadlines.beat([opening, unknown], (beats) => acknowledged.push(...beats));
+    deadlines.flush(10);
+    deadlines.opened(2, ttlMs, 15);
+    confirm(20);
+
+    expect(acknowledged).toEqual([opening]);
+  });
+
   it('starts no round while the expiry of its session is proposed, and does again once that was refused', () => {
     const { deadlines, rounds, expiries, heard } = leading();
     deadlines.sweep(ttlMs);

@@ -269,6 +269,7 @@ describe('a wall clock that is set (S112)', () => {
     cluster.clock(leader).stepWall(-hourMs);
     const setAt = cluster.clock(leader).wall();
     const second = new Holder(cluster, follower).get('y');
+    cluster.time.advance(50);
     const times = [sinceOf('x'), sinceOf('y')];
 
     expect([first.isHeld, second.isHeld]).toEqual([true, true]);

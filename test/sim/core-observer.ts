@@ -1,4 +1,12 @@
-import type { ChainOf, CoreStatus, Entry, LogWrite, Message, Restored } from '../../raft/index.ts';
+import {
+  type ChainOf,
+  type CoreStatus,
+  durableNotice,
+  type Entry,
+  type LogWrite,
+  type Message,
+  type Restored,
+} from '../../raft/index.ts';
 import { chainOf as toyChain } from './digest.ts';
 import type { InvariantChecker } from './invariant-checker.ts';
 import { LogImage } from './log-image.ts';
@@ -39,14 +47,13 @@ export class CoreObserver {
   }
 
   /**
-   * The core processed one input. Entries that it committed as a leader are checked here, because it may lose its
-   * leadership later in the same turn.
+   * The core processed one input. Entries that it was the first to commit are checked here, because its term may
+   * change later in the same turn.
    */
   stepped(status: CoreStatus): void {
     const { commitIndex, configuration } = this.#status;
-    if (status.role === 'leader' && status.commitIndex > commitIndex) {
-      this.#checker.committed(status, this.#log, configuration);
-    }
+    const known = status.role === 'leader' ? commitIndex : this.#checker.committedIndex;
+    if (status.commitIndex > known) this.#checker.committed(status, this.#log, configuration);
   }
 
   /** The core requested `write`, and has `status` after that. */
@@ -101,6 +108,12 @@ export class CoreObserver {
       checker.assert(isDurable, 'I16', () => `${this.#who} acknowledges ${match}, durable is ${log.last.index}`);
     } else if (message.kind === 'append') {
       this.#checkAppend(message.prevIndex, message.prevTerm, message.entries);
+      const isDurable = message.request !== durableNotice || log.last.index >= message.prevIndex;
+      checker.assert(
+        isDurable,
+        'I16',
+        () => `${this.#who} announces ${message.prevIndex}, durable is ${log.last.index}`,
+      );
     }
   }
 

@@ -4,4 +4,5 @@ import type { CountedEvent } from './invariant-checker.ts';
 export const expectedEvents: readonly CountedEvent[] = [
   ...(['elections', 'commits', 'acknowledged', 'reads', 'truncations', 'snapshots', 'checkpoints'] as const),
   ...(['crashes', 'pauses', 'partitions', 'replacements', 'transfers', 'voter changes'] as const),
+  'commits by followers',
 ];

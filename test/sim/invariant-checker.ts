@@ -6,6 +6,7 @@ import { assertRule } from './violation.ts';
 export type CountedEvent =
   | 'elections'
   | 'commits'
+  | 'commits by followers'
   | 'acknowledged'
   | 'reads'
   | 'truncations'
@@ -71,6 +72,8 @@ export class InvariantChecker {
   readonly counts: Map<CountedEvent, number> = new Map();
   readonly #ignoredRules: ReadonlySet<string>;
   readonly #leaders = new Map<Term, MemberId>();
+  /** By term: the last configuration that was both in force and committed at its leader. */
+  readonly #settled = new Map<Term, Configuration>();
   readonly #votes = new Map<string, MemberId>();
   /** The hash chain of the entry, by index and term. There can be only one. */
   readonly #chains = new Map<number, Chain>();
@@ -87,7 +90,8 @@ export class InvariantChecker {
 
   /** All disks are lost, and a new cluster begins. */
   newCluster(): void {
-    for (const known of [this.#leaders, this.#votes, this.#chains, this.#states, this.#disks]) known.clear();
+    for (const known of [this.#leaders, this.#settled, this.#votes, this.#chains, this.#states, this.#disks])
+      known.clear();
     this.#committed.length = 0;
   }
 
@@ -127,7 +131,8 @@ export class InvariantChecker {
   }
 
   /** I1, I4 and I11: a member leads its term with `log`. */
-  elected({ self: member, term, configuration }: CoreStatus, log: LogImage): void {
+  elected({ self: member, term, configuration, configIndex, commitIndex }: CoreStatus, log: LogImage): void {
+    if (configIndex <= commitIndex) this.#settled.set(term, configuration);
     const other = this.#leaders.get(term);
     if (other === member) return;
     this.assert(other === undefined, 'I1', () => `${member} and ${other} lead term ${term}`);
@@ -156,13 +161,14 @@ export class InvariantChecker {
 
   /**
    * I6 and I7: a member has the commit index of `status`. `former` is its previous configuration, because the step that
-   * commits may also append the next configuration.
+   * commits may also append the next configuration. A follower can be the first to commit, but only with the committed
+   * configuration of its leader.
    */
   committed(status: CoreStatus, log: LogImage, former: Configuration): void {
     const { commitIndex, self } = status;
     if (commitIndex > this.#committed.length) {
-      this.assert(status.role === 'leader', 'I6', () => `${self} commits ${commitIndex}, which no leader has`);
-      this.#commit(status, log, former);
+      if (status.role === 'leader') this.#commit(status, log, former);
+      else this.#commitAtFollower(status, log);
     }
     const chain = log.chainAt(commitIndex);
     this.assert(
@@ -185,6 +191,14 @@ export class InvariantChecker {
     const known = this.#states.get(index) ?? state;
     this.assert(known === state, 'I5', () => `${member}: another state at ${index}`);
     this.#states.set(index, state);
+  }
+
+  #commitAtFollower(status: CoreStatus, log: LogImage): void {
+    const settled = this.#settled.get(status.term);
+    this.assert(settled !== undefined, 'I6', () => `${status.self} commits ${status.commitIndex} without a leader`);
+    const configuration = settled ?? status.configuration;
+    this.count('commits by followers');
+    this.#commit({ ...status, configuration }, log, configuration);
   }
 
   #commit({ commitIndex, configuration, term, self }: CoreStatus, log: LogImage, former: Configuration): void {

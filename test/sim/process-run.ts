@@ -146,14 +146,14 @@ export class ProcessRun implements ProcessContext {
     this.#tickIsDue = false;
   }
 
-  /** Carries out the effects in the order of their fields. The process may crash between any two. */
+  /** Carries out the effects in the order of a real node. The process may crash between any two. */
   #carryOut(effects: Effects): void {
-    for (const message of effects.send) {
-      this.send(message);
-      if (!this.survives()) return;
-    }
     if (effects.persist !== undefined) {
       this.#writer.write(effects.persist);
+      if (!this.survives()) return;
+    }
+    for (const message of effects.send) {
+      this.send(message);
       if (!this.survives()) return;
     }
     this.#observer.applying(effects.apply);

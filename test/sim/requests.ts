@@ -25,9 +25,9 @@ export class Requests {
     return this.#proposals.size + this.#reads.size;
   }
 
-  propose(process: Process, payload: Uint8Array, settle: Settle<ProposalAnswer>): void {
+  propose(process: Process, proposal: Proposal, settle: Settle<ProposalAnswer>): void {
     const id = this.#next();
-    if (process.hear({ kind: 'propose', id, payload })) this.#proposals.set(id, { member: process.id, settle });
+    if (process.hear({ kind: 'propose', id, ...proposal })) this.#proposals.set(id, { member: process.id, settle });
     else settle('lost');
   }
 
@@ -79,6 +79,11 @@ export class Requests {
     pending.delete(id);
     return one;
   }
+}
+
+interface Proposal {
+  readonly payload: Uint8Array;
+  readonly awaitedBy: readonly MemberId[];
 }
 
 interface Replace {

@@ -13,6 +13,8 @@ interface Awaited {
 export class Workload {
   readonly #simulation: CoreSimulation;
   readonly #stream: RandomStream;
+  /** Selects the members whose clients wait for a command. */
+  readonly #waiting: RandomStream;
   #serial = 0;
   /** Serial numbers of commands that were refused. */
   readonly #refused = new Set<number>();
@@ -23,6 +25,7 @@ export class Workload {
   constructor(simulation: CoreSimulation) {
     this.#simulation = simulation;
     this.#stream = new RandomStream(simulation.conditions.seed, 'workload');
+    this.#waiting = new RandomStream(simulation.conditions.seed, 'waiting');
     simulation.onApplied.push((member, entry) => this.#applied(member, entry));
     simulation.onDied.push((member) => this.#awaited.delete(member));
   }
@@ -51,7 +54,8 @@ export class Workload {
     const serial = this.#serial;
     const payload = new Uint8Array(this.#stream.int(4, this.#simulation.conditions.workload.bytesMax));
     new DataView(payload.buffer).setUint32(0, serial);
-    this.#simulation.requests.propose(process, payload, (answer) => {
+    const awaitedBy = this.#simulation.up.filter(() => this.#waiting.chance(0.5)).map(({ id }) => id);
+    this.#simulation.requests.propose(process, { payload, awaitedBy }, (answer) => {
       if (answer === 'lost') settle(false);
       else this.#answered({ serial, answer, settle, member: process.id });
     });

@@ -5,6 +5,7 @@ export const expectedEvents: readonly CountedEvent[] = [
   ...([
     'elections',
     'commits',
+    'commits by followers',
     'grants',
     'losses',
     'events',

@@ -1,14 +1,15 @@
-import type {
-  CoreStatus,
-  Effects,
-  Entry,
-  HardState,
-  Input,
-  LogWrite,
-  MemberId,
-  Message,
-  Restored,
-  SnapshotHead,
+import {
+  type CoreStatus,
+  durableNotice,
+  type Effects,
+  type Entry,
+  type HardState,
+  type Input,
+  type LogWrite,
+  type MemberId,
+  type Message,
+  type Restored,
+  type SnapshotHead,
 } from '../../../raft/index.ts';
 import type { TableEvent } from '../../../src/commands/index.ts';
 import type { Observer } from '../../../src/node/index.ts';
@@ -20,6 +21,13 @@ import { LogImage } from '../log-image.ts';
 import type { TableChecker } from './table-checker.ts';
 
 const noBallot: HardState = { term: 0, votedFor: undefined };
+
+/** Whether the input can make a member the first that commits an entry. */
+function mayCommitFirst(input: Input): boolean {
+  if (input.kind !== 'message') return input.kind === 'durable';
+  const { message } = input;
+  return message.kind === 'append-reply' || (message.kind === 'append' && message.request === durableNotice);
+}
 
 export interface NodeObserverCallbacks {
   /** Whether the disk of the member was replaced by an older copy. */
@@ -54,9 +62,7 @@ export class NodeObserver implements Observer {
   }
 
   stepped(input: Input, core: { readonly status: CoreStatus }): void {
-    // Only these inputs can make a leader commit.
-    const mayCommit = input.kind === 'durable' || (input.kind === 'message' && input.message.kind === 'append-reply');
-    if (mayCommit) this.#check(() => this.#coreObserver?.stepped(core.status));
+    if (mayCommitFirst(input)) this.#check(() => this.#coreObserver?.stepped(core.status));
   }
 
   asked(effects: Effects, status: CoreStatus): void {

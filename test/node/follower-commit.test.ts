@@ -1,0 +1,65 @@
+import { describe, expect, it } from 'vitest';
+import { grantedTo, openOn, readyCluster } from './client.ts';
+
+const oneWayMs = 20;
+
+/** A session at a follower of a cluster whose nodes are far apart. */
+function distantCluster() {
+  const { cluster, leader, followers } = readyCluster();
+  const client = openOn(cluster, followers[0], 1);
+  cluster.time.advance(100);
+  cluster.linkMs = () => oneWayMs;
+  return { cluster, leader, followers, client };
+}
+
+function timeOfGrant(cluster, client) {
+  const since = cluster.time.now;
+  grantedTo(cluster, client, 'lock');
+  return cluster.time.now - since;
+}
+
+describe('a request at a follower', () => {
+  it('takes one round trip', () => {
+    const { cluster, client } = distantCluster();
+
+    expect(timeOfGrant(cluster, client)).toBeLessThan(3 * oneWayMs);
+  });
+
+  it('takes two round trips if the disk of that follower is slow', () => {
+    const { cluster, followers, client } = distantCluster();
+    cluster.diskMs.set(followers[0], 10 * oneWayMs);
+
+    const ms = timeOfGrant(cluster, client);
+
+    expect(ms).toBeGreaterThan(4 * oneWayMs);
+    expect(ms).toBeLessThan(5 * oneWayMs);
+  });
+
+  it('is seen by a read at the leader that begins before the leader has committed it', () => {
+    const { cluster, leader, followers, client } = distantCluster();
+    cluster.linkMs = (_from, _to, packet) => (packet?.message?.kind === 'append-reply' ? 5 * oneWayMs : 1);
+    const token = grantedTo(cluster, client, 'lock');
+    const ahead = cluster.runtime(followers[0]).status().commitIndex - cluster.runtime(leader).status().commitIndex;
+
+    const results = [];
+    cluster
+      .runtime(leader)
+      .query({ kind: 'inspect', name: 'lock', consistency: 'linearizable' }, (one) => results.push(one));
+    cluster.time.until(() => results.length > 0, 5_000, 'the read is answered');
+
+    expect(ahead).toBe(1);
+    expect(results).toMatchObject([{ ok: true, value: { holders: [{ token }] } }]);
+  });
+
+  it('does not delay heartbeats of sessions while it waits for the disks of the followers', () => {
+    const { cluster, followers, client } = distantCluster();
+    for (const follower of followers) cluster.diskMs.set(follower, 15 * oneWayMs);
+    const sequence = client.acquire('lock');
+    cluster.time.advance(2 * oneWayMs);
+
+    client.beat(1);
+    cluster.time.until(() => client.acknowledged.length > 0, 5_000, 'the heartbeat is acknowledged');
+
+    expect(client.answers.get(sequence)).toBeUndefined();
+  });
+});
