@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { grantedTo, openOn, readyCluster } from './client.ts';
+import type { SimulatedCluster } from '../../src/testing/index.ts';
+import { grantedTo, openOn, readyCluster, type TestClient } from './client.ts';
 
 const oneWayMs = 20;
 
@@ -12,7 +13,7 @@ function distantCluster() {
   return { cluster, leader, followers, client };
 }
 
-function timeOfGrant(cluster, client) {
+function timeOfGrant(cluster: SimulatedCluster, client: TestClient) {
   const since = cluster.time.now;
   grantedTo(cluster, client, 'lock');
   return cluster.time.now - since;
@@ -37,11 +38,12 @@ describe('a request at a follower', () => {
 
   it('is seen by a read at the leader that begins before the leader has committed it', () => {
     const { cluster, leader, followers, client } = distantCluster();
-    cluster.linkMs = (_from, _to, packet) => (packet?.message?.kind === 'append-reply' ? 5 * oneWayMs : 1);
+    cluster.linkMs = (_from, _to, packet) =>
+      packet?.kind === 'raft' && packet.message.kind === 'append-reply' ? 5 * oneWayMs : 1;
     const token = grantedTo(cluster, client, 'lock');
     const ahead = cluster.runtime(followers[0]).status().commitIndex - cluster.runtime(leader).status().commitIndex;
 
-    const results = [];
+    const results: unknown[] = [];
     cluster
       .runtime(leader)
       .query({ kind: 'inspect', name: 'lock', consistency: 'linearizable' }, (one) => results.push(one));

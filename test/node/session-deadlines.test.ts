@@ -60,7 +60,8 @@ describe('a heartbeat', () => {
 
   it('of a session that the leader does not know is acknowledged only if it knows it after the round', () => {
     const { deadlines, confirm, acknowledged } = leading();
-    const [opening, unknown] = [2, 3].map((session) => ({ session, counter: 1 }));
+    const opening = { session: 2, counter: 1 };
+    const unknown = { session: 3, counter: 1 };
 
     deadlines.beat([opening, unknown], (beats) => acknowledged.push(...beats));
     deadlines.flush(10);

@@ -15,18 +15,19 @@ function settledLeader(peers = ['b', 'c']) {
   return node;
 }
 
-const proposeFor = (node, ...awaitedBy) => node.step({ kind: 'propose', id: 1, payload: payloadOf('x'), awaitedBy });
+const proposeFor = (node: Node, ...awaitedBy: string[]) =>
+  node.step({ kind: 'propose', id: 1, payload: payloadOf('x'), awaitedBy });
 
-const sentWith = (node, request) => node.sent('append').filter((message) => message.request === request);
+const sentWith = (node: Node, request: number) => node.sent('append').filter((message) => message.request === request);
 
 /** A follower in term 2 with these entries, which are not durable yet. */
-function writingFollower(terms) {
+function writingFollower(terms: number[]) {
   const node = new Node('a', { term: 2 });
   node.syncsAtOnce = false;
   return node.receive(appendOf(logOf(terms), { from: 1, to: terms.length }, { term: 2 }));
 }
 
-const notice = (prevIndex, prevTerm = 2) => append({ term: 2, request: durableNotice, prevIndex, prevTerm });
+const notice = (prevIndex: number) => append({ term: 2, request: durableNotice, prevIndex, prevTerm: 2 });
 
 describe('a leader', () => {
   test('sends an entry first to the follower that waits for it', () => {
@@ -106,7 +107,7 @@ describe('a follower of an earlier version, which replies to a durable notice,',
 
     const before = sentWith(proposeFor(node, 'c').sync(), durableNotice);
     node.step({ kind: 'unreachable', peer: 'c', refused: false });
-    node.receive(accepted({ term: 1, from: 'c', request: node.sent('append')[0]?.request, match: 3 }));
+    node.receive(accepted({ term: 1, from: 'c', request: node.sent('append')[0]?.request ?? 0, match: 3 }));
     const after = sentWith(proposeFor(node, 'c').sync(), durableNotice);
 
     expect(before).toEqual([]);
@@ -164,7 +165,7 @@ describe('a read after a durable notice', () => {
   function reading(input = {}) {
     const node = proposeFor(settledLeader(), 'c').sync();
     node.step({ kind: 'read', id: 7, ...input });
-    return node.receive(heartbeatReply({ term: 1, round: node.sent('heartbeat')[0]?.round }));
+    return node.receive(heartbeatReply({ term: 1, round: node.sent('heartbeat')[0]?.round ?? 0 }));
   }
 
   test('includes the entry, and waits until the leader has committed it', () => {
@@ -188,7 +189,7 @@ describe('a read after a durable notice', () => {
   test('of a follower waits as well', () => {
     const node = proposeFor(settledLeader(), 'c').sync();
     node.receive({ kind: 'read-request', from: 'b', to: 'a', term: 1, read: 5 });
-    node.receive(heartbeatReply({ term: 1, round: node.sent('heartbeat')[0]?.round }));
+    node.receive(heartbeatReply({ term: 1, round: node.sent('heartbeat')[0]?.round ?? 0 }));
 
     const before = node.sent('read-reply');
     node.receive(accepted({ term: 1, request: 4, match: 2 }));
