@@ -2,7 +2,7 @@ import type { LogWrite, SnapshotHead } from './log-write.ts';
 import type { Message } from './message.ts';
 import type { Entry, HardState, LogIndex, MemberId, Position, Term } from './types.ts';
 
-/** The work that the core asks its driver to do. `send` and `persist` begin in any order, and the rest follows. */
+/** The work that the core asks its driver to do. It begins `persist`, and then follows the order of the fields. */
 export interface Effects {
   /** Can be sent at once: these messages depend on no pending write. */
   readonly send: readonly Message[];

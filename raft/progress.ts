@@ -134,7 +134,7 @@ export class Progress {
     this.#durableSent = index;
   }
 
-  /** The peer has replied to a `durableNotice`, so it runs an earlier version and has committed nothing because of one. */
+  /** The peer has acknowledged a `durableNotice`, so it runs an earlier version and has committed nothing because of one. */
   durableNoticeIgnored(): void {
     this.#knowsDurableNotices = false;
     this.#durableSent = 0;
@@ -209,8 +209,7 @@ export class Progress {
   /** A connection to the peer broke. `patience`: see `PeerContact`. */
   disconnected(now: number, patience: number): void {
     this.#contact.broke(now, patience);
-    // Notices may be lost, and the peer may return with another version.
-    this.#durableSent = 0;
+    // The peer may return with another version.
     this.#knowsDurableNotices = true;
   }
 
@@ -258,6 +257,8 @@ export class Progress {
     this.#inflight = [];
     this.#inflightBytes = 0;
     this.#waitsSince = undefined;
+    // If appends were lost, the peer has ignored the notices that followed them.
+    this.#durableSent = 0;
   }
 
   #land(index: LogIndex): void {

@@ -9,7 +9,7 @@ import {
   type ProposalAnswer,
   type Term,
 } from '../../raft/index.ts';
-import { type Command, knownLevels, type TableEvent, tokenFloor } from '../commands/index.ts';
+import { type Command, knownLevels, type TableEvent, tokenFloor, withoutGuard } from '../commands/index.ts';
 import type { AdminOutcome, AdminRequest } from '../gateway/index.ts';
 import type { Clock } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
@@ -190,6 +190,8 @@ export class LeaderServices {
   executed(command: Command): void {
     this.#beginnings.executed(command);
     if (command.kind === 'expire') this.deadlines.expiryExecuted(command.session, this.#clock.now());
+    const request = withoutGuard(command);
+    if (request.kind === 'end-session') this.deadlines.closeExecuted(request.target);
     if (command.kind === 'begun') this.#holdTimers.begun(command, this.#clock.now());
     if (command.kind === 'unseal') this.#holdTimers.restored(this.#clock.now());
   }
@@ -240,6 +242,10 @@ export class LeaderServices {
       ...{ core, options, requests, enqueueDelay, level: () => table().level },
       refused: () => this.#refusedCommands(),
       delayed: () => (this.#beginnings.awaitsTokens ? ({ kind }) => kind === 'open' : undefined),
+      proposing: (command) => {
+        const request = withoutGuard(command);
+        if (request.kind === 'end-session') this.deadlines.closeProposed(request.target);
+      },
     });
   }
 

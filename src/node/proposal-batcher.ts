@@ -39,6 +39,8 @@ export interface ProposalBatcherDeps {
   readonly refused: () => CommandFilter | undefined;
   /** The commands that wait here for a later turn; undefined if none does. */
   readonly delayed: () => CommandFilter | undefined;
+  /** Called for each command that is passed to the core. */
+  readonly proposing: (command: Command) => void;
 }
 
 /** Gathers the commands of a turn, and proposes them together in as few log entries as possible. */
@@ -132,6 +134,7 @@ export class ProposalBatcher {
       }
       const size = sizeOf(tuple);
       if (tuples.length >= batchCommandsMax || bytes + size > limits.batchBytesMax) propose();
+      this.#deps.proposing(command);
       tuples.push(tuple);
       if (handlers.at(-1) !== handler) handlers.push(handler);
       if (from !== undefined && !awaitedBy.includes(from)) awaitedBy.push(from);

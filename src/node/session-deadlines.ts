@@ -37,6 +37,8 @@ export class SessionDeadlines {
   readonly #deadlines = new Map<SessionId, number>();
   /** Sessions whose expiry was proposed and is not decided yet. Their heartbeats are not acknowledged. */
   readonly #expiring = new Set<SessionId>();
+  /** Sessions for which a forced close was proposed. A follower may execute it before this node does. */
+  readonly #closing = new Set<SessionId>();
   /** Heartbeats that wait for the answer of a quorum. */
   readonly #groups = new Set<Group>();
   #gathering: Group = { beats: [], handlers: [] };
@@ -53,6 +55,7 @@ export class SessionDeadlines {
     this.#leads = leads;
     this.#deadlines.clear();
     this.#expiring.clear();
+    this.#closing.clear();
     this.#groups.clear();
     this.#gathering = { beats: [], handlers: [] };
     if (leads) this.#extendAll(now);
@@ -65,6 +68,17 @@ export class SessionDeadlines {
   ended(session: SessionId): void {
     this.#deadlines.delete(session);
     this.#expiring.delete(session);
+    this.#closing.delete(session);
+  }
+
+  /** A command that closes this session by force is about to enter the log. */
+  closeProposed(session: SessionId): void {
+    this.#closing.add(session);
+  }
+
+  /** Such a command was executed, whatever its answer. */
+  closeExecuted(session: SessionId): void {
+    if (!this.#deadlines.has(session)) this.#closing.delete(session);
   }
 
   /**
@@ -95,7 +109,8 @@ export class SessionDeadlines {
     const group = this.#gathering;
     this.#groups.add(group);
     this.#gathering = { beats: [], handlers: [] };
-    this.#deps.reads.confirm(now, (isLeader) => this.#answered(group, isLeader));
+    const leadershipOnly = !group.beats.some(({ session }) => this.#closing.has(session));
+    this.#deps.reads.confirm(now, (isLeader) => this.#answered(group, isLeader), leadershipOnly);
   }
 
   #answered(group: Group, isLeader: boolean): void {

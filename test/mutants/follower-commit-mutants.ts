@@ -72,9 +72,17 @@ export const followerCommitMutants: readonly Mutant[] = [
   {
     id: 'beat-waits-for-disks',
     guard: 'heartbeats of sessions do not wait for the disks of followers',
-    in: 'ReadBarriers',
-    find: 'leadershipOnly: true',
-    plant: 'leadershipOnly: false',
+    in: 'SessionDeadlines',
+    find: 'this.#closing.has(session))',
+    plant: 'this.#deadlines.has(session))',
+    killer: nodes,
+  },
+  {
+    id: 'beat-after-forced-close',
+    guard: 'no heartbeat is acknowledged after a follower has closed its session by force',
+    in: 'SessionDeadlines',
+    find: 'this.#closing.add(session);',
+    plant: 'this.#closing.delete(session);',
     killer: nodes,
   },
 ];

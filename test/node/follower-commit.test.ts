@@ -13,6 +13,11 @@ function distantCluster() {
   return { cluster, leader, followers, client };
 }
 
+function delayAppendReplies(cluster: SimulatedCluster) {
+  cluster.linkMs = (_from, _to, packet) =>
+    packet?.kind === 'raft' && packet.message.kind === 'append-reply' ? 5 * oneWayMs : 1;
+}
+
 function timeOfGrant(cluster: SimulatedCluster, client: TestClient) {
   const since = cluster.time.now;
   grantedTo(cluster, client, 'lock');
@@ -38,8 +43,7 @@ describe('a request at a follower', () => {
 
   it('is seen by a read at the leader that begins before the leader has committed it', () => {
     const { cluster, leader, followers, client } = distantCluster();
-    cluster.linkMs = (_from, _to, packet) =>
-      packet?.kind === 'raft' && packet.message.kind === 'append-reply' ? 5 * oneWayMs : 1;
+    delayAppendReplies(cluster);
     const token = grantedTo(cluster, client, 'lock');
     const ahead = cluster.runtime(followers[0]).status().commitIndex - cluster.runtime(leader).status().commitIndex;
 
@@ -63,5 +67,41 @@ describe('a request at a follower', () => {
     cluster.time.until(() => client.acknowledged.length > 0, 5_000, 'the heartbeat is acknowledged');
 
     expect(client.answers.get(sequence)).toBeUndefined();
+  });
+
+  it('that closes a session by force ends the acknowledgements of its heartbeats, also before the leader commits it', () => {
+    const { cluster, leader, client } = distantCluster();
+    const holder = openOn(cluster, leader, 2);
+    grantedTo(cluster, holder, 'lock');
+    const sequence = client.acquire('lock');
+    cluster.time.advance(10 * oneWayMs);
+    delayAppendReplies(cluster);
+    client.order({ kind: 'end-session', target: holder.session, actor: 'ops', reason: '' });
+    cluster.time.until(() => client.answers.get(sequence)?.kind === 'granted', 5_000, 'the lock is granted again');
+
+    holder.beat(1);
+    cluster.time.advance(1_000);
+
+    expect(holder.acknowledged).toEqual([]);
+  });
+
+  it('is granted without waiting for a heartbeat when its entry was lost and is sent again', () => {
+    const { cluster, followers, client } = distantCluster();
+    cluster.kill(followers[1]);
+    cluster.time.advance(300);
+    let isLost = false;
+    let acceptedAt = Number.POSITIVE_INFINITY;
+    cluster.arrivals = (_from, to, packet) => {
+      const message = packet?.kind === 'raft' ? packet.message : undefined;
+      if (message?.kind === 'append-reply' && message.accepted) acceptedAt = Math.min(acceptedAt, cluster.time.now);
+      if (isLost || to !== followers[0] || message?.kind !== 'append' || message.entries.length === 0) return [1];
+      isLost = true;
+      return [];
+    };
+
+    grantedTo(cluster, client, 'lock');
+
+    expect(isLost).toBe(true);
+    expect(Math.abs(cluster.time.now - acceptedAt)).toBeLessThan(10);
   });
 });

@@ -78,6 +78,12 @@ describe('a leader', () => {
     expect(sentWith(node, durableNotice)).toEqual([]);
   });
 
+  test('does not take the refusal of a notice from its earlier term for the reply of an earlier version', () => {
+    const node = settledLeader().receive(rejected({ term: 1, from: 'c', request: durableNotice, lastIndex: 1 }));
+
+    expect(sentWith(proposeFor(node, 'c').sync(), durableNotice)).toHaveLength(1);
+  });
+
   test.each([
     ['saves the commit notice if that follower has acknowledged the entry', 'c', ['b']],
     ['sends the commit notice all the same if that follower is slower than another', 'b', ['b', 'c']],

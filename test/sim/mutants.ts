@@ -113,4 +113,12 @@ export const plantedBugs: readonly PlantedBug[] = [
     seed: 1,
   },
   { mutant: readWithoutQuorum, internalRules: [], seed: 213 },
+  {
+    mutant: () => ({
+      name: 'a read misses what a follower has committed',
+      input: (input) => (input.kind === 'read' ? { ...input, leadershipOnly: true } : input),
+    }),
+    internalRules: [],
+    seed: 1,
+  },
 ];
