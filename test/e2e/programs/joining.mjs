@@ -1,10 +1,12 @@
 // A process of a fleet with `join: 'auto'`, which takes a lock again and again. Prints one JSON line for each change of its
-// role and for each grant. Arguments: its options as JSON, and its longest pause in milliseconds.
+// role, each grant and each log line. Arguments: its options as JSON, and its longest pause in milliseconds.
 import { Holdfast } from 'holdfast';
 
 const say = (line) => console.log(JSON.stringify({ at: Date.now(), ...line }));
 const options = JSON.parse(process.argv[2]);
-const provider = await Holdfast.open({ join: 'auto', insecure: false, ...options, readyTimeout: 600_000 });
+const log = ({ reason = '' }, text) => say({ log: `${text} ${reason}` });
+const logger = { debug: () => {}, info: log, warn: log, error: log };
+const provider = await Holdfast.open({ join: 'auto', insecure: false, logger, ...options, readyTimeout: 600_000 });
 provider.on('role', (role) => say({ role }));
 say({ role: provider.role });
 

@@ -33,6 +33,8 @@ class Fleet implements AsyncDisposable {
   readonly #children = new Map<string, ChildProcess>();
   readonly roles: Map<string, string> = new Map();
   readonly grants: Grant[] = [];
+  /** The last log lines of each process, for the message of a failure. */
+  readonly #logs = new Map<string, readonly string[]>();
   readonly names = Array.from({ length: size }, (_, at) => `p${at}`);
 
   private constructor(folder: string, ports: readonly number[]) {
@@ -77,7 +79,7 @@ class Fleet implements AsyncDisposable {
   async untilVoters(count: number): Promise<number> {
     const from = Date.now();
     while (this.with('voter').length < count) {
-      if (Date.now() - from > 600_000) throw new Error(`roles: ${JSON.stringify([...this.roles])}`);
+      if (Date.now() - from > 600_000) throw new Error(`too few voters: ${this.#report}`);
       await pause(100);
     }
     return Date.now() - from;
@@ -94,9 +96,32 @@ class Fleet implements AsyncDisposable {
       this.launch(name);
       await pause(1_000);
     }
+    if (emptiesDisks) await this.#startAnewIfMajorityIsLost();
     await this.untilVoters(Math.min(5, size));
     await this.untilGranted();
     return [...this.grants];
+  }
+
+  /**
+   * On a slow machine, disks are lost faster than they are replaced. If a founder has joined the old cluster again by then,
+   * no new one is founded, and its log tells the operator to empty all data directories.
+   */
+  async #startAnewIfMajorityIsLost(): Promise<void> {
+    const granted = this.grants.length;
+    const isToldTo = () =>
+      [...this.#logs.values()].flat().some((line) => line.includes('start all others with empty data directories'));
+    await until('grants, or the advice to start anew', () => this.grants.length >= granted + 10 || isToldTo(), 300_000);
+    if (!isToldTo()) return;
+    for (const name of this.names) await this.kill(name);
+    for (const name of this.names) {
+      await rm(join(this.folder, name), { recursive: true, force: true });
+      this.launch(name);
+    }
+  }
+
+  get #report(): string {
+    const lines = this.names.flatMap((name) => [`${name} ${this.roles.get(name)}`, ...(this.#logs.get(name) ?? [])]);
+    return `\n${lines.join('\n')}`;
   }
 
   /** Waits for ten more grants, so that the time before them counts. */
@@ -104,7 +129,7 @@ class Fleet implements AsyncDisposable {
     const wanted = this.grants.length + 10;
     const from = Date.now();
     while (this.grants.length < wanted) {
-      if (Date.now() - from > 300_000) throw new Error(`nobody gets the lock: ${JSON.stringify([...this.roles])}`);
+      if (Date.now() - from > 300_000) throw new Error(`nobody gets the lock: ${this.#report}`);
       await pause(100);
     }
   }
@@ -116,7 +141,8 @@ class Fleet implements AsyncDisposable {
 
   #heard(name: string, line: Readonly<Record<string, unknown>>): void {
     if (typeof line['role'] === 'string') this.roles.set(name, line['role']);
-    const { at, token, clusterId } = line;
+    const { at, token, clusterId, log } = line;
+    if (typeof log === 'string') this.#logs.set(name, [...(this.#logs.get(name) ?? []).slice(-14), `  ${at} ${log}`]);
     if (typeof at === 'number' && typeof token === 'number')
       this.grants.push({ at, token, clusterId: String(clusterId) });
   }
