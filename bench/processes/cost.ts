@@ -4,6 +4,10 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 export interface Cost {
   readonly cpuUs?: number | undefined;
   readonly flushes?: number | undefined;
+  /** Processor time of the whole machine. */
+  readonly machineUs?: number | undefined;
+  /** Steal time: a virtual processor had work, but its host ran something else. */
+  readonly stealUs?: number | undefined;
 }
 
 /** Linux counts processor time in hundredths of a second for every program that asks. */
@@ -16,13 +20,28 @@ const ticksPerSecond = 100;
 export const costOf = (pids: readonly number[], folder: string): Cost => ({
   cpuUs: existsSync('/proc/self/stat') ? pids.reduce((sum, pid) => sum + cpuUsOf(pid), 0) : undefined,
   flushes: flushesOf(folder),
+  ...machineTimes(textOf('/proc/stat')),
 });
 
 /** The cost between two samples. */
 export const costBetween = (before: Cost, after: Cost): Cost => ({
   cpuUs: difference(before.cpuUs, after.cpuUs),
   flushes: difference(before.flushes, after.flushes),
+  machineUs: difference(before.machineUs, after.machineUs),
+  stealUs: difference(before.stealUs, after.stealUs),
 });
+
+/** Reads the first line of `/proc/stat`. */
+export function machineTimes(stat: string | undefined): Pick<Cost, 'machineUs' | 'stealUs'> {
+  const ticks = /^cpu +([\d ]+)/
+    .exec(stat ?? '')?.[1]
+    ?.split(' ')
+    .map(Number);
+  if (ticks === undefined) return {};
+  const [user = 0, nice = 0, system = 0, _idle, _waitingForDisk, irq = 0, softIrq = 0, steal = 0] = ticks;
+  const usPerTick = 1e6 / ticksPerSecond;
+  return { machineUs: (user + nice + system + irq + softIrq) * usPerTick, stealUs: steal * usPerTick };
+}
 
 const difference = (before: number | undefined, after: number | undefined): number | undefined =>
   before === undefined || after === undefined ? undefined : after - before;

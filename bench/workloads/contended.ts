@@ -1,3 +1,4 @@
+import { cpus } from 'node:os';
 import type { Metric } from '../figures.ts';
 import { jainIndex } from '../statistics.ts';
 import { runLoad } from './load.ts';
@@ -25,7 +26,7 @@ async function measure(round: Round, waiters: number, workload: 'contended' | 'h
   const { three } = round.deployment;
   const workers = new Map(three.map((generator, at) => [generator, share(waiters, three.length, at)]));
   const load = { workers, naming: 'shared', name: `bench/${workload}`, isLocal: workload === 'hand-off' } as const;
-  const { reports, seconds } = await runLoad(round, load);
+  const { reports, seconds, cost } = await runLoad(round, load);
   const grants = reports.flatMap((report) => report.grants);
   const metric = (figure: string, unit: string, better: Metric['better']): Metric => ({
     ...{
@@ -36,9 +37,16 @@ async function measure(round: Round, waiters: number, workload: 'contended' | 'h
       better,
     },
   });
-  note(round, metric('hand-offs/s', '/s', 'higher'), grants.reduce((sum, count) => sum + count, 0) / seconds);
+  const handOffs = grants.reduce((sum, count) => sum + count, 0);
+  note(round, metric('hand-offs/s', '/s', 'higher'), handOffs / seconds);
   note(round, metric('Jain index', '', 'higher'), jainIndex(grants));
   note(round, metric('longest wait', 'ms', 'lower'), Math.max(...reports.map((report) => report.longestWaitMs)));
+  const { cpuUs, machineUs, stealUs } = cost;
+  if (cpuUs === undefined || machineUs === undefined || stealUs === undefined) return;
+  const percentOfMachine = (us: number): number => us / 1e4 / seconds / cpus().length;
+  note(round, metric('CPU/hand-off', 'us', 'lower'), cpuUs / handOffs);
+  note(round, metric('other programs', '%', 'lower'), percentOfMachine(Math.max(0, machineUs - cpuUs)));
+  note(round, metric('steal time', '%', 'lower'), percentOfMachine(stealUs));
 }
 
 /** The part of `whole` that the one at `at` of `parts` gets; no two differ by more than one. */

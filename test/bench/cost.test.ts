@@ -1,0 +1,16 @@
+import { describe, expect, it } from 'vitest';
+import { costBetween, machineTimes } from '../../bench/processes/cost.ts';
+
+describe('the processor time of the machine', () => {
+  it('includes interrupts, but neither idle time nor steal time', () => {
+    const stat = 'cpu  1 2 4 1000 2000 8 16 7 1 0\ncpu0 1 1 1 1 1 1 1 1 1 1\n';
+
+    expect(machineTimes(stat)).toEqual({ machineUs: 310_000, stealUs: 70_000 });
+  });
+
+  it('is absent on a system that does not report it', () => {
+    const { machineUs, stealUs } = costBetween(machineTimes(undefined), machineTimes(undefined));
+
+    expect([machineUs, stealUs]).toEqual([undefined, undefined]);
+  });
+});
