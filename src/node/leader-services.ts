@@ -27,6 +27,7 @@ import { MaxHoldTimers } from './max-hold-timers.ts';
 import { MemberChanges } from './member-changes.ts';
 import type { RuntimeOptions } from './options.ts';
 import type { PeerRegistry } from './peer-registry.ts';
+import { PendingCloses } from './pending-closes.ts';
 import type { PendingRequests } from './pending-requests.ts';
 import { type CommandFilter, ProposalBatcher } from './proposal-batcher.ts';
 import { RaiseRequests } from './raise-requests.ts';
@@ -56,6 +57,7 @@ export class LeaderServices {
   readonly deadlines: SessionDeadlines;
   readonly #deps: LeaderServicesDeps;
   readonly #clock: Clock;
+  readonly #closes: PendingCloses;
   readonly #holdTimers: MaxHoldTimers;
   readonly #delayTimers: LockDelayTimers;
   readonly #replacements = new Replacements();
@@ -72,9 +74,11 @@ export class LeaderServices {
     const { core, options, table, reads, requests } = deps;
     this.#deps = deps;
     this.#clock = options.clock;
+    this.#closes = new PendingCloses(() => core.status);
     this.proposals = this.#newBatcher();
     this.deadlines = new SessionDeadlines({
       ...{ table, clock: options.clock, reads, requests, stallMs: options.timings.electionTimeout / 2 },
+      closes: this.#closes,
       expire: (session, version, refused) => this.#propose({ kind: 'expire', session, version }, refused),
     });
     this.#holdTimers = new MaxHoldTimers(table, (command, refused) => this.#propose(command, refused));
@@ -190,8 +194,6 @@ export class LeaderServices {
   executed(command: Command): void {
     this.#beginnings.executed(command);
     if (command.kind === 'expire') this.deadlines.expiryExecuted(command.session, this.#clock.now());
-    const request = withoutGuard(command);
-    if (request.kind === 'end-session') this.deadlines.closeExecuted(request.target);
     if (command.kind === 'begun') this.#holdTimers.begun(command, this.#clock.now());
     if (command.kind === 'unseal') this.#holdTimers.restored(this.#clock.now());
   }
@@ -244,7 +246,7 @@ export class LeaderServices {
       delayed: () => (this.#beginnings.awaitsTokens ? ({ kind }) => kind === 'open' : undefined),
       proposing: (command) => {
         const request = withoutGuard(command);
-        if (request.kind === 'end-session') this.deadlines.closeProposed(request.target);
+        if (request.kind === 'end-session') this.#closes.add(request.target);
       },
     });
   }

@@ -2,6 +2,7 @@ import type { SessionId } from '../commands/index.ts';
 import type { BeatHandler, SessionHeartbeat } from '../gateway/index.ts';
 import type { Clock } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
+import type { PendingCloses } from './pending-closes.ts';
 import type { PendingRequests } from './pending-requests.ts';
 import type { ReadBarriers } from './read-barriers.ts';
 
@@ -9,6 +10,7 @@ interface SessionDeadlinesDeps {
   readonly table: () => Table;
   readonly clock: Pick<Clock, 'now'>;
   readonly reads: Pick<ReadBarriers, 'confirm'>;
+  readonly closes: Pick<PendingCloses, 'update'>;
   /** Has the heartbeats of the sessions that are attached to this node. */
   readonly requests: Pick<PendingRequests, 'takeBeats' | 'beatsAcknowledged'>;
   /** If two sweeps are further apart than this, the process was paused. */
@@ -20,10 +22,19 @@ interface SessionDeadlinesDeps {
 /** The most expiries that are under way at a time, so that many that are due after an outage are spread out. */
 const expiriesPerSweepMax = 64;
 
-interface Group {
-  readonly beats: SessionHeartbeat[];
-  readonly handlers: { readonly handler: BeatHandler; readonly beats: readonly SessionHeartbeat[] }[];
+/** Heartbeats that have arrived together. */
+interface Batch {
+  readonly handler: BeatHandler;
+  readonly beats: readonly SessionHeartbeat[];
 }
+
+/** Heartbeats that are confirmed together. */
+type Group = readonly Batch[];
+
+const partOf = (group: Group, includes: (session: SessionId) => boolean): Group =>
+  group
+    .map(({ handler, beats }) => ({ handler, beats: beats.filter(({ session }) => includes(session)) }))
+    .filter(({ beats }) => beats.length > 0);
 
 /**
  * The leader's deadlines for sessions. They are not in the log: a new leader gives every session its full TTL again, so
@@ -37,11 +48,9 @@ export class SessionDeadlines {
   readonly #deadlines = new Map<SessionId, number>();
   /** Sessions whose expiry was proposed and is not decided yet. Their heartbeats are not acknowledged. */
   readonly #expiring = new Set<SessionId>();
-  /** Sessions for which a forced close was proposed. A follower may execute it before this node does. */
-  readonly #closing = new Set<SessionId>();
   /** Heartbeats that wait for the answer of a quorum. */
   readonly #groups = new Set<Group>();
-  #gathering: Group = { beats: [], handlers: [] };
+  #gathering: Batch[] = [];
   #leads = false;
   #sweptAt = 0;
 
@@ -55,9 +64,8 @@ export class SessionDeadlines {
     this.#leads = leads;
     this.#deadlines.clear();
     this.#expiring.clear();
-    this.#closing.clear();
     this.#groups.clear();
-    this.#gathering = { beats: [], handlers: [] };
+    this.#gathering = [];
     if (leads) this.#extendAll(now);
   }
 
@@ -68,17 +76,6 @@ export class SessionDeadlines {
   ended(session: SessionId): void {
     this.#deadlines.delete(session);
     this.#expiring.delete(session);
-    this.#closing.delete(session);
-  }
-
-  /** A command that closes this session by force is about to enter the log. */
-  closeProposed(session: SessionId): void {
-    this.#closing.add(session);
-  }
-
-  /** Such a command was executed, whatever its answer. */
-  closeExecuted(session: SessionId): void {
-    if (!this.#deadlines.has(session)) this.#closing.delete(session);
   }
 
   /**
@@ -95,21 +92,28 @@ export class SessionDeadlines {
     if (!this.#leads) return;
     // Unknown sessions are left out after the round, because a follower can open one before this node knows of it.
     const mine = beats.filter((beat) => !this.#expiring.has(beat.session));
-    if (mine.length === 0) return;
-    for (const beat of mine) this.#gathering.beats.push(beat);
-    this.#gathering.handlers.push({ handler, beats: mine });
+    if (mine.length > 0) this.#gathering.push({ handler, beats: mine });
   }
 
   /** Starts the round for the gathered heartbeats, and for those of this node that were not forwarded. Once per turn. */
   flush(now: number): void {
-    const { requests } = this.#deps;
+    const { requests, closes } = this.#deps;
     const own = requests.takeBeats();
     if (own.length > 0) this.beat(own, (beats) => requests.beatsAcknowledged(beats));
-    if (this.#gathering.beats.length === 0) return;
-    const group = this.#gathering;
+    const closing = closes.update();
+    if (this.#gathering.length === 0) return;
+    const gathered = this.#gathering;
+    this.#gathering = [];
+    if (closing.size === 0) return this.#confirm(gathered, now, true);
+    // A follower may have closed these sessions already, so their heartbeats wait like a linearizable read.
+    const doubtful = partOf(gathered, (session) => closing.has(session));
+    const others = partOf(gathered, (session) => !closing.has(session));
+    if (doubtful.length > 0) this.#confirm(doubtful, now, false);
+    if (others.length > 0) this.#confirm(others, now, true);
+  }
+
+  #confirm(group: Group, now: number, leadershipOnly: boolean): void {
     this.#groups.add(group);
-    this.#gathering = { beats: [], handlers: [] };
-    const leadershipOnly = !group.beats.some(({ session }) => this.#closing.has(session));
     this.#deps.reads.confirm(now, (isLeader) => this.#answered(group, isLeader), leadershipOnly);
   }
 
@@ -119,8 +123,8 @@ export class SessionDeadlines {
     // If an expiry was proposed since the heartbeat arrived, the heartbeat must not be acknowledged.
     const counts = (beat: SessionHeartbeat): boolean =>
       this.#deadlines.has(beat.session) && !this.#expiring.has(beat.session);
-    for (const beat of group.beats) if (counts(beat)) this.#renew(beat.session, now);
-    for (const { handler, beats } of group.handlers) handler(beats.filter(counts));
+    for (const { beats } of group) for (const beat of beats) if (counts(beat)) this.#renew(beat.session, now);
+    for (const { handler, beats } of group) handler(beats.filter(counts));
   }
 
   /** Proposes the expiry of sessions that were silent for their TTL. Call it once per heartbeat interval. */
