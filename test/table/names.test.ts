@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { validateName } from '../../src/commands/index.ts';
+import { utf8Length, validateName } from '../../src/commands/index.ts';
 
 describe('a name', () => {
   it.each([
@@ -57,4 +57,16 @@ describe('a name', () => {
       { numRuns: 100 },
     );
   });
+});
+
+it('the length of a text in UTF-8 is that of its encoding, and undefined if it has a lone surrogate', () => {
+  const unit = fc.constantFrom('a', '\0', '\u007f', '\u0080', '\u07ff', '\u0800', '\uffff', '\u{1F512}', '\ud800');
+  fc.assert(
+    fc.property(fc.array(unit, { maxLength: 4 }), (parts) => {
+      const text = parts.join('');
+
+      expect(utf8Length(text)).toBe(parts.includes('\ud800') ? undefined : Buffer.byteLength(text));
+    }),
+    { numRuns: 1_000 },
+  );
 });
