@@ -7,7 +7,7 @@ import type { Packet } from '../../src/transport/index.ts';
 import { ConnectionProxy, type ProxiedConnection } from './connection-proxy.ts';
 import { append, linked, TestNode, type TestNodeOptions } from './node.ts';
 import { RawBulkConnection } from './raw-bulk-connection.ts';
-import { helloTuple, peerPath, RawStream } from './raw-stream.ts';
+import { helloTuple, peerPath, RawPeer, RawStream } from './raw-stream.ts';
 
 const open: { close(): unknown }[] = [];
 const opened = <T extends { close(): unknown }>(one: T): T => {
@@ -214,6 +214,38 @@ describe('a bulk connection', () => {
     await b.until(() => b.messages('append').length === 20);
 
     expect(a.warnings).toEqual([]);
+  });
+
+  it('is not opened to a peer that does not announce it', async () => {
+    const [a, b] = [await start('a'), new TestNode('b')];
+    const peer = opened(new RawPeer(b.hello(), []));
+    const kinds: unknown[] = [];
+    const port = Number((await peer.start()).split(':')[1]);
+    const proxy = opened(new ConnectionProxy(port, ({ kind }) => kinds.push(kind)));
+    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    await a.until(() => a.ups.length > 0);
+
+    a.transport.send(b.member, [append(a, b, 1, 10)]);
+    await peer.until(() => peer.heard.has('Append'));
+
+    expect(kinds).toEqual(['http2', 'http2']);
+  });
+
+  it.each([
+    ['run', { run: 2 }],
+    ['boot', { boot: 'b2' }],
+  ])('is not used if a process with another %s than that of the control stream answers', async (_, other) => {
+    const [a, b] = [await start('a'), await start('b')];
+    const own = b.hello();
+    const answersAsOther = ({ kind }: ProxiedConnection): void => {
+      if (kind === 'bulk') b.hello = () => ({ ...own, ...other });
+    };
+    const proxy = opened(new ConnectionProxy(b.port, answersAsOther));
+
+    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    await a.until(() => a.ups.length > 0);
+
+    expect(a.warnings).toMatchObject([{ kind: 'bulk', text: expect.stringContaining('another process') }]);
   });
 
   it('that a firewall silently drops does not delay the start', async () => {
