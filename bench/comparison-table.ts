@@ -26,8 +26,8 @@ export function comparisonTable(figures: Figures, ours: string, subjects: readon
 }
 
 function bestOf(figures: Figures, names: readonly string[], metric: Metric): Best | undefined {
-  // Others have no client away from all servers: the nearest is one that talks to a follower.
-  const there = { ...metric, point: metric.point.replace('remote', 'follower') };
+  // All clients of other services are remote. Ours connects to the leader, so it is compared with one that does, too.
+  const there = { ...metric, point: metric.point.replace('remote', 'leader') };
   const medians = names.flatMap((subject) => {
     const figure = figures.of(subject, there);
     return figure === undefined ? [] : [{ subject, value: figure.median }];

@@ -92,7 +92,7 @@ class PeerDeployment implements Deployment {
 
   async at(place: Place): Promise<LoadProcess> {
     const leader = await this.#leader();
-    const found = this.#generators[place === 'leader' ? leader : (leader + 1) % clients];
+    const found = this.#generators[place === 'follower' ? (leader + 1) % clients : leader];
     if (found === undefined) throw new Error(`${this.#peer.name} has no ${place}`);
     return found;
   }

@@ -97,10 +97,11 @@ describe('the comparison with other systems', () => {
     expect(text).toContain('0.300 (0.300..0.300) alone');
   });
 
-  it('pairs our remote client with their client of a follower', () => {
+  it('pairs our remote client with their client of the leader', () => {
     const figures = new Figures();
     figures.add({ ...sample('ours', 0, 20), point: 'remote x 1' });
-    figures.add({ ...sample('theirs', 0, 10), point: 'follower x 1' });
+    figures.add({ ...sample('theirs', 0, 10), point: 'leader x 1' });
+    figures.add({ ...sample('theirs', 0, 5), point: 'follower x 1' });
 
     expect(comparisonTable(figures, 'ours', [other('theirs', true)])).toMatch(/remote x 1: pairs\/s +2.00 .* theirs/);
   });
