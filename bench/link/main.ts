@@ -1,7 +1,8 @@
-import { percentile } from '../statistics.ts';
+import { percentile, summaryOf } from '../statistics.ts';
 import { textTable } from '../text-table.ts';
 import { Link, type LinkShape } from './link.ts';
 import { Pair } from './pair.ts';
+import { committedPerSecond } from './replication.ts';
 
 // What two nodes get through a link with latency: how fast log entries travel, and how late heartbeats are meanwhile.
 // The seconds of each measurement may be given as an argument.
@@ -33,3 +34,10 @@ for (const delayMs of [0, 50]) {
 }
 const header = ['round trip, rate', 'MiB/s', 'heartbeat p50 ms', 'p99 ms', 'broken links'];
 process.stdout.write(`${textTable(header, rows)}\n`);
+
+const distant: LinkShape = { delayMs: 50, bytesPerSecond: 1e9 / 8, bufferBytes: 256 * 1024 };
+const rates: number[] = [];
+for (let round = 0; round < 3; round += 1) rates.push((await committedPerSecond(distant, seconds * 1_000)) / 1_048_576);
+const { median, min, max } = summaryOf(rates);
+const range = `${median.toFixed(1)} MiB/s (${min.toFixed(1)} to ${max.toFixed(1)})`;
+process.stdout.write(`\ncommitted by two voters at 100 ms, 1000 Mbit/s: ${range}\n`);

@@ -15,13 +15,16 @@ export const idle: Workload = {
     if (subject.startWith === undefined) return;
     const pids = deployment.three.map(({ pid }) => pid);
     const seconds = (settings.windowMs * windowsIdle) / 1_000;
-    const [before, logBefore] = [costOf(pids, folder), await committed(round)];
+    const logBefore = await committed(round);
+    const starts = pids.map((pid) => ({ pid, before: costOf([pid], folder) }));
     await pause(seconds * 1_000);
-    const { cpuUs } = costBetween(before, costOf(pids, folder));
+    const used = starts.map(({ pid, before }) => costBetween(before, costOf([pid], folder)).cpuUs ?? Number.NaN);
+    const percents = used.map((cpuUs) => cpuUs / 1e4 / seconds);
     const metric = (figure: string, unit: string): Metric => ({
       ...{ workload: 'idle', point: 'nobody asks', figure, unit, better: 'lower' },
     });
-    if (cpuUs !== undefined) note(round, metric('of a core, each node', '%'), cpuUs / 1e4 / seconds / pids.length);
+    note(round, metric('of a core, mean of the nodes', '%'), percents.reduce((sum, each) => sum + each) / pids.length);
+    note(round, metric('of a core, busiest node', '%'), Math.max(...percents));
     note(round, metric('log growth', 'entries/s'), ((await committed(round)) - logBefore) / seconds);
   },
 };
