@@ -1,3 +1,4 @@
+import { invariant } from '../commands/index.ts';
 import type { FleetConnection } from '../fleet/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import type { Clock, Logger, Random, Timer } from '../platform/index.ts';
@@ -309,8 +310,10 @@ export class JoiningProcess {
   /** Asks the leader for a place. */
   #ask(members: number, admitted: () => void): void {
     const { clock, logger } = this.#deps;
+    const [hosting, data] = [this.#hosting, this.#data];
     this.#place.ask((failure) => {
-      if (this.#isClosed) return;
+      // An answer can take seconds. If a node was started or stopped meanwhile, the question is obsolete.
+      if (this.#isClosed || this.#hosting !== hosting || this.#data !== data) return;
       const isFull = failure !== undefined && !passing.has(failure.code);
       this.#askAt = clock.now() + (isFull ? this.#jittered(1.5 * askAgainMs, 1 / 3) : renewMs);
       // Its place must be filled in any case, also if the leader knows no such requests.
@@ -318,11 +321,12 @@ export class JoiningProcess {
       logger.debug({ reason: failure.text }, 'this process has no place for a node');
       if (!isFull) return;
       this.#membersThen = members;
-      if (this.#hosting !== undefined) this.#stop(this.#hosting);
+      if (hosting !== undefined) this.#stop(hosting);
     });
   }
 
   #host(how: StartNode): void {
+    invariant(this.#hosting === undefined, 'a process hosts one node at a time');
     const hadData = this.#data !== 'none';
     const hosting: Hosting = { how: how.kind, hadData, node: undefined, isStopping: false, started: () => undefined };
     this.#hosting = hosting;

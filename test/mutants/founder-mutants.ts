@@ -128,4 +128,12 @@ export const founderMutants: readonly Mutant[] = [
     plant: 'done(found)',
     killer: two,
   },
+  {
+    id: 'late-answer-starts-node',
+    guard: 'the answer to a request for a place is ignored if a node was started meanwhile',
+    in: 'JoiningProcess',
+    find: ' || this.#hosting !== hosting || this.#data !== data) return;',
+    plant: ' || this.#data !== data) return;',
+    killer: { tests: ['test/sim/fleet/late-answer.test.ts'] },
+  },
 ];

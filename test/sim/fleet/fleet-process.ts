@@ -103,6 +103,7 @@ export class FleetProcess {
   ): void {
     const { name } = this;
     const cluster = this.#cluster;
+    if (cluster.isAlive(name)) throw new Error(`${name} starts a node while its former one runs`);
     this.#failed = failed;
     if (how.kind === 'found') cluster.joining.delete(name);
     else cluster.joining.add(name);
