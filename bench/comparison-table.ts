@@ -16,7 +16,7 @@ export function comparisonTable(figures: Figures, ours: string, subjects: readon
   const equals = others.filter(({ isReplicated }) => isReplicated).map(({ name }) => name);
   const rest = others.filter(({ isReplicated }) => !isReplicated).map(({ name }) => name);
   const rows = figures.metrics.flatMap((metric) => {
-    if (figures.of(ours, metric) === undefined) return [];
+    if (metric.isCondition === true || figures.of(ours, metric) === undefined) return [];
     const best = bestOf(figures, equals, metric);
     const cells = [...(equals.length > 0 ? [best] : []), ...rest.map((name) => bestOf(figures, [name], metric))];
     if (cells.every((cell) => cell === undefined)) return [];

@@ -8,6 +8,8 @@ export interface Metric {
   readonly figure: string;
   readonly unit: string;
   readonly better: 'lower' | 'higher';
+  /** It describes the machine during the measurement, so services are not compared by it. */
+  readonly isCondition?: boolean;
 }
 
 /** One measured value. */
@@ -43,9 +45,9 @@ export class Figures {
 
   add(sample: Sample): void {
     if (!Number.isFinite(sample.value)) return;
-    const { workload, point, figure, unit, better } = sample;
+    const { workload, point, figure, unit, better, isCondition = false } = sample;
     const key = keyOf(sample);
-    if (!this.#metrics.has(key)) this.#metrics.set(key, { workload, point, figure, unit, better });
+    if (!this.#metrics.has(key)) this.#metrics.set(key, { workload, point, figure, unit, better, isCondition });
     const bySubject = this.#samples.get(key) ?? new Map<string, Sample[]>();
     this.#samples.set(key, bySubject);
     bySubject.set(sample.subject, [...(bySubject.get(sample.subject) ?? []), sample]);

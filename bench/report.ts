@@ -38,7 +38,8 @@ export function ratiosTable(figures: Figures, over: string, under: string): stri
 /** Two that are alike agree in so many rounds in one figure of sixteen. */
 const verdictRoundsMin = 5;
 
-function verdictOf(ratios: readonly number[], { better }: Metric): string {
+function verdictOf(ratios: readonly number[], { better, isCondition }: Metric): string {
+  if (isCondition === true) return '';
   if (ratios.length < verdictRoundsMin) return 'too few rounds';
   const isAbove = ratios.every((ratio) => ratio > 1);
   const isBelow = ratios.every((ratio) => ratio < 1);

@@ -1,5 +1,6 @@
 import type { Member } from './config.ts';
 import { isVoter, membersOf } from './config.ts';
+import type { Proposal } from './input.ts';
 import type { Message } from './message.ts';
 import { electionResult } from './quorum.ts';
 import type { RaftState } from './raft-state.ts';
@@ -102,7 +103,7 @@ export class Candidate implements RoleState {
     return this.#voteForSelf();
   }
 
-  propose(id: number): void {
+  propose({ id }: Proposal): void {
     refuseProposal(this.#state, id, { reason: 'not-leader', leader: undefined });
   }
 

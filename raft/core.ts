@@ -165,7 +165,7 @@ export class Core {
       case 'message':
         return this.#receive(input.message, role);
       case 'propose':
-        return ignore(role.propose(input.id, input.payload, input.awaitedBy ?? []));
+        return ignore(role.propose(input));
       case 'durable':
         return state.completed(input.write) ? role.durable() : undefined;
       case 'applied':

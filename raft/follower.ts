@@ -1,5 +1,6 @@
 import { receiveAppend } from './append.ts';
 import type { Member } from './config.ts';
+import type { Proposal } from './input.ts';
 import { violation } from './invariant.ts';
 import { type Append, durableNotice, type Heartbeat, type Message, type ReadReply } from './message.ts';
 import type { RaftState } from './raft-state.ts';
@@ -105,7 +106,7 @@ export class Follower implements RoleState {
     this.#commitWithLeader();
   }
 
-  propose(id: number): void {
+  propose({ id }: Proposal): void {
     refuseProposal(this.#state, id, { reason: 'not-leader', leader: this.#leader });
   }
 

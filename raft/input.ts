@@ -4,6 +4,17 @@ import type { MemberChange } from './membership-change.ts';
 import type { Message } from './message.ts';
 import type { LogIndex, MemberId, Term } from './types.ts';
 
+/** Appends a `commands` entry. The result appears once in `Effects.proposals`, with the same `id`. */
+export interface Proposal {
+  readonly kind: 'propose';
+  readonly id: number;
+  readonly payload: Uint8Array;
+  /** Followers whose clients wait for the entry: they get it first, and commit it themselves if they can. */
+  readonly awaitedBy?: readonly MemberId[];
+  /** In this term, no follower commits the entry, or a later one, before the leader has committed it. */
+  readonly leaderCommitsFirst?: boolean;
+}
+
 /**
  * Every event that the core can process. The second argument of `Core.step` is the time in monotonic milliseconds and
  * never falls. In each turn the driver passes messages first and the tick last, so that a process that was stalled
@@ -13,16 +24,7 @@ export type Input =
   /** Time has passed. Timers fire only here, and one tick makes at most one election decision. */
   | { readonly kind: 'tick' }
   | { readonly kind: 'message'; readonly message: Message }
-  /**
-   * Appends a `commands` entry. The result appears once in `Effects.proposals`, with the same `id`. `awaitedBy` names
-   * followers whose clients wait for the entry: they get it first, and commit it themselves if they can.
-   */
-  | {
-      readonly kind: 'propose';
-      readonly id: number;
-      readonly payload: Uint8Array;
-      readonly awaitedBy?: readonly MemberId[];
-    }
+  | Proposal
   /** The write with this id and all before it are durable. Repeated and late reports are ignored. */
   | { readonly kind: 'durable'; readonly write: number }
   /** The state machine has executed all entries up to `index`. */

@@ -1,6 +1,7 @@
 import type { Configuration, Member } from './config.ts';
 import { encodeConfiguration } from './config-codec.ts';
 import type { Refusal } from './effects.ts';
+import type { Proposal } from './input.ts';
 import { violation } from './invariant.ts';
 import {
   type MemberChange,
@@ -138,7 +139,7 @@ export class Leader implements RoleState {
     this.#advance();
   }
 
-  propose(id: number, payload: Uint8Array, awaitedBy: readonly MemberId[]): void {
+  propose({ id, payload, awaitedBy = [], leaderCommitsFirst }: Proposal): void {
     const reason = this.#refusal() ?? this.#quota.refusal(payload.length);
     if (reason !== undefined) {
       refuseProposal(this.#state, id, { reason, leader: this.#state.self });
@@ -146,6 +147,7 @@ export class Leader implements RoleState {
     }
     const { index, term } = this.#state.add('commands', payload);
     this.#quota.added(payload.length);
+    if (leaderCommitsFirst === true) this.#replication.withholdDurableNotices(index);
     for (const peer of awaitedBy) this.#replication.peers.get(peer)?.recordAwaited(index);
     this.#state.outbox.answerProposal({ id, kind: 'accepted', index, term });
   }

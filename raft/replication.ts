@@ -15,6 +15,7 @@ export class Replication {
   /** The number of the last append in this term. 0 is reserved for acknowledgements of snapshots. */
   #request = 0;
   #durableSent: LogIndex = 0;
+  #withheldUntil: LogIndex = 0;
 
   /** The members in `granted` have just voted for this leader, which counts as contact. */
   constructor(state: RaftState, granted: ReadonlySet<MemberId>) {
@@ -27,6 +28,11 @@ export class Replication {
   /** The largest index in a `durableNotice`. A follower may have committed up to here, even if this leader has not. */
   get durableSent(): LogIndex {
     return this.#durableSent;
+  }
+
+  /** Sends no `durableNotice` until this leader has committed the entry at `index`. */
+  withholdDurableNotices(index: LogIndex): void {
+    this.#withheldUntil = index;
   }
 
   /** Applies the configuration that is in force. */
@@ -169,7 +175,7 @@ export class Replication {
   #announceDurable(progress: Progress): void {
     const { commit, durableIndex, membership } = this.#state;
     const index = Math.min(durableIndex, progress.next - 1);
-    if (!progress.wantsDurableNotice(index, commit)) return;
+    if (!progress.wantsDurableNotice(index, commit) || this.#withheldUntil > commit) return;
     if (membership.effective.index > commit || !this.peers.isQuorumWith(progress.id)) return;
     this.#post(progress, [], durableNotice, index);
     progress.recordDurableSent(index);

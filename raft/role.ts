@@ -1,5 +1,6 @@
 import type { Member } from './config.ts';
 import type { Refusal, Role } from './effects.ts';
+import type { Proposal } from './input.ts';
 import type { MemberChange } from './membership-change.ts';
 import type { Message } from './message.ts';
 import type { RaftState } from './raft-state.ts';
@@ -47,7 +48,7 @@ export interface RoleState {
   tick(wasPaused: boolean): Transition | undefined;
   /** A further write is durable. */
   durable(): Transition | undefined;
-  propose(id: number, payload: Uint8Array, awaitedBy: readonly MemberId[]): void;
+  propose(proposal: Proposal): void;
   replace(id: number, member: Member, replaces: MemberId): void;
   changeMembers(id: number, change: MemberChange): void;
   updateAddress(id: number, member: Member): void;

@@ -44,9 +44,10 @@ async function measure(round: Round, waiters: number, workload: 'contended' | 'h
   const { cpuUs, machineUs, stealUs } = cost;
   if (cpuUs === undefined || machineUs === undefined || stealUs === undefined) return;
   const percentOfMachine = (us: number): number => us / 1e4 / seconds / cpus().length;
+  const condition = (figure: string): Metric => ({ ...metric(figure, '%', 'lower'), isCondition: true });
   note(round, metric('CPU/hand-off', 'us', 'lower'), cpuUs / handOffs);
-  note(round, metric('other programs', '%', 'lower'), percentOfMachine(Math.max(0, machineUs - cpuUs)));
-  note(round, metric('steal time', '%', 'lower'), percentOfMachine(stealUs));
+  note(round, condition('other programs'), percentOfMachine(Math.max(0, machineUs - cpuUs)));
+  note(round, condition('steal time'), percentOfMachine(stealUs));
 }
 
 /** The part of `whole` that the one at `at` of `parts` gets; no two differ by more than one. */

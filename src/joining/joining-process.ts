@@ -86,6 +86,8 @@ export class JoiningProcess {
   readonly #place: PlaceRequest;
   readonly #rivals: RivalWatch;
   #hosting: Hosting | undefined;
+  /** How many nodes this process has started. */
+  #starts = 0;
   #cluster: FleetCluster | undefined;
   #lastSearch: SearchResult | undefined;
   #timer: Timer | undefined;
@@ -310,10 +312,10 @@ export class JoiningProcess {
   /** Asks the leader for a place. */
   #ask(members: number, admitted: () => void): void {
     const { clock, logger } = this.#deps;
-    const [hosting, data] = [this.#hosting, this.#data];
+    const [hosting, starts] = [this.#hosting, this.#starts];
     this.#place.ask((failure) => {
       // An answer can take seconds. If a node was started or stopped meanwhile, the question is obsolete.
-      if (this.#isClosed || this.#hosting !== hosting || this.#data !== data) return;
+      if (this.#isClosed || this.#hosting !== hosting || this.#starts !== starts) return;
       const isFull = failure !== undefined && !passing.has(failure.code);
       this.#askAt = clock.now() + (isFull ? this.#jittered(1.5 * askAgainMs, 1 / 3) : renewMs);
       // Its place must be filled in any case, also if the leader knows no such requests.
@@ -330,6 +332,7 @@ export class JoiningProcess {
     const hadData = this.#data !== 'none';
     const hosting: Hosting = { how: how.kind, hadData, node: undefined, isStopping: false, started: () => undefined };
     this.#hosting = hosting;
+    this.#starts += 1;
     const failed = (failure: Failure): void => {
       if (this.#hosting === hosting && !this.#isClosed) this.#failed(hosting, failure);
     };

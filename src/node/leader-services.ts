@@ -9,7 +9,7 @@ import {
   type ProposalAnswer,
   type Term,
 } from '../../raft/index.ts';
-import { type Command, knownLevels, type TableEvent, tokenFloor, withoutGuard } from '../commands/index.ts';
+import { type Command, knownLevels, type TableEvent, tokenFloor } from '../commands/index.ts';
 import type { AdminOutcome, AdminRequest } from '../gateway/index.ts';
 import type { Clock } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
@@ -27,7 +27,6 @@ import { MaxHoldTimers } from './max-hold-timers.ts';
 import { MemberChanges } from './member-changes.ts';
 import type { RuntimeOptions } from './options.ts';
 import type { PeerRegistry } from './peer-registry.ts';
-import { PendingCloses } from './pending-closes.ts';
 import type { PendingRequests } from './pending-requests.ts';
 import { type CommandFilter, ProposalBatcher } from './proposal-batcher.ts';
 import { RaiseRequests } from './raise-requests.ts';
@@ -57,7 +56,6 @@ export class LeaderServices {
   readonly deadlines: SessionDeadlines;
   readonly #deps: LeaderServicesDeps;
   readonly #clock: Clock;
-  readonly #closes: PendingCloses;
   readonly #holdTimers: MaxHoldTimers;
   readonly #delayTimers: LockDelayTimers;
   readonly #replacements = new Replacements();
@@ -74,11 +72,9 @@ export class LeaderServices {
     const { core, options, table, reads, requests } = deps;
     this.#deps = deps;
     this.#clock = options.clock;
-    this.#closes = new PendingCloses(() => core.status);
     this.proposals = this.#newBatcher();
     this.deadlines = new SessionDeadlines({
       ...{ table, clock: options.clock, reads, requests, stallMs: options.timings.electionTimeout / 2 },
-      closes: this.#closes,
       expire: (session, version, refused) => this.#propose({ kind: 'expire', session, version }, refused),
     });
     this.#holdTimers = new MaxHoldTimers(table, (command, refused) => this.#propose(command, refused));
@@ -244,10 +240,6 @@ export class LeaderServices {
       ...{ core, options, requests, enqueueDelay, level: () => table().level },
       refused: () => this.#refusedCommands(),
       delayed: () => (this.#beginnings.awaitsTokens ? ({ kind }) => kind === 'open' : undefined),
-      proposing: (command) => {
-        const request = withoutGuard(command);
-        if (request.kind === 'end-session') this.#closes.add(request.target);
-      },
     });
   }
 

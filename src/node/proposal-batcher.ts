@@ -4,6 +4,7 @@ import { encodeBatch } from './batch-codec.ts';
 import type { EnqueueDelay } from './enqueue-delay.ts';
 import type { RuntimeOptions } from './options.ts';
 import type { PendingRequests, Receipt } from './pending-requests.ts';
+import { mayRevoke } from './revocations.ts';
 
 /** Receives the leader's answer to commands. */
 export type ReceiptHandler = (receipt: Receipt) => void;
@@ -39,8 +40,6 @@ export interface ProposalBatcherDeps {
   readonly refused: () => CommandFilter | undefined;
   /** The commands that wait here for a later turn; undefined if none does. */
   readonly delayed: () => CommandFilter | undefined;
-  /** Called for each command that is passed to the core. */
-  readonly proposing: (command: Command) => void;
 }
 
 /** Gathers the commands of a turn, and proposes them together in as few log entries as possible. */
@@ -100,15 +99,18 @@ export class ProposalBatcher {
     let tuples: (readonly unknown[])[] = [];
     let handlers: ReceiptHandler[] = [];
     let awaitedBy: MemberId[] = [];
+    let leaderCommitsFirst = false;
     let bytes = 0;
     const propose = (): void => {
       if (tuples.length === 0) return;
       const id = this.takeId();
       this.#answered.set(id, handlers);
-      this.#deps.core.step({ kind: 'propose', id, payload: encodeBatch(stamp, tuples), awaitedBy }, now);
+      const payload = encodeBatch(stamp, tuples);
+      this.#deps.core.step({ kind: 'propose', id, payload, awaitedBy, leaderCommitsFirst }, now);
       tuples = [];
       handlers = [];
       awaitedBy = [];
+      leaderCommitsFirst = false;
       bytes = 0;
     };
     const later: GatheredCommand[] = [];
@@ -134,7 +136,7 @@ export class ProposalBatcher {
       }
       const size = sizeOf(tuple);
       if (tuples.length >= batchCommandsMax || bytes + size > limits.batchBytesMax) propose();
-      this.#deps.proposing(command);
+      leaderCommitsFirst ||= mayRevoke(command);
       tuples.push(tuple);
       if (handlers.at(-1) !== handler) handlers.push(handler);
       if (from !== undefined && !awaitedBy.includes(from)) awaitedBy.push(from);

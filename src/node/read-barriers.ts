@@ -25,16 +25,13 @@ export class ReadBarriers {
     this.#core.step({ kind: 'read', id: this.#add(done) }, now);
   }
 
-  /**
-   * Like `ask`, but waits until this node's table has caught up as well. With `leadershipOnly` it waits for no disk, and
-   * the table may lack entries that a follower has just committed.
-   */
-  confirm(now: number, done: (isLeader: boolean) => void, leadershipOnly: boolean): void {
+  /** Confirms that this node still leads, and waits until its table has what it has committed. Waits for no disk. */
+  confirm(now: number, done: (isLeader: boolean) => void): void {
     const id = this.#add((outcome) => {
       if (outcome.ok) this.whenApplied(outcome.index, () => done(true));
       else done(false);
     });
-    this.#core.step({ kind: 'read', id, leadershipOnly }, now);
+    this.#core.step({ kind: 'read', id, leadershipOnly: true }, now);
   }
 
   answered(answer: ReadAnswer): void {

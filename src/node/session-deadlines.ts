@@ -2,7 +2,6 @@ import type { SessionId } from '../commands/index.ts';
 import type { BeatHandler, SessionHeartbeat } from '../gateway/index.ts';
 import type { Clock } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
-import type { PendingCloses } from './pending-closes.ts';
 import type { PendingRequests } from './pending-requests.ts';
 import type { ReadBarriers } from './read-barriers.ts';
 
@@ -10,7 +9,6 @@ interface SessionDeadlinesDeps {
   readonly table: () => Table;
   readonly clock: Pick<Clock, 'now'>;
   readonly reads: Pick<ReadBarriers, 'confirm'>;
-  readonly closes: Pick<PendingCloses, 'update'>;
   /** Has the heartbeats of the sessions that are attached to this node. */
   readonly requests: Pick<PendingRequests, 'takeBeats' | 'beatsAcknowledged'>;
   /** If two sweeps are further apart than this, the process was paused. */
@@ -22,19 +20,10 @@ interface SessionDeadlinesDeps {
 /** The most expiries that are under way at a time, so that many that are due after an outage are spread out. */
 const expiriesPerSweepMax = 64;
 
-/** Heartbeats that have arrived together. */
-interface Batch {
-  readonly handler: BeatHandler;
-  readonly beats: readonly SessionHeartbeat[];
+interface Group {
+  readonly beats: SessionHeartbeat[];
+  readonly handlers: { readonly handler: BeatHandler; readonly beats: readonly SessionHeartbeat[] }[];
 }
-
-/** Heartbeats that are confirmed together. */
-type Group = readonly Batch[];
-
-const partOf = (group: Group, includes: (session: SessionId) => boolean): Group =>
-  group
-    .map(({ handler, beats }) => ({ handler, beats: beats.filter(({ session }) => includes(session)) }))
-    .filter(({ beats }) => beats.length > 0);
 
 /**
  * The leader's deadlines for sessions. They are not in the log: a new leader gives every session its full TTL again, so
@@ -50,7 +39,7 @@ export class SessionDeadlines {
   readonly #expiring = new Set<SessionId>();
   /** Heartbeats that wait for the answer of a quorum. */
   readonly #groups = new Set<Group>();
-  #gathering: Batch[] = [];
+  #gathering: Group = { beats: [], handlers: [] };
   #leads = false;
   #sweptAt = 0;
 
@@ -65,7 +54,7 @@ export class SessionDeadlines {
     this.#deadlines.clear();
     this.#expiring.clear();
     this.#groups.clear();
-    this.#gathering = [];
+    this.#gathering = { beats: [], handlers: [] };
     if (leads) this.#extendAll(now);
   }
 
@@ -92,29 +81,21 @@ export class SessionDeadlines {
     if (!this.#leads) return;
     // Unknown sessions are left out after the round, because a follower can open one before this node knows of it.
     const mine = beats.filter((beat) => !this.#expiring.has(beat.session));
-    if (mine.length > 0) this.#gathering.push({ handler, beats: mine });
+    if (mine.length === 0) return;
+    for (const beat of mine) this.#gathering.beats.push(beat);
+    this.#gathering.handlers.push({ handler, beats: mine });
   }
 
   /** Starts the round for the gathered heartbeats, and for those of this node that were not forwarded. Once per turn. */
   flush(now: number): void {
-    const { requests, closes } = this.#deps;
+    const { requests } = this.#deps;
     const own = requests.takeBeats();
     if (own.length > 0) this.beat(own, (beats) => requests.beatsAcknowledged(beats));
-    const closing = closes.update();
-    if (this.#gathering.length === 0) return;
-    const gathered = this.#gathering;
-    this.#gathering = [];
-    if (closing.size === 0) return this.#confirm(gathered, now, true);
-    // A follower may have closed these sessions already, so their heartbeats wait like a linearizable read.
-    const doubtful = partOf(gathered, (session) => closing.has(session));
-    const others = partOf(gathered, (session) => !closing.has(session));
-    if (doubtful.length > 0) this.#confirm(doubtful, now, false);
-    if (others.length > 0) this.#confirm(others, now, true);
-  }
-
-  #confirm(group: Group, now: number, leadershipOnly: boolean): void {
+    if (this.#gathering.beats.length === 0) return;
+    const group = this.#gathering;
     this.#groups.add(group);
-    this.#deps.reads.confirm(now, (isLeader) => this.#answered(group, isLeader), leadershipOnly);
+    this.#gathering = { beats: [], handlers: [] };
+    this.#deps.reads.confirm(now, (isLeader) => this.#answered(group, isLeader));
   }
 
   #answered(group: Group, isLeader: boolean): void {
@@ -123,8 +104,8 @@ export class SessionDeadlines {
     // If an expiry was proposed since the heartbeat arrived, the heartbeat must not be acknowledged.
     const counts = (beat: SessionHeartbeat): boolean =>
       this.#deadlines.has(beat.session) && !this.#expiring.has(beat.session);
-    for (const { beats } of group) for (const beat of beats) if (counts(beat)) this.#renew(beat.session, now);
-    for (const { handler, beats } of group) handler(beats.filter(counts));
+    for (const beat of group.beats) if (counts(beat)) this.#renew(beat.session, now);
+    for (const { handler, beats } of group.handlers) handler(beats.filter(counts));
   }
 
   /** Proposes the expiry of sessions that were silent for their TTL. Call it once per heartbeat interval. */

@@ -132,8 +132,8 @@ export const founderMutants: readonly Mutant[] = [
     id: 'late-answer-starts-node',
     guard: 'the answer to a request for a place is ignored if a node was started meanwhile',
     in: 'JoiningProcess',
-    find: ' || this.#hosting !== hosting || this.#data !== data) return;',
-    plant: ' || this.#data !== data) return;',
+    find: ' || this.#starts !== starts) return;',
+    plant: ' || starts < 0) return;',
     killer: { tests: ['test/sim/fleet/late-answer.test.ts'] },
   },
 ];

@@ -59,8 +59,8 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'beat-acknowledged-alone',
     guard: 'a heartbeat is acknowledged only after a quorum answered a round sent after it',
     in: 'SessionDeadlines',
-    find: 'this.#deps.reads.confirm(now, (isLeader) => this.#answered(group, isLeader), leadershipOnly);',
-    plant: 'this.#answered(group, now > 0 || leadershipOnly);',
+    find: 'this.#deps.reads.confirm(now, (isLeader) => this.#answered(group, isLeader));',
+    plant: 'this.#answered(group, now > 0);',
     killer: nodes,
   },
   {

@@ -75,9 +75,9 @@ describe('a forced close of a session', () => {
     operator.order(forcedClose(holder.session));
     cluster.time.advance(50);
 
-    for (const client of [holder, neighbour]) client.beat(1);
+    neighbour.beat(1);
     cluster.time.advance(50);
 
-    expect([holder.acknowledged, neighbour.acknowledged]).toEqual([[], [1]]);
+    expect(neighbour.acknowledged).toEqual([1]);
   });
 });

@@ -17,7 +17,7 @@ it('a malformed command never enters the log, where it would stop every node, an
   const proposals = new ProposalBatcher({
     enqueueDelay: { delays: () => false },
     ...{ core: node.core, options: { clock, logger, limits: defaultNodeLimits }, requests: idleHandlers.requests },
-    ...{ level: () => 1, refused: () => undefined, delayed: () => undefined, proposing: () => {} },
+    ...{ level: () => 1, refused: () => undefined, delayed: () => undefined },
   });
   const receipts: string[] = [];
   node.outbox.length = 0;

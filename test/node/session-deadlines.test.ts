@@ -15,7 +15,6 @@ function leading() {
   const rounds: ((isLeader: boolean) => void)[] = [];
   let time = 0;
   const deadlines = new SessionDeadlines({
-    closes: { update: () => new Set() },
     requests: idleHandlers.requests,
     table: () => table,
     clock: { now: () => time },
@@ -96,7 +95,6 @@ describe('many silent sessions (S86)', () => {
     }
     const proposed: number[] = [];
     const deadlines = new SessionDeadlines({
-      closes: { update: () => new Set() },
       requests: idleHandlers.requests,
       table: () => table,
       clock: { now: () => 0 },

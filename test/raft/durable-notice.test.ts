@@ -36,6 +36,16 @@ describe('a leader', () => {
     expect(node.sent('append').map(({ to }) => to)).toEqual(['c', 'b']);
   });
 
+  test('sends no durable notice until it has committed an entry that it must commit first', () => {
+    const node = settledLeader().step({ kind: 'propose', id: 1, payload: payloadOf('x'), leaderCommitsFirst: true });
+
+    const before = sentWith(proposeFor(node, 'c').sync(), durableNotice);
+    const after = sentWith(node.receive(accepted({ term: 1, from: 'b', request: 3, match: 2 })), durableNotice);
+
+    expect(before).toEqual([]);
+    expect(after).toMatchObject([{ to: 'c', prevIndex: 3 }]);
+  });
+
   test('sends a durable notice to that follower alone, once, and only after its own write', () => {
     const node = proposeFor(settledLeader(), 'c');
 

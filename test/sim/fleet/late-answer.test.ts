@@ -38,3 +38,14 @@ it.each<[string, AdminOutcome]>([
   expect(fleet.cluster.runtime('p1') === node).toBe(true);
   expect(process.connection.role).toBe('voter');
 });
+
+it('the answer is also ignored if that node has stopped again', () => {
+  const { fleet, process, answer } = foundingWhileAsking();
+  process.nodeFailed({ code: 'CONNECTION', text: 'the node has failed' });
+  // After a failure, the process pauses for a second.
+  fleet.run(300);
+
+  answer({ ok: true });
+
+  expect(fleet.cluster.isAlive('p1')).toBe(false);
+});
