@@ -15,6 +15,7 @@ import { PeerRegistry } from './peer-registry.ts';
 import type { PendingRequests } from './pending-requests.ts';
 import type { Queries } from './queries.ts';
 import { Replica } from './replica.ts';
+import { StatusWatchers } from './status-watchers.ts';
 import { TableLoader } from './table-loader.ts';
 
 export type StartOutcome = { readonly ok: true } | { readonly ok: false; readonly failure: Failure };
@@ -38,6 +39,7 @@ const handOverPollMs = 10;
 
 /** A node from the opening of its store to its end: blank, then a member, or else quarantined, failed or stopped. */
 export class NodeLifecycle {
+  readonly statusWatchers: StatusWatchers;
   readonly #options: RuntimeOptions;
   readonly #pendingRequests: PendingRequests;
   readonly #queries: Queries;
@@ -64,6 +66,7 @@ export class NodeLifecycle {
     { pendingRequests, queries, watches }: RequestTrackers,
     joined: (replica: Replica) => void,
   ) {
+    this.statusWatchers = new StatusWatchers(options.clock);
     this.#joined = joined;
     this.#options = options;
     this.#pendingRequests = pendingRequests;
@@ -246,6 +249,7 @@ export class NodeLifecycle {
         queries: this.#queries,
         watches: this.#watches,
         changed: () => this.#setPeers(),
+        statusWatchers: this.statusWatchers,
         failed: (error) => this.#fail(failureOf(error)),
       },
       restored,
@@ -273,6 +277,7 @@ export class NodeLifecycle {
   #notifyReady(outcome: StartOutcome): void {
     const waiters = this.#readyWaiters;
     this.#readyWaiters = [];
+    this.statusWatchers.notify();
     for (const waiter of waiters) waiter(outcome);
   }
 

@@ -33,6 +33,7 @@ import { RoleReports } from './role-reports.ts';
 import { SnapshotInstaller } from './snapshot-installer.ts';
 import type { ReceivedSnapshot } from './snapshot-receiver.ts';
 import { SnapshotTransfers } from './snapshot-transfers.ts';
+import type { StatusWatchers } from './status-watchers.ts';
 import { WaitingMembers } from './waiting-members.ts';
 
 export interface ReplicaDeps {
@@ -47,6 +48,7 @@ export interface ReplicaDeps {
   readonly watches: ContentionWatches;
   /** The leader, the configuration, or the address of a peer has changed. */
   readonly changed: () => void;
+  readonly statusWatchers: Pick<StatusWatchers, 'notify'>;
   readonly failed: (error: Error) => void;
 }
 
@@ -308,6 +310,7 @@ export class Replica {
     this.#reportAddresses(this.#core.status, now);
     this.#forwarder.sendReceipts();
     this.#diskWatch.check();
+    this.#deps.statusWatchers.notify();
     this.#deps.pendingRequests.retry(now);
     if (this.#deps.pendingRequests.hasOutbox || !this.#leaderServices.proposals.isEmpty) this.driver.wake();
   }
@@ -324,6 +327,7 @@ export class Replica {
     this.#waiting.forget();
     if (status.leader !== undefined) {
       this.#deps.pendingRequests.resendAll();
+      this.#deps.statusWatchers.notify();
       this.driver.wake();
     }
     this.#deps.changed();

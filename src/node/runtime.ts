@@ -88,6 +88,14 @@ export class Runtime implements Gateway {
     return this.#lifecycle.isReady;
   }
 
+  /**
+   * Calls `watcher` when the status or the readiness may have changed: with each new leader, when the node has caught up
+   * or ended, and regularly while it is a member. Returns a function that ends the watch.
+   */
+  watchStatus(watcher: () => void): () => void {
+    return this.#lifecycle.statusWatchers.add(watcher);
+  }
+
   /** Whether the disk has too little free space for new locks and sessions. */
   get isDiskLow(): boolean {
     return isDiskLow(this.#options);

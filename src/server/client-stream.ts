@@ -32,7 +32,16 @@ import { VisibleQueries } from './visible-queries.ts';
 export type ServingNode = Gateway &
   Pick<
     Runtime,
-    'attach' | 'takenFrom' | 'detach' | 'forgetOpening' | 'hasRoom' | 'isKnown' | 'isReady' | 'isDiskLow' | 'status'
+    | 'attach'
+    | 'takenFrom'
+    | 'detach'
+    | 'forgetOpening'
+    | 'hasRoom'
+    | 'isKnown'
+    | 'isReady'
+    | 'isDiskLow'
+    | 'status'
+    | 'watchStatus'
   >;
 
 export interface ClientStreamDeps {

@@ -1,7 +1,7 @@
 import { AccessControl } from '../access/index.ts';
 import { firstLevel } from '../commands/index.ts';
 import type { NodeStatus } from '../gateway/index.ts';
-import type { Clock, Logger, Timer } from '../platform/index.ts';
+import type { Clock, Logger } from '../platform/index.ts';
 import type { ClusterView } from '../protocol/index.ts';
 import type {
   ClientAcceptor,
@@ -24,9 +24,6 @@ export interface LockServiceOptions {
   readonly node: () => ServingNode | undefined;
 }
 
-/** How often changes of the leader and the members are looked for, in milliseconds. */
-const pollIntervalMs = 100;
-
 /** How often protocol errors are logged at most, in milliseconds. */
 const noticeMs = 60_000;
 
@@ -41,7 +38,8 @@ export class LockService implements ClientAcceptor {
   /** Clients that connected before this node belonged to a cluster. They do not know the cluster id. */
   readonly #early = new Set<ClientChannel>();
   #lastViewJson = '';
-  #timer: Timer | undefined;
+  /** Set while there are clients. */
+  #endWatch: (() => void) | undefined;
   /** When each kind of denial was logged last. */
   readonly #deniedAt = new Map<string, number>();
   #isClosed = false;
@@ -87,7 +85,7 @@ export class LockService implements ClientAcceptor {
     const node = this.#options.node();
     if (!this.#isClosed && node !== undefined && this.#streams.size > 0) this.#broadcastView(node);
     this.#isClosed = true;
-    this.#timer?.cancel();
+    this.#stopWatching();
     for (const channel of [...this.#streams.values()]) channel.close();
   }
 
@@ -106,25 +104,28 @@ export class LockService implements ClientAcceptor {
     this.#options.clock.soon(() => {
       if (this.#streams.has(stream) && !this.#broadcastView(node)) stream.sendView(viewOf(node));
     });
-    this.#timer ??= this.#options.clock.after(pollIntervalMs, () => this.#poll(node));
+    this.#endWatch ??= node.watchStatus(() => this.#checkStatus(node));
     return {
       receive: (body) => stream.receive(body),
       drained: () => stream.drained(),
       closed: () => {
         this.#streams.delete(stream);
         this.#early.delete(channel);
+        if (this.#streams.size === 0) this.#stopWatching();
         stream.closed();
       },
     };
   }
 
   /** Tells all clients if the leader or the members have changed. */
-  #poll(node: ServingNode): void {
-    this.#timer = undefined;
-    if (this.#isClosed || this.#streams.size === 0) return;
-    if (node.status().clusterId !== undefined) this.#endEarly();
+  #checkStatus(node: ServingNode): void {
+    if (this.#early.size > 0 && node.status().clusterId !== undefined) this.#endEarly();
     this.#broadcastView(node);
-    this.#timer = this.#options.clock.after(pollIntervalMs, () => this.#poll(node));
+  }
+
+  #stopWatching(): void {
+    this.#endWatch?.();
+    this.#endWatch = undefined;
   }
 
   /**
