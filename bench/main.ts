@@ -34,7 +34,7 @@ BASE can also be a folder in which another revision is built.
 --alternate turns a change on and off every 100 ms while it measures pairs or contended, at --places; see
 bench/README.md. With --compare or two --subjects, the load alternates between both clusters.
 --only takes some of the workloads:
-${[...workloads, ...onlyByName].map(({ name, about }) => `  ${name.padEnd(10)} ${about}`).join('\n')}`;
+${[...workloads, ...onlyByName].map(({ name, about }) => `  ${name.padEnd(17)} ${about}`).join('\n')}`;
 
 const allPlaces: readonly Place[] = ['leader', 'follower', 'remote'];
 
@@ -80,7 +80,14 @@ const compareRounds = 5;
 /** Resolves a difference of about 3 %. */
 const alternationDefaults = { windowMs: 20_000, widths: [1], crowds: [64] } as const;
 
-const defaults: BenchSettings = { ...defaultSettings, ...(values.alternate ? alternationDefaults : {}) };
+/** A service waits while the others are measured. V8 then discards compiled code and shrinks the heap. */
+const peersDefaults = { warmMs: 5_000 } as const;
+
+const defaults: BenchSettings = {
+  ...defaultSettings,
+  ...(values.alternate ? alternationDefaults : {}),
+  ...(values.peers ? peersDefaults : {}),
+};
 
 const settingsOf = (): BenchSettings => ({
   rounds: numberOf('rounds', values.rounds, values.compare === undefined ? defaults.rounds : compareRounds),

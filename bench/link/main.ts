@@ -1,3 +1,6 @@
+import { mkdir } from 'node:fs/promises';
+import { hotSpotsTable } from '../load-generator/hot-spots.ts';
+import { Profiler } from '../load-generator/profiler.ts';
 import { percentile, summaryOf } from '../statistics.ts';
 import { textTable } from '../text-table.ts';
 import { Link, type LinkShape } from './link.ts';
@@ -41,3 +44,10 @@ for (let round = 0; round < 3; round += 1) rates.push((await committedPerSecond(
 const { median, min, max } = summaryOf(rates);
 const range = `${median.toFixed(1)} MiB/s (${min.toFixed(1)} to ${max.toFixed(1)})`;
 process.stdout.write(`\ncommitted by two voters at 100 ms, 1000 Mbit/s: ${range}\n`);
+
+// In a round of its own, because the profiler slows the nodes down.
+const profiler = new Profiler();
+await profiler.start();
+await committedPerSecond(distant, seconds * 1_000);
+await mkdir('.bench/profiles', { recursive: true });
+process.stdout.write(`\n${hotSpotsTable('two voters', await profiler.stop('.bench/profiles/link.cpuprofile'))}\n`);

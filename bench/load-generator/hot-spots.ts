@@ -1,4 +1,5 @@
 import type { Profiler } from 'node:inspector';
+import { textTable } from '../text-table.ts';
 
 /** What one function took by itself. */
 export interface HotSpot {
@@ -8,6 +9,14 @@ export interface HotSpot {
 }
 
 const idleNames: ReadonlySet<string> = new Set(['(idle)', '(root)']);
+
+/** The most expensive functions that a table shows. */
+const hotSpotsShown = 15;
+
+export function hotSpotsTable(title: string, hotSpots: readonly HotSpot[]): string {
+  const rows = hotSpots.slice(0, hotSpotsShown).map(({ where, part }) => [where, `${(part * 100).toFixed(1)} %`]);
+  return textTable([title, 'self'], rows);
+}
 
 /** Self times by function, the largest first. */
 export function summaryOfProfile({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile): readonly HotSpot[] {

@@ -24,10 +24,11 @@ const tell = (reply: Reply): void => {
 const orphaned = (): never => process.exit(1);
 process.once('disconnect', orphaned);
 
+const profiler = new Profiler();
+if (settings.isProfiled) await profiler.start();
 const client = await openClient(settings.adapter);
 const taken = new Map<string, Held>();
 const kept: Held[] = [];
-const profiler = new Profiler();
 let watch: Watch | undefined;
 
 type Handlers = { readonly [K in CommandKind]: (command: Commands[K]) => Promise<Answers[K]> };

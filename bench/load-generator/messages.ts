@@ -7,6 +7,8 @@ import type { ClientStatus } from './lock-client.ts';
 /** What a load generator is started with. */
 export interface LoadProcessSettings {
   readonly adapter: AdapterSettings;
+  /** The profiler starts before the service is opened. */
+  readonly isProfiled: boolean;
 }
 
 /** When to measure, on the host's monotonic clock; load runs from the command on, so what comes before is warm-up. */

@@ -21,11 +21,11 @@ export class LoadProcess {
   readonly #ready: Promise<number>;
   #lastId = 0;
 
-  constructor(name: string, adapter: AdapterSettings) {
+  constructor(name: string, adapter: AdapterSettings, isProfiled = false) {
     this.name = name;
     const program = fileURLToPath(new URL('../load-generator/main.js', import.meta.url));
     const options = { execArgv: ['--expose-gc'], stdio: ['ignore', 'inherit', 'inherit', 'ipc'] as const };
-    this.#child = fork(program, [JSON.stringify({ adapter })], { ...options, stdio: [...options.stdio] });
+    this.#child = fork(program, [JSON.stringify({ adapter, isProfiled })], { ...options, stdio: [...options.stdio] });
     adopt(this.#child);
     // A process that dies while it is written to: its exit tells.
     this.#child.on('error', () => undefined);

@@ -115,7 +115,7 @@ export class HoldfastDeployment implements Deployment {
   }
 
   /** Starts a node, again if it was there before. */
-  startNode(id: string): LoadProcess {
+  startNode(id: string, { isProfiled = false }: { readonly isProfiled?: boolean } = {}): LoadProcess {
     const settings: HoldfastNodeSettings = {
       kind: 'holdfast-node',
       root: this.#root,
@@ -125,7 +125,7 @@ export class HoldfastDeployment implements Deployment {
       limits: this.#choice.limits,
       options: this.#feature.nodes[id],
     };
-    const generator = new LoadProcess(id, settings);
+    const generator = new LoadProcess(id, settings, isProfiled);
     this.#nodes.set(id, generator);
     return generator;
   }

@@ -6,7 +6,7 @@ import { idle } from './idle.ts';
 import { micro } from './micro.ts';
 import { open } from './open.ts';
 import { pairs } from './pairs.ts';
-import { profile } from './profile.ts';
+import { profiles } from './profile.ts';
 import type { Workload } from './round.ts';
 import { soak } from './soak.ts';
 import { startup } from './startup.ts';
@@ -29,4 +29,4 @@ export const workloads: readonly Workload[] = [
  * Run only when they are named: one runs for a given duration, another needs an option that earlier revisions lack, and
  * the others say what a figure is made of.
  */
-export const onlyByName: readonly Workload[] = [soak, profile, floor, handOff];
+export const onlyByName: readonly Workload[] = [soak, ...profiles, floor, handOff];

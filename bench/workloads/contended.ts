@@ -1,7 +1,7 @@
 import { cpus } from 'node:os';
 import type { Metric } from '../figures.ts';
 import { jainIndex } from '../statistics.ts';
-import { runLoad } from './load.ts';
+import { type Load, runLoad } from './load.ts';
 import { note, type Round, type Workload } from './round.ts';
 
 /** One lock, wanted by many in three processes at once. */
@@ -22,11 +22,16 @@ export const handOff: Workload = {
   },
 };
 
-async function measure(round: Round, waiters: number, workload: 'contended' | 'hand-off'): Promise<void> {
-  const { three } = round.deployment;
+type Contention = 'contended' | 'hand-off';
+
+/** `waiters` for one lock, spread over three processes. */
+export function contendedLoad({ deployment: { three } }: Round, waiters: number, workload: Contention): Load {
   const workers = new Map(three.map((generator, at) => [generator, share(waiters, three.length, at)]));
-  const load = { workers, naming: 'shared', name: `bench/${workload}`, isLocal: workload === 'hand-off' } as const;
-  const { reports, seconds, cost } = await runLoad(round, load);
+  return { workers, naming: 'shared', name: `bench/${workload}`, isLocal: workload === 'hand-off' };
+}
+
+async function measure(round: Round, waiters: number, workload: Contention): Promise<void> {
+  const { reports, seconds, cost } = await runLoad(round, contendedLoad(round, waiters, workload));
   const grants = reports.flatMap((report) => report.grants);
   const metric = (figure: string, unit: string, better: Metric['better']): Metric => ({
     ...{

@@ -1,3 +1,4 @@
+import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { nowMs } from '../clock.ts';
@@ -21,25 +22,49 @@ const limits = { checkpointEntries: 64, keptEntries: 16 } as const;
 export const held: Workload = {
   name: 'held',
   about: 'memory per held lock, restart of a node and its catching up by snapshot, with --locks held',
-  run: async (round) => {
-    const { subject, settings, folder } = round;
-    const remoteSessions = Math.ceil(settings.locks / holdsPerSession);
-    const deployment = await subject.startWith?.(join(folder, `${subject.name}-held-${round.round}`), {
-      limits,
-      remoteSessions,
-    });
-    if (deployment === undefined) return;
-    try {
+  run: (round) =>
+    withCluster(round, async (deployment) => {
       await measurePairs(round, deployment, 'with none held');
       await measureMemory(round, deployment);
       await measurePairs(round, deployment, 'with all held');
       await measureRestart(round, deployment);
       await measureCatchUp(round, deployment);
-    } finally {
-      await deployment.close();
-    }
-  },
+    }),
 };
+
+/** Runs `work` with a separate cluster in which `--locks` are held. */
+export const withHeldLocks = (round: Round, work: ClusterWork): Promise<void> =>
+  withCluster(round, async (deployment) => {
+    await holdLocks(round, deployment);
+    await work(deployment);
+  });
+
+type ClusterWork = (deployment: HoldfastDeployment) => Promise<void>;
+
+async function withCluster({ subject, settings, folder, round }: Round, work: ClusterWork): Promise<void> {
+  const remoteSessions = Math.ceil(settings.locks / holdsPerSession);
+  const place = await mkdtemp(join(folder, `${subject.name}-held-${round}-`));
+  const deployment = await subject.startWith?.(place, { limits, remoteSessions });
+  if (deployment === undefined) return;
+  try {
+    await work(deployment);
+  } finally {
+    await deployment.close();
+  }
+}
+
+/** Returns the seconds that the acquires took. */
+async function holdLocks({ settings: { locks } }: Round, deployment: HoldfastDeployment): Promise<number> {
+  const remote = await deployment.at('remote');
+  let seconds = 0;
+  for (let from = 0; from < locks; from += gatheredAtOnce) {
+    const count = Math.min(gatheredAtOnce, locks - from);
+    seconds += (await remote.ask('hold', { name: `bench/held/${from}`, count })).seconds;
+  }
+  // The last checkpoint and what it leaves behind.
+  await pause(2_000);
+  return seconds;
+}
 
 const metricOf =
   ({ settings }: Round) =>
@@ -63,14 +88,7 @@ async function measureMemory(round: Round, deployment: HoldfastDeployment): Prom
   const { locks } = round.settings;
   const metric = metricOf(round);
   const before = await memoryOf(deployment.three);
-  const remote = await deployment.at('remote');
-  let seconds = 0;
-  for (let from = 0; from < locks; from += gatheredAtOnce) {
-    const count = Math.min(gatheredAtOnce, locks - from);
-    seconds += (await remote.ask('hold', { name: `bench/held/${from}`, count })).seconds;
-  }
-  // The last checkpoint and what it leaves behind.
-  await pause(2_000);
+  const seconds = await holdLocks(round, deployment);
   const after = await memoryOf(deployment.three);
   const perLock = (part: 'usedBytes' | 'residentBytes'): number =>
     Math.max(...after.map((memory, at) => memory[part] - (before[at]?.[part] ?? 0))) / locks;

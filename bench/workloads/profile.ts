@@ -1,45 +1,88 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Place } from '../subjects/deployment.ts';
-import { textTable } from '../text-table.ts';
-import { runLoad } from './load.ts';
+import { setTimeout as pause } from 'node:timers/promises';
+import { hotSpotsTable } from '../load-generator/hot-spots.ts';
+import type { LoadProcess } from '../processes/load-process.ts';
+import { contendedLoad } from './contended.ts';
+import { withHeldLocks } from './held.ts';
+import { type Load, runLoad } from './load.ts';
 import type { Round, Workload } from './round.ts';
 
-/** The most expensive functions of a process that are shown; all are in its file. */
-const hotSpotsShown = 15;
-
-/** Pairs at once, unless `--widths` names others. */
+/** Pairs at once, unless `--widths` names one number. */
 const widthDefault = 256;
 
-/** Where the processor's time goes in each process. The profiler itself costs some: its figures are parts, no times. */
-export const profile: Workload = {
-  name: 'profile',
-  about: 'CPU profiles of all processes under pairs at leader and follower, into .bench/profiles. Only by name',
-  run: async (round) => {
-    if (round.subject.startWith === undefined || round.round > 0) return;
-    const { widths } = round.settings;
-    for (const place of ['leader', 'follower'] as const) {
-      await profileAt(round, place, widths.length === 1 ? (widths[0] ?? widthDefault) : widthDefault);
-    }
-  },
-};
+/** An idle node works so little that a profile needs this many windows. */
+const windowsIdle = 10;
 
-async function profileAt(round: Round, place: Place, width: number): Promise<void> {
-  const { deployment, subject, say } = round;
-  const generator = await deployment.at(place);
-  const workers = new Map([[generator, width]]);
+/** Where the processor's time goes in each node. The profiler itself costs some: its figures are parts, no times. */
+export const profiles: readonly Workload[] = [
+  profileOf('profile', 'pairs at leader and follower', async (round) => {
+    const { widths } = round.settings;
+    const width = widths.length === 1 ? (widths[0] ?? widthDefault) : widthDefault;
+    for (const place of ['leader', 'follower'] as const) {
+      const workers = new Map([[await round.deployment.at(place), width]]);
+      await profileLoad(round, `${place}-x${width}`, { workers, naming: 'distinct', name: 'bench/profile' });
+    }
+  }),
+  profileOf('profile-contended', 'one lock with many waiters', async (round) => {
+    for (const waiters of round.settings.crowds) {
+      await profileLoad(round, `contended-x${waiters}`, contendedLoad(round, waiters, 'contended'));
+    }
+  }),
+  profileOf('profile-idle', 'a cluster that nobody uses', (round) =>
+    profileNodes(round, { title: 'idle' }, () => pause(round.settings.windowMs * windowsIdle)),
+  ),
+  profileOf('profile-start', 'the start of a node with --locks held', (round) =>
+    withHeldLocks(round, async (deployment) => {
+      const victim = await deployment.at('follower');
+      await victim.kill();
+      const started = deployment.startNode(victim.name, { isProfiled: true });
+      await started.ready();
+      await report(round, started, `start-x${round.settings.locks}`);
+    }),
+  ),
+];
+
+function profileOf(name: string, subject: string, run: (round: Round) => Promise<void>): Workload {
+  return {
+    name,
+    about: `CPU profiles of ${subject}, into .bench/profiles. Only by name`,
+    run: async (round) => {
+      if (round.subject.startWith !== undefined && round.round === 0) await run(round);
+    },
+  };
+}
+
+async function profileLoad(round: Round, title: string, load: Load): Promise<void> {
+  // The first run lets V8 compile.
+  await runLoad(round, load);
+  await profileNodes(round, { title, load }, () => runLoad(round, load));
+}
+
+async function profileNodes(
+  round: Round,
+  { title, load }: { readonly title: string; readonly load?: Load },
+  during: () => Promise<unknown>,
+): Promise<void> {
+  const { deployment } = round;
   const leader = await deployment.at('leader');
-  // Warm: what is compiled by then stays so.
-  await runLoad(round, { workers, naming: 'distinct', name: 'bench/profile' });
   await Promise.all(deployment.three.map((each) => each.ask('profile', {})));
-  await runLoad(round, { workers, naming: 'distinct', name: 'bench/profile' });
+  await during();
+  for (const each of deployment.three) {
+    const role = each === leader ? 'leader' : 'follower';
+    await report(
+      round,
+      each,
+      `${title}-${each.name}-${role}${load?.workers.has(each) === true ? '-with-the-load' : ''}`,
+    );
+  }
+}
+
+/** Ends the profile of a process, and shows its most expensive functions. */
+async function report({ subject, say }: Round, generator: LoadProcess, title: string): Promise<void> {
   const folder = join(subject.root ?? '.', '.bench/profiles');
   await mkdir(folder, { recursive: true });
-  for (const each of deployment.three) {
-    const roles = [each === leader ? 'leader' : 'follower', ...(each === generator ? ['with the load'] : [])].join(' ');
-    const path = join(folder, `${place}-x${width}-${each.name}-${roles.replaceAll(' ', '-')}.cpuprofile`);
-    const { hotSpots } = await each.ask('profiled', { path });
-    const rows = hotSpots.slice(0, hotSpotsShown).map(({ where, part }) => [where, `${(part * 100).toFixed(1)} %`]);
-    say(`\n${textTable([`${place} x ${width}: ${each.name}, ${roles}`, 'self'], rows)}\n${path}`);
-  }
+  const path = join(folder, `${title}.cpuprofile`);
+  const { hotSpots } = await generator.ask('profiled', { path });
+  say(`\n${hotSpotsTable(title, hotSpots)}\n${path}`);
 }

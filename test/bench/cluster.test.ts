@@ -76,4 +76,17 @@ describe('the benchmark', () => {
     expect(figures).toContain('remote x 4: pair p50');
     expect(figures).toContain('SIGKILL: kill -> next acquire');
   });
+
+  it('profiles waiters, idle nodes and a start', async () => {
+    const short = ['--window-ms', '100', '--warm-ms', '10', '--warm-pairs', '10', '--crowds', '4', '--locks', '10'];
+    const what = ['--only', 'profile-contended,profile-idle,profile-start', '--out', join(folder, 'profiles.jsonl')];
+
+    const { stderr } = await run(process.execPath, [join(root, '.programs/bench/main.js'), ...short, ...what], {
+      env: { ...process.env, TMPDIR: folder },
+    });
+
+    for (const title of ['contended-x4-.-leader-with-the-load', 'idle-.-leader', 'start-x10']) {
+      expect(stderr).toMatch(new RegExp(`${title} +self\\n(.*\\n)?.* [\\d.]+ %`));
+    }
+  });
 });
