@@ -8,7 +8,8 @@ export interface HotSpot {
   readonly part: number;
 }
 
-const idleNames: ReadonlySet<string> = new Set(['(idle)', '(root)']);
+/** `dispatch` is the start of the profiler itself. */
+const ignoredNames: ReadonlySet<string> = new Set(['(idle)', '(root)', 'dispatch']);
 
 /** The most expensive functions that a table shows. */
 const hotSpotsShown = 15;
@@ -25,7 +26,7 @@ export function summaryOfProfile({ nodes, samples = [], timeDeltas = [] }: Profi
   let busy = 0;
   samples.forEach((id, at) => {
     const place = places.get(id) ?? '?';
-    if (idleNames.has(place)) return;
+    if (ignoredNames.has(place)) return;
     const time = timeDeltas[at] ?? 0;
     busy += time;
     times.set(place, (times.get(place) ?? 0) + time);
