@@ -35,6 +35,7 @@ export type CountedEvent =
   | 'overdue holds'
   | 'delays'
   | 'forced ends'
+  | 'heartbeats after revocations'
   | 'contentions'
   | 'hand-overs'
   | 'orphans'

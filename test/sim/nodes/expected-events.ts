@@ -36,6 +36,7 @@ export const expectedEvents: readonly CountedEvent[] = [
     're-entries',
     'local hand-offs',
     'forced ends',
+    'heartbeats after revocations',
     'contentions',
     'hand-overs',
     'orphans',

@@ -5,6 +5,7 @@ import {
   type Entry,
   type HardState,
   type Input,
+  type LogIndex,
   type LogWrite,
   type MemberId,
   type Message,
@@ -46,6 +47,7 @@ export class NodeObserver implements Observer {
   #coreObserver: CoreObserver | undefined;
   #durable: LogImage | undefined;
   #self = '';
+  #appliedIndex: LogIndex = 0;
 
   constructor(checker: InvariantChecker, tables: TableChecker, callbacks: NodeObserverCallbacks) {
     this.#checker = checker;
@@ -56,6 +58,7 @@ export class NodeObserver implements Observer {
   began(status: CoreStatus, restored: Restored): void {
     this.#durable = new LogImage(restored, chainOf);
     this.#self = status.self;
+    this.#appliedIndex = restored.checkpoint.position.index;
     // Data that the original disk acknowledged still counts. An old copy does not count, because it must not vote.
     if (!this.#callbacks.isOldCopy(status.self)) this.#checker.trackLog(status.self, this.#durable);
     this.#coreObserver = new CoreObserver(this.#checker, { disk: this.#durable, status, restored, chainOf });
@@ -74,10 +77,12 @@ export class NodeObserver implements Observer {
   }
 
   applied(entry: Entry, events: readonly TableEvent[], table: Table): void {
+    this.#appliedIndex = entry.index;
     this.#check(() => this.#tables.applied(this.#self, entry, events, table));
   }
 
   installed(head: SnapshotHead, table: Table): void {
+    this.#appliedIndex = head.position.index;
     this.#check(() => {
       this.#checker.count('snapshots');
       this.#coreObserver?.installed(head.position.index);
@@ -91,6 +96,11 @@ export class NodeObserver implements Observer {
 
   wrote(write: LogWrite): void {
     this.#check(() => this.#durable?.write(write, false));
+  }
+
+  /** The last entry in the table. The status of the core shows it only later in the turn. */
+  get appliedIndex(): LogIndex {
+    return this.#appliedIndex;
   }
 
   get ballot(): HardState {

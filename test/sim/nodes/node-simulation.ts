@@ -1,5 +1,6 @@
 import type { LogWrite } from '../../../raft/index.ts';
 import type { RemoteGateway } from '../../../src/client/index.ts';
+import type { Runtime } from '../../../src/node/index.ts';
 import { RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
 import type { Hello, Packet } from '../../../src/transport/index.ts';
 import { type CountedEvent, InvariantChecker } from '../invariant-checker.ts';
@@ -7,6 +8,8 @@ import { Trace } from '../trace.ts';
 import { AddressChanges } from './address-changes.ts';
 import { ElectionChecker } from './election-checker.ts';
 import { EventChecker } from './event-checker.ts';
+import { HeartbeatChecker } from './heartbeat-checker.ts';
+import { HeartbeatObserver } from './heartbeat-observer.ts';
 import { LockChecker } from './lock-checker.ts';
 import { LockDelayChecker } from './lock-delay-checker.ts';
 import { clockSpreadMax, type NodeConditions } from './node-conditions.ts';
@@ -62,6 +65,8 @@ export class NodeSimulation {
   readonly #trace = new Trace();
   readonly #tableChecker: TableChecker;
   readonly #eventChecker: EventChecker;
+  readonly #heartbeatChecker: HeartbeatChecker;
+  readonly #heartbeatObservers = new Map<string, HeartbeatObserver>();
   readonly #network: RandomStream;
   readonly #disk: RandomStream;
   readonly #arrivals = new Map<string, number>();
@@ -81,7 +86,11 @@ export class NodeSimulation {
     this.networkConditions = { ...network };
     this.#eventChecker = new EventChecker(this.checker, (check) => this.check(check));
     const delays = new LockDelayChecker(this.checker, { now: () => this.cluster.time.now, rateMax: 1 + clockSpread });
-    this.#tableChecker = new TableChecker(this.checker, this.lockChecker, delays);
+    this.#heartbeatChecker = new HeartbeatChecker(this.checker);
+    this.#tableChecker = new TableChecker(this.checker, this.lockChecker, {
+      delays,
+      heartbeats: this.#heartbeatChecker,
+    });
     this.oldCopies = new OldCopies(this.checker, {
       hasRecordedNewer: (nodeId, hello) => this.#hasRecordedNewer(nodeId, hello),
       // Not during the handshake.
@@ -162,6 +171,7 @@ export class NodeSimulation {
     const runtime = cluster.start(nodeId);
     const process = cluster.processes.get(nodeId);
     this.trace(nodeId, 'starts');
+    this.#observeHeartbeats(nodeId, runtime);
     const connection = {
       ...{ name: nodeId, gateway: runtime, clock: cluster.clock(nodeId), isHome: true },
       isAlive: () => process?.isAlive === true && process.failures.length === 0,
@@ -248,6 +258,17 @@ export class NodeSimulation {
     }
   }
 
+  #observeHeartbeats(nodeId: string, runtime: Runtime): void {
+    const observer = new HeartbeatObserver(runtime, {
+      received: (beat) => this.#heartbeatChecker.received(beat),
+      acknowledged: (beat) => {
+        const appliedIndex = this.observers.get(nodeId)?.appliedIndex ?? 0;
+        this.check(() => this.#heartbeatChecker.acknowledged(beat, { nodeId, appliedIndex }));
+      },
+    });
+    this.#heartbeatObservers.set(nodeId, observer);
+  }
+
   #hasRecordedNewer(nodeId: string, { nodeId: dialer, incarnation, run }: Hello): boolean {
     const recorded = this.#tableChecker.recorded(dialer);
     const knows = (recorded?.since ?? Number.POSITIVE_INFINITY) <= this.cluster.runtime(nodeId).status().appliedIndex;
@@ -313,6 +334,7 @@ export class NodeSimulation {
   #leaving(from: string, to: string, packet: Packet): void {
     const what = packet.kind === 'raft' ? packet.message.kind : packet.kind;
     this.trace(from, what, packet.kind === 'raft' ? packet.message : { to, body: packet.body });
+    this.#heartbeatObservers.get(from)?.sends(packet);
     if (packet.kind !== 'raft') return;
     // Nodes must not share mutable objects, as they could not on a real network.
     Object.freeze(packet.message);

@@ -7,6 +7,7 @@ import type { Table } from '../../../src/table/index.ts';
 import { Model } from '../../table/model.ts';
 import type { ModelClaim } from '../../table/model-claims.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
+import type { HeartbeatChecker } from './heartbeat-checker.ts';
 import type { LockDelayChecker } from './lock-delay-checker.ts';
 
 /** The whole tables of all members are compared at each index that is a multiple of this. */
@@ -24,6 +25,12 @@ export interface HoldEvents {
   claimsChanged(claims: readonly ModelClaim[]): void;
 }
 
+/** The checkers that get the events of the model. */
+interface EventCheckers {
+  readonly delays: LockDelayChecker;
+  readonly heartbeats: HeartbeatChecker;
+}
+
 /**
  * Compares the lock tables of all nodes with a simple model, which executes the same log. The events of the first node
  * that executes an entry must be equal to those of the model (O0). For the other nodes, the digest of the table is
@@ -33,14 +40,16 @@ export class TableChecker {
   readonly #checker: InvariantChecker;
   readonly #holdEvents: HoldEvents;
   readonly #delays: LockDelayChecker;
+  readonly #heartbeats: HeartbeatChecker;
   #model = new Model(defaultTableLimits);
   readonly #recorded = new Map<string, { incarnation: string; run: number; since: LogIndex }>();
   #applied: LogIndex = 0;
 
-  constructor(checker: InvariantChecker, holdEvents: HoldEvents, delays: LockDelayChecker) {
+  constructor(checker: InvariantChecker, holdEvents: HoldEvents, { delays, heartbeats }: EventCheckers) {
     this.#checker = checker;
     this.#holdEvents = holdEvents;
     this.#delays = delays;
+    this.#heartbeats = heartbeats;
   }
 
   /** A new cluster begins with an empty log. */
@@ -49,6 +58,7 @@ export class TableChecker {
     this.#recorded.clear();
     this.#applied = 0;
     this.#delays.newCluster();
+    this.#heartbeats.newCluster();
   }
 
   /** True if there is no hold, no waiter and no lock delay. */
@@ -85,6 +95,7 @@ export class TableChecker {
       if (events.some(isArrival)) this.#holdEvents.claimsChanged(this.#model.claims);
       return events;
     });
+    this.#heartbeats.executed(entry.index, expected);
     const expired = new Set(
       expected.flatMap((event) => (event.kind === 'session-ended' && event.end === 'expired' ? [event.session] : [])),
     );
