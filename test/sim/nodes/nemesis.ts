@@ -86,7 +86,14 @@ export class NodeNemesis {
     this.#endMoves();
     cluster.heal();
     const delay = conditions.timings.electionTimeout / 100;
-    this.#simulation.resetNetwork({ delay, jitter: delay / 10, loss: 0, duplicate: 0, fifo: true });
+    this.#simulation.resetNetwork({
+      delay,
+      jitter: delay / 10,
+      loss: 0,
+      duplicate: 0,
+      fifo: true,
+      appendReplyDelay: 0,
+    });
     const until = Math.max(cluster.time.now, ...stallUntil.values());
     this.#hangsMs = until - cluster.time.now;
     stallUntil.clear();

@@ -3,6 +3,9 @@ import type { LockKind } from '../../../src/commands/index.ts';
 import { defaultNodeLimits, type NodeLimits, type Timings } from '../../../src/node/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 
+/** Faults that are drawn from random streams of their own. */
+const separateFaults = ['moves', 'versions', 'members', 'disasters', 'connections', 'slow-replies'] as const;
+
 /**
  * Faults that a seed may have. Each is active in about 40 % of the seeds, and can be switched off to find the cause of
  * a failure.
@@ -10,7 +13,7 @@ import { RandomStream } from '../../../src/testing/index.ts';
 export const nodeFaults = [
   ...['loss', 'duplicates', 'reordering', 'partitions', 'resets', 'crashes', 'crash-points', 'pauses', 'suspends'],
   ...['clocks', 'wall-clock', 'slow-disk', 'stalls', 'disk-errors', 'damage', 'compaction', 'stops', 'bursts'],
-  ...['moves', 'versions', 'members', 'disasters', 'connections'],
+  ...separateFaults,
 ] as const;
 
 export type NodeFault = (typeof nodeFaults)[number];
@@ -50,6 +53,8 @@ export interface NodeConditions {
     readonly loss: number;
     readonly duplicate: number;
     readonly fifo: boolean;
+    /** The additional delay of replies to appends. Heartbeats use another connection and overtake them. */
+    readonly appendReplyDelay: number;
     /** Messages are encoded and decoded, as on a real network. */
     readonly isEncoded: boolean;
   };
@@ -105,9 +110,7 @@ export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}):
   const stream = new RandomStream(seed, 'conditions');
   const faults = nodeFaults.filter((fault) => {
     // A separate random stream does not change the other values of a seed. This applies to all streams below, too.
-    const drawn = ['moves', 'versions', 'members', 'disasters', 'connections'].includes(fault)
-      ? new RandomStream(seed, fault)
-      : stream;
+    const drawn = separateFaults.some((one) => one === fault) ? new RandomStream(seed, fault) : stream;
     const isOn = drawn.chance(fault === 'compaction' ? 0.6 : 0.4);
     return isOn && overrides.without?.includes(fault) !== true;
   });
@@ -123,6 +126,8 @@ export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}):
     overrides.withoutHandOff !== true &&
     new RandomStream(seed, 'local hand-off').chance(0.35);
   const concurrency = stream.pick([1, 1, 2, 3]);
+  const hasOperators = overrides.exclusiveOnly !== true && new RandomStream(seed, 'meddling').chance(0.35);
+  const appendReplyDelay = electionTimeout * drawReplyDelay(seed, { faults, nodes, hasOperators });
   return {
     seed,
     faults,
@@ -132,7 +137,7 @@ export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}):
     kinds: drawKinds(seed, locks, overrides),
     hasElection: new RandomStream(seed, 'elects').chance(0.3) && overrides.exclusiveOnly !== true,
     registers: drawRegisters(seed, overrides),
-    hasOperators: overrides.exclusiveOnly !== true && new RandomStream(seed, 'meddling').chance(0.35),
+    hasOperators,
     transfersHolds: drawTransfers(seed, overrides),
     watchesContention:
       overrides.exclusiveOnly !== true &&
@@ -152,12 +157,18 @@ export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}):
       ...drawLimits(stream, faults.includes('compaction')),
       openRequestsMax: drawOpenRequestsMax(seed),
     },
-    ...drawEnvironment(stream, electionTimeout, faults),
+    ...drawEnvironment(stream, electionTimeout, { faults, appendReplyDelay }),
     ...drawFaultTimes(stream, electionTimeout, faults),
     hold: stream.logUniform(2, 1_000),
     think: stream.logUniform(20, 500),
     safetyMs: overrides.safetyMs ?? drawnMs,
   };
+}
+
+/** In election timeouts. Slow replies matter where operators revoke holds and a follower can commit before the leader. */
+function drawReplyDelay(seed: number, run: Pick<NodeConditions, 'faults' | 'nodes' | 'hasOperators'>): number {
+  const isOn = run.faults.includes('slow-replies') && run.hasOperators && run.nodes <= 3;
+  return isOn ? new RandomStream(seed, 'reply delay').between(0.1, 0.4) : 0;
 }
 
 const drawOpenRequestsMax = (seed: number): number => new RandomStream(seed, 'room').pick([4, 50_000, 50_000, 50_000]);
@@ -207,7 +218,11 @@ function drawLimits(stream: RandomStream, isCompacted: boolean): NodeLimits {
   };
 }
 
-function drawEnvironment(stream: RandomStream, electionTimeout: number, faults: readonly NodeFault[]) {
+function drawEnvironment(
+  stream: RandomStream,
+  electionTimeout: number,
+  { faults, appendReplyDelay }: { readonly faults: readonly NodeFault[]; readonly appendReplyDelay: number },
+) {
   // Each value is drawn even if its fault is off. So switching a fault off does not change the other values.
   const when = <T>(fault: NodeFault, on: T, off: T): T => (faults.includes(fault) ? on : off);
   const delay = (electionTimeout / stream.pick([0.5, 2, 10, 40, 100, 200, 400])) * 0.5;
@@ -219,6 +234,7 @@ function drawEnvironment(stream: RandomStream, electionTimeout: number, faults: 
       loss: when('loss', stream.logUniform(0.002, 0.3), 0),
       duplicate: when('duplicates', stream.logUniform(0.005, 0.5), 0),
       fifo: !when('reordering', true, false),
+      appendReplyDelay,
       isEncoded: stream.chance(0.1),
     },
     disk: {

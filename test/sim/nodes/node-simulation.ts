@@ -29,6 +29,7 @@ export interface NetworkConditions {
   loss: number;
   duplicate: number;
   fifo: boolean;
+  appendReplyDelay: number;
 }
 
 /** The message of injected disk errors. */
@@ -343,12 +344,13 @@ export class NodeSimulation {
   }
 
   #arrivalsOf(from: string, to: string, packet: Packet | undefined): readonly number[] {
-    const { loss, duplicate } = this.networkConditions;
+    const { loss, duplicate, appendReplyDelay } = this.networkConditions;
     if (packet !== undefined && this.#network.chance(loss)) {
       this.count('lost packets');
       return [];
     }
-    const once = this.#delay(`${from}>${to}/${streamOf(packet)}`);
+    const isAppendReply = packet?.kind === 'raft' && packet.message.kind === 'append-reply';
+    const once = this.#delay(`${from}>${to}/${streamOf(packet)}`) + (isAppendReply ? appendReplyDelay : 0);
     if (packet === undefined || !this.#network.chance(duplicate)) return [once];
     this.count('repeated packets');
     return [once, once + this.#delay('')];
