@@ -91,6 +91,6 @@ export const followerCommitMutants: readonly Mutant[] = [
     in: 'Replication',
     find: 'this.#withheldUntil > commit',
     plant: 'this.#withheldUntil < 0',
-    killer: nodes,
+    killer: { ...nodes, seeds: 150 },
   },
 ];
