@@ -1,9 +1,10 @@
-import type { CoreStatus, MemberId } from '../../raft/index.ts';
+import type { CoreStatus, LogIndex, MemberId } from '../../raft/index.ts';
 import {
   type Command,
   commandTuple,
   nameBytesMax,
   parseCommand,
+  type SessionId,
   type UnguardedCommand,
   valueBytesMax,
   withoutGuard,
@@ -22,6 +23,7 @@ import { PendingAdminRequests } from './admin-requests.ts';
 import type { ProcessAddress } from './peer-addresses.ts';
 import type { PendingRequest, PendingRequests, Receipt } from './pending-requests.ts';
 import type { ProposalBatcher } from './proposal-batcher.ts';
+import type { ReadBarriers } from './read-barriers.ts';
 import type { SessionDeadlines } from './session-deadlines.ts';
 import type { WaitingMembers } from './waiting-members.ts';
 
@@ -33,6 +35,9 @@ export interface ForwardHandlers {
   readonly proposals: Pick<ProposalBatcher, 'take'>;
   readonly deadlines: Pick<SessionDeadlines, 'beat'>;
   readonly waiting: Pick<WaitingMembers, 'forwarded'>;
+  readonly reads: Pick<ReadBarriers, 'whenApplied'>;
+  /** An index up to which the log has all revocations that the session has not confirmed; undefined if there are none. */
+  revokedUntil(session: SessionId): LogIndex | undefined;
   wake(): void;
   replace(nodeId: string, done: (outcome: AdminOutcome) => void): void;
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void;
@@ -40,6 +45,11 @@ export interface ForwardHandlers {
   address(process: ProcessAddress): void;
   /** A peer sent a message that no version of Holdfast sends. */
   malformed(from: MemberId, reason: string): void;
+}
+
+interface ForwardedHeartbeat extends SessionHeartbeat {
+  /** The acknowledgement counts once this index is applied. Usually 0. */
+  readonly revokedUntil: LogIndex;
 }
 
 /** The most batches that wait for a receipt. Older ones are forgotten; their requests are sent again after a time. */
@@ -158,11 +168,11 @@ export class Forwarder {
         return this.#receiveCommands(from, second, third);
       case 'beats':
         return this.#receiveBeats(second, (beats) => {
-          this.#handlers.deadlines.beat(beats, (acked) => this.#send(from, true, ['beat-acks', acked.map(beatTuple)]));
+          this.#handlers.deadlines.beat(beats, (acked) => this.#acknowledge(from, acked));
           this.#handlers.wake();
         });
       case 'beat-acks':
-        return this.#receiveBeats(second, (beats) => this.#handlers.requests.beatsAcknowledged(beats));
+        return this.#receiveBeats(second, (beats) => this.#acknowledged(beats));
       case 'receipt':
         return this.#receiveReceipt(second, third);
       case 'replace':
@@ -200,14 +210,32 @@ export class Forwarder {
     return undefined;
   }
 
-  #receiveBeats(rows: unknown, use: (beats: readonly SessionHeartbeat[]) => void): string | undefined {
+  #acknowledge(to: MemberId, beats: readonly SessionHeartbeat[]): void {
+    const rows = beats.map((beat) => {
+      const index = this.#handlers.revokedUntil(beat.session);
+      return index === undefined ? beatTuple(beat) : [...beatTuple(beat), index];
+    });
+    this.#send(to, true, ['beat-acks', rows]);
+  }
+
+  /**
+   * A holder learns of a revocation from this node's table. An acknowledgement that overtook it would extend a hold that
+   * is over, for as long as this node gets no entries.
+   */
+  #acknowledged(beats: readonly ForwardedHeartbeat[]): void {
+    const { reads, requests } = this.#handlers;
+    for (const beat of beats) reads.whenApplied(beat.revokedUntil, () => requests.beatsAcknowledged([beat]));
+  }
+
+  #receiveBeats(rows: unknown, use: (beats: readonly ForwardedHeartbeat[]) => void): string | undefined {
     if (!Array.isArray(rows)) return 'its heartbeats are not a list';
-    const beats: SessionHeartbeat[] = [];
+    const beats: ForwardedHeartbeat[] = [];
     for (const row of rows) {
       if (!Array.isArray(row)) return 'a heartbeat in it is not a pair';
-      const [session, counter]: readonly unknown[] = row;
+      const [session, counter, index]: readonly unknown[] = row;
       if (!isCounter(session) || !isCounter(counter)) return 'a heartbeat in it has no session or counter';
-      beats.push({ session, counter });
+      if (index !== undefined && !isCounter(index)) return 'a heartbeat in it has an invalid index';
+      beats.push({ session, counter, revokedUntil: index ?? 0 });
     }
     use(beats);
     return undefined;

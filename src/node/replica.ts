@@ -270,6 +270,11 @@ export class Replica {
       proposals: this.#leaderServices.proposals,
       deadlines: this.#leaderServices.deadlines,
       waiting: this.#waiting,
+      reads: this.#reads,
+      revokedUntil: (session) => {
+        const { table, head } = this.#applier;
+        return table.views.takenFrom(session).length > 0 ? head.position.index : undefined;
+      },
       wake: () => this.driver.wake(),
       replace: (nodeId, done) => this.#leaderServices.replace(nodeId, done),
       administer: (request, done) => this.#leaderServices.administer(request, done),

@@ -93,4 +93,12 @@ export const followerCommitMutants: readonly Mutant[] = [
     plant: 'this.#withheldUntil < 0',
     killer: { ...nodes, seeds: 150 },
   },
+  {
+    id: 'acknowledgement-before-revocation',
+    guard: 'a follower tells a holder of a revocation before it acknowledges a later heartbeat',
+    in: 'Forwarder',
+    find: 'reads.whenApplied(beat.revokedUntil,',
+    plant: 'reads.whenApplied(0,',
+    killer: { tests: ['test/node/lagging-follower-heartbeats.test.ts'] },
+  },
 ];

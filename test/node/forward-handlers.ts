@@ -5,6 +5,8 @@ export const idleHandlers: ForwardHandlers = {
   requests: { takeOutbox: () => [], takeBeats: () => [], receipt: () => {}, beatsAcknowledged: () => {} },
   proposals: { take: () => {} },
   waiting: { forwarded: () => {} },
+  reads: { whenApplied: (_, run) => run() },
+  revokedUntil: () => undefined,
   deadlines: { beat: () => {} },
   ...{ replace: () => {}, administer: () => {}, address: () => {}, malformed: () => {}, wake: () => {} },
 };
