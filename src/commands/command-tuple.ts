@@ -5,7 +5,14 @@ import { foundersCells, foundersField } from './founders.ts';
 import { memberSettingsField } from './member-settings.ts';
 import { exclusiveField } from './modes.ts';
 import { partCells, partField } from './recovery.ts';
-import { bodyCells, type PlainBody, parseBody, requestLayout, type WriteBody } from './request-body.ts';
+import {
+  bodyCells,
+  type PlainBody,
+  parseBody,
+  type RequestBody,
+  requestLayout,
+  type WriteBody,
+} from './request-body.ts';
 
 export type Scalar = string | number | boolean | null;
 
@@ -168,16 +175,19 @@ function parseRequest(tuple: readonly unknown[]): SessionRequest {
   }
   const header = parseHeader(tuple.slice(at + 1, at + 4));
   const body = parseBody([...tuple.slice(0, at + 1), ...tuple.slice(at + 4)]);
-  if (body.kind === 'guarded') {
-    checkTarget(body.request, header);
-    return { ...body, ...header, request: { ...body.request, ...header } };
-  }
-  checkTarget(body, header);
-  return { ...body, ...header };
+  checkTarget(body.kind === 'guarded' ? body.request : body, header);
+  return withHeader(body, header);
 }
 
 /** The fields that every request of a session has besides its body. */
 type Header = Pick<SessionRequest, 'session' | 'sequence' | 'mark'>;
+
+/** The header comes first, because V8 is slow to add fields to an object that begins with a spread. */
+export function withHeader(body: RequestBody, { session, sequence, mark }: Header): SessionRequest {
+  if (body.kind !== 'guarded') return { session, sequence, mark, ...body };
+  const { kind, guard, request } = body;
+  return { session, sequence, mark, kind, guard, request: { session, sequence, mark, ...request } };
+}
 
 function parseHeader([session, sequence, mark]: readonly unknown[]): Header {
   const read = field.positive(session, 'its session');

@@ -43,7 +43,7 @@ export type {
   Upgrade,
   WriteRegister,
 } from './command.ts';
-export { commandTuple, homeTuple, parseCommand, parseHome } from './command-tuple.ts';
+export { commandTuple, homeTuple, parseCommand, parseHome, withHeader } from './command-tuple.ts';
 export type { Emit, SessionEnd, TableEvent } from './event.ts';
 export {
   type CountersFact,

@@ -1,4 +1,4 @@
-import type { RequestBody, Sequence, SessionId, SessionRequest } from '../commands/index.ts';
+import { type RequestBody, type Sequence, type SessionId, type SessionRequest, withHeader } from '../commands/index.ts';
 
 /**
  * Frequent requests are always built with the same properties in the same order, which keeps code that reads them fast
@@ -16,9 +16,7 @@ export function requestOf(
       return { kind: 'release', session, sequence, mark, name: body.name, token: body.token };
     case 'cancel':
       return { kind: 'cancel', session, sequence, mark, target: body.target };
-    case 'guarded':
-      return { ...body, session, sequence, mark, request: { ...body.request, session, sequence, mark } };
     default:
-      return { ...body, session, sequence, mark };
+      return withHeader(body, { session, sequence, mark });
   }
 }
