@@ -140,10 +140,12 @@ export function validateValue(value: unknown): string | undefined {
   return bytes > valueBytesMax ? `too long: ${bytes} bytes of UTF-8, at most ${valueBytesMax}` : undefined;
 }
 
+const onlyAscii = /^[^\u0080-\uffff]*$/;
+
 /** The length of a text in bytes of UTF-8; undefined if it contains a lone surrogate. */
 export function utf8Length(text: string): number | undefined {
-  // A value is measured several times on its way, and this check for ASCII is much faster than the loop.
-  if (Buffer.byteLength(text) === text.length) return text.length;
+  // A value is measured several times on its way, and this match is much faster than the loop.
+  if (onlyAscii.test(text)) return text.length;
   let bytes = 0;
   for (const character of text) {
     const code = character.codePointAt(0) ?? 0;

@@ -7,12 +7,10 @@ import type { InvariantChecker } from '../invariant-checker.ts';
 interface Revocation {
   readonly index: LogIndex;
   readonly endsSession: boolean;
-  /** Of the revoked hold. */
-  readonly token: number | undefined;
 }
 
 /** The node that acknowledges a heartbeat, and the last entry that it has executed. */
-export interface AcknowledgingNode {
+export interface AcknowledgingLeader {
   readonly nodeId: string;
   readonly appliedIndex: LogIndex;
 }
@@ -20,7 +18,6 @@ export interface AcknowledgingNode {
 /**
  * O13: if any node has executed the end of a session before a heartbeat of it reaches the cluster, no leader
  * acknowledges that heartbeat. After the revocation of a hold, only a leader does that has executed the revocation.
- * Until the holder has released that hold, the same goes for a follower that passes the acknowledgement on.
  *
  * Earlier heartbeats are not restricted: their round may be answered before a new leader executes a revocation.
  */
@@ -46,8 +43,7 @@ export class HeartbeatChecker {
     for (const event of events) {
       // The holds of a session are lost before it ends, so its end is recorded last.
       const endsSession = event.kind === 'session-ended' && event.end !== 'unknown';
-      if (endsSession) this.#revocations.set(event.session, { index, endsSession, token: undefined });
-      if (event.kind === 'lost') this.#revocations.set(event.session, { index, endsSession, token: event.token });
+      if (endsSession || event.kind === 'lost') this.#revocations.set(event.session, { index, endsSession });
     }
   }
 
@@ -59,13 +55,7 @@ export class HeartbeatChecker {
     this.#preceding.set(keyOf(beat), revocation);
   }
 
-  /** `unreleased`: the revoked holds of the session that it has not released yet. */
-  passedOn(beat: SessionHeartbeat, follower: AcknowledgingNode, unreleased: readonly { token: number }[]): void {
-    const revocation = this.#preceding.get(keyOf(beat));
-    if (unreleased.some(({ token }) => token === revocation?.token)) this.acknowledged(beat, follower);
-  }
-
-  acknowledged(beat: SessionHeartbeat, { nodeId, appliedIndex }: AcknowledgingNode): void {
+  acknowledged(beat: SessionHeartbeat, { nodeId, appliedIndex }: AcknowledgingLeader): void {
     const revocation = this.#preceding.get(keyOf(beat));
     if (revocation === undefined) return;
     const { index, endsSession } = revocation;

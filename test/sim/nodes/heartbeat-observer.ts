@@ -9,8 +9,6 @@ export interface HeartbeatEvents {
   received(beat: SessionHeartbeat): void;
   /** The node acknowledges a heartbeat as the leader, to a session of its own or to the node that has forwarded it. */
   acknowledged(beat: SessionHeartbeat): void;
-  /** The node passes the acknowledgement of a leader on to a session of its own. */
-  passedOn(beat: SessionHeartbeat): void;
 }
 
 /**
@@ -55,8 +53,7 @@ export class HeartbeatObserver {
     const acknowledged = listener.beatAcknowledged.bind(listener);
     listener.beatAcknowledged = (counter) => {
       const beat = { session: this.#sessions.get(listener) ?? session, counter };
-      if (this.#forwarded.has(keyOf(beat))) this.#events.passedOn(beat);
-      else this.#events.acknowledged(beat);
+      if (!this.#forwarded.has(keyOf(beat))) this.#events.acknowledged(beat);
       acknowledged(counter);
     };
   }

@@ -260,12 +260,12 @@ export class NodeSimulation {
   }
 
   #observeHeartbeats(nodeId: string, runtime: Runtime): void {
-    const node = () => ({ nodeId, appliedIndex: this.observers.get(nodeId)?.appliedIndex ?? 0 });
     const observer = new HeartbeatObserver(runtime, {
       received: (beat) => this.#heartbeatChecker.received(beat),
-      acknowledged: (beat) => this.check(() => this.#heartbeatChecker.acknowledged(beat, node())),
-      passedOn: (beat) =>
-        this.check(() => this.#heartbeatChecker.passedOn(beat, node(), this.#tableChecker.lossesOf(beat.session))),
+      acknowledged: (beat) => {
+        const appliedIndex = this.observers.get(nodeId)?.appliedIndex ?? 0;
+        this.check(() => this.#heartbeatChecker.acknowledged(beat, { nodeId, appliedIndex }));
+      },
     });
     this.#heartbeatObservers.set(nodeId, observer);
   }

@@ -61,11 +61,6 @@ export class TableChecker {
     this.#heartbeats.newCluster();
   }
 
-  /** The revoked holds that the session has not released yet. */
-  lossesOf(session: number): readonly { readonly token: number }[] {
-    return this.#model.lossesOf(session);
-  }
-
   /** True if there is no hold, no waiter and no lock delay. */
   get isClear(): boolean {
     return this.#model.claims.length === 0 && this.#model.delays.byName.size === 0;
