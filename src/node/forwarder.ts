@@ -4,7 +4,6 @@ import {
   commandTuple,
   nameBytesMax,
   parseCommand,
-  type SessionId,
   type UnguardedCommand,
   valueBytesMax,
   withoutGuard,
@@ -24,6 +23,7 @@ import type { ProcessAddress } from './peer-addresses.ts';
 import type { PendingRequest, PendingRequests, Receipt } from './pending-requests.ts';
 import type { ProposalBatcher } from './proposal-batcher.ts';
 import type { ReadBarriers } from './read-barriers.ts';
+import type { RevocationIndexes } from './revocation-indexes.ts';
 import type { SessionDeadlines } from './session-deadlines.ts';
 import type { WaitingMembers } from './waiting-members.ts';
 
@@ -36,8 +36,7 @@ export interface ForwardHandlers {
   readonly deadlines: Pick<SessionDeadlines, 'beat'>;
   readonly waiting: Pick<WaitingMembers, 'forwarded'>;
   readonly reads: Pick<ReadBarriers, 'whenApplied'>;
-  /** An index up to which the log has all revocations that the session has not confirmed; undefined if there are none. */
-  revokedUntil(session: SessionId): LogIndex | undefined;
+  readonly revocations: Pick<RevocationIndexes, 'of'>;
   wake(): void;
   replace(nodeId: string, done: (outcome: AdminOutcome) => void): void;
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void;
@@ -212,7 +211,7 @@ export class Forwarder {
 
   #acknowledge(to: MemberId, beats: readonly SessionHeartbeat[]): void {
     const rows = beats.map((beat) => {
-      const index = this.#handlers.revokedUntil(beat.session);
+      const index = this.#handlers.revocations.of(beat.session);
       return index === undefined ? beatTuple(beat) : [...beatTuple(beat), index];
     });
     this.#send(to, true, ['beat-acks', rows]);

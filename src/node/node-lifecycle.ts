@@ -181,7 +181,7 @@ export class NodeLifecycle {
       logger,
       replica: () => (this.#phase === 'member' ? this.#replica : undefined),
       form,
-      moved: () => clock.soon(() => this.#setPeers()),
+      moved: () => clock.soon(() => this.#clusterChanged()),
       outlived: (text) => this.#quarantineAndFail(text),
       lostCluster: this.#lostCluster,
       removed: (text) => this.#removed(text),
@@ -248,7 +248,7 @@ export class NodeLifecycle {
         pendingRequests: this.#pendingRequests,
         queries: this.#queries,
         watches: this.#watches,
-        changed: () => this.#setPeers(),
+        changed: () => this.#clusterChanged(),
         statusWatchers: this.statusWatchers,
         failed: (error) => this.#fail(failureOf(error)),
       },
@@ -261,7 +261,7 @@ export class NodeLifecycle {
     this.#options.observer?.began(this.#replica.status, restored, run);
     const started = { kind: 'started', node, incarnation, run, boot: this.#boot } as const;
     this.#pendingRequests.begin(started, (isCurrent) => this.#begun(isCurrent));
-    this.#setPeers();
+    this.#clusterChanged();
     this.#replica.start();
   }
 
@@ -279,6 +279,12 @@ export class NodeLifecycle {
     this.#readyWaiters = [];
     this.statusWatchers.notify();
     for (const waiter of waiters) waiter(outcome);
+  }
+
+  /** The leader, the members or an address have changed. */
+  #clusterChanged(): void {
+    this.#setPeers();
+    this.statusWatchers.notify();
   }
 
   #setPeers(): void {

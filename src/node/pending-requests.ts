@@ -238,7 +238,7 @@ export class PendingRequests {
       if (opened !== undefined) this.#opened(nonce, opened.session);
     }
     for (const [session, attachment] of [...this.#attached]) {
-      if (table.views.session(session) === undefined) {
+      if (table.views.session(session) === undefined || table.views.mayLackRevocations(session)) {
         this.#ended(session, 'unknown');
         continue;
       }

@@ -29,6 +29,7 @@ import type { PeerRegistry } from './peer-registry.ts';
 import type { PendingRequests } from './pending-requests.ts';
 import type { Queries } from './queries.ts';
 import { ReadBarriers } from './read-barriers.ts';
+import { RevocationIndexes } from './revocation-indexes.ts';
 import { RoleReports } from './role-reports.ts';
 import { SnapshotInstaller } from './snapshot-installer.ts';
 import type { ReceivedSnapshot } from './snapshot-receiver.ts';
@@ -65,6 +66,7 @@ export class Replica {
   readonly #core: Core;
   readonly #applier: Applier;
   readonly #reads: ReadBarriers;
+  readonly #revocations: RevocationIndexes;
   readonly #waiting: WaitingMembers;
   readonly #leaderServices: LeaderServices;
   readonly #checkpoints: Checkpoints;
@@ -112,6 +114,7 @@ export class Replica {
       failed: (error) => this.#fail(error),
     });
     this.#reads = new ReadBarriers(this.#core, restored.checkpoint.position.index);
+    this.#revocations = new RevocationIndexes(this.#applier);
     this.#waiting = new WaitingMembers(pendingRequests, (id) => this.#applier.table.views.session(id) !== undefined);
     this.driver = new Driver({
       ...{ core: this.#core, applier: this.#applier, reads: this.#reads, handlers: this.#driverHandlers() },
@@ -168,7 +171,14 @@ export class Replica {
     const { pendingRequests, watches, queries } = this.#deps;
     const { deadlines, proposals } = this.#leaderServices;
     const copyCheck: TableListener = { onEvent: (event) => this.#refuseCopy(event) };
-    this.#applier.subscribe(this.#leaderServices, copyCheck, this.#waiting, pendingRequests, watches);
+    this.#applier.subscribe(
+      this.#leaderServices,
+      copyCheck,
+      this.#revocations,
+      this.#waiting,
+      pendingRequests,
+      watches,
+    );
     const dueQueries: RequestSource = { flush: (now) => queries.flush(now, this.#reads, this.#applier) };
     // The forwarder is first, because it leaves requests to the others only at the leader. Proposals are last, so that
     // one entry has all commands of a turn.
@@ -271,10 +281,7 @@ export class Replica {
       deadlines: this.#leaderServices.deadlines,
       waiting: this.#waiting,
       reads: this.#reads,
-      revokedUntil: (session) => {
-        const { table, head } = this.#applier;
-        return table.views.takenFrom(session).length > 0 ? head.position.index : undefined;
-      },
+      revocations: this.#revocations,
       wake: () => this.driver.wake(),
       replace: (nodeId, done) => this.#leaderServices.replace(nodeId, done),
       administer: (request, done) => this.#leaderServices.administer(request, done),
@@ -332,7 +339,6 @@ export class Replica {
     this.#waiting.forget();
     if (status.leader !== undefined) {
       this.#deps.pendingRequests.resendAll();
-      this.#deps.statusWatchers.notify();
       this.driver.wake();
     }
     this.#deps.changed();
@@ -363,6 +369,7 @@ export class Replica {
     this.#snapshots.installed();
     this.#checkpoints.forget();
     this.#applier.replaceBy({ head, table });
+    this.#revocations.loaded();
     pendingRequests.settleBy(this.#applier.table, members.identity.nodeId);
     watches.checkAll();
     this.#reads.applied(index);

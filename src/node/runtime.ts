@@ -89,8 +89,8 @@ export class Runtime implements Gateway {
   }
 
   /**
-   * Calls `watcher` when the status or the readiness may have changed: with each new leader, when the node has caught up
-   * or ended, and regularly while it is a member. Returns a function that ends the watch.
+   * Calls `watcher` when the status or the readiness may have changed: with the leader and the members, when the node has
+   * caught up or ended, and regularly while it is a member. Returns a function that ends the watch.
    */
   watchStatus(watcher: () => void): () => void {
     return this.#lifecycle.statusWatchers.add(watcher);
@@ -271,10 +271,11 @@ export class Runtime implements Gateway {
   /**
    * Attaches the listener of a remote client to its session, which may have been opened at another node. Returns
    * `unknown` if this node's table does not have the session, or if the nonce is wrong; the client cannot tell which.
+   * The same goes for a session that may have missed a revocation.
    */
   attach(session: SessionId, nonce: string, listener: SessionListener): SessionEnd | undefined {
-    const known = this.#replica?.applier.table.views.session(session);
-    if (known === undefined || known.nonce !== nonce) return 'unknown';
+    const views = this.#replica?.applier.table.views;
+    if (views?.session(session)?.nonce !== nonce || views.mayLackRevocations(session)) return 'unknown';
     // The client registers its watches again on the new stream.
     this.#watches.dropAll(session);
     this.#pendingRequests.attach(session, nonce, listener);

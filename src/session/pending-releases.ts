@@ -3,6 +3,7 @@ import { LockLostError } from '../errors.ts';
 import type { LockMetrics } from '../metrics/index.ts';
 import type { Clock } from '../platform/index.ts';
 import type { ReleaseOutcome, ReplyHandler, SessionTermination, TerminationCause } from './reply-handler.ts';
+import { unknownHold } from './termination-cause.ts';
 
 interface ReleasingHold {
   readonly name: string;
@@ -90,9 +91,8 @@ export class PendingRelease implements ReplyHandler {
 
   answered(answer: Answer): void {
     if (answer.kind === 'released') this.settle({ kind: 'released' });
-    else if (answer.kind === 'not-held' || answer.kind === 'session-expired') {
-      this.lose({ reason: 'session', text: 'the cluster knows no such hold' });
-    } else if (answer.kind !== 'queued') this.settle({ kind: 'unknown' });
+    else if (answer.kind === 'not-held' || answer.kind === 'session-expired') this.lose(unknownHold);
+    else if (answer.kind !== 'queued') this.settle({ kind: 'unknown' });
   }
 
   over({ reason, text, by }: SessionTermination): void {

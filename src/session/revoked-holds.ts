@@ -1,7 +1,8 @@
-import type { RevokedHold } from '../commands/index.ts';
+import type { Answer, RevokedHold, Sequence } from '../commands/index.ts';
 import type { Hold } from './hold.ts';
 import type { PendingReleases } from './pending-releases.ts';
-import { revocationCause } from './termination-cause.ts';
+import type { TerminationCause } from './reply-handler.ts';
+import { revocationCause, unknownHold } from './termination-cause.ts';
 
 /** Handles the revocation of single holds of a session. The session and its other holds continue. */
 export class RevokedHolds {
@@ -10,6 +11,9 @@ export class RevokedHolds {
   readonly #acknowledge: (revoked: RevokedHold) => void;
   /** By token: revoked holds whose grant this process has not received yet. */
   readonly #early = new Map<number, RevokedHold>();
+
+  /** The token of each release that has no answer yet. */
+  readonly #releasing = new Map<Sequence, number>();
 
   /** `holds`: all holds of the session; revoked ones are removed from this set. */
   constructor(holds: Set<Hold>, releases: PendingReleases, acknowledge: (revoked: RevokedHold) => void) {
@@ -25,11 +29,30 @@ export class RevokedHolds {
 
   /** Handles a revocation. `isQuiet`: no request is open, so no grant can still arrive. */
   receive(revoked: RevokedHold, isQuiet: boolean): void {
-    const holds = [...this.#holds].filter(({ token }) => token === revoked.token);
+    const holds = this.#holdsWith(revoked.token);
     if (holds.length > 0) this.#lose(holds, revoked);
     else if (this.#releases.lose(revoked.token, revocationCause(revoked))) return;
     else if (isQuiet) this.#acknowledge(revoked);
     else this.#early.set(revoked.token, revoked);
+  }
+
+  /** A release of this token was sent. */
+  releasing(sequence: Sequence, token: number): void {
+    this.#releasing.set(sequence, token);
+  }
+
+  /**
+   * A release makes the cluster forget the revocation of its token. If that was never received, the answer is the only
+   * notice for the other entries of a reentrant lock.
+   */
+  answered(sequence: Sequence, answer: Answer): void {
+    const token = this.#releasing.get(sequence);
+    if (token === undefined) return;
+    this.#releasing.delete(sequence);
+    if (answer.kind !== 'not-held') return;
+    const holds = this.#holdsWith(token);
+    this.#markLost(holds, unknownHold);
+    for (const hold of holds) hold.emit('lost');
   }
 
   /** The hold has a new token. If the hold with this token was revoked before, it is lost. */
@@ -46,11 +69,19 @@ export class RevokedHolds {
 
   /** `holds`: all entries of one grant. */
   #lose(holds: readonly Hold[], revoked: RevokedHold): void {
-    for (const hold of holds) {
-      this.#holds.delete(hold);
-      hold.markLost(revocationCause(revoked));
-    }
+    this.#markLost(holds, revocationCause(revoked));
     this.#acknowledge(revoked);
     for (const hold of holds) hold.emit('lost');
+  }
+
+  #markLost(holds: readonly Hold[], cause: TerminationCause): void {
+    for (const hold of holds) {
+      this.#holds.delete(hold);
+      hold.markLost(cause);
+    }
+  }
+
+  #holdsWith(token: number): readonly Hold[] {
+    return [...this.#holds].filter((hold) => hold.token === token);
   }
 }

@@ -153,6 +153,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     if (session === undefined || !this.isOpen) throw new Error('a session takes requests only while it is open');
     const sequence = this.#sequences.next();
     this.#handlers.set(sequence, handler);
+    if (body.kind === 'release') this.#revokedHolds.releasing(sequence, body.token);
     this.#deps.gateway.submit(requestOf(body, session, { sequence, mark: this.#sequences.mark }));
     return sequence;
   }
@@ -269,6 +270,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
       this.#handlers.delete(sequence);
       this.#sequences.settle(sequence);
     }
+    this.#revokedHolds.answered(sequence, answer);
     handler.answered(answer);
     // No grant can arrive any more, so revocations without a known hold are settled.
     if (this.#revokedHolds.areEarly && this.#isQuiet) this.#revokedHolds.forgetEarly();

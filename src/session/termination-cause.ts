@@ -8,6 +8,9 @@ export const revocationCause = ({ by, isHandedOver }: RevokedHold): TerminationC
     ? { reason: 'handed-over', text: `${JSON.stringify(by.actor)} has taken it over by its ticket` }
     : byForce(by, 'ended it by force');
 
+/** Why a hold ended whose release the cluster has refused. */
+export const unknownHold: TerminationCause = { reason: 'session', text: 'the cluster knows no such hold' };
+
 /** Why a session ended that the cluster has ended. `by`: the administrator who closed it, if any. */
 export const sessionEndCause = (end: SessionEnd, by: OperatorAction | undefined): TerminationCause =>
   by === undefined ? { reason: 'session', text: textOf(end) } : byForce(by, 'closed its session');

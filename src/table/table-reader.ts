@@ -7,6 +7,7 @@ import {
   type LockSummary,
   type LockView,
   listMax,
+  lossesKeptMax,
   type QueuedRequest,
   type RegisterView,
   type RevokedHold,
@@ -138,6 +139,11 @@ export class TableReader {
   /** All lock delays. Must be read before the next `apply`. */
   *delays(): Generator<{ readonly name: string; readonly token: number; readonly delayMs: number }, void> {
     for (const { lock, token, ms } of this.#state.delayed) yield { name: lock.name, token, delayMs: ms };
+  }
+
+  /** Whether the session has as many revoked holds as are kept, so that `takenFrom` may be incomplete. */
+  mayLackRevocations(id: SessionId): boolean {
+    return (this.#state.sessions.get(id)?.losses.size ?? 0) >= lossesKeptMax;
   }
 
   /** Revoked holds that the session has not released yet, by ascending token. Empty for an unknown session. */

@@ -2,6 +2,7 @@ import type { Mutant } from './mutant.ts';
 
 const raft = { tests: ['test/raft/durable-notice.test.ts'] };
 const nodes = { tests: ['test/node/follower-commit.test.ts'] };
+const missed = { tests: ['test/node/missed-revocations.test.ts'] };
 
 /** Bugs of followers that commit by themselves. */
 export const followerCommitMutants: readonly Mutant[] = [
@@ -100,5 +101,29 @@ export const followerCommitMutants: readonly Mutant[] = [
     find: 'reads.whenApplied(beat.revokedUntil,',
     plant: 'reads.whenApplied(0,',
     killer: { tests: ['test/node/lagging-follower-heartbeats.test.ts'] },
+  },
+  {
+    id: 'revocations-before-checkpoint-forgotten',
+    guard: 'a restarted leader assumes that any entry before its checkpoint was a revocation',
+    in: 'RevocationIndexes',
+    find: 'this.#indexes.set(session, head.position.index);',
+    plant: 'this.#indexes.set(session, Math.min(1, head.position.index));',
+    killer: missed,
+  },
+  {
+    id: 'refused-release-keeps-other-entries',
+    guard: 'a refused release ends the other entries of a reentrant lock',
+    in: 'RevokedHolds',
+    find: "answer.kind !== 'not-held'",
+    plant: "answer.kind !== 'queued'",
+    killer: missed,
+  },
+  {
+    id: 'dropped-revocations-ignored',
+    guard: 'a session that may have missed a revocation is ended',
+    in: 'TableReader',
+    find: '>= lossesKeptMax',
+    plant: '> lossesKeptMax',
+    killer: missed,
   },
 ];

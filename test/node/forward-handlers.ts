@@ -6,7 +6,7 @@ export const idleHandlers: ForwardHandlers = {
   proposals: { take: () => {} },
   waiting: { forwarded: () => {} },
   reads: { whenApplied: (_, run) => run() },
-  revokedUntil: () => undefined,
+  revocations: { of: () => undefined },
   deadlines: { beat: () => {} },
   ...{ replace: () => {}, administer: () => {}, address: () => {}, malformed: () => {}, wake: () => {} },
 };

@@ -10,14 +10,14 @@ interface Revocation {
 }
 
 /** The node that acknowledges a heartbeat, and the last entry that it has executed. */
-export interface AcknowledgingLeader {
+export interface AcknowledgingNode {
   readonly nodeId: string;
   readonly appliedIndex: LogIndex;
 }
 
 /**
- * O13: if any node has executed the end of a session before a heartbeat of it reaches the cluster, no leader
- * acknowledges that heartbeat. After the revocation of a hold, only a leader does that has executed the revocation.
+ * O13: if any node has executed the end of a session before a heartbeat of it reaches the cluster, no node
+ * acknowledges that heartbeat. After the revocation of a hold, only nodes do that have executed the revocation.
  *
  * Earlier heartbeats are not restricted: their round may be answered before a new leader executes a revocation.
  */
@@ -55,7 +55,7 @@ export class HeartbeatChecker {
     this.#preceding.set(keyOf(beat), revocation);
   }
 
-  acknowledged(beat: SessionHeartbeat, { nodeId, appliedIndex }: AcknowledgingLeader): void {
+  acknowledged(beat: SessionHeartbeat, { nodeId, appliedIndex }: AcknowledgingNode): void {
     const revocation = this.#preceding.get(keyOf(beat));
     if (revocation === undefined) return;
     const { index, endsSession } = revocation;
@@ -68,4 +68,4 @@ export class HeartbeatChecker {
 }
 
 /** Identifies a heartbeat within one cluster. */
-export const keyOf = ({ session, counter }: SessionHeartbeat): string => `${session}/${counter}`;
+const keyOf = ({ session, counter }: SessionHeartbeat): string => `${session}/${counter}`;

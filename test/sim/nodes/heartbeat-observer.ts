@@ -2,12 +2,11 @@ import type { SessionId } from '../../../src/commands/index.ts';
 import type { SessionHeartbeat, SessionListener } from '../../../src/gateway/index.ts';
 import type { Runtime } from '../../../src/node/index.ts';
 import type { Packet } from '../../../src/transport/index.ts';
-import { keyOf } from './heartbeat-checker.ts';
 
 export interface HeartbeatEvents {
   /** A session that is attached to the node has passed it a heartbeat. */
   received(beat: SessionHeartbeat): void;
-  /** The node acknowledges a heartbeat as the leader, to a session of its own or to the node that has forwarded it. */
+  /** The node acknowledges a heartbeat to a session of its own, or as the leader to the node that has forwarded it. */
   acknowledged(beat: SessionHeartbeat): void;
 }
 
@@ -19,8 +18,6 @@ export class HeartbeatObserver {
   readonly #events: HeartbeatEvents;
   /** The session of each listener whose method is wrapped. */
   readonly #sessions = new WeakMap<SessionListener, SessionId>();
-  /** For these heartbeats, the node only passes on the acknowledgement of another node. */
-  readonly #forwarded = new Set<string>();
 
   constructor(runtime: Runtime, events: HeartbeatEvents) {
     this.#events = events;
@@ -42,8 +39,7 @@ export class HeartbeatObserver {
 
   /** The node sends this packet to a peer. */
   sends(packet: Packet): void {
-    for (const beat of beatsIn(packet, 'beats')) this.#forwarded.add(keyOf(beat));
-    for (const beat of beatsIn(packet, 'beat-acks')) this.#events.acknowledged(beat);
+    for (const beat of acknowledgedIn(packet)) this.#events.acknowledged(beat);
   }
 
   #listen(session: SessionId, listener: SessionListener): void {
@@ -53,14 +49,14 @@ export class HeartbeatObserver {
     const acknowledged = listener.beatAcknowledged.bind(listener);
     listener.beatAcknowledged = (counter) => {
       const beat = { session: this.#sessions.get(listener) ?? session, counter };
-      if (!this.#forwarded.has(keyOf(beat))) this.#events.acknowledged(beat);
+      this.#events.acknowledged(beat);
       acknowledged(counter);
     };
   }
 }
 
-function beatsIn(packet: Packet, kind: 'beats' | 'beat-acks'): readonly SessionHeartbeat[] {
-  if (packet.kind !== 'forward' || !Array.isArray(packet.body) || packet.body[0] !== kind) return [];
+function acknowledgedIn(packet: Packet): readonly SessionHeartbeat[] {
+  if (packet.kind !== 'forward' || !Array.isArray(packet.body) || packet.body[0] !== 'beat-acks') return [];
   const pairs: readonly (readonly [SessionId, number])[] = packet.body[1];
   return pairs.map(([session, counter]) => ({ session, counter }));
 }
