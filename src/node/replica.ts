@@ -60,6 +60,14 @@ const eventBufferLimitsOf = ({ keptEvents, keptEventBytes }: NodeLimits): EventB
   bytesMax: keptEventBytes,
 });
 
+function coreOf(self: MemberId, { chainOf, random, timings, limits }: RuntimeOptions, restored: Restored): Core {
+  const { heartbeatInterval, electionTimeout } = timings;
+  return new Core(
+    { self, chainOf, seed: random.u32(), heartbeatInterval, electionTimeout, limits: limits.core },
+    restored,
+  );
+}
+
 /** A member of a cluster: connects the Raft core with the parts that act for it. */
 export class Replica {
   readonly #deps: ReplicaDeps;
@@ -90,17 +98,7 @@ export class Replica {
     const { clock, timings, limits, observer, levels = knownLevels } = options;
     this.#deps = deps;
     this.roles = new RoleReports(options);
-    this.#core = new Core(
-      {
-        self: members.self,
-        chainOf: options.chainOf,
-        seed: options.random.u32(),
-        heartbeatInterval: timings.heartbeatInterval,
-        electionTimeout: timings.electionTimeout,
-        limits: limits.core,
-      },
-      restored,
-    );
+    this.#core = coreOf(members.self, options, restored);
     this.#status = this.#core.status;
     this.#applier = new Applier(
       { head: restored.checkpoint, table },

@@ -15,16 +15,18 @@ export class RevocationIndexes implements TableListener {
     this.loaded();
   }
 
-  /** Undefined if no hold of the session was revoked. */
+  /** Undefined if the session has nothing to learn. */
   of(session: SessionId): LogIndex | undefined {
     return this.#indexes.get(session);
   }
 
-  /** The table comes from a checkpoint or snapshot, so any entry before it may have been a revocation. */
+  /** The table comes from a checkpoint or snapshot, which does not say when a hold was revoked. */
   loaded(): void {
     const { head, table } = this.#applier;
     this.#indexes.clear();
-    for (const { session } of table.views.sessions()) this.#indexes.set(session, head.position.index);
+    for (const { session } of table.views.sessions()) {
+      if (table.views.mayBeUnaware(session)) this.#indexes.set(session, head.position.index);
+    }
   }
 
   onEvent(event: TableEvent): void {

@@ -1,4 +1,4 @@
-import type { Answer, RevokedHold, Sequence } from '../commands/index.ts';
+import { type Answer, lossesKeptMax, type RevokedHold, type Sequence } from '../commands/index.ts';
 import type { Hold } from './hold.ts';
 import type { PendingReleases } from './pending-releases.ts';
 import type { TerminationCause } from './reply-handler.ts';
@@ -12,6 +12,8 @@ export class RevokedHolds {
   /** By token: revoked holds whose grant this process has not received yet. */
   readonly #early = new Map<number, RevokedHold>();
 
+  /** The latest tokens that are known to be over. A further entry of a reentrant lock can still arrive with one. */
+  readonly #ended = new Map<number, TerminationCause>();
   /** The token of each release that has no answer yet. */
   readonly #releasing = new Map<Sequence, number>();
 
@@ -29,6 +31,7 @@ export class RevokedHolds {
 
   /** Handles a revocation. `isQuiet`: no request is open, so no grant can still arrive. */
   receive(revoked: RevokedHold, isQuiet: boolean): void {
+    this.#remember(revoked.token, revocationCause(revoked));
     const holds = this.#holdsWith(revoked.token);
     if (holds.length > 0) this.#lose(holds, revoked);
     else if (this.#releases.lose(revoked.token, revocationCause(revoked))) return;
@@ -50,6 +53,7 @@ export class RevokedHolds {
     if (token === undefined) return;
     this.#releasing.delete(sequence);
     if (answer.kind !== 'not-held') return;
+    this.#remember(token, unknownHold);
     const holds = this.#holdsWith(token);
     this.#markLost(holds, unknownHold);
     for (const hold of holds) hold.emit('lost');
@@ -58,7 +62,11 @@ export class RevokedHolds {
   /** The hold has a new token. If the hold with this token was revoked before, it is lost. */
   recheck(hold: Hold): void {
     const revoked = this.areEarly ? this.#early.get(hold.token) : undefined;
-    if (revoked !== undefined) this.#lose([hold], revoked);
+    if (revoked !== undefined) return this.#lose([hold], revoked);
+    const cause = this.#ended.get(hold.token);
+    if (cause === undefined) return;
+    this.#markLost([hold], cause);
+    hold.emit('lost');
   }
 
   /** No grant can arrive any more, so all early revocations are acknowledged and dropped. */
@@ -79,6 +87,12 @@ export class RevokedHolds {
       this.#holds.delete(hold);
       hold.markLost(cause);
     }
+  }
+
+  #remember(token: number, cause: TerminationCause): void {
+    if (!this.#ended.has(token)) this.#ended.set(token, cause);
+    const [oldest] = this.#ended.keys();
+    if (oldest !== undefined && this.#ended.size > lossesKeptMax) this.#ended.delete(oldest);
   }
 
   #holdsWith(token: number): readonly Hold[] {

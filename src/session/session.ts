@@ -9,16 +9,9 @@ import type {
   SessionId,
 } from '../commands/index.ts';
 import type { LossReason } from '../errors.ts';
-import {
-  type Consistency,
-  errorFor,
-  type Failure,
-  type Gateway,
-  type SessionListener,
-  withOutage,
-} from '../gateway/index.ts';
+import { type Consistency, errorFor, type SessionListener, withOutage } from '../gateway/index.ts';
 import type { LockMetrics } from '../metrics/index.ts';
-import type { Clock, Timer } from '../platform/index.ts';
+import type { Timer } from '../platform/index.ts';
 import type { AcquiringSession } from './acquisition.ts';
 import { ContentionSubscriptions } from './contention-subscriptions.ts';
 import type { Conversion } from './conversion.ts';
@@ -36,6 +29,7 @@ import {
 } from './reply-handler.ts';
 import { RevokedHolds } from './revoked-holds.ts';
 import { SequenceTracker } from './sequence-tracker.ts';
+import type { SessionDeps } from './session-deps.ts';
 import { SessionLease } from './session-lease.ts';
 import { requestOf } from './session-request.ts';
 import { sessionEndCause, sessionExpiredError } from './termination-cause.ts';
@@ -273,7 +267,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     this.#revokedHolds.answered(sequence, answer);
     handler.answered(answer);
     // No grant can arrive any more, so revocations without a known hold are settled.
-    if (this.#revokedHolds.areEarly && this.#isQuiet) this.#revokedHolds.forgetEarly();
+    if (this.#revokedHolds.areEarly && this.isOpen && this.#isQuiet) this.#revokedHolds.forgetEarly();
     this.#leave();
   }
 
@@ -371,20 +365,6 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
       if (this.isOpen && this.#holds.size > 0) this.#armDeadline();
     });
   }
-}
-
-export interface SessionDeps {
-  readonly gateway: Gateway;
-  readonly clock: Clock;
-  readonly ttlMs: number;
-  readonly metrics: LockMetrics;
-  /** Why the cluster cannot be reached; undefined if it can. */
-  readonly outage?: (() => Failure | undefined) | undefined;
-  /**
-   * Why the node in this process has stopped, if it has. It then reports sessions as unknown that may exist in the
-   * cluster.
-   */
-  readonly stoppedBy?: (() => Failure | undefined) | undefined;
 }
 
 /** Each method is called at most once, in this order. */

@@ -155,7 +155,7 @@ export class Sessions {
     if (losses.size > lossesKeptMax) this.forgetLoss(session, Math.min(...losses.keys()));
   }
 
-  /** The session releases a hold that it does not have. If it was revoked, the session knows that. */
+  /** The session releases a hold that it does not have. If it was revoked, the answer tells the session. */
   forgetLoss(session: Session, token: number): void {
     const loss = session.losses.get(token);
     if (loss === undefined) return;

@@ -141,6 +141,15 @@ export class TableReader {
     for (const { lock, token, ms } of this.#state.delayed) yield { name: lock.name, token, delayMs: ms };
   }
 
+  /** Whether the session may not know of a revocation: it is recorded, or the answer to a refused release is still kept. */
+  mayBeUnaware(id: SessionId): boolean {
+    const session = this.#state.sessions.get(id);
+    if (session === undefined) return false;
+    if (session.losses.size > 0) return true;
+    for (const { answer } of session.requests.values()) if (answer.kind === 'not-held') return true;
+    return false;
+  }
+
   /** Whether the session has as many revoked holds as are kept, so that `takenFrom` may be incomplete. */
   mayLackRevocations(id: SessionId): boolean {
     return (this.#state.sessions.get(id)?.losses.size ?? 0) >= lossesKeptMax;

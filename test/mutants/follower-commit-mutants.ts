@@ -104,7 +104,7 @@ export const followerCommitMutants: readonly Mutant[] = [
   },
   {
     id: 'revocations-before-checkpoint-forgotten',
-    guard: 'a restarted leader assumes that any entry before its checkpoint was a revocation',
+    guard: 'a restarted leader knows of revocations before its checkpoint',
     in: 'RevocationIndexes',
     find: 'this.#indexes.set(session, head.position.index);',
     plant: 'this.#indexes.set(session, Math.min(1, head.position.index));',
@@ -116,6 +116,14 @@ export const followerCommitMutants: readonly Mutant[] = [
     in: 'RevokedHolds',
     find: "answer.kind !== 'not-held'",
     plant: "answer.kind !== 'queued'",
+    killer: missed,
+  },
+  {
+    id: 'revoked-token-entered-again',
+    guard: 'a late entry of a reentrant lock is lost if its token was revoked',
+    in: 'RevokedHolds',
+    find: 'this.#ended.get(hold.token)',
+    plant: 'this.#ended.get(-hold.token)',
     killer: missed,
   },
   {

@@ -74,6 +74,47 @@ describe('a holder that releases one entry of a reentrant lock before it knows o
   });
 });
 
+describe('a further entry of a reentrant lock, whose grant arrives after the revocation', () => {
+  function enteredAgain() {
+    const { cluster, leader } = readyCluster();
+    const pool = poolAt(cluster, 'client');
+    const holds = holdsOf(cluster, pool, [reentrant]);
+    const heldAtGrant: boolean[] = [];
+    for (const id of three) cluster.cutOneWay(id, 'client');
+    pool.acquire(acquireParams(reentrant), (outcome) => {
+      if (outcome.kind === 'granted') heldAtGrant.push(outcome.hold.isHeld);
+    });
+    cluster.time.advance(100);
+    forceRelease(cluster, leader, holds);
+    return { cluster, holds, heldAtGrant };
+  }
+
+  it('is lost from the start', () => {
+    const { cluster, heldAtGrant } = enteredAgain();
+
+    cluster.time.advance(givesUpMs);
+    cluster.heal();
+    cluster.time.advance(ttlMs);
+
+    expect(heldAtGrant).toEqual([false]);
+  });
+
+  it('is lost from the start if only a refused release has shown the revocation', () => {
+    const { cluster, holds, heldAtGrant } = enteredAgain();
+    holds[0]?.release(() => {});
+    cluster.time.advance(200);
+
+    // The grant then waits for an acknowledged heartbeat, which comes after the answer to the release.
+    for (const id of three) cluster.kill(id);
+    cluster.time.advance(ttlMs);
+    cluster.heal();
+    cluster.startAll();
+    cluster.time.advance(ttlMs);
+
+    expect(heldAtGrant).toEqual([false]);
+  });
+});
+
 describe('a holder that misses more revocations than the table keeps', () => {
   it('loses all its locks when it connects again', () => {
     const { cluster, leader } = readyCluster();
@@ -101,18 +142,25 @@ describe('a holder that misses more revocations than the table keeps', () => {
   });
 });
 
-describe('a leader that was restarted after a revocation', () => {
-  it('does not extend the hold at a follower that gets no entries', () => {
+describe('a restarted leader, and a holder at a follower that gets no entries', () => {
+  it.each([
+    { revokes: 'x', releasesEntry: false, held: 0 },
+    { revokes: 'x', releasesEntry: true, held: 0 },
+    { revokes: 'another lock', releasesEntry: false, held: 2 },
+  ])('leave $held entries held after a revocation of $revokes; one is released: $releasesEntry', (given) => {
     const { cluster, leader, followers } = readyCluster({ limits: { checkpointEntries: 1 } });
-    const holds = holdsOf(cluster, poolAt(cluster, followers[0]), [plain('x')]);
+    const holds = holdsOf(cluster, poolAt(cluster, followers[0]), [reentrant, reentrant]);
+    const another = holdsOf(cluster, poolAt(cluster, 'client'), [plain('y')]);
     const others = [leader, followers[1]];
     for (const id of others) cluster.cut(id, followers[0], 'log');
-    forceRelease(cluster, leader, holds);
+    forceRelease(cluster, leader, given.revokes === 'x' ? holds.slice(0, 1) : another);
+    if (given.releasesEntry) holds[1]?.release(() => {});
+    cluster.time.advance(1_000);
 
     for (const id of others) cluster.kill(id);
     for (const id of others) cluster.start(id);
-    cluster.time.advance(ttlMs);
+    cluster.time.advance(2 * ttlMs);
 
-    expect(heldOf(holds)).toBe(0);
+    expect(heldOf(holds)).toBe(given.held);
   });
 });

@@ -1,0 +1,18 @@
+import type { Failure, Gateway } from '../gateway/index.ts';
+import type { LockMetrics } from '../metrics/index.ts';
+import type { Clock } from '../platform/index.ts';
+
+/** What a session gets from its pool. */
+export interface SessionDeps {
+  readonly gateway: Gateway;
+  readonly clock: Clock;
+  readonly ttlMs: number;
+  readonly metrics: LockMetrics;
+  /** Why the cluster cannot be reached; undefined if it can. */
+  readonly outage?: (() => Failure | undefined) | undefined;
+  /**
+   * Why the node in this process has stopped, if it has. It then reports sessions as unknown that may exist in the
+   * cluster.
+   */
+  readonly stoppedBy?: (() => Failure | undefined) | undefined;
+}
