@@ -28,10 +28,12 @@ export const watching = (pair: () => Pair): void => {
     const waiting = subject.acquireLock(name);
     await expect.poll(async () => (await subject.inspect(name)).waiting).toBe(1);
     const late = await outcomeOf(other.acquireLock(name, { timeout: 20 }));
+    // A call that times out does not wait until its cancellation is committed.
+    const untilCancelled = await take(events, 4);
     await first.release();
     const second = await waiting;
 
-    const seen = await take(events, 6);
+    const seen = [...untilCancelled, ...(await take(events, 2))];
 
     expect(late).toMatchObject({ code: 'TIMEOUT' });
     expect(kindsOf(seen).join(' ')).toBe('granted queued queued cancelled released granted');
