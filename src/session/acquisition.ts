@@ -6,6 +6,7 @@ import type { Clock, Timer } from '../platform/index.ts';
 import { errorForAnswer } from './answer-errors.ts';
 import { Cancellation, type CancellationHandler } from './cancellation.ts';
 import type { Hold, HoldOrigin } from './hold.ts';
+import type { BoundedRequest, MaxHoldTracker } from './max-hold-tracker.ts';
 import type {
   AbandonReason,
   AskPosition,
@@ -39,6 +40,7 @@ export type AcquireOutcome =
 export interface AcquiringSession extends RequestSession {
   /** When `check` was last called, on the monotonic clock. */
   readonly checkedAt: number;
+  readonly maxHolds: Pick<MaxHoldTracker, 'asked' | 'settled' | 'abandon'>;
   askPosition(sequence: Sequence, done: PositionListener, consistency?: Consistency): void;
   /** Makes the hold of a granted lock. Call it only after `check()` has returned true. */
   keep(grant: HoldOrigin): Hold;
@@ -75,6 +77,8 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
   #survey: WaitSurvey | undefined;
   /** The terms of a hold that was taken over. */
   #terms: HoldTerms | undefined;
+  /** Set while a request with an owner and a maximum hold time is open. */
+  #bounded: BoundedRequest | undefined;
   #timer: Timer | undefined;
 
   constructor(params: AcquireParams, deps: AcquisitionDeps) {
@@ -90,6 +94,8 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     this.#session = session;
     this.#state = 'asked';
     const { guard, request } = this.#params;
+    this.#bounded = boundedOf(request);
+    if (this.#bounded !== undefined) session.maxHolds.asked(this.#bounded);
     this.#sequence = session.ask(guard === undefined ? request : { kind: 'guarded', guard, request }, this);
   }
 
@@ -187,8 +193,8 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
   #keep(session: AcquiringSession, token: number, part: Part | undefined): Hold {
     const { request } = this.#params;
     if (request.kind === 'acquire-all' && part !== undefined) {
-      const { owner, options } = request;
-      return session.keep({ name: part.name, token, mode: part.mode, permits: part.permits, owner, options });
+      const { owner, options, reenters } = request;
+      return session.keep({ name: part.name, token, mode: part.mode, permits: part.permits, owner, options, reenters });
     }
     const name = nameOf(request);
     if (this.#terms !== undefined) return session.keep({ name, token, ...this.#terms });
@@ -206,6 +212,7 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     if (answer.kind === 'queued') return;
     if (answer.kind !== 'granted') return this.#settle(this.#givenUp('not-applied'));
     this.#token = answer.token;
+    this.#terms = answer.terms;
     this.#putBack();
     this.#settle(this.#givenUp('applied'));
   }
@@ -239,6 +246,8 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     const { request } = this.#params;
     const name = nameOf(request);
     if (request.kind === 'take-over') {
+      // The answer to a cancel has no terms.
+      if (this.#terms === undefined || this.#terms.options.holdMsMax !== undefined) session.maxHolds.abandon(token);
       session.ask({ kind: 'begun', name, token });
       return;
     }
@@ -261,6 +270,8 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
 
   #settle(outcome: AcquireOutcome): void {
     this.#state = 'settled';
+    if (this.#bounded !== undefined) this.#session?.maxHolds.settled(this.#bounded, this.#token);
+    this.#bounded = undefined;
     this.#report(outcome);
   }
 
@@ -315,6 +326,13 @@ const partsOf = (request: AcquireRequest): readonly Part[] => {
   if (request.kind === 'steal' && request.mode === 'W') return [writeOf(request.name)];
   return none;
 };
+
+function boundedOf(request: AcquireRequest): BoundedRequest | undefined {
+  if (request.kind !== 'acquire-all') return undefined;
+  const { owner, parts, options } = request;
+  if (owner === undefined || options?.holdMsMax === undefined) return undefined;
+  return { owner, parts, holdMsMax: options.holdMsMax };
+}
 
 const writeOf = (name: string): Part => ({ name, mode: 'W', permits: 1, limit: 0 });
 

@@ -1,11 +1,13 @@
-import type { HoldOptions } from '../commands/index.ts';
+import type { HoldOptions, Mode } from '../commands/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import type { TerminationCause } from './reply-handler.ts';
 import { marginOf } from './session-lease.ts';
 
 /** A hold that may have a maximum hold time. */
 export interface BoundedHold {
+  readonly name: string;
   readonly token: number;
+  readonly mode: Mode;
   readonly owner: string | undefined;
   readonly turn: number;
   readonly options: HoldOptions | undefined;
@@ -31,14 +33,14 @@ export const maxHoldMargin = (holdMsMax: number, ttlMs: number): number =>
  */
 export class MaxHoldDeadline {
   readonly #clock: Clock;
-  readonly #deadline: number;
+  #deadline: number;
   readonly #holds = new Set<BoundedHold>();
-  readonly #timer: Timer;
+  /** Runs while there are holds. */
+  #timer: Timer | undefined;
 
   constructor(clock: Clock, holdMs: number) {
     this.#clock = clock;
     this.#deadline = clock.now() + holdMs;
-    this.#timer = clock.after(holdMs, () => this.check());
   }
 
   /** Milliseconds until the deadline; never negative. */
@@ -46,14 +48,19 @@ export class MaxHoldDeadline {
     return Math.max(0, this.#deadline - this.#clock.now());
   }
 
+  get hasHolds(): boolean {
+    return this.#holds.size > 0;
+  }
+
   add(hold: BoundedHold): void {
+    if (!this.hasHolds) this.#timer = this.#clock.after(this.remainingMs, () => this.check());
     this.#holds.add(hold);
   }
 
   /** The hold was released or lost in another way. */
   remove(hold: BoundedHold): void {
     this.#holds.delete(hold);
-    if (this.#holds.size === 0) this.#timer.cancel();
+    if (this.#holds.size === 0) this.#timer?.cancel();
   }
 
   /** Ends the holds if the deadline has passed. */
@@ -61,33 +68,14 @@ export class MaxHoldDeadline {
     if (this.remainingMs <= 0) this.end('its maximum hold has passed');
   }
 
+  /** Ends the holds. For holds that are added later, the deadline has passed. */
   end(text: string): void {
+    this.#deadline = Number.NEGATIVE_INFINITY;
     const holds = [...this.#holds];
     this.#holds.clear();
-    this.#timer.cancel();
+    this.#timer?.cancel();
     // All holds are marked before any listener is told, so that listeners see one state.
     for (const hold of holds) hold.markLost({ reason: 'overdue', text });
     for (const hold of holds) hold.giveBack();
   }
-}
-
-/**
- * Starts the maximum hold time of a new hold, if it has one. Returns whether the cluster must be told that the hold has
- * begun. Another entry of a reentrant lock, or turn of a shared hold, gets the deadline of the first.
- */
-export function startMaxHold(
-  hold: BoundedHold,
-  others: Iterable<BoundedHold>,
-  { clock, ttlMs }: { readonly clock: Clock; readonly ttlMs: number },
-): boolean {
-  if (hold.owner === undefined && hold.options === undefined) return false;
-  const isAlone = hold.owner === undefined && hold.turn === 1;
-  const same = isAlone ? [] : [...others].filter(({ token }) => token === hold.token);
-  const known = same.find(({ bound }) => bound !== undefined)?.bound;
-  const holdMsMax = hold.options?.holdMsMax;
-  if (known !== undefined) hold.bind(known);
-  if (known !== undefined || holdMsMax === undefined) return false;
-  const bound = new MaxHoldDeadline(clock, holdMsMax - maxHoldMargin(holdMsMax, ttlMs));
-  for (const each of [hold, ...same]) each.bind(bound);
-  return true;
 }

@@ -15,6 +15,11 @@ export class SequenceTracker {
     return this.#mark;
   }
 
+  /** The number of the newest request. */
+  get last(): Sequence {
+    return this.#last;
+  }
+
   /** How many requests have no final outcome yet. */
   get open(): number {
     return this.#last - this.#mark - this.#settledAbove.size;

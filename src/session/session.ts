@@ -16,7 +16,7 @@ import type { AcquiringSession } from './acquisition.ts';
 import { ContentionSubscriptions } from './contention-subscriptions.ts';
 import type { Conversion } from './conversion.ts';
 import { Hold, type HoldOrigin, type HoldSession } from './hold.ts';
-import { startMaxHold } from './max-hold.ts';
+import { MaxHoldTracker } from './max-hold-tracker.ts';
 import { PendingReleases } from './pending-releases.ts';
 import {
   type DeferredGrant,
@@ -41,6 +41,8 @@ import { sessionEndCause, sessionExpiredError } from './termination-cause.ts';
 export class Session implements SessionListener, HoldSession, AcquiringSession {
   /** Used by holds only. */
   readonly watched: ContentionSubscriptions;
+  /** Used by acquisitions only. */
+  readonly maxHolds: MaxHoldTracker;
   readonly metrics: LockMetrics;
   readonly contended = (hold: HoldName): void => this.watched.emit(hold);
   readonly #deps: SessionDeps;
@@ -74,6 +76,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     // Releasing a revoked hold tells the cluster that this process knows, so that it can forget the revocation.
     const acknowledge = ({ name, token }: RevokedHold) => this.ask({ kind: 'release', name, token });
     this.watched = new ContentionSubscriptions(deps.gateway, () => this.#id);
+    this.maxHolds = new MaxHoldTracker(deps, this.#holds, this.#sequences);
     this.#revokedHolds = new RevokedHolds(this.#holds, this.#releases, acknowledge);
   }
 
@@ -82,9 +85,9 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     return this.#sequences.open;
   }
 
-  /** How many answers the cluster has to keep for this session. */
+  /** How much has to be kept for this session: answers by the cluster, and deadlines of abandoned holds here. */
   get span(): number {
-    return this.#sequences.span;
+    return this.#sequences.span + this.maxHolds.abandoned;
   }
 
   get isOpen(): boolean {
@@ -147,7 +150,10 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     if (session === undefined || !this.isOpen) throw new Error('a session takes requests only while it is open');
     const sequence = this.#sequences.next();
     this.#handlers.set(sequence, handler);
-    if (body.kind === 'release') this.#revokedHolds.releasing(sequence, body.token);
+    if (body.kind === 'release') {
+      this.#revokedHolds.releasing(sequence, body.token);
+      this.maxHolds.mayEnd(body.token);
+    }
     this.#deps.gateway.submit(requestOf(body, session, { sequence, mark: this.#sequences.mark }));
     return sequence;
   }
@@ -169,10 +175,12 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
   keep(grant: HoldOrigin): Hold {
     const hold = new Hold(this, grant, this.#deps.clock.wall());
     // The leader starts to count the maximum hold time when it receives this: later than the holder.
-    if (startMaxHold(hold, this.#holds, this.#deps)) this.ask({ kind: 'begun', name: hold.name, token: hold.token });
+    if (this.maxHolds.start(hold, grant.reenters === true))
+      this.ask({ kind: 'begun', name: hold.name, token: hold.token });
     this.#holds.add(hold);
     this.#leavesDelays ||= hold.options?.delayMs !== undefined;
     this.#revokedHolds.recheck(hold);
+    if (grant.reenters === true) hold.bound?.check();
     this.#armDeadline();
     return hold;
   }
@@ -183,6 +191,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
    */
   giveBack(hold: Hold, conversion: Conversion | undefined): void {
     this.#holds.delete(hold);
+    if (this.#leavesDelays && hold.owner !== undefined) this.maxHolds.abandon(hold.token);
     afterwards(conversion, () => {
       if (this.isOpen && !this.#leavesDelays) this.ask({ kind: 'release', name: hold.name, token: hold.token });
     });
@@ -238,7 +247,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
       this.#beat();
       this.#raiseJeopardy();
       // The elapsed time is unknown after a clock jump, so holds with a maximum hold time end.
-      for (const { bound } of [...this.#holds]) bound?.end('the clocks jumped while its time was bounded');
+      this.maxHolds.endAll('the clocks jumped while its time was bounded');
     }
     const isPast = this.isOpen && this.#lease.remainingMs <= 0 && this.#holds.size > 0;
     if (isPast) this.finish('deadline', withOutage('no heartbeat was acknowledged in time', this.#deps.outage?.()));
@@ -268,6 +277,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     handler.answered(answer);
     // No grant can arrive any more, so revocations without a known hold are settled.
     if (this.#revokedHolds.areEarly && this.isOpen && this.#isQuiet) this.#revokedHolds.forgetEarly();
+    if (this.#parked.size === 0) this.maxHolds.forgetEnded();
     this.#leave();
   }
 

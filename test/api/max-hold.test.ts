@@ -107,6 +107,19 @@ describe('a handle with a maximum hold', () => {
     expect(seen).toEqual([false, false, false, false]);
   });
 
+  it('passes a jump of the clocks on to an entry that was requested before its release', async () => {
+    const { clock, lock, acquired } = setUp();
+    const first = await acquired({ owner: 'ann', maxHold });
+    const entering = lock.acquire({ owner: 'ann', reentrant: true });
+    const releasing = first.release();
+
+    clock.jump({ wallMs: 5_000, uptimeMs: 5_000 });
+    clock.pass(100);
+    await releasing;
+
+    expect((await entering).signal.reason).toMatchObject({ reason: 'overdue' });
+  });
+
   it('refuses a maximum hold time that leaves no room for the margin', () => {
     const { lock } = setUp();
 

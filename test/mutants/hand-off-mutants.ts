@@ -57,7 +57,7 @@ export const handOffMutants: readonly Mutant[] = [
   {
     id: 'hand-off-begins-the-maximum-hold-again',
     guard: 'all turns share the maximum hold time that the cluster counts',
-    in: 'startMaxHold',
+    in: 'MaxHoldTracker',
     find: 'hold.owner === undefined && hold.turn === 1',
     plant: 'hold.owner === undefined',
     killer: options,

@@ -11,7 +11,7 @@ import type { SessionPool } from '../../../src/session/session-pool.ts';
 import type { RandomStream } from '../../../src/testing/index.ts';
 import { requestOf } from '../../acquire-params.ts';
 import { valueAt } from './election-checker.ts';
-import type { Claim, HolderProcess } from './lock-checker.ts';
+import type { Claim, HolderProcess, RequestTime } from './lock-checker.ts';
 import type { NodeSimulation } from './node-simulation.ts';
 import type { WorkerConnection } from './worker.ts';
 
@@ -45,7 +45,7 @@ export class ElectionWorker implements CampaignCallbacks {
   readonly #campaign: CampaignLoop;
   readonly #watch: LeaderWatch;
   readonly #check: (view: ElectionView) => void;
-  #moment: { readonly tokenHighest: number } = { tokenHighest: 0 };
+  #moment: RequestTime = { claims: [], tokenHighest: 0 };
   #term: Term | undefined;
   #isOver = false;
 

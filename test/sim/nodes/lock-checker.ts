@@ -42,6 +42,8 @@ export interface Claim {
 
 /** The state that was known when a request was sent. */
 export interface RequestTime {
+  /** The claims on the lock. */
+  readonly claims: readonly Claim[];
   /** The highest token that any process had received. */
   readonly tokenHighest: number;
 }
@@ -125,13 +127,13 @@ export class LockChecker implements HoldEvents {
   }
 
   /** Returns the state that is known now, for a request that is sent now. */
-  requestTime(): RequestTime {
-    return { tokenHighest: this.#tokenHighest };
+  requestTime(name = ''): RequestTime {
+    return { claims: [...(this.#claims.get(name) ?? [])], tokenHighest: this.#tokenHighest };
   }
 
   granted(by: HolderProcess, hold: Hold, moment: RequestTime): Claim {
     const { name, token } = hold;
-    const isEntry = this.#isEntry(by, hold);
+    const isEntry = this.#isEntry(by, hold, moment);
     if (isEntry) this.#checker.count('re-entries');
     else this.#checkTurn(by, hold);
     const isKnown = isEntry || hold.turn > 1;
@@ -163,10 +165,10 @@ export class LockChecker implements HoldEvents {
     if (turn > 1) this.#checker.count('local hand-offs');
   }
 
-  /** Whether an owner acquires a lock again that it already holds. */
-  #isEntry(by: HolderProcess, { name, token, owner }: Hold): boolean {
+  /** Whether an owner acquires a lock again that it holds, or held when it asked. */
+  #isEntry(by: HolderProcess, { name, token, owner }: Hold, moment: RequestTime): boolean {
     if (owner === undefined) return false;
-    const claims = [...(this.#claims.get(name) ?? [])];
+    const claims = [...(this.#claims.get(name) ?? []), ...moment.claims];
     return claims.some((claim) => claim.by === by && claim.hold.token === token && claim.hold.owner === owner);
   }
 

@@ -46,6 +46,7 @@ export class Worker implements HolderProcess {
   readonly #transferWorker: TransferWorker;
   /** A separate random stream, so that runs without local hand-off do not change. */
   readonly #sharing: RandomStream;
+  readonly #entries: RandomStream;
   /** The number of requests without a result. */
   #open = 0;
 
@@ -58,6 +59,7 @@ export class Worker implements HolderProcess {
     // The name of a random stream determines its numbers, so it must stay the same for recorded seeds.
     this.#stream = new RandomStream(seed, `party ${who}`);
     this.#sharing = new RandomStream(seed, `sharing ${who}`);
+    this.#entries = new RandomStream(seed, `entries ${who}`);
     const streamFor = (what: string): RandomStream => new RandomStream(seed, `${what} ${who}`);
     const streams = { requests: streamFor('desires'), options: streamFor('options'), delays: streamFor('delays') };
     this.#generator = new RequestGenerator(simulation.conditions.kinds, streams);
@@ -188,7 +190,7 @@ export class Worker implements HolderProcess {
   ): Pick<Acquisition, 'giveUp'> {
     const { lockChecker } = this.#simulation;
     const { name } = request;
-    const moment = lockChecker.requestTime();
+    const moment = lockChecker.requestTime(name);
     const settle = this.#ask(`acquire ${name}`);
     const onQueued = this.#generator.asksPosition ? (ask: AskPosition) => this.#askPosition(name, ask) : undefined;
     const isShared = this.#mayShare(request) && this.#sharing.chance(0.8);
@@ -241,13 +243,15 @@ export class Worker implements HolderProcess {
     });
   }
 
-  /** Requests another lock while holding one, which can lead to deadlocks. */
+  /** Requests another lock while holding one, which can lead to deadlocks. An entry may replace the first one. */
   #acquireNested(drawn: DrawnRequest, claims: readonly Claim[], holdMs: number): void {
+    const isReplaced = drawn.reenters === true && this.#entries.chance(0.5);
     this.#acquire({ ...drawn, waits: true, limitMs: holdMsMax }, (more = []) => {
       this.#connection.clock.after(this.#simulation.isOver ? 0 : holdMs, () =>
-        this.#release([...more, ...claims], () => this.#pauseThenAct()),
+        this.#release([...more, ...(isReplaced ? [] : claims)], () => this.#pauseThenAct()),
       );
     });
+    if (isReplaced) this.#release(claims, () => {});
   }
 
   /** Upgrades or downgrades some holds in the middle of their time. */
@@ -296,6 +300,7 @@ export class Worker implements HolderProcess {
 
   #release(claims: readonly Claim[], done: () => void): void {
     let left = claims.length;
+    if (left === 0) return done();
     for (const claim of claims) {
       const { hold } = claim;
       this.#simulation.lockChecker.released(claim);
