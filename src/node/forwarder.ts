@@ -1,4 +1,4 @@
-import type { CoreStatus, LogIndex, MemberId } from '../../raft/index.ts';
+import type { CoreStatus, MemberId } from '../../raft/index.ts';
 import {
   type Command,
   commandTuple,
@@ -19,6 +19,7 @@ import {
 import type { Clock } from '../platform/index.ts';
 import type { PeerTransport, Value } from '../transport/index.ts';
 import { PendingAdminRequests } from './admin-requests.ts';
+import { DelayedAcknowledgements, type ForwardedHeartbeat } from './delayed-acknowledgements.ts';
 import type { ProcessAddress } from './peer-addresses.ts';
 import type { PendingRequest, PendingRequests, Receipt } from './pending-requests.ts';
 import type { ProposalBatcher } from './proposal-batcher.ts';
@@ -46,11 +47,6 @@ export interface ForwardHandlers {
   malformed(from: MemberId, reason: string): void;
 }
 
-interface ForwardedHeartbeat extends SessionHeartbeat {
-  /** The acknowledgement counts once this index is applied. Usually 0. */
-  readonly revokedUntil: LogIndex;
-}
-
 /** The most batches that wait for a receipt. Older ones are forgotten; their requests are sent again after a time. */
 const openBatchesMax = 1_024;
 
@@ -76,6 +72,7 @@ export class Forwarder {
   readonly #handlers: ForwardHandlers;
   readonly #batches = new Map<number, readonly PendingRequest[]>();
   readonly #adminRequests: PendingAdminRequests;
+  readonly #acknowledgements: DelayedAcknowledgements;
   /** By peer: batches that were accepted, and whose receipts have not been sent yet. */
   readonly #accepted = new Map<MemberId, number[]>();
   #nextId = 1;
@@ -84,6 +81,9 @@ export class Forwarder {
     this.#transport = transport;
     this.#adminRequests = new PendingAdminRequests(clock);
     this.#handlers = handlers;
+    this.#acknowledgements = new DelayedAcknowledgements(handlers.reads, (beat) =>
+      handlers.requests.beatsAcknowledged([beat]),
+    );
   }
 
   /**
@@ -171,7 +171,9 @@ export class Forwarder {
           this.#handlers.wake();
         });
       case 'beat-acks':
-        return this.#receiveBeats(second, (beats) => this.#acknowledged(beats));
+        return this.#receiveBeats(second, (beats) => {
+          for (const beat of beats) this.#acknowledgements.receive(beat);
+        });
       case 'receipt':
         return this.#receiveReceipt(second, third);
       case 'replace':
@@ -215,15 +217,6 @@ export class Forwarder {
       return index === undefined ? beatTuple(beat) : [...beatTuple(beat), index];
     });
     this.#send(to, true, ['beat-acks', rows]);
-  }
-
-  /**
-   * A holder learns of a revocation from this node's table. An acknowledgement that overtook it would extend a hold that
-   * is over, for as long as this node gets no entries.
-   */
-  #acknowledged(beats: readonly ForwardedHeartbeat[]): void {
-    const { reads, requests } = this.#handlers;
-    for (const beat of beats) reads.whenApplied(beat.revokedUntil, () => requests.beatsAcknowledged([beat]));
   }
 
   #receiveBeats(rows: unknown, use: (beats: readonly ForwardedHeartbeat[]) => void): string | undefined {

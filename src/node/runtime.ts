@@ -1,6 +1,7 @@
 import type { MemberId } from '../../raft/index.ts';
 import type { Identity } from '../../storage/index.ts';
 import {
+  type Answer,
   type HoldName,
   knownLevels,
   type LevelRange,
@@ -301,6 +302,11 @@ export class Runtime implements Gateway {
   /** Whether this node's table has an answer to the request already, including `queued`. */
   isKnown(session: SessionId, sequence: Sequence): boolean {
     return this.#replica?.applier.table.views.answerOf(session, sequence) !== undefined;
+  }
+
+  /** The final answer to a repeated request, if this node's table has it. */
+  finalAnswerTo(request: SessionRequest): Answer | undefined {
+    return this.#replica?.applier.table.views.finalAnswerTo(request);
   }
 
   #readEvents(query: EventsQuery, done: (outcome: QueryOutcome) => void): void {

@@ -38,6 +38,7 @@ export type ServingNode = Gateway &
     | 'forgetOpening'
     | 'hasRoom'
     | 'isKnown'
+    | 'finalAnswerTo'
     | 'isReady'
     | 'isDiskLow'
     | 'status'
@@ -261,6 +262,9 @@ export class ClientStream {
     // that.
     if (member === undefined) return;
     if (!member.open.has(sequence)) {
+      // An answer that the client has missed can end a hold. Unlike its heartbeats, a new entry may never get here.
+      const answer = member.isOlder ? this.#deps.node.finalAnswerTo(request) : undefined;
+      if (answer !== undefined) return this.#answered(session, sequence, answer);
       if (!this.#hasRoomFor(request)) return this.#send({ kind: 'later', session, sequence });
       member.open.add(sequence);
       this.#requests += 1;

@@ -64,7 +64,7 @@ export class RevokedHolds {
     const revoked = this.areEarly ? this.#early.get(hold.token) : undefined;
     if (revoked !== undefined) return this.#lose([hold], revoked);
     const cause = this.#ended.get(hold.token);
-    if (cause === undefined) return;
+    if (cause === undefined || hold.isGone) return;
     this.#markLost([hold], cause);
     hold.emit('lost');
   }

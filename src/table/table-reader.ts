@@ -14,6 +14,7 @@ import {
   type Sequence,
   type SessionId,
   type SessionRecord,
+  type SessionRequest,
   type SessionView,
 } from '../commands/index.ts';
 import { findHold } from './find-hold.ts';
@@ -146,7 +147,10 @@ export class TableReader {
     const session = this.#state.sessions.get(id);
     if (session === undefined) return false;
     if (session.losses.size > 0) return true;
-    for (const { answer } of session.requests.values()) if (answer.kind === 'not-held') return true;
+    for (const { asked, answer } of session.requests.values()) {
+      if (answer.kind !== 'not-held' || asked.kind === 'withdrawn') continue;
+      if ((asked.kind === 'guarded' ? asked.request : asked).kind === 'release') return true;
+    }
     return false;
   }
 
@@ -205,6 +209,12 @@ export class TableReader {
     const request = session.requests.get(sequence);
     if (request !== undefined) return request.answer;
     return sequence <= session.mark ? { kind: 'stale' } : undefined;
+  }
+
+  /** The stored final answer, if this request was executed before. */
+  finalAnswerTo(request: SessionRequest): Answer | undefined {
+    const earlier = this.#state.sessions.get(request.session)?.requests.get(request.sequence);
+    return earlier?.isRepeatedBy(request) === true && earlier.answer.kind !== 'queued' ? earlier.answer : undefined;
   }
 
   /** The current process of this node; undefined if it has never started. */

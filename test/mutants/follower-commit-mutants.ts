@@ -97,10 +97,18 @@ export const followerCommitMutants: readonly Mutant[] = [
   {
     id: 'acknowledgement-before-revocation',
     guard: 'a follower tells a holder of a revocation before it acknowledges a later heartbeat',
-    in: 'Forwarder',
-    find: 'reads.whenApplied(beat.revokedUntil,',
-    plant: 'reads.whenApplied(0,',
+    in: 'DelayedAcknowledgements',
+    find: 'whenApplied(revokedUntil,',
+    plant: 'whenApplied(0,',
     killer: { tests: ['test/node/lagging-follower-heartbeats.test.ts'] },
+  },
+  {
+    id: 'missed-answer-needs-an-entry',
+    guard: 'a client gets the answers that it has missed before its next acknowledgement',
+    in: 'ClientStream',
+    find: 'member.isOlder ? this.#deps.node.finalAnswerTo(request) : undefined',
+    plant: 'undefined',
+    killer: { tests: ['test/node/missed-revocations.test.ts'] },
   },
   {
     id: 'revocations-before-checkpoint-forgotten',

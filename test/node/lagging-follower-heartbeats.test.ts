@@ -32,6 +32,21 @@ describe('a follower that lacks the revocation of a hold', () => {
     expect(acknowledged).toEqual(['neighbor 1', 'neighbor 2', 'neighbor 3']);
   });
 
+  it('keeps only the newest acknowledgement of the holder', () => {
+    const { cluster, holder } = revokedAtLaggingFollower();
+    const acknowledged: number[] = [];
+    holder.beatAcknowledged = (counter) => void acknowledged.push(counter);
+    for (const counter of [1, 2, 3]) {
+      holder.beat(counter);
+      cluster.time.advance(100);
+    }
+
+    cluster.heal();
+    cluster.time.advance(5_000);
+
+    expect(acknowledged).toEqual([3]);
+  });
+
   it('acknowledges them after it has caught up and told the holder', () => {
     const { cluster, holder } = revokedAtLaggingFollower();
     const acknowledged: { counter: number; revoked: number }[] = [];

@@ -1,47 +1,25 @@
 import { describe, expect, it } from 'vitest';
 import { lossesKeptMax } from '../../src/commands/index.ts';
 import type { Hold } from '../../src/session/hold.ts';
-import { SessionPool } from '../../src/session/session-pool.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
-import { type AcquireSpec, acquireParams } from '../acquire-params.ts';
+import { acquireParams } from '../acquire-params.ts';
 import { openOn, readyCluster, three } from './client.ts';
-
-const ttlMs = 10_000;
+import { holdsOf, inMode, plain, poolAt, reentrant, ttlMs } from './pools.ts';
 
 /** After this time, a client has closed a silent stream, whose messages are then lost. */
 const givesUpMs = 1_500;
 
-/** The sessions of a remote client, or of the process of a node. */
-function poolAt(cluster: SimulatedCluster, name: string): SessionPool {
-  const isHome = three.includes(name);
-  const { gateway, clock } = isHome
-    ? { gateway: cluster.runtime(name), clock: cluster.clock(name) }
-    : cluster.connect(name);
-  return new SessionPool({ gateway, clock, random: cluster.random, ttlMs, label: name, isHome });
-}
-
-function holdsOf(cluster: SimulatedCluster, pool: SessionPool, specs: readonly AcquireSpec[]): readonly Hold[] {
-  const holds: Hold[] = [];
-  for (const spec of specs) {
-    pool.acquire(acquireParams(spec), (outcome) => void (outcome.kind === 'granted' && holds.push(outcome.hold)));
-  }
-  cluster.time.until(() => holds.length === specs.length, 5_000, 'all grants');
-  cluster.time.advance(200);
-  return holds;
-}
-
-function forceRelease(cluster: SimulatedCluster, nodeId: string, holds: readonly Hold[]): void {
+function forceRelease(
+  cluster: SimulatedCluster,
+  nodeId: string,
+  holds: readonly { name: string; token: number | undefined }[],
+): void {
   const operator = openOn(cluster, nodeId, 1);
   for (const { name, token } of holds) operator.order({ kind: 'force-release', name, token, actor: 'ops', reason: '' });
   cluster.time.until(() => operator.answers.size === holds.length, 5_000, 'all forced releases');
   cluster.time.advance(200);
 }
 
-const plain = (name: string): AcquireSpec => ({ name, waits: true, limitMs: undefined });
-const reentrant: AcquireSpec = {
-  ...plain('x'),
-  ...{ parts: [{ name: 'x', mode: 'X', permits: 1, limit: 0 }], owner: 'o', reenters: true },
-};
 const tooMany = Array.from({ length: lossesKeptMax + 5 }, (_, n) => plain(`x${n}`));
 const heldOf = (holds: readonly Hold[]): number => holds.filter((hold) => hold.isHeld).length;
 
@@ -163,4 +141,76 @@ describe('a restarted leader, and a holder at a follower that gets no entries', 
 
     expect(heldOf(holds)).toBe(given.held);
   });
+});
+
+describe('a remote client that missed answers, and moves to a follower that gets no more entries', () => {
+  const anyHold = [{ name: 'x', token: undefined }];
+
+  function moveTo(cluster: SimulatedCluster, leader: string, follower: string): void {
+    cluster.time.advance(givesUpMs);
+    cluster.cut(leader, follower, 'log');
+    cluster.mend(follower, 'client');
+    cluster.time.advance(ttlMs);
+  }
+
+  it('loses the other entry of a revoked lock after it has released one', () => {
+    const { cluster, leader, followers } = readyCluster();
+    const holds = holdsOf(cluster, poolAt(cluster, 'client'), [reentrant, reentrant, plain('y')]);
+    for (const id of three) cluster.cutOneWay(id, 'client');
+    forceRelease(cluster, leader, anyHold);
+    holds[1]?.release(() => {});
+
+    moveTo(cluster, leader, followers[0]);
+
+    expect(holds.map((hold) => hold.isHeld)).toEqual([false, false, true]);
+  });
+
+  it('loses a hold that was revoked after its upgrade', () => {
+    const { cluster, leader, followers } = readyCluster();
+    const holds = holdsOf(cluster, poolAt(cluster, 'client'), [inMode('U'), plain('y')]);
+    for (const id of three) cluster.cutOneWay(id, 'client');
+    holds[0]?.convert({ to: 'W', waits: true, limitMs: undefined }, () => {});
+    cluster.time.advance(100);
+    forceRelease(cluster, leader, anyHold);
+
+    moveTo(cluster, leader, followers[0]);
+
+    expect(holds.map((hold) => hold.loss?.reason)).toEqual(['forced', undefined]);
+  });
+});
+
+it('reports one loss for a hold that is revoked while a downgrade waits behind an upgrade', () => {
+  const { cluster, leader } = readyCluster();
+  const [hold] = holdsOf(cluster, poolAt(cluster, leader), [inMode('U')]);
+  holdsOf(cluster, poolAt(cluster, 'client'), [inMode('R')]);
+  const losses: string[] = [];
+  hold?.listen({ jeopardy() {}, recovered() {}, lost: ({ reason }) => void losses.push(reason) });
+  hold?.convert({ to: 'W', waits: true, limitMs: undefined }, () => {});
+  const operator = openOn(cluster, leader, 1);
+  cluster.time.advance(200);
+
+  operator.order({ kind: 'force-release', name: 'x', token: undefined, actor: 'ops', reason: '' });
+  hold?.convert({ to: 'R', limitMs: ttlMs }, () => {});
+  cluster.time.advance(1_000);
+
+  expect(losses).toEqual(['forced']);
+});
+
+it('does not take a refused forced release for a revocation, when the leader restarts', () => {
+  const { cluster, leader, followers } = readyCluster({ limits: { checkpointEntries: 1 } });
+  const pool = poolAt(cluster, followers[0]);
+  const holds = holdsOf(cluster, pool, [plain('y')]);
+  const body = { kind: 'force-release', name: 'free', token: undefined, actor: 'ops', reason: '' } as const;
+  pool.run({ body, undone: 'not confirmed' }, () => {});
+  cluster.time.advance(200);
+  const others = [leader, followers[1]];
+  for (const id of others) cluster.cut(id, followers[0], 'log');
+  holdsOf(cluster, poolAt(cluster, leader), [plain('z')]);
+  cluster.time.advance(1_000);
+
+  for (const id of others) cluster.kill(id);
+  for (const id of others) cluster.start(id);
+  cluster.time.advance(2 * ttlMs);
+
+  expect(heldOf(holds)).toBe(1);
 });
