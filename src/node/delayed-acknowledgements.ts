@@ -8,6 +8,14 @@ export interface ForwardedHeartbeat extends SessionHeartbeat {
   readonly revokedUntil: LogIndex;
 }
 
+/** If only the newest acknowledgement were kept, none might ever pass while revocations continue. */
+interface Waiting {
+  /** The newest one for the index that is awaited. */
+  first: ForwardedHeartbeat;
+  /** The newest one for a higher index. */
+  later: ForwardedHeartbeat | undefined;
+}
+
 /**
  * A holder learns of a revocation from this node's table. An acknowledgement that overtook it would extend a hold that is
  * over, for as long as this node gets no entries. So it waits for the entry.
@@ -15,8 +23,7 @@ export interface ForwardedHeartbeat extends SessionHeartbeat {
 export class DelayedAcknowledgements {
   readonly #reads: Pick<ReadBarriers, 'whenApplied'>;
   readonly #pass: (beat: SessionHeartbeat) => void;
-  /** At most one per session. */
-  readonly #waiting = new Map<SessionId, ForwardedHeartbeat>();
+  readonly #waiting = new Map<SessionId, Waiting>();
 
   constructor(reads: Pick<ReadBarriers, 'whenApplied'>, pass: (beat: SessionHeartbeat) => void) {
     this.#reads = reads;
@@ -27,13 +34,17 @@ export class DelayedAcknowledgements {
     const { session, revokedUntil } = beat;
     if (revokedUntil === 0) return this.#pass(beat);
     const waiting = this.#waiting.get(session);
-    // One for a later index is dropped. If it replaced the other, none might ever pass while revocations continue.
-    if (waiting === undefined || revokedUntil <= waiting.revokedUntil) this.#waiting.set(session, beat);
-    if (waiting !== undefined) return;
+    if (waiting !== undefined) {
+      if (revokedUntil <= waiting.first.revokedUntil) waiting.first = beat;
+      else waiting.later = beat;
+      return;
+    }
+    const added: Waiting = { first: beat, later: undefined };
+    this.#waiting.set(session, added);
     this.#reads.whenApplied(revokedUntil, () => {
-      const newest = this.#waiting.get(session) ?? beat;
       this.#waiting.delete(session);
-      this.#pass(newest);
+      this.#pass(added.first);
+      if (added.later !== undefined) this.receive(added.later);
     });
   }
 }

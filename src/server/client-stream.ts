@@ -65,6 +65,12 @@ const limits = { openings: 16, sessions: 1_024, requests: 32_768, replacements: 
 /** Requests that may wait in a queue for a long time. */
 const waiting: ReadonlySet<UnguardedCommand['kind']> = new Set(['acquire', 'acquire-all', 'upgrade'] as const);
 
+/**
+ * Repeated requests whose answers can show that a hold is over, so they must not depend on a new entry. A repeated acquire
+ * goes through the log, so that a revocation of its grant arrives first.
+ */
+const answeredLocally: ReadonlySet<UnguardedCommand['kind']> = new Set(['release', 'upgrade'] as const);
+
 /** How long to wait before an unknown session is looked up again, in milliseconds. */
 const barrierRetryMs = 200;
 
@@ -262,8 +268,8 @@ export class ClientStream {
     // that.
     if (member === undefined) return;
     if (!member.open.has(sequence)) {
-      // An answer that the client has missed can end a hold. Unlike its heartbeats, a new entry may never get here.
-      const answer = member.isOlder ? this.#deps.node.finalAnswerTo(request) : undefined;
+      const isLocal = member.isOlder && answeredLocally.has(withoutGuard(request).kind);
+      const answer = isLocal ? this.#deps.node.finalAnswerTo(request) : undefined;
       if (answer !== undefined) return this.#answered(session, sequence, answer);
       if (!this.#hasRoomFor(request)) return this.#send({ kind: 'later', session, sequence });
       member.open.add(sequence);

@@ -40,7 +40,7 @@ export type AcquireOutcome =
 export interface AcquiringSession extends RequestSession {
   /** When `check` was last called, on the monotonic clock. */
   readonly checkedAt: number;
-  readonly maxHolds: Pick<MaxHoldTracker, 'asked' | 'settled' | 'abandon'>;
+  readonly maxHolds: MaxHoldTracker;
   askPosition(sequence: Sequence, done: PositionListener, consistency?: Consistency): void;
   /** Makes the hold of a granted lock. Call it only after `check()` has returned true. */
   keep(grant: HoldOrigin): Hold;
@@ -77,7 +77,7 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
   #survey: WaitSurvey | undefined;
   /** The terms of a hold that was taken over. */
   #terms: HoldTerms | undefined;
-  /** Set while a request with an owner and a maximum hold time is open. */
+  /** Set if the request has an owner and a maximum hold time. */
   #bounded: BoundedRequest | undefined;
   #timer: Timer | undefined;
 
@@ -96,6 +96,7 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     const { guard, request } = this.#params;
     this.#bounded = boundedOf(request);
     if (this.#bounded !== undefined) session.maxHolds.asked(this.#bounded);
+    if (request.kind === 'take-over') session.maxHolds.countTakeOver(request.name, 1);
     this.#sequence = session.ask(guard === undefined ? request : { kind: 'guarded', guard, request }, this);
   }
 
@@ -162,7 +163,15 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
   }
 
   sure(): void {
-    if (this.#state === 'parked') this.#claim();
+    const session = this.#session;
+    if (this.#state !== 'parked' || session === undefined) return;
+    if (!this.#hasEnteredAbandoned(session) || !session.isOpen) return this.#claim();
+    // The leader may have ended that hold by now.
+    this.#putBack();
+    this.#closeRequest();
+    this.#token = undefined;
+    this.#state = 'asleep';
+    this.begin(session);
   }
 
   over(over: SessionTermination): void {
@@ -170,13 +179,22 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     this.#settle({ kind: 'failed', error: over.refuse('unknown') });
   }
 
-  /** Makes the hold if the session is certainly alive. Otherwise waits until it is, or until the session has ended. */
+  /**
+   * Makes the hold if the session is certainly alive. Otherwise waits until it is, or until the session has ended. An entry
+   * also waits while its deadline is unknown, or its hold is abandoned.
+   */
   #claim(): void {
     const session = this.#session;
     const token = this.#token;
     if (session === undefined || token === undefined) return;
-    if (session.check(uptimeEveryMsAtGrant)) {
-      const parts = partsOf(this.#params.request);
+    const { request } = this.#params;
+    const isAbandoned = this.#hasEnteredAbandoned(session);
+    const mustWait = isAbandoned || (this.#mayBeEntry && session.maxHolds.isTakingOver(nameOf(request)));
+    if (isAbandoned && request.kind === 'acquire-all' && !request.waits) {
+      this.#putBack();
+      this.#settle({ kind: 'busy' });
+    } else if (session.check(uptimeEveryMsAtGrant) && !mustWait) {
+      const parts = partsOf(request);
       // Every acquire runs this, and most have one part: this avoids an allocation.
       const others =
         parts.length < 2 ? noHolds : parts.slice(1).map((part, at) => this.#keep(session, token + 1 + at, part));
@@ -190,11 +208,22 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     }
   }
 
+  /** A request that has waited in the queue starts a hold of its own. */
+  get #mayBeEntry(): boolean {
+    const { request } = this.#params;
+    return request.kind === 'acquire-all' && request.reenters && !this.#wasQueued;
+  }
+
+  #hasEnteredAbandoned(session: AcquiringSession): boolean {
+    return this.#token !== undefined && session.maxHolds.isAbandoned(this.#token);
+  }
+
   #keep(session: AcquiringSession, token: number, part: Part | undefined): Hold {
     const { request } = this.#params;
     if (request.kind === 'acquire-all' && part !== undefined) {
-      const { owner, options, reenters } = request;
-      return session.keep({ name: part.name, token, mode: part.mode, permits: part.permits, owner, options, reenters });
+      const { owner, options } = request;
+      const { name, mode, permits } = part;
+      return session.keep({ name, token, mode, permits, owner, options, mayBeEntry: this.#mayBeEntry });
     }
     const name = nameOf(request);
     if (this.#terms !== undefined) return session.keep({ name, token, ...this.#terms });
@@ -212,7 +241,6 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     if (answer.kind === 'queued') return;
     if (answer.kind !== 'granted') return this.#settle(this.#givenUp('not-applied'));
     this.#token = answer.token;
-    this.#terms = answer.terms;
     this.#putBack();
     this.#settle(this.#givenUp('applied'));
   }
@@ -246,9 +274,7 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     const { request } = this.#params;
     const name = nameOf(request);
     if (request.kind === 'take-over') {
-      // The answer to a cancel has no terms.
-      if (this.#terms === undefined || this.#terms.options.holdMsMax !== undefined) session.maxHolds.abandon(token);
-      session.ask({ kind: 'begun', name, token });
+      session.maxHolds.abandonTakeOver(name, token);
       return;
     }
     session.ask({ kind: 'release', name, token });
@@ -269,10 +295,15 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
   }
 
   #settle(outcome: AcquireOutcome): void {
+    if (this.#state !== 'settled') this.#closeRequest();
     this.#state = 'settled';
-    if (this.#bounded !== undefined) this.#session?.maxHolds.settled(this.#bounded, this.#token);
-    this.#bounded = undefined;
     this.#report(outcome);
+  }
+
+  #closeRequest(): void {
+    const { request } = this.#params;
+    if (this.#bounded !== undefined) this.#session?.maxHolds.settled(this.#bounded, this.#token);
+    if (request.kind === 'take-over') this.#session?.maxHolds.countTakeOver(request.name, -1);
   }
 
   /** Tells the caller the outcome, once. Cancelling and releasing may continue after that. */

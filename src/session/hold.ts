@@ -53,8 +53,8 @@ export interface HoldOrigin {
   /** The owner for deadlock detection; absent: the hold has none. */
   readonly owner: string | undefined;
   readonly options?: HoldOptions | undefined;
-  /** Whether the request was reentrant, so that this may be a further entry. */
-  readonly reenters?: boolean | undefined;
+  /** Whether this may be a further entry: the request was reentrant, and did not wait in the queue. */
+  readonly mayBeEntry?: boolean | undefined;
   /** Absent: 1. */
   readonly turn?: number | undefined;
 }

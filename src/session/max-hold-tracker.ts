@@ -1,6 +1,7 @@
 import type { Mode, Sequence } from '../commands/index.ts';
 import type { Clock } from '../platform/index.ts';
 import { type BoundedHold, MaxHoldDeadline, maxHoldMargin } from './max-hold.ts';
+import type { RequestSession } from './reply-handler.ts';
 import type { SequenceTracker } from './sequence-tracker.ts';
 
 /** A request for one or more locks, with an owner and a maximum hold time. */
@@ -15,8 +16,12 @@ interface Limit {
   holdMsMax: number;
   /** Undefined while no entry that asked for a limit has been used. */
   deadline: MaxHoldDeadline | undefined;
-  /** It is not released, so the cluster may have the hold for as long as the session exists. */
+  /** It is left for the leader to end, so the cluster may have the hold for as long as the session exists. */
   isAbandoned: boolean;
+  /** How many entries were left for the leader instead of being released. */
+  unreleased: number;
+  /** False once the cluster has said that it has no limit, so that the leader will not end the hold. */
+  isCounted: boolean;
 }
 
 /** A limit may be forgotten once all requests up to `sequence` are answered. */
@@ -26,6 +31,15 @@ interface Ending {
   readonly isFinal: boolean;
 }
 
+export interface MaxHoldTrackerDeps {
+  readonly clock: Clock;
+  readonly ttlMs: number;
+  readonly session: Pick<RequestSession, 'ask' | 'isOpen'>;
+  /** All holds of the session. */
+  readonly holds: ReadonlySet<BoundedHold>;
+  readonly sequences: Pick<SequenceTracker, 'mark' | 'last'>;
+}
+
 /**
  * Gives the holds of a session their deadlines. The grant of a further entry looks like that of a new hold, and can
  * arrive when all other entries are gone. So a limit is kept for as long as a grant with its token can arrive.
@@ -33,24 +47,23 @@ interface Ending {
 export class MaxHoldTracker {
   readonly #clock: Clock;
   readonly #ttlMs: number;
+  readonly #session: MaxHoldTrackerDeps['session'];
   readonly #holds: ReadonlySet<BoundedHold>;
   readonly #sequences: Pick<SequenceTracker, 'mark' | 'last'>;
   /** By owner. */
   readonly #open = new Map<string, Set<BoundedRequest>>();
+  /** How many take-overs are open, by the name of the lock. */
+  readonly #takeOvers = new Map<string, number>();
   /** By token. */
   readonly #limits = new Map<number, Limit>();
   /** By token, in the order of their sequence numbers. */
   readonly #endings = new Map<number, Ending>();
   #abandoned = 0;
 
-  /** `holds`: all holds of the session. */
-  constructor(
-    { clock, ttlMs }: { readonly clock: Clock; readonly ttlMs: number },
-    holds: ReadonlySet<BoundedHold>,
-    sequences: Pick<SequenceTracker, 'mark' | 'last'>,
-  ) {
+  constructor({ clock, ttlMs, session, holds, sequences }: MaxHoldTrackerDeps) {
     this.#clock = clock;
     this.#ttlMs = ttlMs;
+    this.#session = session;
     this.#holds = holds;
     this.#sequences = sequences;
   }
@@ -82,34 +95,59 @@ export class MaxHoldTracker {
     }
   }
 
+  /** A take-over was sent (1) or has its outcome (-1). */
+  countTakeOver(name: string, change: 1 | -1): void {
+    const open = (this.#takeOvers.get(name) ?? 0) + change;
+    if (open > 0) this.#takeOvers.set(name, open);
+    else this.#takeOvers.delete(name);
+  }
+
+  /** Whether a take-over is open. Only its answer tells the limit of the hold, which an entry may have entered already. */
+  isTakingOver(name: string): boolean {
+    return this.#takeOvers.has(name);
+  }
+
+  /** Whether the hold is left for the leader to end, so that an entry would be of no use. */
+  isAbandoned(token: number): boolean {
+    return this.#limits.get(token)?.isAbandoned === true;
+  }
+
   /**
-   * Starts the maximum hold time of a new hold, if it has one. Returns whether the cluster must be told that the hold has
-   * begun. Another entry of a reentrant lock, or turn of a shared hold, gets the deadline of the first.
+   * Starts the maximum hold time of a new hold, if it has one. Another entry of a reentrant lock, or turn of a shared hold,
+   * gets the deadline of the first.
    */
-  start(hold: BoundedHold, reenters: boolean): boolean {
-    if (hold.owner === undefined && hold.options === undefined) return false;
+  start(hold: BoundedHold, mayBeEntry: boolean): void {
+    if (hold.owner === undefined && hold.options === undefined) return;
     const isAlone = hold.owner === undefined && hold.turn === 1;
     const known =
       this.#limits.get(hold.token)?.deadline ?? (isAlone ? undefined : this.#entriesOf(hold.token)[0]?.bound);
     const asked = hold.options?.holdMsMax;
     if (known !== undefined) hold.bind(known);
-    if (known !== undefined || asked === undefined) return false;
+    if (known !== undefined || asked === undefined) return;
     const canBeEntered = hold.owner !== undefined && hold.mode === 'X';
-    const shortest = reenters ? Math.min(asked, this.#shortestOpen(hold)) : asked;
+    const shortest = mayBeEntry ? Math.min(asked, this.#shortestOpen(hold)) : asked;
     const limit = canBeEntered ? this.#limit(hold.token, shortest) : undefined;
     const holdMsMax = limit?.holdMsMax ?? asked;
     const deadline = new MaxHoldDeadline(this.#clock, holdMsMax - maxHoldMargin(holdMsMax, this.#ttlMs));
     if (limit !== undefined) limit.deadline = deadline;
     for (const each of isAlone ? [hold] : [hold, ...this.#entriesOf(hold.token)]) each.bind(deadline);
-    return true;
+    this.#begin(hold.name, hold.token);
   }
 
-  /** The hold is left for the leader to end. Whoever enters it until then has lost it. */
-  abandon(token: number): void {
-    const limit = this.#limit(token, 0);
-    limit.deadline ??= new MaxHoldDeadline(this.#clock, 0);
-    if (!limit.isAbandoned) this.#abandoned += 1;
-    limit.isAbandoned = true;
+  /** Nobody uses a hold that was taken over. It is not released, but its maximum hold time starts. */
+  abandonTakeOver(name: string, token: number): void {
+    this.#abandon(this.#limit(token, Number.POSITIVE_INFINITY));
+    this.#begin(name, token);
+  }
+
+  /** Leaves an overdue hold for the leader to end. Returns false if the leader will not do that. */
+  leaveToLeader(token: number): boolean {
+    const limit = this.#limits.get(token);
+    if (limit === undefined) return true;
+    if (!limit.isCounted) return false;
+    this.#abandon(limit);
+    limit.unreleased += 1;
+    return true;
   }
 
   /** The newest request may be the release of the last entry with this token. */
@@ -136,13 +174,43 @@ export class MaxHoldTracker {
     for (const deadline of [...deadlines, ...[...this.#holds].map(({ bound }) => bound)]) deadline?.end(text);
   }
 
+  /** The leader starts to count when it receives this: later than the holder. */
+  #begin(name: string, token: number): void {
+    this.#session.ask(
+      { kind: 'begun', name, token },
+      { answered: ({ kind }) => void (kind === 'not-held' && this.#uncounted(name, token)), over: () => undefined },
+    );
+  }
+
+  #uncounted(name: string, token: number): void {
+    const limit = this.#limits.get(token);
+    if (limit === undefined || !this.#session.isOpen) return;
+    limit.isCounted = false;
+    if (!limit.isAbandoned) return;
+    limit.isAbandoned = false;
+    this.#abandoned -= 1;
+    if (limit.unreleased === 0) this.#limits.delete(token);
+    for (; limit.unreleased > 0; limit.unreleased -= 1) this.#session.ask({ kind: 'release', name, token });
+  }
+
+  #abandon(limit: Limit): void {
+    if (!limit.isAbandoned) this.#abandoned += 1;
+    limit.isAbandoned = true;
+  }
+
   #await(token: number, isFinal: boolean): void {
     this.#endings.delete(token);
     this.#endings.set(token, { sequence: this.#sequences.last, isFinal });
   }
 
   #limit(token: number, holdMsMax: number): Limit {
-    const limit = this.#limits.get(token) ?? { holdMsMax, deadline: undefined, isAbandoned: false };
+    const limit = this.#limits.get(token) ?? {
+      holdMsMax,
+      deadline: undefined,
+      isAbandoned: false,
+      unreleased: 0,
+      isCounted: true,
+    };
     limit.holdMsMax = Math.min(limit.holdMsMax, holdMsMax);
     this.#limits.set(token, limit);
     return limit;

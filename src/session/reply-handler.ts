@@ -29,9 +29,11 @@ export interface ReplyHandler {
 /** For requests whose answer does not matter. */
 export const ignoreReply: ReplyHandler = { answered: () => undefined, over: () => undefined };
 
-/** A grant that arrived while it was uncertain whether the session is alive. One of its methods is called, once. */
+/** A grant that arrived while it was uncertain whether the session is alive. `sure` or `over` is called, once. */
 export interface DeferredGrant {
   sure(): void;
+  /** See `ReplyHandler`. */
+  closing?(): void;
   over(over: SessionTermination): void;
 }
 

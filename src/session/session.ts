@@ -76,7 +76,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     // Releasing a revoked hold tells the cluster that this process knows, so that it can forget the revocation.
     const acknowledge = ({ name, token }: RevokedHold) => this.ask({ kind: 'release', name, token });
     this.watched = new ContentionSubscriptions(deps.gateway, () => this.#id);
-    this.maxHolds = new MaxHoldTracker(deps, this.#holds, this.#sequences);
+    this.maxHolds = new MaxHoldTracker({ ...deps, session: this, holds: this.#holds, sequences: this.#sequences });
     this.#revokedHolds = new RevokedHolds(this.#holds, this.#releases, acknowledge);
   }
 
@@ -130,7 +130,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
   /** Stops using the session for new requests. It ends when nothing is held or awaited in it. `isClosing`: no more locks. */
   retire(isClosing = false): void {
     this.#isRetired = true;
-    if (isClosing) for (const each of [...this.#handlers.values()]) each.closing?.();
+    if (isClosing) for (const each of [...this.#handlers.values(), ...this.#parked]) each.closing?.();
     this.#leave();
   }
 
@@ -174,13 +174,11 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
   /** Makes the hold of a granted lock. Call it only after `check()` has returned true. */
   keep(grant: HoldOrigin): Hold {
     const hold = new Hold(this, grant, this.#deps.clock.wall());
-    // The leader starts to count the maximum hold time when it receives this: later than the holder.
-    if (this.maxHolds.start(hold, grant.reenters === true))
-      this.ask({ kind: 'begun', name: hold.name, token: hold.token });
+    this.maxHolds.start(hold, grant.mayBeEntry === true);
     this.#holds.add(hold);
     this.#leavesDelays ||= hold.options?.delayMs !== undefined;
     this.#revokedHolds.recheck(hold);
-    if (grant.reenters === true) hold.bound?.check();
+    if (hold.owner !== undefined) hold.bound?.check();
     this.#armDeadline();
     return hold;
   }
@@ -191,9 +189,9 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
    */
   giveBack(hold: Hold, conversion: Conversion | undefined): void {
     this.#holds.delete(hold);
-    if (this.#leavesDelays && hold.owner !== undefined) this.maxHolds.abandon(hold.token);
+    if (this.#leavesDelays && this.maxHolds.leaveToLeader(hold.token)) return;
     afterwards(conversion, () => {
-      if (this.isOpen && !this.#leavesDelays) this.ask({ kind: 'release', name: hold.name, token: hold.token });
+      if (this.isOpen) this.ask({ kind: 'release', name: hold.name, token: hold.token });
     });
   }
 

@@ -9,7 +9,14 @@ const token = 7;
 /** A grant that nobody used, and whose release was sent. */
 function released() {
   const sequences = new SequenceTracker();
-  const tracker = new MaxHoldTracker({ clock: simulatedProcesses().clock, ttlMs }, new Set(), sequences);
+  const session = { isOpen: true, ask: () => sequences.next() };
+  const tracker = new MaxHoldTracker({
+    clock: simulatedProcesses().clock,
+    ttlMs,
+    session,
+    holds: new Set(),
+    sequences,
+  });
   tracker.asked(request);
   const release = sequences.next();
   tracker.settled(request, token);
@@ -40,8 +47,8 @@ it('keeps a limit for requests that may have overtaken the release, but not for 
 it('keeps the limit of an abandoned hold, and counts it once', () => {
   const { tracker, release, sizeAfter } = released();
 
-  tracker.abandon(token);
-  tracker.abandon(token);
+  tracker.leaveToLeader(token);
+  tracker.leaveToLeader(token);
 
   expect([sizeAfter(release), tracker.abandoned]).toEqual([1, 1]);
 });

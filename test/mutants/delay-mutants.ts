@@ -138,8 +138,8 @@ export const delayMutants: readonly Mutant[] = [
     id: 'delay-waived-by-the-bound',
     guard: 'the leader ends a hold that exceeds its maximum hold time, or it would count as released',
     in: 'Session',
-    find: 'if (this.isOpen && !this.#leavesDelays) this.ask',
-    plant: 'if (this.isOpen) this.ask',
+    find: 'if (this.#leavesDelays && this.maxHolds.leaveToLeader(hold.token)) return;',
+    plant: '',
     killer: ofHolder,
   },
   {

@@ -106,7 +106,7 @@ export const followerCommitMutants: readonly Mutant[] = [
     id: 'missed-answer-needs-an-entry',
     guard: 'a client gets the answers that it has missed before its next acknowledgement',
     in: 'ClientStream',
-    find: 'member.isOlder ? this.#deps.node.finalAnswerTo(request) : undefined',
+    find: 'isLocal ? this.#deps.node.finalAnswerTo(request) : undefined',
     plant: 'undefined',
     killer: { tests: ['test/node/missed-revocations.test.ts'] },
   },

@@ -163,7 +163,7 @@ export const handOverMutants: readonly Mutant[] = [
     id: 'hand-over-too-late-has-no-bound',
     guard: 'a bounded hold that was taken over too late ends with its time',
     in: 'Acquisition',
-    find: "      session.ask({ kind: 'begun', name, token });\n      return;\n",
+    find: '      session.maxHolds.abandonTakeOver(name, token);\n      return;\n',
     plant: '      return;\n',
     killer: pool,
   },

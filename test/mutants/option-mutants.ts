@@ -178,9 +178,9 @@ const bounded: readonly Mutant[] = [
   {
     id: 'bound-not-begun',
     guard: 'the leader learns of the hold, or it would never end if its holder hangs',
-    in: 'Session',
-    find: 'if (this.maxHolds.start(hold, grant.reenters === true))',
-    plant: 'if (this.maxHolds.start(hold, grant.reenters === true) && false)',
+    in: 'MaxHoldTracker',
+    find: 'this.#begin(hold.name, hold.token);',
+    plant: '',
     killer: ofHolder,
   },
   {

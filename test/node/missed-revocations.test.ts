@@ -4,7 +4,7 @@ import type { Hold } from '../../src/session/hold.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
 import { acquireParams } from '../acquire-params.ts';
 import { openOn, readyCluster, three } from './client.ts';
-import { holdsOf, inMode, plain, poolAt, reentrant, ttlMs } from './pools.ts';
+import { ask, holdsOf, inMode, plain, poolAt, reentrant, ttlMs } from './pools.ts';
 
 /** After this time, a client has closed a silent stream, whose messages are then lost. */
 const givesUpMs = 1_500;
@@ -20,6 +20,7 @@ function forceRelease(
   cluster.time.advance(200);
 }
 
+const forced = (name: string) => ({ kind: 'force-release', name, token: undefined, actor: 'ops', reason: '' }) as const;
 const tooMany = Array.from({ length: lossesKeptMax + 5 }, (_, n) => plain(`x${n}`));
 const heldOf = (holds: readonly Hold[]): number => holds.filter((hold) => hold.isHeld).length;
 
@@ -189,7 +190,7 @@ it('reports one loss for a hold that is revoked while a downgrade waits behind a
   const operator = openOn(cluster, leader, 1);
   cluster.time.advance(200);
 
-  operator.order({ kind: 'force-release', name: 'x', token: undefined, actor: 'ops', reason: '' });
+  operator.order(forced('x'));
   hold?.convert({ to: 'R', limitMs: ttlMs }, () => {});
   cluster.time.advance(1_000);
 
@@ -200,8 +201,7 @@ it('does not take a refused forced release for a revocation, when the leader res
   const { cluster, leader, followers } = readyCluster({ limits: { checkpointEntries: 1 } });
   const pool = poolAt(cluster, followers[0]);
   const holds = holdsOf(cluster, pool, [plain('y')]);
-  const body = { kind: 'force-release', name: 'free', token: undefined, actor: 'ops', reason: '' } as const;
-  pool.run({ body, undone: 'not confirmed' }, () => {});
+  pool.run({ body: forced('free'), undone: 'not confirmed' }, () => {});
   cluster.time.advance(200);
   const others = [leader, followers[1]];
   for (const id of others) cluster.cut(id, followers[0], 'log');
@@ -213,4 +213,49 @@ it('does not take a refused forced release for a revocation, when the leader res
   cluster.time.advance(2 * ttlMs);
 
   expect(heldOf(holds)).toBe(1);
+});
+
+it('does not hand out a grant that was revoked before the client reconnected', () => {
+  const { cluster, leader, followers } = readyCluster();
+  const pool = poolAt(cluster, 'client');
+  holdsOf(cluster, pool, [plain('y')]);
+  for (const id of three) cluster.cutOneWay(id, 'client');
+  const mine = ask(pool, [plain('x')]);
+  cluster.time.advance(1_500);
+  cluster.cut(leader, followers[0], 'log');
+  openOn(cluster, leader, 1).order(forced('x'));
+  const [rival] = holdsOf(cluster, poolAt(cluster, leader), [plain('x')]);
+  expect(mine).toEqual([]);
+
+  cluster.mend(followers[0], 'client');
+  let bothMs = 0;
+  for (let ms = 0; ms < ttlMs; ms += 100) {
+    cluster.time.advance(100);
+    if (mine[0]?.isHeld === true && rival?.isHeld === true) bothMs += 100;
+  }
+  expect(bothMs).toBe(0);
+});
+
+it('keeps a session whose follower catches up between two outages of its log', () => {
+  const { cluster, leader, followers } = readyCluster();
+  const names = ['kept', 'r0', 'r1', 'r2', 'r3', 'r4', 'r5'];
+  const [kept] = holdsOf(cluster, poolAt(cluster, followers[0]), names.map(plain));
+  const operator = openOn(cluster, leader, 1, { ttlMs: 60_000 });
+  for (const round of [0, 1, 2]) {
+    cluster.cut(leader, followers[0], 'log');
+    operator.order(forced(`r${2 * round}`));
+    cluster.time.advance(2_100);
+    operator.order(forced(`r${2 * round + 1}`));
+    cluster.time.advance(3_400);
+    cluster.heal();
+    const goal = `r${2 * round + 1}`;
+    let isCaughtUp = false;
+    const probe = () =>
+      cluster.runtime(followers[0]).query({ kind: 'inspect', name: goal, consistency: 'linearizable' }, () => {
+        isCaughtUp = true;
+      });
+    probe();
+    cluster.time.until(() => isCaughtUp, 3_000, 'the follower has caught up');
+  }
+  expect(kept?.loss?.message).toBeUndefined();
 });

@@ -55,18 +55,6 @@ describe('a further entry of a reentrant lock with a maximum hold time', () => {
     expect(losses).toEqual(['overdue']);
   });
 
-  it('is lost if it enters an overdue hold that waits for the leader, because of its lock delay', () => {
-    const { cluster, leader, pool } = setUp();
-    const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 4_000, delayMs: 100 })]);
-    cluster.time.until(() => first?.isGone === true, 4_000, 'the deadline');
-    holdsOf(cluster, pool, [plain('z')]);
-
-    const entries = holdsOf(cluster, pool, [reentrant]);
-
-    expect(entries[0]?.token).toBe(first?.token);
-    expect(lossesAtNextGrant(cluster, leader, entries)).toEqual(['overdue']);
-  });
-
   it('has the limit of a first one that was aborted too late', () => {
     const { cluster, leader, pool } = setUp();
     const first = pool.acquire(acquireParams(short), () => {});
@@ -86,19 +74,6 @@ describe('a further entry of a reentrant lock with a maximum hold time', () => {
 
     expect(lossesAtNextGrant(cluster, leader, entries)).toEqual(['overdue', 'overdue']);
   });
-
-  it('is lost if it enters a hold whose take-over was aborted too late', () => {
-    const { cluster, leader, pool } = setUp();
-    const secret = 'ab'.repeat(16);
-    holdsOf(cluster, poolAt(cluster, 'client'), [{ ...entry({ holdMsMax: 4_000, secret }), reenters: false }]);
-    const request = { kind: 'take-over', name: 'x', secret, token: undefined } as const;
-    pool.acquire({ request, limitMs: undefined }, () => {}).giveUp(aborted);
-    cluster.time.advance(500);
-
-    const entries = holdsOf(cluster, pool, [reentrant]);
-
-    expect(lossesAtNextGrant(cluster, leader, entries)).toEqual(['overdue']);
-  });
 });
 
 it('gives the next hold of the same owner its own limit', () => {
@@ -110,4 +85,114 @@ it('gives the next hold of the same owner its own limit', () => {
   cluster.time.advance(2 * ttlMs);
 
   expect(next?.isHeld).toBe(true);
+});
+
+it.each([true, false])('keeps the limit of a hold that came from the queue (other reenters: %s)', (reenters) => {
+  const { cluster, leader, followers } = readyCluster();
+  const [rival] = holdsOf(cluster, poolAt(cluster, leader), [plain('x')]);
+  const pool = poolAt(cluster, followers[0]);
+  const mine = ask(pool, [long]);
+  cluster.time.advance(500);
+  rival?.release(() => {});
+  ask(pool, [{ ...short, reenters }]);
+  cluster.time.advance(500);
+  expect(mine[0]?.isHeld).toBe(true);
+
+  cluster.time.advance(5_000);
+  expect(mine[0]?.loss?.reason).toBeUndefined();
+});
+
+describe('a reentrant acquire after an overdue hold with a lock delay', () => {
+  function overdue() {
+    const { cluster, pool } = setUp();
+    const [first] = holdsOf(cluster, pool, [entry({ holdMsMax: 60_000, delayMs: 100 })]);
+    cluster.time.until(() => first?.isGone === true, 60_000, 'the deadline');
+    return { cluster, pool, token: first?.token ?? 0 };
+  }
+
+  it('waits until the leader has ended that hold', () => {
+    const { cluster, pool, token } = overdue();
+
+    const next = ask(pool, [reentrant]);
+    cluster.time.until(() => next.length === 1, 2 * ttlMs, 'the next grant');
+
+    expect(next[0]?.isHeld).toBe(true);
+    expect(next[0]?.token).toBeGreaterThan(token);
+  });
+
+  it('is refused if it does not wait, and withdrawn when its process closes', () => {
+    const { cluster, pool } = overdue();
+    const outcomes: string[] = [];
+    for (const waits of [false, true]) {
+      pool.acquire(acquireParams({ ...reentrant, waits }), ({ kind }) => void outcomes.push(kind));
+    }
+    cluster.time.advance(200);
+
+    pool.retire(() => {});
+
+    expect(outcomes).toEqual(['busy', 'given-up']);
+  });
+
+  it.each([false, true])(
+    'gets a new hold if only a further entry had a limit; the cluster says so late: %s',
+    (isLate) => {
+      const { cluster, leader, follower, pool } = setUp();
+      const [first] = holdsOf(cluster, pool, [entry({ delayMs: 100 })]);
+      pool.acquire(acquireParams(short), () => void (isLate && cluster.cut(leader, follower, 'log')));
+      cluster.time.advance(4_000);
+      cluster.heal();
+      cluster.time.advance(3_000);
+
+      const [next] = holdsOf(cluster, pool, [reentrant]);
+
+      expect([first?.loss?.reason, next?.isHeld, next?.token === first?.token]).toEqual(['overdue', true, false]);
+    },
+  );
+});
+
+describe('a reentrant acquire beside a take-over of the same owner', () => {
+  const secret = 'ab'.repeat(16);
+  const takeOver = { request: { kind: 'take-over', name: 'x', secret, token: undefined }, limitMs: undefined } as const;
+  const transferable = (options: HoldOptions): AcquireSpec => ({ ...entry({ ...options, secret }), reenters: false });
+
+  it.each([4_000, undefined])('enters a hold whose take-over was aborted only if it has no limit: %s', (holdMsMax) => {
+    const { cluster, leader, pool } = setUp();
+    holdsOf(cluster, poolAt(cluster, 'client'), [transferable({ holdMsMax })]);
+    pool.acquire(takeOver, () => {}).giveUp(aborted);
+    cluster.time.advance(500);
+
+    const entries = ask(pool, [reentrant]);
+    cluster.time.advance(3_000);
+    const early = entries.length;
+    cluster.time.advance(ttlMs);
+    const rival = ask(poolAt(cluster, leader), [plain('x')]);
+    cluster.time.advance(ttlMs);
+
+    expect([early, entries[0]?.isHeld, rival]).toEqual([holdMsMax === undefined ? 1 : 0, true, []]);
+  });
+
+  it.each([
+    { further: long, isAborted: false },
+    { further: reentrant, isAborted: true },
+  ])('is never held beside another if its grant arrives first; aborted: $isAborted', ({ further, isAborted }) => {
+    const { cluster, leader, followers } = readyCluster();
+    for (const id of [leader, followers[1]]) cluster.cut(id, 'client');
+    const pool = poolAt(cluster, 'client');
+    cluster.time.advance(5_000);
+    holdsOf(cluster, pool, [plain('y')]);
+    holdsOf(cluster, poolAt(cluster, leader), [transferable({ holdMsMax: 4_000 })]);
+    // The follower's first attempt to forward the entry is lost, so the take-over is executed before it.
+    cluster.cutOneWay(followers[0], leader);
+    const entries = ask(pool, [further]);
+    cluster.time.advance(20);
+    cluster.mend(followers[0], leader);
+    // The client misses the answers, and gets them in the order of its requests after it has reconnected.
+    cluster.cutOneWay(followers[0], 'client');
+    const taking = pool.acquire(takeOver, () => {});
+    if (isAborted) taking.giveUp(aborted);
+    cluster.time.advance(1_500);
+    cluster.heal();
+
+    expect(lossesAtNextGrant(cluster, followers[1], entries)).toEqual(isAborted ? [] : ['overdue']);
+  });
 });
