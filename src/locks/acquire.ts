@@ -234,6 +234,7 @@ interface Releasable extends AsyncDisposable {
 export async function runWhileHeld<H extends Releasable, T>(handle: H, fn: Scope<H, T>, logger: Logger): Promise<T> {
   let result: T;
   try {
+    for (const { loss } of handle.holds) if (loss !== undefined) throw loss;
     result = await traceUse(handle, fn);
   } catch (error) {
     await handle[Symbol.asyncDispose]();

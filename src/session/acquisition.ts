@@ -1,8 +1,9 @@
-import type { Answer, HoldName, HoldTerms, Part, PlainBody, Sequence } from '../commands/index.ts';
+import type { Answer, HoldName, HoldTerms, Part, Sequence } from '../commands/index.ts';
 import { type LockError, type LockOutcome, SessionExpiredError } from '../errors.ts';
 import type { Consistency, Gateway } from '../gateway/index.ts';
 import { type AcquiredKind, type AcquireEnd, heldKinds, type LockMetrics } from '../metrics/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
+import { type AcquireRequest, boundedOf, nameOf, partsOf } from './acquire-request.ts';
 import { errorForAnswer } from './answer-errors.ts';
 import { Cancellation, type CancellationHandler } from './cancellation.ts';
 import type { Hold, HoldOrigin } from './hold.ts';
@@ -19,9 +20,6 @@ import type {
 } from './reply-handler.ts';
 import { uptimeEveryMsAtGrant } from './session-lease.ts';
 import { WaitSurvey } from './wait-survey.ts';
-
-/** Asks for one lock, for several at once, for a lock that others hold, or for a hold that is transferred. */
-export type AcquireRequest = Extract<PlainBody, { readonly kind: 'acquire' | 'acquire-all' | 'steal' | 'take-over' }>;
 
 export interface AcquireParams {
   readonly request: AcquireRequest;
@@ -41,6 +39,8 @@ export interface AcquiringSession extends RequestSession {
   /** When `check` was last called, on the monotonic clock. */
   readonly checkedAt: number;
   readonly maxHolds: MaxHoldTracker;
+  /** Tells the parked grants if the session is certainly alive. */
+  resumeParked(): void;
   askPosition(sequence: Sequence, done: PositionListener, consistency?: Consistency): void;
   /** Makes the hold of a granted lock. Call it only after `check()` has returned true. */
   keep(grant: HoldOrigin): Hold;
@@ -65,7 +65,7 @@ export interface AcquisitionDeps {
 export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHandler {
   readonly #params: AcquireParams;
   readonly #deps: AcquisitionDeps;
-  #state: 'asleep' | 'asked' | 'parked' | 'cancelling' | 'settled' = 'asleep';
+  #state: 'asleep' | 'asked' | 'parked' | 'retrying' | 'cancelling' | 'settled' = 'asleep';
   #isDone = false;
   #wasQueued = false;
   #abandonReason: AbandonReason = { kind: 'timeout' };
@@ -118,6 +118,9 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
         session?.unpark(this);
         this.#putBack();
         return this.#settle(this.#givenUp('applied'));
+      case 'retrying':
+        session?.unpark(this);
+        return this.#settle(this.#givenUp('not-applied'));
       case 'asked':
         // The session is ending at this moment: the `signal` of a hold that was lost with it can be what aborted this
         // request.
@@ -164,13 +167,11 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
 
   sure(): void {
     const session = this.#session;
-    if (this.#state !== 'parked' || session === undefined) return;
-    if (!this.#hasEnteredAbandoned(session) || !session.isOpen) return this.#claim();
-    // The leader may have ended that hold by now.
-    this.#putBack();
-    this.#closeRequest();
-    this.#token = undefined;
+    if (this.#state === 'parked') return this.#claim();
+    if (this.#state !== 'retrying' || session === undefined) return;
+    if (!session.isOpen) return this.#settle({ kind: 'failed', error: new SessionExpiredError('the session ended') });
     this.#state = 'asleep';
+    this.#wasQueued = false;
     this.begin(session);
   }
 
@@ -181,19 +182,16 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
 
   /**
    * Makes the hold if the session is certainly alive. Otherwise waits until it is, or until the session has ended. An entry
-   * also waits while its deadline is unknown, or its hold is abandoned.
+   * also waits while its deadline is unknown.
    */
   #claim(): void {
     const session = this.#session;
     const token = this.#token;
     if (session === undefined || token === undefined) return;
     const { request } = this.#params;
-    const isAbandoned = this.#hasEnteredAbandoned(session);
-    const mustWait = isAbandoned || (this.#mayBeEntry && session.maxHolds.isTakingOver(nameOf(request)));
-    if (isAbandoned && request.kind === 'acquire-all' && !request.waits) {
-      this.#putBack();
-      this.#settle({ kind: 'busy' });
-    } else if (session.check(uptimeEveryMsAtGrant) && !mustWait) {
+    const isSure = session.check(uptimeEveryMsAtGrant);
+    if (session.isOpen && session.maxHolds.isOver(token)) return this.#retry(session);
+    if (isSure && !(this.#mayBeEntry && session.maxHolds.isTakingOver(nameOf(request)))) {
       const parts = partsOf(request);
       // Every acquire runs this, and most have one part: this avoids an allocation.
       const others =
@@ -214,8 +212,15 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     return request.kind === 'acquire-all' && request.reenters && !this.#wasQueued;
   }
 
-  #hasEnteredAbandoned(session: AcquiringSession): boolean {
-    return this.#token !== undefined && session.maxHolds.isAbandoned(this.#token);
+  /** The grant is an entry of a hold that is over. Asking again at once could keep that hold alive. */
+  #retry(session: AcquiringSession): void {
+    const { request } = this.#params;
+    this.#putBack();
+    if (request.kind === 'acquire-all' && !request.waits) return this.#settle({ kind: 'busy' });
+    this.#closeRequest();
+    this.#token = undefined;
+    this.#state = 'retrying';
+    session.park(this);
   }
 
   #keep(session: AcquiringSession, token: number, part: Part | undefined): Hold {
@@ -298,6 +303,7 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     if (this.#state !== 'settled') this.#closeRequest();
     this.#state = 'settled';
     this.#report(outcome);
+    if (this.#params.request.kind === 'take-over') this.#session?.resumeParked();
   }
 
   #closeRequest(): void {
@@ -348,25 +354,4 @@ export function endOf(outcome: AcquireOutcome): AcquireEnd {
   }
 }
 
-const none: readonly Part[] = [];
-
 const noHolds: readonly Hold[] = [];
-
-const partsOf = (request: AcquireRequest): readonly Part[] => {
-  if (request.kind === 'acquire-all') return request.parts;
-  if (request.kind === 'steal' && request.mode === 'W') return [writeOf(request.name)];
-  return none;
-};
-
-function boundedOf(request: AcquireRequest): BoundedRequest | undefined {
-  if (request.kind !== 'acquire-all') return undefined;
-  const { owner, parts, options } = request;
-  if (owner === undefined || options?.holdMsMax === undefined) return undefined;
-  return { owner, parts, holdMsMax: options.holdMsMax };
-}
-
-const writeOf = (name: string): Part => ({ name, mode: 'W', permits: 1, limit: 0 });
-
-/** The name of the lock; with several, that of the first. */
-export const nameOf = (request: AcquireRequest): string =>
-  request.kind === 'acquire-all' ? (request.parts[0]?.name ?? '') : request.name;

@@ -1,9 +1,9 @@
 /** The sessions of a process in the cluster: their requests, heartbeats and holds. */
 
+export type { AcquireRequest } from './acquire-request.ts';
 export {
   type AcquireOutcome,
   type AcquireParams,
-  type AcquireRequest,
   Acquisition,
   acquiredKind,
 } from './acquisition.ts';

@@ -1,5 +1,6 @@
 import type { Clock } from '../platform/index.ts';
-import type { AcquireOutcome, AcquireParams, AcquireRequest, Acquisition } from './acquisition.ts';
+import type { AcquireRequest } from './acquire-request.ts';
+import type { AcquireOutcome, AcquireParams, Acquisition } from './acquisition.ts';
 import type { Hold } from './hold.ts';
 import type { LocalWaiter } from './local-waiter.ts';
 import type { AbandonReason, AskPosition } from './reply-handler.ts';

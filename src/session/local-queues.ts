@@ -1,7 +1,8 @@
 import { OverloadedError } from '../errors.ts';
 import type { LockMetrics } from '../metrics/index.ts';
 import type { Clock } from '../platform/index.ts';
-import { type AcquireOutcome, type AcquireParams, type AcquireRequest, nameOf } from './acquisition.ts';
+import { type AcquireRequest, nameOf } from './acquire-request.ts';
+import type { AcquireOutcome, AcquireParams } from './acquisition.ts';
 import { LocalQueue, type LocalQueueDeps } from './local-queue.ts';
 import { LocalWaiter } from './local-waiter.ts';
 

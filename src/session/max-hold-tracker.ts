@@ -59,6 +59,8 @@ export class MaxHoldTracker {
   /** By token, in the order of their sequence numbers. */
   readonly #endings = new Map<number, Ending>();
   #abandoned = 0;
+  /** The longest lock delay of any hold so far. */
+  #delayMsMax = 0;
 
   constructor({ clock, ttlMs, session, holds, sequences }: MaxHoldTrackerDeps) {
     this.#clock = clock;
@@ -107,9 +109,10 @@ export class MaxHoldTracker {
     return this.#takeOvers.has(name);
   }
 
-  /** Whether the hold is left for the leader to end, so that an entry would be of no use. */
-  isAbandoned(token: number): boolean {
-    return this.#limits.get(token)?.isAbandoned === true;
+  /** Whether the hold is overdue or abandoned, so that an entry would be of no use. */
+  isOver(token: number): boolean {
+    const limit = this.#limits.get(token);
+    return limit !== undefined && (limit.isAbandoned || limit.deadline?.remainingMs === 0);
   }
 
   /**
@@ -118,6 +121,7 @@ export class MaxHoldTracker {
    */
   start(hold: BoundedHold, mayBeEntry: boolean): void {
     if (hold.owner === undefined && hold.options === undefined) return;
+    this.#delayMsMax = Math.max(this.#delayMsMax, hold.options?.delayMs ?? 0);
     const isAlone = hold.owner === undefined && hold.turn === 1;
     const known =
       this.#limits.get(hold.token)?.deadline ?? (isAlone ? undefined : this.#entriesOf(hold.token)[0]?.bound);
@@ -140,14 +144,13 @@ export class MaxHoldTracker {
     this.#begin(name, token);
   }
 
-  /** Leaves an overdue hold for the leader to end. Returns false if the leader will not do that. */
-  leaveToLeader(token: number): boolean {
+  /** An overdue entry is not released, because only the leader can start a lock delay. */
+  leaveToLeader(name: string, token: number): void {
     const limit = this.#limits.get(token);
-    if (limit === undefined) return true;
-    if (!limit.isCounted) return false;
+    if (limit === undefined) return;
     this.#abandon(limit);
     limit.unreleased += 1;
-    return true;
+    if (!limit.isCounted && limit.unreleased === 1) this.#releaseAfterDelay(name, token, limit);
   }
 
   /** The newest request may be the release of the last entry with this token. */
@@ -186,11 +189,20 @@ export class MaxHoldTracker {
     const limit = this.#limits.get(token);
     if (limit === undefined || !this.#session.isOpen) return;
     limit.isCounted = false;
+    if (limit.unreleased > 0) return this.#releaseAfterDelay(name, token, limit);
     if (!limit.isAbandoned) return;
-    limit.isAbandoned = false;
     this.#abandoned -= 1;
-    if (limit.unreleased === 0) this.#limits.delete(token);
-    for (; limit.unreleased > 0; limit.unreleased -= 1) this.#session.ask({ kind: 'release', name, token });
+    this.#limits.delete(token);
+  }
+
+  /** The leader will not end the hold, so the lock delay is waited for here. */
+  #releaseAfterDelay(name: string, token: number, limit: Limit): void {
+    this.#clock.after(this.#delayMsMax, () => {
+      if (!this.#session.isOpen) return;
+      limit.isAbandoned = false;
+      this.#abandoned -= 1;
+      for (; limit.unreleased > 0; limit.unreleased -= 1) this.#session.ask({ kind: 'release', name, token });
+    });
   }
 
   #abandon(limit: Limit): void {

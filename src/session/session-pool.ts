@@ -9,7 +9,8 @@ import {
 import { errorFor, type Failure, type Gateway, type OutageSource } from '../gateway/index.ts';
 import { LockMetrics } from '../metrics/index.ts';
 import type { Clock, Logger, Random } from '../platform/index.ts';
-import { type AcquireOutcome, type AcquireParams, Acquisition, type AcquisitionDeps, nameOf } from './acquisition.ts';
+import { nameOf } from './acquire-request.ts';
+import { type AcquireOutcome, type AcquireParams, Acquisition, type AcquisitionDeps } from './acquisition.ts';
 import { type ImmediateOutcome, ImmediateRequest, type ImmediateRequestParams } from './immediate-request.ts';
 import { LocalQueues } from './local-queues.ts';
 import { OutageWatch } from './outage-watch.ts';

@@ -178,7 +178,6 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     this.#holds.add(hold);
     this.#leavesDelays ||= hold.options?.delayMs !== undefined;
     this.#revokedHolds.recheck(hold);
-    if (hold.owner !== undefined) hold.bound?.check();
     this.#armDeadline();
     return hold;
   }
@@ -189,7 +188,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
    */
   giveBack(hold: Hold, conversion: Conversion | undefined): void {
     this.#holds.delete(hold);
-    if (this.#leavesDelays && this.maxHolds.leaveToLeader(hold.token)) return;
+    if (this.#leavesDelays) return this.maxHolds.leaveToLeader(hold.name, hold.token);
     afterwards(conversion, () => {
       if (this.isOpen) this.ask({ kind: 'release', name: hold.name, token: hold.token });
     });
@@ -294,6 +293,11 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
       this.#inJeopardy = false;
       for (const hold of [...this.#holds]) hold.emit('recovered');
     }
+    this.resumeParked();
+  }
+
+  resumeParked(): void {
+    if (this.#parked.size === 0 || !this.check()) return;
     const parked = [...this.#parked];
     this.#parked.clear();
     for (const each of parked) each.sure();

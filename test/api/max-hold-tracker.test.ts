@@ -47,8 +47,8 @@ it('keeps a limit for requests that may have overtaken the release, but not for 
 it('keeps the limit of an abandoned hold, and counts it once', () => {
   const { tracker, release, sizeAfter } = released();
 
-  tracker.leaveToLeader(token);
-  tracker.leaveToLeader(token);
+  tracker.leaveToLeader('x', token);
+  tracker.leaveToLeader('x', token);
 
   expect([sizeAfter(release), tracker.abandoned]).toEqual([1, 1]);
 });

@@ -107,17 +107,28 @@ describe('a handle with a maximum hold', () => {
     expect(seen).toEqual([false, false, false, false]);
   });
 
-  it('passes a jump of the clocks on to an entry that was requested before its release', async () => {
+  it('is not entered after a jump of the clocks, by a request from before its release', async () => {
     const { clock, lock, acquired } = setUp();
     const first = await acquired({ owner: 'ann', maxHold });
     const entering = lock.acquire({ owner: 'ann', reentrant: true });
     const releasing = first.release();
 
     clock.jump({ wallMs: 5_000, uptimeMs: 5_000 });
-    clock.pass(100);
+    clock.pass(ttlMs);
     await releasing;
 
-    expect((await entering).signal.reason).toMatchObject({ reason: 'overdue' });
+    expect((await entering).fencingToken).toBeGreaterThan(first.fencingToken);
+  });
+
+  it('does not run the function of use if it is lost before that can start', async () => {
+    const { clock, lock } = setUp();
+    const calls: boolean[] = [];
+    const using = lock.use({ maxHold }, (handle) => void calls.push(handle.isHeld));
+
+    clock.pass(maxHold);
+
+    await expect(using).rejects.toMatchObject({ code: 'LOCK_LOST', reason: 'overdue' });
+    expect(calls).toEqual([]);
   });
 
   it('refuses a maximum hold time that leaves no room for the margin', () => {

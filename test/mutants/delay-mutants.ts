@@ -138,7 +138,7 @@ export const delayMutants: readonly Mutant[] = [
     id: 'delay-waived-by-the-bound',
     guard: 'the leader ends a hold that exceeds its maximum hold time, or it would count as released',
     in: 'Session',
-    find: 'if (this.#leavesDelays && this.maxHolds.leaveToLeader(hold.token)) return;',
+    find: 'if (this.#leavesDelays) return this.maxHolds.leaveToLeader(hold.name, hold.token);',
     plant: '',
     killer: ofHolder,
   },

@@ -39,20 +39,36 @@ describe('a further entry of a reentrant lock with a maximum hold time', () => {
     expect(lossesAtNextGrant(cluster, leader, entries)).toEqual(['overdue']);
   });
 
-  it.each([reentrant, short])('is lost from the start if its grant comes after the deadline (%#)', (further) => {
+  it.each([reentrant, long])('gets a new hold if its grant comes after the deadline (%#)', (further) => {
     const { cluster, leader, follower, pool } = setUp();
-    holdsOf(cluster, pool, [short]);
+    const [first] = holdsOf(cluster, pool, [short]);
     cluster.cut(leader, follower, 'log');
-    const losses: unknown[] = [];
-    pool.acquire(acquireParams(further), (outcome) => {
-      if (outcome.kind === 'granted') losses.push(outcome.hold.loss?.reason);
-    });
+    const entries = ask(pool, [further]);
     cluster.time.advance(5_000);
 
     cluster.heal();
-    cluster.time.advance(2_000);
+    cluster.time.until(() => entries.length === 1, ttlMs, 'the grant');
 
-    expect(losses).toEqual(['overdue']);
+    expect(entries.map(({ token, isHeld }) => [token === first?.token, isHeld])).toEqual([[false, true]]);
+  });
+
+  it.each([short, reentrant])('does not keep an overdue hold alive together with other callers (%#)', (first) => {
+    const { cluster, follower, pool } = setUp();
+    const clock = cluster.clock(follower);
+    holdsOf(cluster, pool, [first]);
+    const grants: string[] = [];
+    const work = (): void =>
+      void pool.acquire(acquireParams(short), (outcome) => {
+        if (outcome.kind !== 'granted') return;
+        grants.push(outcome.hold.isHeld ? `token ${outcome.hold.token}` : 'lost');
+        clock.after(3, () => outcome.hold.release(work));
+      });
+    for (const delayMs of [0, 1, 2, 3]) clock.after(delayMs, work);
+
+    cluster.time.advance(7_000);
+
+    expect(grants.includes('lost')).toBe(false);
+    expect(grants.at(-1)).not.toBe(grants[0]);
   });
 
   it('has the limit of a first one that was aborted too late', () => {
@@ -133,6 +149,30 @@ describe('a reentrant acquire after an overdue hold with a lock delay', () => {
     expect(outcomes).toEqual(['busy', 'given-up']);
   });
 
+  it('has not been applied if it times out', () => {
+    const { cluster, pool } = overdue();
+    const outcomes: unknown[] = [];
+
+    pool.acquire(acquireParams({ ...reentrant, limitMs: 1_000 }), (outcome) => void outcomes.push(outcome));
+    cluster.time.advance(2_000);
+
+    expect(outcomes).toMatchObject([{ kind: 'given-up', outcome: 'not-applied' }]);
+  });
+
+  it('leaves the delay to others too, if only a further entry had a limit', () => {
+    const { cluster, leader, pool } = setUp();
+    const [first] = holdsOf(cluster, pool, [entry({ delayMs: 5_000 })]);
+    holdsOf(cluster, pool, [short]);
+    const rival = ask(poolAt(cluster, leader), [plain('x')]);
+    cluster.time.until(() => first?.isGone === true, 4_000, 'the deadline');
+
+    cluster.time.advance(4_900);
+    const early = rival.length;
+    cluster.time.advance(500);
+
+    expect([early, rival.length]).toEqual([0, 1]);
+  });
+
   it.each([false, true])(
     'gets a new hold if only a further entry had a limit; the cluster says so late: %s',
     (isLate) => {
@@ -154,6 +194,17 @@ describe('a reentrant acquire beside a take-over of the same owner', () => {
   const secret = 'ab'.repeat(16);
   const takeOver = { request: { kind: 'take-over', name: 'x', secret, token: undefined }, limitMs: undefined } as const;
   const transferable = (options: HoldOptions): AcquireSpec => ({ ...entry({ ...options, secret }), reenters: false });
+
+  it('is granted as soon as the take-over has failed', () => {
+    const { cluster, pool } = setUp();
+    holdsOf(cluster, pool, [reentrant]);
+
+    const entries = ask(pool, [reentrant]);
+    pool.acquire(takeOver, () => {});
+    cluster.time.advance(100);
+
+    expect(entries.length).toBe(1);
+  });
 
   it.each([4_000, undefined])('enters a hold whose take-over was aborted only if it has no limit: %s', (holdMsMax) => {
     const { cluster, leader, pool } = setUp();

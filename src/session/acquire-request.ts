@@ -1,0 +1,26 @@
+import type { Part, PlainBody } from '../commands/index.ts';
+import type { BoundedRequest } from './max-hold-tracker.ts';
+
+/** Asks for one lock, for several at once, for a lock that others hold, or for a hold that is transferred. */
+export type AcquireRequest = Extract<PlainBody, { readonly kind: 'acquire' | 'acquire-all' | 'steal' | 'take-over' }>;
+
+const none: readonly Part[] = [];
+
+export const partsOf = (request: AcquireRequest): readonly Part[] => {
+  if (request.kind === 'acquire-all') return request.parts;
+  if (request.kind === 'steal' && request.mode === 'W') return [writeOf(request.name)];
+  return none;
+};
+
+export function boundedOf(request: AcquireRequest): BoundedRequest | undefined {
+  if (request.kind !== 'acquire-all') return undefined;
+  const { owner, parts, options } = request;
+  if (owner === undefined || options?.holdMsMax === undefined) return undefined;
+  return { owner, parts, holdMsMax: options.holdMsMax };
+}
+
+const writeOf = (name: string): Part => ({ name, mode: 'W', permits: 1, limit: 0 });
+
+/** The name of the lock; with several, that of the first. */
+export const nameOf = (request: AcquireRequest): string =>
+  request.kind === 'acquire-all' ? (request.parts[0]?.name ?? '') : request.name;
