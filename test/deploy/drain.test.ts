@@ -9,6 +9,8 @@ vi.setConfig({ testTimeout: 60_000 });
 async function start(drain: string): Promise<{ serving: Serving; readiness: () => Promise<number | undefined> }> {
   const [port] = await freePorts(1);
   const serving = await Serving.of(['a'], ['--drain', drain, '--health-listen', `127.0.0.1:${port}`]);
+  // A node leads before its start is complete. Until then, a signal ends it without a drain.
+  await until('the end of the start', () => serving.node('a').out.some((line) => line.includes('node a is ready')));
   const readiness = async (): Promise<number | undefined> =>
     await fetch(`http://127.0.0.1:${port}/readyz`).then(
       ({ status }) => status,
