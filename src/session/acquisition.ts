@@ -39,6 +39,8 @@ export interface AcquiringSession extends RequestSession {
   /** When `check` was last called, on the monotonic clock. */
   readonly checkedAt: number;
   readonly maxHolds: MaxHoldTracker;
+  /** Whether its process is granted no more locks. */
+  readonly isClosing: boolean;
   /** Tells the parked grants if the session is certainly alive. */
   resumeParked(): void;
   askPosition(sequence: Sequence, done: PositionListener, consistency?: Consistency): void;
@@ -138,6 +140,10 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     }
   }
 
+  get isRetrying(): boolean {
+    return this.#state === 'retrying';
+  }
+
   closing(): void {
     this.giveUp({ kind: 'closing' });
   }
@@ -177,7 +183,7 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
 
   over(over: SessionTermination): void {
     if (this.#state === 'cancelling') return this.#settle(this.#givenUp('unknown'));
-    this.#settle({ kind: 'failed', error: over.refuse('unknown') });
+    this.#settle({ kind: 'failed', error: over.refuse(this.isRetrying ? 'not-applied' : 'unknown') });
   }
 
   /**
@@ -190,6 +196,9 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     if (session === undefined || token === undefined) return;
     const { request } = this.#params;
     const isSure = session.check(uptimeEveryMsAtGrant);
+    // The check can end other holds, and their listeners can abort this request.
+    if (this.#state === 'settled') return;
+    if (this.#state === 'cancelling') return this.granted(token);
     if (session.isOpen && session.maxHolds.isOver(token)) return this.#retry(session);
     if (isSure && !(this.#mayBeEntry && session.maxHolds.isTakingOver(nameOf(request)))) {
       const parts = partsOf(request);
@@ -217,6 +226,10 @@ export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHan
     const { request } = this.#params;
     this.#putBack();
     if (request.kind === 'acquire-all' && !request.waits) return this.#settle({ kind: 'busy' });
+    if (session.isClosing) {
+      this.#abandonReason = { kind: 'closing' };
+      return this.#settle(this.#givenUp('not-applied'));
+    }
     this.#closeRequest();
     this.#token = undefined;
     this.#state = 'retrying';

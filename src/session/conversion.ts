@@ -206,3 +206,9 @@ export class Conversion implements ReplyHandler, DeferredGrant, CancellationHand
     this.#done(outcome);
   }
 }
+
+/** Runs the function once the conversion, if there is one, has its final outcome. */
+export const afterwards = (conversion: Conversion | undefined, run: () => void): void => {
+  if (conversion === undefined) run();
+  else conversion.whenSettled(run);
+};

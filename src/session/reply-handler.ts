@@ -31,10 +31,18 @@ export const ignoreReply: ReplyHandler = { answered: () => undefined, over: () =
 
 /** A grant that arrived while it was uncertain whether the session is alive. `sure` or `over` is called, once. */
 export interface DeferredGrant {
+  /** It has given its grant back, and waits to ask again. */
+  readonly isRetrying?: boolean;
   sure(): void;
   /** See `ReplyHandler`. */
   closing?(): void;
   over(over: SessionTermination): void;
+}
+
+/** Whether one of them keeps a grant. */
+export function hasGrant(parked: Iterable<DeferredGrant>): boolean {
+  for (const { isRetrying } of parked) if (isRetrying !== true) return true;
+  return false;
 }
 
 /** What a node knew of a request when it was refused or given up. It answers without a quorum, and perhaps too late. */

@@ -14,12 +14,13 @@ import type { LockMetrics } from '../metrics/index.ts';
 import type { Timer } from '../platform/index.ts';
 import type { AcquiringSession } from './acquisition.ts';
 import { ContentionSubscriptions } from './contention-subscriptions.ts';
-import type { Conversion } from './conversion.ts';
+import { afterwards, type Conversion } from './conversion.ts';
 import { Hold, type HoldOrigin, type HoldSession } from './hold.ts';
 import { MaxHoldTracker } from './max-hold-tracker.ts';
 import { PendingReleases } from './pending-releases.ts';
 import {
   type DeferredGrant,
+  hasGrant,
   ignoreReply,
   type PositionListener,
   type ReleaseOutcome,
@@ -58,6 +59,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
   #state: 'opening' | 'open' | 'over' | 'gone' = 'opening';
   #inJeopardy = false;
   #isRetired = false;
+  #isClosing = false;
   /**
    * Whether any hold so far had a `lockDelay`. A release leaves no delay, so lost holds must then be ended by the
    * leader.
@@ -92,6 +94,10 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
 
   get isOpen(): boolean {
     return this.#state === 'open';
+  }
+
+  get isClosing(): boolean {
+    return this.#isClosing;
   }
 
   /** Milliseconds until the holds count as lost; negative after that. */
@@ -130,6 +136,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
   /** Stops using the session for new requests. It ends when nothing is held or awaited in it. `isClosing`: no more locks. */
   retire(isClosing = false): void {
     this.#isRetired = true;
+    this.#isClosing ||= isClosing;
     if (isClosing) for (const each of [...this.#handlers.values(), ...this.#parked]) each.closing?.();
     this.#leave();
   }
@@ -188,6 +195,8 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
    */
   giveBack(hold: Hold, conversion: Conversion | undefined): void {
     this.#holds.delete(hold);
+    // No answer follows that would let a retired session end.
+    if (this.#leavesDelays) this.#deps.clock.soon(() => this.#leave());
     if (this.#leavesDelays) return this.maxHolds.leaveToLeader(hold.name, hold.token);
     afterwards(conversion, () => {
       if (this.isOpen) this.ask({ kind: 'release', name: hold.name, token: hold.token });
@@ -274,7 +283,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     handler.answered(answer);
     // No grant can arrive any more, so revocations without a known hold are settled.
     if (this.#revokedHolds.areEarly && this.isOpen && this.#isQuiet) this.#revokedHolds.forgetEarly();
-    if (this.#parked.size === 0) this.maxHolds.forgetEnded();
+    if (!hasGrant(this.#parked)) this.maxHolds.forgetEnded();
     this.#leave();
   }
 
@@ -386,8 +395,3 @@ export interface SessionLifecycleListener {
   /** The session has ended in the cluster. */
   gone(session: Session): void;
 }
-
-const afterwards = (conversion: Conversion | undefined, run: () => void): void => {
-  if (conversion === undefined) run();
-  else conversion.whenSettled(run);
-};
