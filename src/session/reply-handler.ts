@@ -29,7 +29,10 @@ export interface ReplyHandler {
 /** For requests whose answer does not matter. */
 export const ignoreReply: ReplyHandler = { answered: () => undefined, over: () => undefined };
 
-/** A grant that arrived while it was uncertain whether the session is alive. `sure` or `over` is called, once. */
+/**
+ * A request that cannot use its grant yet, and waits until the session is certainly alive. `sure` or `over` is called,
+ * once.
+ */
 export interface DeferredGrant {
   /** It has given its grant back, and waits to ask again. */
   readonly isRetrying?: boolean;

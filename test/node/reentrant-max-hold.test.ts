@@ -239,8 +239,8 @@ describe('a reentrant acquire beside a take-over of the same owner', () => {
     cluster.mend(followers[0], leader);
     // The client misses the answers, and gets them in the order of its requests after it has reconnected.
     cluster.cutOneWay(followers[0], 'client');
-    const taking = pool.acquire(takeOver, () => {});
-    if (isAborted) taking.giveUp(aborted);
+    const acquisition = pool.acquire(takeOver, () => {});
+    if (isAborted) acquisition.giveUp(aborted);
     cluster.time.advance(1_500);
     cluster.heal();
 
