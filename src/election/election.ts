@@ -8,7 +8,7 @@ import {
   copyOptions,
   type LockContext,
 } from '../locks/index.ts';
-import { type Clock, report, rethrow, whenAborted } from '../platform/index.ts';
+import { bindContext, type Clock, report, rethrow, whenAborted } from '../platform/index.ts';
 import { CampaignLoop } from './campaign-loop.ts';
 import { LeaderIterator, type Leaders, type ObserveOptions } from './leader-iterator.ts';
 import { LeaderTerm } from './leader-term.ts';
@@ -200,7 +200,12 @@ const checkRunOptions = (options: RunOptions) => {
     throw outOfRange(`retryDelay must be 1 to ${retryDelayMsMax} milliseconds, not ${retryDelay}`);
   }
   return {
-    ...{ value: checkValue(value), lead, signal: checkSignal(signal), again, retryDelayMs: retryDelay, onError },
+    value: checkValue(value),
+    lead: bindContext(lead),
+    signal: checkSignal(signal),
+    again,
+    retryDelayMs: retryDelay,
+    onError: onError && bindContext(onError),
     owner: owner === undefined ? undefined : checkOwner(owner),
   };
 };

@@ -1,4 +1,4 @@
-import { isAbortOf } from '../platform/index.ts';
+import { BoundAbortController, isAbortOf } from '../platform/index.ts';
 import type { Leadership } from './leadership.ts';
 
 /** The function that does the work of a leader. `stop` aborts when the work must end. */
@@ -8,7 +8,7 @@ export type Lead = (leadership: Leadership, stop: AbortSignal) => Promise<unknow
 export class LeaderTerm {
   readonly #leadership: Leadership;
   readonly #lead: Lead;
-  readonly #stop = new AbortController();
+  readonly #stop = new BoundAbortController();
 
   constructor(leadership: Leadership, lead: Lead) {
     this.#leadership = leadership;

@@ -2,7 +2,7 @@ import { networkInterfaces } from 'node:os';
 import { type Founders, fleetTtlMsMax, foundersMax, isNodeId } from '../commands/index.ts';
 import { outOfRange, wrongType } from '../errors.ts';
 import type { JoiningOptions } from '../options.ts';
-import { messageOf } from '../platform/index.ts';
+import { bindContext, messageOf } from '../platform/index.ts';
 import { checkNodeOptions, type NodeSettings } from '../settings.ts';
 import { formatAddress, isAddress, parseAddress } from '../transport/index.ts';
 
@@ -84,7 +84,8 @@ export function checkJoiningOptions(options: JoiningOptions): JoiningSettings {
     return { ...checked, founders: recorded };
   };
   const own = withOptionErrors(() => settings({ founds: isFounder, members: founders }));
-  return { founders, discover, isFounded: founded, own, node: settings };
+  const source = typeof discover === 'function' ? bindContext(discover) : discover;
+  return { founders, discover: source, isFounded: founded, own, node: settings };
 }
 
 /** The addresses of founders are checked like those of members, but the message must name the option that was given. */

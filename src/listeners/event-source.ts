@@ -7,8 +7,9 @@ type Listener<Events extends ListenerArguments<Events>, Event extends keyof Even
 
 /**
  * An object that emits events. It has all methods of Node's `EventEmitter`, so `once` and `on` of `node:events` accept it.
- * It differs in three points: an unknown event is a TypeError, adding the same function again has no effect, and an
- * exception of a listener is logged, or emitted as a process warning without a logger, while other listeners still run.
+ * It differs in four points: an unknown event is a TypeError, adding the same function again has no effect, a listener
+ * runs in the async context in which it was added, and an exception of a listener is logged, or emitted as a process
+ * warning without a logger, while other listeners still run.
  */
 export abstract class EventSource<Events extends ListenerArguments<Events>> {
   /**

@@ -1,5 +1,5 @@
 import { wrongType } from '../errors.ts';
-import { type Logger, report } from '../platform/index.ts';
+import { bindContext, type Logger, report } from '../platform/index.ts';
 
 export interface ListenerListOptions {
   /** The object that has the listeners, for messages: `a handle`. */
@@ -21,13 +21,21 @@ interface Entry {
   readonly isOnce: boolean;
 }
 
+interface BoundEntry extends Entry {
+  /** Calls the listener in the async context in which it was added. */
+  readonly call: (args: readonly unknown[]) => void;
+}
+
 /** `events.once` and `events.on` of Node listen to it on every emitter. No object of this package emits it. */
 const errorEvent = 'error';
 
-/** The listeners of one object. Exceptions of a listener are logged, and the others still run. */
+/**
+ * The listeners of one object. Each runs in the async context in which it was added. Exceptions of a listener are logged,
+ * and the others still run.
+ */
 export class ListenerList {
   readonly #options: ListenerListOptions;
-  readonly #entries = new Map<string, readonly Entry[]>();
+  readonly #entries = new Map<string, readonly BoundEntry[]>();
 
   constructor(options: ListenerListOptions) {
     this.#options = options;
@@ -39,7 +47,9 @@ export class ListenerList {
     if (typeof entry.listener !== 'function') throw wrongType('a listener must be a function');
     const entries = this.#of(name);
     if (entries.some(({ listener }) => listener === entry.listener)) return;
-    this.#entries.set(name, isFirst ? [entry, ...entries] : [...entries, entry]);
+    const call = bindContext((args: readonly unknown[]) => Reflect.apply(entry.listener, undefined, args));
+    const bound: BoundEntry = { ...entry, call };
+    this.#entries.set(name, isFirst ? [bound, ...entries] : [...entries, bound]);
     if (entries.length === 0) this.#options.changed?.(name, true);
   }
 
@@ -63,10 +73,10 @@ export class ListenerList {
   emit(event: string | symbol, args: readonly unknown[]): boolean {
     const name = this.#check(event);
     const entries = this.#of(name);
-    for (const { listener, isOnce } of entries) {
+    for (const { listener, isOnce, call } of entries) {
       if (isOnce) this.remove(name, listener);
       try {
-        Reflect.apply(listener, undefined, args);
+        call(args);
       } catch (err) {
         const { logger, owner, about } = this.#options;
         const text = `a listener of ${owner} threw`;
@@ -86,7 +96,7 @@ export class ListenerList {
     return [...this.#entries].filter(([, entries]) => entries.length > 0).map(([name]) => name);
   }
 
-  #of(name: string): readonly Entry[] {
+  #of(name: string): readonly BoundEntry[] {
     return this.#entries.get(name) ?? [];
   }
 

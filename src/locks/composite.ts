@@ -1,5 +1,5 @@
 import { LockLostError } from '../errors.ts';
-import type { Logger } from '../platform/index.ts';
+import { BoundAbortController, type Logger } from '../platform/index.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import type { Hold } from '../session/index.ts';
 import type { AcquireTarget, LockContext } from './acquire.ts';
@@ -19,7 +19,7 @@ export class CompositeHandle implements AsyncDisposable {
   /** One handle for each name, in the order in which the names first appeared in the request. */
   readonly parts: readonly PartHandle[];
   readonly #logger: Logger;
-  #abort: AbortController | undefined;
+  #abort: BoundAbortController | undefined;
   #release: Promise<void> | undefined;
 
   /** Use `acquireAll` or `tryAcquireAll` to get a handle. */
@@ -48,7 +48,7 @@ export class CompositeHandle implements AsyncDisposable {
    */
   get signal(): AbortSignal {
     if (this.#abort === undefined) {
-      const abort = new AbortController();
+      const abort = new BoundAbortController();
       for (const { signal } of this.parts) {
         if (signal.aborted) abort.abort(signal.reason);
         else signal.addEventListener('abort', () => abort.abort(signal.reason), { once: true });

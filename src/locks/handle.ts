@@ -2,7 +2,7 @@ import { type InspectOptions, inspect } from 'node:util';
 import { type ForcedBy, type LockKindName, LockLostError } from '../errors.ts';
 import { type OutageSource, timeoutError } from '../gateway/index.ts';
 import { EventSource, ListenerList } from '../listeners/index.ts';
-import { inspected, type Logger, withCallerStack } from '../platform/index.ts';
+import { BoundAbortController, inspected, type Logger, withCallerStack } from '../platform/index.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import type { Hold, HoldListener, ReleaseOutcome } from '../session/index.ts';
 import type { AcquireTarget, LockContext, Verify } from './acquire.ts';
@@ -49,7 +49,7 @@ const events: readonly HandleEvent[] = ['jeopardy', 'recovered', 'revokeRequeste
 /** The events of a handle. Created only when `signal` or a listener is used, because most handles live for a moment. */
 class HandleEmitter implements HoldListener {
   readonly listeners: ListenerList;
-  readonly #abort = new AbortController();
+  readonly #abort = new BoundAbortController();
 
   constructor(hold: Hold, logger: Logger) {
     this.listeners = new ListenerList({

@@ -1,6 +1,6 @@
 import { BackendError } from '../errors.ts';
 import { errorFor } from '../gateway/index.ts';
-import { type Logger, report, rethrow } from '../platform/index.ts';
+import { bindContext, type Logger, report, rethrow } from '../platform/index.ts';
 import type { AskPosition } from '../session/index.ts';
 
 /** The position of a waiting request in its queue. */
@@ -22,6 +22,7 @@ export type QueueListener = (place: QueuePlace) => void;
  * the listener, unless the request is no longer waiting or the query fails. Exceptions of the listener are logged.
  */
 export function notifyWhenQueued(listener: QueueListener, name: string, logger: Logger): (ask: AskPosition) => void {
+  const tell = bindContext(listener);
   let isAsked = false;
   return (ask) => {
     if (isAsked) return;
@@ -30,7 +31,7 @@ export function notifyWhenQueued(listener: QueueListener, name: string, logger: 
     const notify = (position: number | null): void => {
       if (position === null) return;
       try {
-        listener({ position, refresh });
+        tell({ position, refresh });
       } catch (err) {
         report(logger, { level: 'error', text: 'onQueued threw', err, about: { lock: name } });
       }

@@ -1,9 +1,11 @@
 /**
- * Clocks, timers, random numbers, logging and error stacks of a process. The simulator replaces clocks and random numbers by virtual
+ * Clocks, timers, random numbers, logging, async contexts and error stacks of a process. The simulator replaces clocks and random numbers by virtual
  * ones.
  */
 
 export { reasonOf, whenAborted } from './abort-signals.ts';
+export { bindContext, outsideCallers } from './async-context.ts';
+export { BoundAbortController } from './bound-abort-controller.ts';
 export { rethrow, withCallerStack } from './caller-stack.ts';
 export type { Clock, Random, Timer } from './clock.ts';
 export { inspected } from './inspected.ts';

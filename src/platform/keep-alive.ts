@@ -1,3 +1,4 @@
+import { outsideCallers } from './async-context.ts';
 import { unpatchedTimers } from './unpatched-timers.ts';
 
 const dayMs = 24 * 60 * 60 * 1_000;
@@ -7,6 +8,6 @@ const dayMs = 24 * 60 * 60 * 1_000;
  * without this, Node would exit while an otherwise idle process awaits a lock.
  */
 export const keepProcessAlive = (): (() => void) => {
-  const interval = unpatchedTimers.setInterval(() => undefined, dayMs);
+  const interval = outsideCallers(() => unpatchedTimers.setInterval(() => undefined, dayMs));
   return () => unpatchedTimers.clearInterval(interval);
 };

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { uptime } from 'node:os';
+import { outsideCallers } from './async-context.ts';
 import type { Clock, Random, Timer } from './clock.ts';
 import { type Timers, unpatchedTimers } from './unpatched-timers.ts';
 
@@ -38,13 +39,13 @@ class SystemTimer implements Timer {
   }
 }
 
-/** Makes a clock from the given timers. */
+/** Makes a clock from the given timers. Its callbacks run outside the async context of the caller. */
 export const clockOf = (timers: Timers): Clock => ({
   now: timers.performanceNow,
   wall: timers.dateNow,
   uptime: () => uptime(),
-  after: (ms, fire) => new SystemTimer(timers, ms, fire),
-  soon: (run) => void timers.setImmediate(run),
+  after: (ms, fire) => outsideCallers(() => new SystemTimer(timers, ms, fire)),
+  soon: (run) => void outsideCallers(() => timers.setImmediate(run)),
 });
 
 /** The real clock of this process. Fake timers of test frameworks do not affect it. */
