@@ -36,6 +36,8 @@ const errorEvent = 'error';
 export class ListenerList {
   readonly #options: ListenerListOptions;
   readonly #entries = new Map<string, readonly BoundEntry[]>();
+  /** The arguments of the events that were emitted for good. */
+  #final: Map<string, readonly unknown[]> | undefined;
 
   constructor(options: ListenerListOptions) {
     this.#options = options;
@@ -51,6 +53,11 @@ export class ListenerList {
     const bound: BoundEntry = { ...entry, call };
     this.#entries.set(name, isFirst ? [bound, ...entries] : [...entries, bound]);
     if (entries.length === 0) this.#options.changed?.(name, true);
+    const args = this.#final?.get(name);
+    if (args === undefined) return;
+    void Promise.resolve().then(() => {
+      if (this.#of(name).includes(bound)) this.#call(name, bound, args);
+    });
   }
 
   remove(event: string | symbol, listener: unknown): void {
@@ -73,17 +80,19 @@ export class ListenerList {
   emit(event: string | symbol, args: readonly unknown[]): boolean {
     const name = this.#check(event);
     const entries = this.#of(name);
-    for (const { listener, isOnce, call } of entries) {
-      if (isOnce) this.remove(name, listener);
-      try {
-        call(args);
-      } catch (err) {
-        const { logger, owner, about } = this.#options;
-        const text = `a listener of ${owner} threw`;
-        report(logger, { level: 'error', text, err, about: { ...about(), event: name } });
-      }
-    }
+    for (const entry of entries) this.#call(name, entry, args);
     return entries.length > 0;
+  }
+
+  /**
+   * Emits an event that stands for a final state. Only the first call counts. A listener that is added later is called as
+   * well, from a microtask, unless it is removed before.
+   */
+  emitForGood(event: string, args: readonly unknown[]): void {
+    this.#final ??= new Map();
+    if (this.#final.has(event)) return;
+    this.#final.set(event, args);
+    this.emit(event, args);
   }
 
   /** The listeners of an event, in the order of their calls. */
@@ -94,6 +103,17 @@ export class ListenerList {
   /** The events that have listeners. */
   get names(): readonly string[] {
     return [...this.#entries].filter(([, entries]) => entries.length > 0).map(([name]) => name);
+  }
+
+  #call(name: string, { listener, isOnce, call }: BoundEntry, args: readonly unknown[]): void {
+    if (isOnce) this.remove(name, listener);
+    try {
+      call(args);
+    } catch (err) {
+      const { logger, owner, about } = this.#options;
+      const text = `a listener of ${owner} threw`;
+      report(logger, { level: 'error', text, err, about: { ...about(), event: name } });
+    }
   }
 
   #of(name: string): readonly BoundEntry[] {
