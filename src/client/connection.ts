@@ -1,4 +1,4 @@
-import { knownLevels, type LevelRange } from '../commands/index.ts';
+import { firstLevel, knownLevels, type LevelRange } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import type { Clock, Logger, Random, Timer } from '../platform/index.ts';
 import type { ClientMessage, ClusterView, ServerMessage } from '../protocol/index.ts';
@@ -83,6 +83,7 @@ export class Connection {
   /** Runs until the next attempt to connect. */
   #pause: Timer | undefined;
   #headStart: Timer | undefined;
+  #level = firstLevel;
   #isStarted = false;
   #hasBeenServed = false;
   #isClosed = false;
@@ -131,6 +132,11 @@ export class Connection {
   /** The cluster that this client uses. Undefined before the first node has answered. */
   get clusterId(): string | undefined {
     return this.#clusterId;
+  }
+
+  /** The highest feature level of this cluster that a serving node has reported. It is kept while no node serves. */
+  get level(): number {
+    return this.#level;
   }
 
   /** The feature levels of the node that serves this client. Undefined if it announces none. */
@@ -286,6 +292,7 @@ export class Connection {
     const clusterId = this.#clusters.get(link) ?? former;
     if (clusterId === former) return false;
     this.#clusterId = clusterId;
+    this.#level = firstLevel;
     this.#options.logger.warn(
       { clusterId, former },
       'a new cluster has taken the place of the former one: all sessions have ended',
@@ -298,6 +305,7 @@ export class Connection {
    * are ended.
    */
   #settle(view: ClusterView): void {
+    this.#level = Math.max(this.#level, view.level ?? firstLevel);
     if (this.#link !== undefined) this.#stopExpecting(this.#link);
     if (!this.#isServed) return;
     this.succession.reset();

@@ -1,4 +1,12 @@
-import type { HoldName, Sequence, SessionId, SessionRequest } from '../commands/index.ts';
+import {
+  abandonLevel,
+  abandons,
+  firstLevel,
+  type HoldName,
+  type Sequence,
+  type SessionId,
+  type SessionRequest,
+} from '../commands/index.ts';
 import {
   type AdminOutcome,
   type AdminRequest,
@@ -111,6 +119,10 @@ export class RemoteGateway implements Gateway {
     return this.#connection.clusterId;
   }
 
+  get level(): number {
+    return this.#connection.level;
+  }
+
   get fleetTtlMs(): number | undefined {
     return this.#connection.succession.fleet?.ttlMax;
   }
@@ -173,7 +185,7 @@ export class RemoteGateway implements Gateway {
     const session = this.#sessions.get(request.session);
     if (session === undefined) return;
     session.open.set(request.sequence, request);
-    if (session.isAttached) this.#connection.send({ kind: 'submit', request });
+    if (session.isAttached) this.#sendRequest(request);
   }
 
   forget(session: SessionId, sequence: Sequence): void {
@@ -186,11 +198,11 @@ export class RemoteGateway implements Gateway {
     if (this.#sessions.get(session)?.isAttached === true) this.#connection.send({ kind: 'beat', session, counter });
   }
 
-  end(session: SessionId): void {
+  end(session: SessionId, isLost: boolean): void {
     const known = this.#sessions.get(session);
     if (known === undefined) return;
-    known.isEnding = true;
-    if (known.isAttached) this.#connection.send({ kind: 'end', session });
+    known.closesWith ??= isLost ? 'abandon' : 'end';
+    if (known.isAttached) this.#sendEnd(known);
   }
 
   watchHold(session: SessionId, hold: HoldName): void {
@@ -303,9 +315,9 @@ export class RemoteGateway implements Gateway {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
     session.isAttached = true;
-    for (const request of session.open.values()) this.#connection.send({ kind: 'submit', request });
+    for (const request of session.open.values()) this.#sendRequest(request);
     for (const hold of session.watched.values()) this.#connection.send({ kind: 'watch-hold', session: id, hold });
-    if (session.isEnding) this.#connection.send({ kind: 'end', session: id });
+    this.#sendEnd(session);
   }
 
   #answered({ session, sequence, answer }: ServerMessage & { readonly kind: 'answer' }): void {
@@ -322,7 +334,7 @@ export class RemoteGateway implements Gateway {
       this.#delayed.delete(timer);
       const known = this.#sessions.get(session);
       const request = known?.open.get(sequence);
-      if (known?.isAttached === true && request !== undefined) this.#connection.send({ kind: 'submit', request });
+      if (known?.isAttached === true && request !== undefined) this.#sendRequest(request);
     });
     this.#delayed.add(timer);
   }
@@ -339,6 +351,19 @@ export class RemoteGateway implements Gateway {
   /** A client that accepts any node also stays with one that has failed. It only leaves a node that shuts down. */
   #isAskedElsewhere({ code }: Failure): boolean {
     return ofOneNode.has(code) && (this.#connection.requiresLeader || code === 'SHUTTING_DOWN');
+  }
+
+  #sendRequest(request: SessionRequest): void {
+    if (!abandons(request) || this.#isAbandonKnown) this.#connection.send({ kind: 'submit', request });
+  }
+
+  #sendEnd({ id, closesWith: kind }: RemoteSession): void {
+    if (kind === 'end' || (kind === 'abandon' && this.#isAbandonKnown)) this.#connection.send({ kind, session: id });
+  }
+
+  /** A node of an earlier version would end the stream. The message then waits until another node serves this client. */
+  get #isAbandonKnown(): boolean {
+    return (this.#connection.levels?.max ?? firstLevel) >= abandonLevel;
   }
 
   #sendOpening(id: number, { nonce, ttlMs, label }: OpenRequest): void {

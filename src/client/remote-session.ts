@@ -12,8 +12,8 @@ export class RemoteSession {
   readonly watched: Map<number, HoldName> = new Map();
   /** Whether the session is attached to the node that serves this client. */
   isAttached: boolean = false;
-  /** Whether the session is being closed. */
-  isEnding: boolean = false;
+  /** The kind of message that closes the session, once that was requested. */
+  closesWith: 'end' | 'abandon' | undefined = undefined;
 
   constructor(id: SessionId, opening: { readonly nonce: string; readonly listener: SessionListener }) {
     this.id = id;

@@ -1,4 +1,4 @@
-import type { Command, HoldName, OpenSession, SessionRequest, WriteRegister } from './command.ts';
+import type { Command, HoldName, OpenSession, SessionId, SessionRequest, WriteRegister } from './command.ts';
 import * as field from './fields.ts';
 import { FieldError } from './fields.ts';
 import { foundersCells, foundersField } from './founders.ts';
@@ -45,6 +45,7 @@ const layout = {
   unseal: 54,
   restore: 55,
   founders: 56,
+  abandonSession: 61,
 } as const;
 
 /** Encodes a command as a flat tuple. `parseCommand` restores an equal command. */
@@ -56,6 +57,8 @@ export function commandTuple(command: Command): CommandTuple {
       return [layout.open, command.nonce, command.ttlMs, command.label, ...homeTuple(command.home)];
     case 'close':
       return [layout.close, command.session];
+    case 'abandon-session':
+      return [layout.abandonSession, command.session];
     case 'expire':
       return [layout.expire, command.session, command.version];
     case 'overdue':
@@ -126,10 +129,10 @@ function parse(value: unknown): Command {
       return parseStarted(tuple);
     case layout.open:
       return parseOpen(tuple);
-    case layout.close: {
-      const [, session] = field.tupleOf(tuple, 'a close', 2);
-      return { kind: 'close', session: field.positive(session, 'its session') };
-    }
+    case layout.close:
+      return { kind: 'close', session: parseSession(tuple, 'a close') };
+    case layout.abandonSession:
+      return { kind: 'abandon-session', session: parseSession(tuple, 'an abandon-session') };
     case layout.expire: {
       const [, session, version] = field.tupleOf(tuple, 'an expire', 3);
       return {
@@ -245,6 +248,11 @@ function parseRelease(tuple: readonly unknown[]): Command {
   const mark = markBelow(sequence, cells[3]);
   const name = field.lockName(cells[4], 'its name');
   return { kind: 'release', session, sequence, mark, name, token: field.positive(cells[5], 'its token') };
+}
+
+function parseSession(tuple: readonly unknown[], what: string): SessionId {
+  const [, session] = field.tupleOf(tuple, what, 2);
+  return field.positive(session, 'its session');
 }
 
 /** Reads a command of the leader that refers to a hold only by its token. */

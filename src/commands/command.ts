@@ -57,6 +57,15 @@ export interface CloseSession {
 }
 
 /**
+ * The client gives up its session as lost. As at an expiry, its holds leave their lock delays. The session is reported
+ * as `closed`. Needs level 4.
+ */
+export interface AbandonSession {
+  readonly kind: 'abandon-session';
+  readonly session: SessionId;
+}
+
+/**
  * The leader received no heartbeat for the session's TTL. Ignored if another command of the session came first in the
  * log.
  */
@@ -211,6 +220,16 @@ export interface Release extends SessionCommand {
   readonly token: number;
 }
 
+/**
+ * Gives up a hold as lost, with all its reentrant entries. It ends like an overdue hold, so its lock delay begins. The
+ * answers are those of a release. Needs level 4.
+ */
+export interface Abandon extends SessionCommand {
+  readonly kind: 'abandon';
+  readonly name: string;
+  readonly token: number;
+}
+
 /** Replaces the metadata of a hold, which is shown to everyone who inspects the lock. */
 export interface Proclaim extends SessionCommand {
   readonly kind: 'proclaim';
@@ -230,6 +249,7 @@ export type PlainRequest =
   | ChangeLimit
   | Cancel
   | Release
+  | Abandon
   | HoldStarted
   | Proclaim
   | TakeOver
@@ -288,6 +308,7 @@ export type Command =
   | Started
   | OpenSession
   | CloseSession
+  | AbandonSession
   | ExpireSession
   | SessionRequest
   | MaxHoldExpired

@@ -52,7 +52,7 @@ export type TableEvent =
   /**
    * A hold ended without a release. Without `reason` and `by`, it ended with its session. With `by`, it was forcibly
    * ended and its session continues. With the reason `handed-over`, the session in `by` has taken it over under a new
-   * token.
+   * token. With the reason `overdue`, its time has passed, as measured by the leader or by its holder.
    */
   | {
       readonly kind: 'lost';

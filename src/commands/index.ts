@@ -6,6 +6,7 @@
 export * as answers from './answers.ts';
 export { type Answer, answerCells, answerField, queueFull, termsCells, termsField } from './answers.ts';
 export type {
+  Abandon,
   Acquire,
   AcquireAll,
   Attribution,
@@ -69,6 +70,8 @@ export {
 export { areSameOptions, type HoldOptions, optionCells, optionsField } from './hold-options.ts';
 export { invariant } from './invariant.ts';
 export {
+  abandonLevel,
+  abandons,
   firstLevel,
   formatsByLevel,
   knownLevels,

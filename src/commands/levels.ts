@@ -1,3 +1,6 @@
+import type { Command } from './command.ts';
+import { withoutGuard } from './without-guard.ts';
+
 /**
  * Feature levels. A level is a number for everything that the nodes and clients of a cluster must understand of each
  * other. The cluster has one level, which only rises. Nothing of a higher level is written or sent before that, so a
@@ -89,7 +92,28 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     answers: [],
     queries: [],
   },
+  // The message `cluster` also has the level of the cluster, for clients that announce this level.
+  4: {
+    commands: [60, 61],
+    rows: '',
+    raftMessages: [],
+    clientMessages: ['abandon'],
+    forwardedMessages: [],
+    snapshotMessages: [],
+    adminRequests: [],
+    answers: [],
+    queries: [],
+  },
 };
+
+/** From this level on, a holder can give up a hold or its session as lost. Doing so never raises the level. */
+export const abandonLevel = 4;
+
+/** Whether the command gives up a hold or a session as lost, and so needs `abandonLevel`. */
+export function abandons(command: Command): boolean {
+  const { kind } = withoutGuard(command);
+  return kind === 'abandon' || kind === 'abandon-session';
+}
 
 /** The levels that this version knows. It can be a member of a cluster at any of them. */
 export const knownLevels: LevelRange = { min: 1, max: Object.keys(formatsByLevel).length };

@@ -49,6 +49,7 @@ export const requestLayout = {
   proclaim: 30,
   guarded: 40,
   write: 41,
+  abandon: 60,
 } as const;
 
 const layout = requestLayout;
@@ -72,6 +73,8 @@ export function bodyCells(body: RequestBody | WriteBody): readonly RowCell[] {
       return [layout.cancel, body.target];
     case 'release':
       return [layout.release, body.name, body.token];
+    case 'abandon':
+      return [layout.abandon, body.name, body.token];
     case 'proclaim':
       return [layout.proclaim, body.name, body.token, body.metadata];
     case 'take-over':
@@ -160,6 +163,10 @@ function parseHoldBody(cells: readonly unknown[]): PlainBody {
     case layout.release: {
       const [, ...hold] = field.tupleOf(cells, 'a release', 3);
       return { kind: 'release', ...holdField(hold) };
+    }
+    case layout.abandon: {
+      const [, ...hold] = field.tupleOf(cells, 'an abandon', 3);
+      return { kind: 'abandon', ...holdField(hold) };
     }
     case layout.begun: {
       const [, ...hold] = field.tupleOf(cells, 'a begun', 3);

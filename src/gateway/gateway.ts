@@ -25,6 +25,11 @@ export interface Gateway {
   /** The longest session TTL in milliseconds, if the cluster has founders. Known before any heartbeat is acknowledged. */
   readonly fleetTtlMs?: number | undefined;
   /**
+   * The feature level that the cluster is known to have reached. The true level may be higher. It falls only if a client
+   * moves to another cluster, which ends all its sessions. Submit an `abandon` only from `abandonLevel` on.
+   */
+  readonly level: number;
+  /**
    * Opens a session. Repeats the request with the same nonce until it is answered or the gateway is closed. `listener`
    * receives all messages for the session.
    */
@@ -43,8 +48,12 @@ export interface Gateway {
   forget(session: SessionId, sequence: Sequence): void;
   /** Sends one heartbeat. It is not repeated. */
   beat(session: SessionId, counter: number): void;
-  /** Closes a session. Repeats the request until the session has ended; then the listener's `ended` is called. */
-  end(session: SessionId): void;
+  /**
+   * Closes a session. Repeats the request until the session has ended; then the listener's `ended` is called. Of several
+   * calls, the first counts. `isLost`: the holds leave their lock delays, as at an expiry. Below `abandonLevel` the
+   * cluster cannot be told that, so the session ends when it expires.
+   */
+  end(session: SessionId, isLost: boolean): void;
   /**
    * Tells the listener when a request waits for the lock of this hold, until the hold ends. Call it again to be told
    * again if a request is still waiting.

@@ -57,6 +57,7 @@ export class EventRecorder {
         this.#isRepeated = views.sessionOf(command.nonce) !== undefined;
         return;
       case 'close':
+      case 'abandon-session':
       case 'expire':
         return this.#mayEnd(command.session);
       case 'end-session':
@@ -72,6 +73,7 @@ export class EventRecorder {
       case 'take-over':
         return this.#mayCancelUpgrade(command.name);
       case 'release':
+      case 'abandon':
       case 'downgrade':
       case 'proclaim':
       case 'write':
@@ -171,7 +173,7 @@ export class EventRecorder {
     // Lowering the limit of a semaphore refuses waiters that want more permits than that.
     if (answer.kind !== endOfWait(command)) return;
     // If the hold ends while its upgrade waits, the answer to the upgrade is reported here.
-    if (command.kind === 'release' || command.kind === 'overdue')
+    if (command.kind === 'release' || command.kind === 'abandon' || command.kind === 'overdue')
       return this.#cancelled(session, { name: command.name, sequence });
     for (const wait of this.#waits.get(session) ?? []) if (wait.sequence === sequence) this.#cancelled(session, wait);
   }

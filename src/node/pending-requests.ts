@@ -1,14 +1,16 @@
-import type {
-  Answer,
-  Command,
-  OpenSession,
-  OperatorAction,
-  Sequence,
-  SessionEnd,
-  SessionId,
-  SessionRequest,
-  Started,
-  TableEvent,
+import {
+  type Answer,
+  abandonLevel,
+  abandons,
+  type Command,
+  type OpenSession,
+  type OperatorAction,
+  type Sequence,
+  type SessionEnd,
+  type SessionId,
+  type SessionRequest,
+  type Started,
+  type TableEvent,
 } from '../commands/index.ts';
 import {
   type OpenOutcome,
@@ -62,6 +64,7 @@ const retryMs = { first: 250, accepted: 2_000, tryThere: 50, max: 4_000 };
 export class PendingRequests {
   readonly #clock: Clock;
   readonly #openMax: number;
+  readonly #level: () => number;
   readonly #attached = new Map<SessionId, Attachment>();
   readonly #openings = new Map<string, Opening>();
   #started: { readonly pending: PendingRequest; readonly done: (isCurrent: boolean) => void } | undefined;
@@ -69,9 +72,11 @@ export class PendingRequests {
   #beats: SessionHeartbeat[] = [];
   #openCount = 0;
 
-  constructor(clock: Clock, openMax: number) {
+  /** `level`: the feature level in this node's table. */
+  constructor(clock: Clock, openMax: number, level: () => number) {
     this.#clock = clock;
     this.#openMax = openMax;
+    this.#level = level;
   }
 
   /** Whether another request can be accepted. */
@@ -161,10 +166,10 @@ export class PendingRequests {
     else this.#openings.set(nonce, { ...opening, openers });
   }
 
-  end(session: SessionId): void {
+  end(session: SessionId, isLost: boolean): void {
     const attachment = this.#attached.get(session);
     if (attachment === undefined || attachment.closeRequest !== undefined) return;
-    attachment.closeRequest = this.#issue({ kind: 'close', session });
+    attachment.closeRequest = this.#issue({ kind: isLost ? 'abandon-session' : 'close', session });
   }
 
   /** The requests to send in this turn: new ones, and those that are due to be sent again. */
@@ -272,6 +277,8 @@ export class PendingRequests {
   #resend(pending: PendingRequest): void {
     pending.due = this.#clock.now() + backOff(pending.attempts);
     pending.attempts += 1;
+    // A leader of an earlier version would drop the whole batch, with the requests of other sessions.
+    if (abandons(pending.command) && this.#level() < abandonLevel) return;
     this.#outbox.push(pending);
   }
 

@@ -3,6 +3,7 @@ import {
   type Command,
   commandTuple,
   type Founders,
+  firstLevel,
   type LevelRange,
   levelHold,
   levelOfTuple,
@@ -160,10 +161,16 @@ export class RaiseRequests {
     if (command === undefined || isFailure(command)) return command;
     const raise = this.#levelCommand(levelOfTuple(commandTuple(command)));
     if (raise === undefined) return command;
-    // A new cluster has no earlier version to return to, so it begins at the highest level if all members know that.
-    const { max } = this.#deps.levels;
+    // A new cluster has no earlier version to return to, so it begins at the highest level that all members know.
     const isNew = request.kind === 'tokens' && this.#deps.firstToken() > 0 && !this.#deps.table().hasHadSessions;
-    return (isNew && this.#deps.below(max).length === 0 ? this.#levelCommand(max) : undefined) ?? raise;
+    return (isNew ? this.#levelCommand(this.#commonLevel()) : undefined) ?? raise;
+  }
+
+  /** The highest level that all members are known to support. */
+  #commonLevel(): number {
+    let level = this.#deps.levels.max;
+    while (level > firstLevel && this.#deps.below(level).length > 0) level -= 1;
+    return level;
   }
 
   /** The next step of the request itself, whatever the level. */

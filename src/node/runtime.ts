@@ -2,6 +2,7 @@ import type { MemberId } from '../../raft/index.ts';
 import type { Identity } from '../../storage/index.ts';
 import {
   type Answer,
+  firstLevel,
   type HoldName,
   knownLevels,
   type LevelRange,
@@ -57,7 +58,7 @@ export class Runtime implements Gateway {
 
   constructor(options: RuntimeOptions) {
     this.#options = options;
-    this.#pendingRequests = new PendingRequests(options.clock, options.limits.openRequestsMax);
+    this.#pendingRequests = new PendingRequests(options.clock, options.limits.openRequestsMax, () => this.level);
     this.#queries = new Queries(options.clock, options.timings.electionTimeout * queryElections);
     this.#watches = new ContentionWatches({
       clock: options.clock,
@@ -105,6 +106,10 @@ export class Runtime implements Gateway {
   /** Whether the disk has too little free space for new locks and sessions. */
   get isDiskLow(): boolean {
     return isDiskLow(this.#options);
+  }
+
+  get level(): number {
+    return this.#replica?.applier.table.level ?? firstLevel;
   }
 
   get fleetTtlMs(): number | undefined {
@@ -239,8 +244,8 @@ export class Runtime implements Gateway {
     this.#replica.driver.wake();
   }
 
-  end(session: SessionId): void {
-    this.#pendingRequests.end(session);
+  end(session: SessionId, isLost: boolean): void {
+    this.#pendingRequests.end(session, isLost);
     this.#replica?.driver.wake();
   }
 

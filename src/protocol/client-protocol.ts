@@ -28,6 +28,8 @@ export type ClientMessage =
   | { readonly kind: 'forget'; readonly session: SessionId; readonly sequence: Sequence }
   | { readonly kind: 'beat'; readonly session: SessionId; readonly counter: number }
   | { readonly kind: 'end'; readonly session: SessionId }
+  /** Like `end`, but the holds leave their lock delays. Only for nodes that announce level 4. */
+  | { readonly kind: 'abandon'; readonly session: SessionId }
   | { readonly kind: 'query'; readonly id: number; readonly query: Query }
   | { readonly kind: 'replace'; readonly id: number; readonly nodeId: string }
   /** Answered with `replaced` or `failed`, like `replace`. Only for nodes that announce level 2. */
@@ -74,6 +76,8 @@ export interface ClusterView {
   /** The node id of the leader. */
   readonly leader: string | undefined;
   readonly members: readonly { readonly id: string; readonly address: string }[];
+  /** The feature level of the cluster. Sent only by nodes that know level 4, and only to clients that announce it. */
+  readonly level?: number | undefined;
 }
 
 /** The inverse is `parseClientMessage`. */
@@ -90,6 +94,7 @@ export const clientTuple = (message: ClientMessage): Value => {
     case 'beat':
       return [message.kind, message.session, message.counter];
     case 'end':
+    case 'abandon':
       return [message.kind, message.session];
     case 'query':
       return [message.kind, message.id, queryTuple(message.query)];
@@ -210,11 +215,12 @@ const answerTuple = (answer: Answer): readonly Value[] => {
   }
 };
 
-const viewTuple = ({ nodeId, role, isReady, isDiskLow, leader, members }: ClusterView): readonly Value[] => [
+const viewTuple = ({ nodeId, role, isReady, isDiskLow, leader, members, level }: ClusterView): readonly Value[] => [
   nodeId,
   role,
   isReady,
   isDiskLow,
   leader ?? null,
   members.map(({ id, address }) => [id, address]),
+  ...(level === undefined ? [] : [level]),
 ];

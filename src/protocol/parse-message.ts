@@ -40,6 +40,7 @@ const clientKinds = [
   'forget',
   'beat',
   'end',
+  'abandon',
   'query',
   'replace',
   'admin',
@@ -79,6 +80,7 @@ const readClientBody = (kind: (typeof clientKinds)[number], fields: MessageReade
       return { kind, session, counter: fields.count('counter') };
     }
     case 'end':
+    case 'abandon':
       return { kind, session: fields.count('session') };
     case 'query': {
       const id = fields.count('id');
@@ -118,6 +120,7 @@ const readRequest = (value: Value): SessionRequest => {
     case 'started':
     case 'open':
     case 'close':
+    case 'abandon-session':
     case 'expire':
     case 'overdue':
     case 'delay-over':
@@ -305,7 +308,8 @@ const readView = (fields: MessageReader): ClusterView => {
     member.end();
     return { id, address };
   });
-  return { nodeId, role, isReady, isDiskLow, leader, members };
+  const view: ClusterView = { nodeId, role, isReady, isDiskLow, leader, members };
+  return fields.hasMore ? { ...view, level: fields.count('level') } : view;
 };
 
 const ends: readonly SessionEnd[] = ['closed', 'expired', 'superseded', 'unknown'];

@@ -1,6 +1,8 @@
 import {
   type Answer,
+  abandonLevel,
   commandTuple,
+  firstLevel,
   type OperatorAction,
   parseCommand,
   type Sequence,
@@ -50,8 +52,8 @@ export interface ClientStreamDeps {
   readonly clock: Clock;
   readonly channel: ClientChannel;
   readonly permissions: ClientPermissions;
-  /** Whether the client knows the answers about permissions. Release 0.1.0 does not. */
-  readonly knowsDenials: boolean;
+  /** The highest feature level that the client knows. At the first, it does not know the answers about permissions. */
+  readonly levelMax: number;
   /** Closes the stream because of a protocol error, and logs why. */
   readonly disconnect: (why: string) => void;
 }
@@ -140,7 +142,7 @@ export class ClientStream {
   }
 
   sendView(view: ClusterView): void {
-    this.#send({ kind: 'cluster', view });
+    this.#send({ kind: 'cluster', view: this.#deps.levelMax < abandonLevel ? { ...view, level: undefined } : view });
   }
 
   #carryOut(message: ClientMessage): void {
@@ -159,7 +161,8 @@ export class ClientStream {
       case 'beat':
         return this.#sessions.get(message.session)?.beats.beat(message.counter);
       case 'end':
-        if (this.#sessions.has(message.session)) node.end(message.session);
+      case 'abandon':
+        if (this.#sessions.has(message.session)) node.end(message.session, message.kind === 'abandon');
         return;
       case 'query':
         return this.#queries.ask(message.id, message.query);
@@ -188,18 +191,17 @@ export class ClientStream {
   }
 
   #deny(message: ClientMessage, text: string): void {
-    const { knowsDenials } = this.#deps;
     if (message.kind === 'submit') {
       const { session, sequence } = message.request;
       if (this.#sessions.get(session)?.isOlder === true) return this.#submit(this.#denied.add(message.request, text));
       return this.#sendDenial(session, sequence, text);
     }
-    const code = knowsDenials ? 'PERMISSION_DENIED' : 'LIMIT_EXCEEDED';
+    const code = this.#deps.levelMax > firstLevel ? 'PERMISSION_DENIED' : 'LIMIT_EXCEEDED';
     if ('id' in message) this.#fail(message.id, { code, text });
   }
 
   #sendDenial(session: SessionId, sequence: Sequence, text: string): void {
-    const { knowsDenials } = this.#deps;
+    const knowsDenials = this.#deps.levelMax > firstLevel;
     const answer: Answer = knowsDenials ? { kind: 'denied', text } : { kind: 'limit-exceeded', limit: text, max: 0 };
     this.#send({ kind: 'answer', session, sequence, answer });
   }
@@ -264,8 +266,7 @@ export class ClientStream {
   #submit(request: SessionRequest): void {
     const { session, sequence } = request;
     const member = this.#sessions.get(session);
-    // The session has ended meanwhile, or the client has not attached it yet; then it sends the request again after
-    // that.
+    // The session has ended meanwhile, or the client has not attached it yet, and will send the request again.
     if (member === undefined) return;
     if (!member.open.has(sequence)) {
       const isLocal = member.isOlder && answeredLocally.has(withoutGuard(request).kind);
@@ -367,8 +368,7 @@ export class ClientStream {
   #ended(member: AttachedSession, end: SessionEnd, by: OperatorAction | undefined): void {
     const { session } = member;
     if (session === undefined || this.#sessions.get(session) !== member) return;
-    // A node that stops reports its sessions as unknown, but they may exist in the cluster. The client then asks
-    // another node.
+    // A node that stops reports its sessions as unknown, but they may still exist. The client then asks another node.
     if (end === 'unknown') {
       this.#batcher.flush();
       return this.#deps.channel.close();

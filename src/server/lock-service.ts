@@ -100,7 +100,7 @@ export class LockService implements ClientAcceptor {
       channel,
       clock: this.#options.clock,
       permissions: new ClientPermissions({ access, credentials: proof ?? {}, denied }),
-      knowsDenials: (levels?.max ?? firstLevel) > firstLevel,
+      levelMax: levels?.max ?? firstLevel,
       disconnect: (why) => this.#disconnect(channel, why),
     });
     this.#streams.set(stream, channel);
@@ -207,5 +207,6 @@ const viewOf = (node: ServingNode): ClusterView => {
     isReady: node.isReady,
     isDiskLow: node.isDiskLow,
     members: members.map(({ id, address }) => ({ id, address })),
+    level: node.level,
   };
 };

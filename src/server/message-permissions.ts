@@ -29,6 +29,7 @@ export function needsOf(message: ClientMessage): readonly Need[] {
     case 'forget':
     case 'beat':
     case 'end':
+    case 'abandon':
     case 'ping':
     case 'watch-hold':
     case 'unwatch-hold':
@@ -66,6 +67,7 @@ function needsOfRequest(request: SessionRequest): readonly Need[] {
     }
     // These concern only what the session holds or waits for.
     case 'release':
+    case 'abandon':
     case 'cancel':
     case 'downgrade':
     case 'begun':

@@ -271,7 +271,7 @@ export class Session implements SessionListener, HoldSession, AcquiringSession {
     this.#endHere({ reason, text }, refuse);
     // Closing the session would release its holds without their lock delay. So it is left to expire.
     if (reason === 'deadline' && this.#leavesDelays) return;
-    if (this.#id !== undefined) this.#deps.gateway.end(this.#id);
+    if (this.#id !== undefined) this.#deps.gateway.end(this.#id, false);
   }
 
   answered(sequence: Sequence, answer: Answer): void {

@@ -1,4 +1,5 @@
 import {
+  type Abandon,
   type Acquire,
   type AcquireAll,
   type Answer,
@@ -76,6 +77,7 @@ export class Requests {
       case 'cancel':
         return this.#waiterRemoval.cancel(session, command, emit);
       case 'release':
+      case 'abandon':
         return this.#release(session, command, emit);
       case 'proclaim':
         return this.#proclaim(session, command, emit);
@@ -189,11 +191,15 @@ export class Requests {
     return answers.downgraded;
   }
 
-  #release(session: Session, { name, token }: Release, emit: Emit): Answer {
+  #release(session: Session, { kind, name, token }: Release | Abandon, emit: Emit): Answer {
     const hold = session.holds.get(token);
     if (hold?.lock.name !== name) {
       this.#sessions.forgetLoss(session, token);
       return answers.notHeld;
+    }
+    if (kind === 'abandon') {
+      this.#leave(hold, { kind: 'lost', name, session: session.id, token, reason: 'overdue' }, emit);
+      return answers.released;
     }
     if (hold.terms !== undefined && hold.terms.entries > 1) {
       this.#locks.enter(hold, -1);

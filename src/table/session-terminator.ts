@@ -11,6 +11,9 @@ import type { CommandContext } from './command-context.ts';
 import type { Lock, Session } from './records.ts';
 import type { TableState } from './state.ts';
 
+/** Why a session ends. `abandoned`: its client has closed it as lost. An `OperatorAction`: another session ends it. */
+export type Ending = SessionEnd | 'abandoned' | OperatorAction;
+
 /** Ends sessions with all their holds and waiters, and ends lock delays. */
 export class SessionTerminator {
   readonly #state: TableState;
@@ -22,7 +25,7 @@ export class SessionTerminator {
   }
 
   /** Ends all sessions before it grants their locks, so that no lock passes to a session that is about to end. */
-  endAll(sessions: readonly Session[], ending: SessionEnd | OperatorAction, emit: Emit): void {
+  endAll(sessions: readonly Session[], ending: Ending, emit: Emit): void {
     const { locks, delays } = this.#context;
     const left = new Set<Lock>();
     for (const session of sessions) {
@@ -44,8 +47,7 @@ export class SessionTerminator {
         locks.endWait(waiter);
       }
       this.#context.sessions.drop(session);
-      if (typeof ending === 'string') emit({ kind: 'session-ended', session: session.id, end: ending });
-      else emit({ kind: 'session-ended', session: session.id, end: 'closed', by: ending });
+      emit({ kind: 'session-ended', session: session.id, ...reportOf(ending) });
     }
     this.#context.grants.next([...left], emit);
   }
@@ -69,4 +71,10 @@ export class SessionTerminator {
     this.endAll([other], { session, actor, reason }, emit);
     return answers.sessionClosed;
   }
+}
+
+/** Clients and readers of events of every release know only the values of `SessionEnd`. */
+function reportOf(ending: Ending): { readonly end: SessionEnd; readonly by?: OperatorAction } {
+  if (typeof ending !== 'string') return { end: 'closed', by: ending };
+  return { end: ending === 'abandoned' ? 'closed' : ending };
 }

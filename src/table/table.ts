@@ -11,7 +11,6 @@ import {
   type OpenSession,
   type RaiseLevel,
   type RecordedFounders,
-  type SessionEnd,
   type SessionId,
   type SessionRequest,
   type Started,
@@ -27,6 +26,7 @@ import { Requests } from './requests.ts';
 import { Restoration } from './restoration.ts';
 import { TableRestorer } from './restore.ts';
 import { type Seal, sealRow } from './seal.ts';
+import type { Ending } from './session-terminator.ts';
 import { Sessions } from './sessions.ts';
 import { newState, type TableState } from './state.ts';
 import { TableReader } from './table-reader.ts';
@@ -219,6 +219,9 @@ export class Table {
       case 'close':
         this.#end(command.session, 'closed', emit);
         break;
+      case 'abandon-session':
+        this.#end(command.session, 'abandoned', emit);
+        break;
       case 'expire':
         this.#expire(command, emit);
         break;
@@ -292,7 +295,7 @@ export class Table {
     this.#end(session, 'expired', emit);
   }
 
-  #end(id: SessionId, end: SessionEnd, emit: Emit): void {
+  #end(id: SessionId, end: Ending, emit: Emit): void {
     const session = this.#state.sessions.get(id);
     if (session === undefined) emit({ kind: 'session-ended', session: id, end: 'unknown' });
     else this.#requests.endings.endAll([session], end, emit);

@@ -216,7 +216,7 @@ export class TestCluster implements AsyncDisposable {
       throw outOfRange(`lock ${JSON.stringify(name)} is not held with token ${fencingToken} here`);
     }
     // Only the node that serves the session can end it; the others ignore the call.
-    for (const id of this.nodeIds) if (this.#cluster.isAlive(id)) this.#cluster.runtime(id).end(holder.session);
+    for (const id of this.nodeIds) if (this.#cluster.isAlive(id)) this.#cluster.runtime(id).end(holder.session, false);
     await this.until(() => !handle.isHeld);
   }
 

@@ -137,6 +137,7 @@ describe('the client protocol', () => {
       { kind: 'forget', session: 3, sequence: 1 },
       { kind: 'beat', session: 3, counter: 9 },
       { kind: 'end', session: 3 },
+      { kind: 'abandon', session: 3 },
       { kind: 'query', id: 2, query: { kind: 'list', prefix: '', limit: 5, after: undefined, consistency: 'local' } },
       { kind: 'query', id: 2, query: { kind: 'status' } },
       { kind: 'replace', id: 4, nodeId: 'b' },

@@ -31,6 +31,10 @@ export class FaultyGateway implements Gateway {
     this.#clock = clock;
   }
 
+  get level(): number {
+    return this.#node.level;
+  }
+
   cut(): void {
     this.#isCut = true;
   }
@@ -61,9 +65,9 @@ export class FaultyGateway implements Gateway {
     });
   }
 
-  end(session: SessionId): void {
+  end(session: SessionId, isLost: boolean): void {
     this.ended.push(session);
-    this.#carry(() => this.#node.end(session));
+    this.#carry(() => this.#node.end(session, isLost));
   }
 
   watchHold(session: SessionId, hold: HoldName): void {

@@ -38,7 +38,7 @@ export class InstantCluster extends SimulatedCluster {
 
   /** Closes a session, although its process has not asked for that. */
   closeSession(session: SessionId): void {
-    this.node.end(session);
+    this.node.end(session, false);
     this.time.advance(0);
   }
 

@@ -1,4 +1,5 @@
 import { AccessControl } from '../../src/access/index.ts';
+import { knownLevels } from '../../src/commands/index.ts';
 import type { Query, QueryOutcome } from '../../src/gateway/index.ts';
 import { type ClientMessage, clientTuple, messagesOf } from '../../src/protocol/index.ts';
 import { ClientPermissions } from '../../src/server/client-permissions.ts';
@@ -42,7 +43,7 @@ export class StreamHarness {
       close: () => undefined,
     },
     permissions: freely,
-    knowsDenials: true,
+    levelMax: knownLevels.max,
     disconnect: (why) => {
       throw new Error(`expelled: ${why}`);
     },

@@ -106,6 +106,10 @@ export class RecordingGateway implements Gateway {
     });
   }
 
+  get level(): number {
+    return this.#below.level;
+  }
+
   refusal(): Failure | undefined {
     return this.#below.refusal();
   }
@@ -134,9 +138,9 @@ export class RecordingGateway implements Gateway {
     else this.#below.beat(session, counter);
   }
 
-  end(session: SessionId): void {
+  end(session: SessionId, isLost: boolean): void {
     this.#closings.set(session, this.#history.begin({ f: 'close', client: clientOf(session) }));
-    this.#below.end(session);
+    this.#below.end(session, isLost);
   }
 
   watchHold(session: SessionId, hold: HoldName): void {

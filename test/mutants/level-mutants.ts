@@ -1,9 +1,50 @@
 import type { Mutant } from './mutant.ts';
 
 const levels = { tests: ['test/node/levels.test.ts'] };
+const abandoning = { tests: ['test/node/abandon.test.ts'] };
 
 /** Bugs of feature levels: something new is written or sent to somebody who does not know it. */
 export const levelMutants: readonly Mutant[] = [
+  {
+    id: 'abandon-forwarded-early',
+    guard: 'a node forwards no abandon below its level',
+    in: 'PendingRequests',
+    find: 'this.#level() < abandonLevel',
+    plant: 'this.#level() < 0 * abandonLevel',
+    killer: abandoning,
+  },
+  {
+    id: 'abandon-sent-to-an-old-node',
+    guard: 'a client sends no abandon to a node that does not know it',
+    in: 'RemoteGateway',
+    find: '>= abandonLevel',
+    plant: '>= 0 * abandonLevel',
+    killer: abandoning,
+  },
+  {
+    id: 'level-sent-to-an-old-client',
+    guard: 'a client that does not know level 4 gets the view of the cluster without the level',
+    in: 'ClientStream',
+    find: 'this.#deps.levelMax < abandonLevel',
+    plant: 'this.#deps.levelMax < 0 * abandonLevel',
+    killer: abandoning,
+  },
+  {
+    id: 'abandoned-session-without-delay',
+    guard: 'the holds of an abandoned session leave their lock delays',
+    in: 'Table',
+    find: "command.session, 'abandoned'",
+    plant: "command.session, 'closed'",
+    killer: abandoning,
+  },
+  {
+    id: 'abandon-is-a-release',
+    guard: 'an abandoned hold ends with all its entries, and leaves its lock delay',
+    in: 'Requests',
+    find: "if (kind === 'abandon') {",
+    plant: "if (kind === 'abandon' && token < 0) {",
+    killer: abandoning,
+  },
   {
     id: 'raised-over-the-absent',
     guard: 'the level is not raised while a member is not connected',

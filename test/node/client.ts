@@ -8,8 +8,7 @@ import type {
   RevokedHold,
   SessionEnd,
 } from '../../src/commands/index.ts';
-import type { OpenOutcome, SessionListener } from '../../src/gateway/index.ts';
-import type { Runtime } from '../../src/node/index.ts';
+import type { Gateway, OpenOutcome, SessionListener } from '../../src/gateway/index.ts';
 import { SimulatedCluster, type SimulatedClusterOptions } from '../../src/testing/index.ts';
 
 type WithoutHeader<T> = T extends unknown ? Omit<T, 'session' | 'sequence' | 'mark'> : never;
@@ -27,10 +26,10 @@ export class TestClient implements SessionListener {
   session = 0;
   opening: OpenOutcome | undefined;
   #sequence = 0;
-  readonly #runtime: Runtime;
+  readonly #runtime: Gateway;
 
   constructor(
-    runtime: Runtime,
+    runtime: Gateway,
     options: { readonly nonce: string; readonly ttlMs?: number; readonly isHome?: boolean },
   ) {
     this.#runtime = runtime;

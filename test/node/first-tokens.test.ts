@@ -78,7 +78,7 @@ it('a token floor is a valid token at any time', () => {
 });
 
 describe('the feature level of a new cluster', () => {
-  it.each([1, 2, 3])('is the highest that all members know: %i', (max) => {
+  it.each([1, 2, 3, 4])('is the highest that all members know: %i', (max) => {
     const cluster = new SimulatedCluster(three);
     cluster.hasTimedTokens = true;
     cluster.levelsOf.set('c', { min: 1, max });

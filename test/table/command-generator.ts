@@ -13,6 +13,7 @@ import type { Model } from './model.ts';
 import { endSession, forceRelease, requestRevoke, steal, takeOver } from './operator-commands.ts';
 import type { Plan } from './random-steps.ts';
 import {
+  abandon,
   acquire,
   acquireFor,
   begun,
@@ -57,6 +58,7 @@ export class CommandGenerator {
       case 'open':
         return this.#open(picks);
       case 'close':
+      case 'abandon-session':
         return { kind, session: this.#session(who) };
       case 'expire': {
         const session = this.#session(who);
@@ -74,7 +76,7 @@ export class CommandGenerator {
         return delayOver(meant?.name ?? nameOf(who), (meant?.token ?? 1 + (what % 9)) + (when % 5 === 1 ? 1 : 0));
       }
       case 'raise-level':
-        return { kind, level: 1 + (what % 3) };
+        return { kind, level: 1 + (what % 4) };
       case 'member-settings': {
         const observers = ['a', 'b'].slice(what % 3);
         return {
@@ -136,6 +138,8 @@ export class CommandGenerator {
         return begun(turn, this.#bounded(session, what) ?? hold);
       case 'release':
         return release(turn, hold.name, hold.token);
+      case 'abandon':
+        return abandon(turn, hold);
       case 'proclaim':
         return proclaim(turn, hold, `said ${how % 3}`);
       case 'guarded':
@@ -205,7 +209,7 @@ export class CommandGenerator {
       case 0:
         return acquire(turn, nameOf(what), what % 3 !== 0);
       case 1:
-        return release(turn, hold.name, hold.token);
+        return what % 4 === 0 ? abandon(turn, hold) : release(turn, hold.name, hold.token);
       case 2:
         return changeLimit(turn, partAt(4 + (what % 5), 0).name, 1 + (how % 4));
       case 3:

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Command, commandTuple, parseCommand } from '../../src/commands/index.ts';
 import {
+  abandon,
   acquire,
   acquireAll,
   acquireFor,
@@ -51,6 +52,8 @@ const one: readonly Command[] = [
   overdue('x', 7),
   acquireWith({ delayMs: 5_000 }, undefined, [1, 2, 1], exclusive('x')),
   delayOver('x', 7),
+  abandon([1, 2, 1], { name: 'x', token: 7 }),
+  { kind: 'abandon-session', session: 1 },
 ];
 
 describe('a command', () => {
@@ -87,6 +90,8 @@ describe('a command', () => {
         "[15,"x",7]",
         "[13,1,2,1,true,null,false,2,4,5000,"x","X",1,0]",
         "[16,"x",7]",
+        "[60,1,2,1,"x",7]",
+        "[61,1]",
       ]
     `);
   });

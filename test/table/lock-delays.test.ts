@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { endSession, forceRelease, steal } from './operator-commands.ts';
 import {
+  abandon,
   acquire,
   acquireAll,
   acquireFor,
@@ -45,6 +46,10 @@ const ends = {
   'an operator closed its session': ({ harness }: ReturnType<typeof setUp>) => harness.apply(endSession([3, 1], 1)),
   'it was released by force': ({ harness }: ReturnType<typeof setUp>) => harness.apply(forceRelease([3, 1], 'x')),
   'its maximum hold time expired': ({ harness, token }: ReturnType<typeof setUp>) => harness.apply(overdue('x', token)),
+  'its holder abandoned it': ({ harness, token }: ReturnType<typeof setUp>) =>
+    harness.apply(abandon([1, 3], { name: 'x', token })),
+  'its session was abandoned': ({ harness }: ReturnType<typeof setUp>) =>
+    harness.apply({ kind: 'abandon-session', session: 1 }),
 };
 
 describe('a hold with a lock delay', () => {

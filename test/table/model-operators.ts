@@ -37,7 +37,8 @@ export class ModelOperators extends ModelClaims {
     return this.losses.filter(({ session }) => session === id).sort((a, b) => a.token - b.token);
   }
 
-  end(ids: readonly number[], end: SessionEnd, by?: OperatorAction): void {
+  end(ids: readonly number[], why: SessionEnd | 'abandoned', by?: OperatorAction): void {
+    const end = why === 'abandoned' ? 'closed' : why;
     const names: string[] = [];
     for (const id of ids) {
       if (this.session(id) === undefined) {
@@ -54,7 +55,7 @@ export class ModelOperators extends ModelClaims {
         }
         names.push(name);
         this.events.push({ kind: 'lost', name, session: id, token });
-        if (end !== 'closed' || by !== undefined) this.delay(hold);
+        if (why !== 'closed' || by !== undefined) this.delay(hold);
       }
       for (const { name } of mine.filter((claim) => !isHold(claim))) names.push(name);
       this.claims = this.claims.filter(({ session }) => session !== id);

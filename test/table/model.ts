@@ -1,4 +1,5 @@
 import type {
+  Abandon,
   AcquireAll,
   Answer,
   Cancel,
@@ -49,6 +50,7 @@ export class Model extends ModelOperators {
     if (command.kind === 'started') this.#started(command);
     else if (command.kind === 'open') this.#open(command);
     else if (command.kind === 'close') this.end([command.session], 'closed');
+    else if (command.kind === 'abandon-session') this.end([command.session], 'abandoned');
     else if (command.kind === 'expire') {
       const session = this.session(command.session);
       if (session === undefined || session.version === command.version) this.end([command.session], 'expired');
@@ -169,6 +171,7 @@ export class Model extends ModelOperators {
       case 'cancel':
         return this.#cancel(session, command);
       case 'release':
+      case 'abandon':
         return this.#release(session, command);
       case 'proclaim':
         return this.proclaim(session, command);
@@ -186,17 +189,15 @@ export class Model extends ModelOperators {
     return request.kind === 'write' ? this.registers.write(request, guard.token) : this.#execute(session, request);
   }
 
-  #release(session: ModelSession, { name, token }: Release): Answer {
+  #release(session: ModelSession, { kind, name, token }: Release | Abandon): Answer {
     const held = this.held(session, name, token);
     if (held === undefined) {
       this.losses = this.losses.filter((loss) => loss.session !== session.id || loss.token !== token);
       return { kind: 'not-held' };
     }
-    if (held.entries > 1) {
-      held.entries -= 1;
-      return { kind: 'released' };
-    }
-    this.leave(held, { kind: 'released', name, session: session.id, token });
+    if (kind === 'abandon') this.leave(held, { kind: 'lost', name, session: session.id, token, reason: 'overdue' });
+    else if (held.entries > 1) held.entries -= 1;
+    else this.leave(held, { kind: 'released', name, session: session.id, token });
     return { kind: 'released' };
   }
 

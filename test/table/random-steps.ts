@@ -26,6 +26,7 @@ const everything = {
   started: 3,
   open: 6,
   close: 1,
+  'abandon-session': 1,
   expire: 2,
   acquire: 12,
   'acquire-all': 20,
@@ -34,9 +35,10 @@ const everything = {
   limit: 2,
   cancel: 8,
   release: 10,
+  abandon: 3,
   proclaim: 4,
   guarded: 5,
-  write: 12,
+  write: 16,
   begun: 5,
   overdue: 4,
   'delay-over': 6,
@@ -61,6 +63,7 @@ const deadlocks: Weights = { open: 6, acquire: 4, 'acquire-all': 40, upgrade: 4,
 const transfers: Weights = {
   ...{ open: 8, close: 3, expire: 4, acquire: 4, 'acquire-all': 30, upgrade: 4, downgrade: 2, cancel: 2, release: 3 },
   ...{ proclaim: 2, guarded: 2, begun: 4, overdue: 3, 'delay-over': 2, 'force-release': 4, 'take-over': 14, again: 4 },
+  ...{ abandon: 2, 'abandon-session': 1 },
 };
 
 const restarts = { weight: 3, arbitrary: fc.constantFrom<Step>('checkpoint', 'restart', 'install') };

@@ -1,4 +1,5 @@
 import {
+  type Abandon,
   type Acquire,
   type AcquireAll,
   type Answer,
@@ -9,6 +10,7 @@ import {
   type Downgrade,
   defaultTableLimits,
   type Guarded,
+  type HoldName,
   type HoldOptions,
   type HoldStarted,
   type LockDelayExpired,
@@ -130,6 +132,15 @@ export const cancel = ([session, sequence, mark = 0]: Turn, target: number): Can
 
 export const release = ([session, sequence, mark = 0]: Turn, name: string, token: number): Release => ({
   kind: 'release',
+  session,
+  sequence,
+  mark,
+  name,
+  token,
+});
+
+export const abandon = ([session, sequence, mark = 0]: Turn, { name, token }: HoldName): Abandon => ({
+  kind: 'abandon',
   session,
   sequence,
   mark,
