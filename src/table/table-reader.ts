@@ -119,10 +119,8 @@ export class TableReader {
 
   /** The maximum duration of the hold in milliseconds. Undefined unless it is bounded and its time has started. */
   boundOf(name: string, token: number): number | undefined {
-    for (const { token: held, terms } of this.#state.locks.get(name)?.holders ?? []) {
-      if (held === token) return terms?.hasBegun === true ? terms.options?.holdMsMax : undefined;
-    }
-    return undefined;
+    const terms = findHold(this.#state, { name, token })?.terms;
+    return terms?.hasBegun === true ? terms.options?.holdMsMax : undefined;
   }
 
   /** All bounded holds whose time has started. Must be read before the next `apply`. */
@@ -142,21 +140,14 @@ export class TableReader {
     for (const { lock, token, ms } of this.#state.delayed) yield { name: lock.name, token, delayMs: ms };
   }
 
-  /** Whether the session may not know of a revocation: it is recorded, or the answer to a refused release is still kept. */
+  /** Whether the session may not know of a revocation. */
   mayBeUnaware(id: SessionId): boolean {
-    const session = this.#state.sessions.get(id);
-    if (session === undefined) return false;
-    if (session.losses.size > 0) return true;
-    for (const { asked, answer } of session.requests.values()) {
-      if (answer.kind !== 'not-held' || asked.kind === 'withdrawn') continue;
-      if ((asked.kind === 'guarded' ? asked.request : asked).kind === 'release') return true;
-    }
-    return false;
+    return unconfirmedRevocations(this.#state.sessions.get(id)) > 0;
   }
 
-  /** Whether the session has as many revoked holds as are kept, so that `takenFrom` may be incomplete. */
+  /** Whether the table may have dropped a revocation that the session has missed, so that `takenFrom` is incomplete. */
   mayLackRevocations(id: SessionId): boolean {
-    return (this.#state.sessions.get(id)?.losses.size ?? 0) >= lossesKeptMax;
+    return unconfirmedRevocations(this.#state.sessions.get(id)) >= lossesKeptMax;
   }
 
   /** Revoked holds that the session has not released yet, by ascending token. Empty for an unknown session. */
@@ -267,6 +258,24 @@ export class TableReader {
     const { holds, waiters } = totals;
     return { locks: locks.size, holds, waiters, sessions: sessions.size, tokens: counters.tokens };
   }
+}
+
+/**
+ * The revocations that a session may not have heard of, at most. It is not enough to count the stored ones:
+ *
+ *   1. The session hears nothing. It gets more revocations than are kept, so the table drops one.
+ *   2. Its release of another revoked hold still arrives, and removes that revocation.
+ *
+ * Such a release is answered with `not-held`, and the answer is stored until the session confirms it. So it counts too.
+ */
+function unconfirmedRevocations(session: Session | undefined): number {
+  if (session === undefined) return 0;
+  let count = session.losses.size;
+  for (const { asked, answer } of session.requests.values()) {
+    const { kind } = asked.kind === 'guarded' ? asked.request : asked;
+    if (answer.kind === 'not-held' && (kind === 'release' || kind === 'abandon')) count += 1;
+  }
+  return count;
 }
 
 const pageSize = (limit: number): number => (limit >= 1 ? Math.min(Math.floor(limit), listMax) : 1);

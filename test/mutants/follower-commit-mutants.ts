@@ -142,4 +142,12 @@ export const followerCommitMutants: readonly Mutant[] = [
     plant: '> lossesKeptMax',
     killer: missed,
   },
+  {
+    id: 'dropped-revocations-hidden-by-a-release',
+    guard: 'a release of its own does not hide that a session may have missed a revocation',
+    in: 'TableReader',
+    find: 'unconfirmedRevocations(this.#state.sessions.get(id)) >= lossesKeptMax',
+    plant: '(this.#state.sessions.get(id)?.losses.size ?? 0) >= lossesKeptMax',
+    killer: missed,
+  },
 ];

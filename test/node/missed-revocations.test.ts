@@ -108,6 +108,22 @@ describe('a holder that misses more revocations than the table keeps', () => {
     expect(heldOf(holds)).toBe(0);
   });
 
+  it.each(['client', 'follower'])('loses all its locks at a %s although its own releases lower the count', (place) => {
+    const { cluster, leader, followers } = readyCluster({ limits: { checkpointEntries: 1, keptEntries: 0 } });
+    const at = place === 'client' ? place : followers[0];
+    const holds = holdsOf(cluster, poolAt(cluster, at), tooMany);
+    if (place === 'client') for (const id of three) cluster.cutOneWay(id, at);
+    else cluster.cut(leader, at, 'log');
+    forceRelease(cluster, leader, holds);
+
+    holds.at(-1)?.release(() => {});
+    cluster.time.advance(givesUpMs);
+    cluster.heal();
+    cluster.time.advance(ttlMs / 2);
+
+    expect(heldOf(holds)).toBe(0);
+  });
+
   it('loses all its locks when its node catches up by a snapshot', () => {
     const { cluster, leader, followers } = readyCluster({ limits: { checkpointEntries: 1, keptEntries: 0 } });
     const holds = holdsOf(cluster, poolAt(cluster, followers[0]), tooMany);
@@ -119,6 +135,18 @@ describe('a holder that misses more revocations than the table keeps', () => {
 
     expect(heldOf(holds)).toBe(0);
   });
+});
+
+it('keeps a session that has confirmed more revocations than the table keeps, when it connects again', () => {
+  const { cluster, leader } = readyCluster();
+  const pool = poolAt(cluster, 'client');
+  forceRelease(cluster, leader, holdsOf(cluster, pool, tooMany));
+  const kept = holdsOf(cluster, pool, [plain('y')]);
+
+  cluster.kill(leader);
+  cluster.time.advance(2 * ttlMs);
+
+  expect(heldOf(kept)).toBe(1);
 });
 
 describe('a restarted leader, and a holder at a follower that gets no entries', () => {
