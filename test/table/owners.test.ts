@@ -81,6 +81,8 @@ describe('a deadlock', () => {
     harness.ask(acquireFor('bob', [2, 1], permits('s', 1, 2)));
 
     expect(harness.ask(acquireFor('ann', [1, 2], permits('s', 1, 2)))).toEqual(steps(['ann', 's']));
+    expect(harness.ask(acquireFor('ann', [1, 3], permits('s', 1, 2), false)).kind).toBe('busy');
+    expect(harness.ask(acquireFor('another task of ann', [1, 4], permits('s', 1, 2))).kind).toBe('queued');
   });
 
   it('is detected for an upgrade without an owner, if a reader waits for the upgradeable read', () => {
