@@ -10,6 +10,7 @@ const programs = [
     'bench/load-generator/main',
     'bench/guard/main',
     'bench/micro/main',
+    'bench/scaling/main',
     'bench/chart/main',
     'bench/link/main',
   ],

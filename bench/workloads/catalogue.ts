@@ -3,7 +3,7 @@ import { failover, holder, restart } from './failures.ts';
 import { floor } from './floor.ts';
 import { held } from './held.ts';
 import { idle } from './idle.ts';
-import { micro } from './micro.ts';
+import { micro, scaling } from './micro.ts';
 import { open } from './open.ts';
 import { pairs } from './pairs.ts';
 import { profiles } from './profile.ts';
@@ -29,4 +29,4 @@ export const workloads: readonly Workload[] = [
  * Run only when they are named: one runs for a given duration, another needs an option that earlier revisions lack, and
  * the others say what a figure is made of.
  */
-export const onlyByName: readonly Workload[] = [soak, ...profiles, floor, handOff];
+export const onlyByName: readonly Workload[] = [soak, ...profiles, floor, handOff, scaling];

@@ -1,0 +1,42 @@
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { MicroFigure, MicroSettings } from '../micro/messages.ts';
+import { type Shape, shapes } from './shapes.ts';
+
+// One node of the test cluster has no disk and no network, whose costs would hide those that grow with the size.
+
+const { root }: MicroSettings = JSON.parse(process.argv[2] ?? '{}');
+process.once('disconnect', () => process.exit(1));
+
+const { createTestCluster }: typeof import('../../src/testing/public.ts') = await import(
+  pathToFileURL(join(root, 'dist/src/testing/public.js')).href
+);
+
+const [few, many] = [500, 5_000];
+
+/** Microseconds of processor time for each hold or waiter. Every size has the same number of them in all. */
+async function costOf(shape: Shape, size: number): Promise<number> {
+  await using cluster = await createTestCluster({ nodes: 1 });
+  const before = process.cpuUsage();
+  for (let done = 0; done < many; done += size) await cluster.settle(shape.cycle(cluster.node('a'), size));
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / many;
+}
+
+async function figuresOf(shape: Shape): Promise<readonly MicroFigure[]> {
+  // The first run lets V8 compile the code.
+  await costOf(shape, few);
+  const [withFew, withMany] = [await costOf(shape, few), await costOf(shape, many)];
+  const common = { point: shape.name, better: 'lower' } as const;
+  return [
+    { ...common, figure: `CPU each, ${few}`, unit: 'µs', value: withFew },
+    { ...common, figure: `CPU each, ${many}`, unit: 'µs', value: withMany },
+    { ...common, figure: 'growth', unit: '', value: withMany / withFew },
+  ];
+}
+
+const figures: MicroFigure[] = [];
+for (const shape of shapes) figures.push(...(await figuresOf(shape)));
+process.send?.(figures);
+process.removeAllListeners('disconnect');
+process.disconnect();
