@@ -48,9 +48,7 @@ export class ContentionWatches {
     const watch: Watch = { session, hold, seen: 0 };
     this.#bySession.set(session, ofSession.set(hold.token, watch));
     this.#byName.set(hold.name, (this.#byName.get(hold.name) ?? new Set()).add(watch));
-    this.#deps.clock.soon(() => {
-      if (this.#isKept(watch)) this.#check(watch);
-    });
+    this.#checkSoon({ session, token: hold.token });
   }
 
   drop(session: SessionId, token: number): void {
@@ -79,10 +77,10 @@ export class ContentionWatches {
         return;
       // If this node lags, the holder may have registered its watch before the grant or upgrade is applied here.
       case 'granted':
-        return this.#checkLockSoon(event.name);
+        return this.#checkSoon(event);
       case 'converted':
         if (event.had !== event.token) this.drop(event.session, event.had);
-        return this.#checkLockSoon(event.name);
+        return this.#checkSoon(event);
       case 'released':
       case 'lost':
         return this.drop(event.session, event.token);
@@ -107,12 +105,13 @@ export class ContentionWatches {
   }
 
   /** Checks later, because the current command may grant more requests that are still in the queue at this moment. */
-  #checkLockSoon(name: string): void {
-    if (this.#byName.has(name)) this.#deps.clock.soon(() => this.#checkLock(name));
+  #checkSoon({ session, token }: { readonly session: SessionId; readonly token: number }): void {
+    const watch = this.#bySession.get(session)?.get(token);
+    if (watch !== undefined) this.#deps.clock.soon(() => this.#checkIfKept(watch));
   }
 
-  #isKept(watch: Watch): boolean {
-    return this.#bySession.get(watch.session)?.get(watch.hold.token) === watch;
+  #checkIfKept(watch: Watch): void {
+    if (this.#bySession.get(watch.session)?.get(watch.hold.token) === watch) this.#check(watch);
   }
 
   #queued(session: SessionId, sequence: number): void {

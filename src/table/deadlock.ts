@@ -1,11 +1,15 @@
 import type { CycleStep } from '../commands/index.ts';
 import type { OwnerIndex } from './owner-index.ts';
 import type { Lock, LockEntry } from './records.ts';
+import { mayWaitForItself } from './waiting-for.ts';
 
 /**
  * Limits the time of one command to some milliseconds. It must be equal on every node, because it affects the answer.
  */
 const searchStepsMax = 20_000;
+
+/** The steps of the backward search before the forward one begins. It affects only the time, not the answer. */
+const headStartSteps = 128;
 
 /** A waiter that the search has reached, and the previous step towards it. */
 interface Visit {
@@ -21,10 +25,15 @@ interface Visit {
  * that exclude it and for the waiter ahead of it. Each waiter is visited once, in an order that depends only on the
  * log, and the result is a shortest cycle. After `searchStepsMax` steps the search ends without a result, and the
  * request waits.
+ *
+ * That search passes the whole queue ahead of the request, but usually few wait for the party of the request. So a
+ * backward search runs beside it, and ends it as soon as it has proved that there is no cycle.
  */
 export function cycleThrough(request: readonly LockEntry[], owners: OwnerIndex): readonly CycleStep[] | undefined {
   const [first] = request;
   if (first === undefined || !mayCloseCycle(first, request.length, owners)) return undefined;
+  const backwards = mayWaitForItself(request, owners);
+  for (let step = 0; step < headStartSteps; step += 1) if (backwards.next().value === false) return undefined;
   const search = new Search(owners);
   const visits: Visit[] = request.map((entry) => ({ entry: entry, from: undefined }));
   search.seen(request);
@@ -35,6 +44,7 @@ export function cycleThrough(request: readonly LockEntry[], owners: OwnerIndex):
       steps += 1;
       if (steps > searchStepsMax) return undefined;
       if (isSameParty(blocker, first)) return stepsTo(visit);
+      if (backwards.next().value === false) return undefined;
       for (const entry of search.waitsOf(blocker)) visits.push({ entry: entry, from: visit });
     }
   }
@@ -48,7 +58,7 @@ export function cycleThrough(request: readonly LockEntry[], owners: OwnerIndex):
 function mayCloseCycle({ terms }: LockEntry, parts: number, owners: OwnerIndex): boolean {
   if (terms?.upgrades !== undefined) return true;
   const row = terms?.owner === undefined ? undefined : owners.get(terms.owner);
-  return row !== undefined && (row.holds > 0 || row.waits.size > parts);
+  return row !== undefined && (row.holds.size > 0 || row.waits.size > parts);
 }
 
 /** An upgrade and the hold that it upgrades are one party, even without an owner. */

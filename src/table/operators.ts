@@ -9,6 +9,7 @@ import {
   type Steal,
 } from '../commands/index.ts';
 import type { CommandContext } from './command-context.ts';
+import { findHold } from './find-hold.ts';
 import type { LockEntry, Session } from './records.ts';
 import type { TableState } from './state.ts';
 
@@ -86,9 +87,9 @@ export class Operators {
 
   /** In order of their tokens. */
   #targetHolds({ name, token }: ForceRelease | RequestRevoke): readonly LockEntry[] {
-    const holders = this.#state.locks.get(name)?.holders;
-    if (holders === undefined) return [];
-    return token === undefined ? [...holders] : [...holders].filter((hold) => hold.token === token);
+    if (token === undefined) return [...(this.#state.locks.get(name)?.holders ?? [])];
+    const hold = findHold(this.#state, { name, token });
+    return hold === undefined ? [] : [hold];
   }
 
   /**

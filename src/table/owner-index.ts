@@ -2,7 +2,7 @@ import type { LockEntry } from './records.ts';
 
 /** The holds and waiters of one owner. */
 export interface OwnerUsage {
-  holds: number;
+  readonly holds: Set<LockEntry>;
   /** In order of arrival. */
   readonly waits: Set<LockEntry>;
 }
@@ -17,9 +17,9 @@ export class OwnerIndex {
 
   /** Adds a lock entry with an owner. It counts as a hold if it has a token, otherwise as a waiter. */
   add(owner: string, entry: LockEntry): void {
-    const row = this.#rows.get(owner) ?? { holds: 0, waits: new Set() };
+    const row = this.#rows.get(owner) ?? { holds: new Set(), waits: new Set() };
     this.#rows.set(owner, row);
-    if (entry.token > 0) row.holds += 1;
+    if (entry.token > 0) row.holds.add(entry);
     else row.waits.add(entry);
   }
 
@@ -27,8 +27,8 @@ export class OwnerIndex {
   remove(owner: string, entry: LockEntry): void {
     const row = this.#rows.get(owner);
     if (row === undefined) return;
-    if (entry.token > 0) row.holds -= 1;
+    if (entry.token > 0) row.holds.delete(entry);
     else row.waits.delete(entry);
-    if (row.holds === 0 && row.waits.size === 0) this.#rows.delete(owner);
+    if (row.holds.size === 0 && row.waits.size === 0) this.#rows.delete(owner);
   }
 }

@@ -229,11 +229,9 @@ export class Requests {
 
   /** The maximum duration of a bounded hold has passed. */
   overdue({ name, token }: MaxHoldExpired, emit: Emit): void {
-    for (const hold of this.#state.locks.get(name)?.holders ?? []) {
-      if (hold.token !== token || hold.terms?.hasBegun !== true) continue;
-      const session = hold.session.id;
-      return this.#leave(hold, { kind: 'lost', name, session, token, reason: 'overdue' }, emit);
-    }
+    const hold = findHold(this.#state, { name, token });
+    if (hold?.terms?.hasBegun !== true) return;
+    this.#leave(hold, { kind: 'lost', name, session: hold.session.id, token, reason: 'overdue' }, emit);
   }
 
   #proclaim(session: Session, { name, token, metadata }: Proclaim, emit: Emit): Answer {

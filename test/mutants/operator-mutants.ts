@@ -58,8 +58,8 @@ export const operatorMutants: readonly Mutant[] = [
     id: 'operator-force-takes-any-token',
     guard: 'only the hold with that token is released',
     in: 'Operators',
-    find: 'return token === undefined ? [...holders] :',
-    plant: 'return token !== 0 ? [...holders] :',
+    find: 'if (token === undefined) return [',
+    plant: 'if (token !== 0) return [',
     killer: table,
   },
   {
