@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, lstat, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import { syncFile } from './descriptor-sync.ts';
 import { codeOf, messageOf } from './error-facts.ts';
 import { StorageError } from './errors.ts';
 import { toStorageError } from './translated.ts';
@@ -125,7 +126,7 @@ export async function syncDirectory(path: string): Promise<void> {
   try {
     const handle = await open(path, 'r');
     try {
-      await handle.sync();
+      await syncFile(handle);
     } finally {
       await handle.close();
     }
@@ -160,7 +161,7 @@ export async function replaceFile(path: string, text: string): Promise<void> {
     const handle = await open(temporary, 'wx', 0o600);
     try {
       await handle.writeFile(text);
-      await handle.sync();
+      await syncFile(handle);
     } finally {
       await handle.close();
     }

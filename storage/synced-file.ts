@@ -1,5 +1,6 @@
 import { constants, write } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
+import { syncContent } from './descriptor-sync.ts';
 
 /**
  * A file in which every write is durable. On Linux that takes a single system call, by `O_DSYNC`. On macOS and Windows
@@ -27,14 +28,14 @@ export class SyncedFile {
       write(this.#handle.fd, bytes, 0, bytes.length, offset, (error, count) => {
         if (error !== null || count === 0) reject(error ?? new Error('the file system accepts no more bytes'));
         else if (count < bytes.length) resolve(this.write(bytes.subarray(count), offset + count));
-        else resolve(this.#needsSync ? this.#handle.datasync() : undefined);
+        else resolve(this.#needsSync ? syncContent(this.#handle) : undefined);
       });
     });
   }
 
   /** Also makes durable what an earlier process has written to other parts of the file. */
   sync(): Promise<void> {
-    return this.#handle.datasync();
+    return syncContent(this.#handle);
   }
 
   /** No write may be in progress. */

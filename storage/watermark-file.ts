@@ -4,6 +4,7 @@ import type { Chain, HardState, LogIndex } from '../raft/index.ts';
 import { closeAll } from './callbacks.ts';
 import { readIndex, writeIndex } from './chain.ts';
 import { exists, type Layout, syncDirectory } from './data-directory.ts';
+import { syncContent } from './descriptor-sync.ts';
 import { assertContract, corrupt } from './errors.ts';
 import { type DirectoryTag, recordVersion } from './record.ts';
 
@@ -90,7 +91,7 @@ export class WatermarkFile {
     const handle = this.#handleOf(sequence);
     const slot = encodeSlot({ sequence, tag: this.#tag, mark });
     await handle.write(slot, 0, slot.length, 0);
-    await handle.datasync();
+    await syncContent(handle);
     this.#sequence = sequence;
   }
 
@@ -99,7 +100,7 @@ export class WatermarkFile {
    * the older one is safe from a power loss, and must not be overwritten before a sync.
    */
   async resume(mark: WatermarkRecord): Promise<void> {
-    await this.#handleOf(this.#sequence).datasync();
+    await syncContent(this.#handleOf(this.#sequence));
     await this.write(mark);
   }
 
@@ -108,7 +109,7 @@ export class WatermarkFile {
    * data in the drive's cache. Node uses F_FULLFSYNC, which writes the whole cache. On other systems this does nothing.
    */
   async flushDrive(): Promise<void> {
-    if (process.platform === 'darwin') await this.#handles[0].datasync();
+    if (process.platform === 'darwin') await syncContent(this.#handles[0]);
   }
 
   close(): Promise<void> {

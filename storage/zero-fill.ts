@@ -1,4 +1,5 @@
 import { type FileHandle, open } from 'node:fs/promises';
+import { syncContent } from './descriptor-sync.ts';
 
 export interface FileShape {
   readonly size: number;
@@ -27,7 +28,7 @@ export async function createZeroFilled(path: string, header: Buffer, shape: File
     } else {
       await writeZeros(file, header, shape);
     }
-    await file.datasync();
+    await syncContent(file);
   } finally {
     await file.close();
   }
@@ -39,7 +40,7 @@ async function writeZeros(file: FileHandle, header: Buffer, { size, isUrgent }: 
   for (let offset = 0; offset < size; ) {
     const at = offset % syncBytes;
     if (offset > 0 && at === 0) {
-      await file.datasync();
+      await syncContent(file);
       part.fill(0, 0, header.length);
     }
     const length = Math.min(isUrgent?.() === false ? smallPieceBytes : syncBytes, syncBytes - at, size - offset);

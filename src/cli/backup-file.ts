@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { createReadStream } from 'node:fs';
+import { createReadStream, fsync } from 'node:fs';
 import { open, realpath, rename, stat, unlink } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
+import { promisify } from 'node:util';
 import { lineCharsMax } from '../backup/index.ts';
 import { decodedChunks } from '../files/index.ts';
 import { CommandFailure, codeOf, exitCodes, usageFailure } from './exit-codes.ts';
@@ -68,13 +69,16 @@ async function writeNew(path: string, lines: readonly string[]): Promise<void> {
       block = '';
     }
     await file.appendFile(block);
-    await file.sync();
+    await sync(file.fd);
   } finally {
     await file.close();
   }
 }
 
 const blockChars = 1024 * 1024;
+
+/** By descriptor, because under Yarn's Plug'n'Play a `FileHandle` cannot sync. */
+const sync = promisify(fsync);
 
 /** Follows links, so that a link to the newest backup stays one. A device must not be replaced by a file. */
 async function targetOf(path: string): Promise<string> {
@@ -87,7 +91,7 @@ async function targetOf(path: string): Promise<string> {
 async function syncDirectory(path: string): Promise<void> {
   const directory = await open(path, 'r');
   try {
-    await directory.sync();
+    await sync(directory.fd);
   } finally {
     await directory.close();
   }

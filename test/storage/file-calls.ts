@@ -1,21 +1,24 @@
 import fs, { readlinkSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
-import { promisify } from 'node:util';
+import { callbackify, promisify } from 'node:util';
 
 /** A call that changes a file or makes it durable. */
 export interface FileCall {
-  readonly name: (typeof names)[number];
+  readonly name: (typeof names)[number] | SyncName;
   readonly path: string;
   readonly descriptor: number;
 }
 
-const names = ['write', 'writeFile', 'truncate', 'sync', 'datasync'] as const;
+const names = ['write', 'writeFile', 'truncate'] as const;
+
+type SyncName = 'sync' | 'datasync';
 
 /** Runs `before` ahead of each such call in this thread, until the result is disposed. If it throws, the call fails. */
 export async function watchFileCalls(before: (call: FileCall) => unknown): Promise<Disposable> {
   const handle = await open('.', 'r');
-  const shared: Record<FileCall['name'], (...given: unknown[]) => Promise<unknown>> = Object.getPrototypeOf(handle);
+  const shared: Record<(typeof names)[number], (...given: unknown[]) => Promise<unknown>> =
+    Object.getPrototypeOf(handle);
   await handle.close();
   const originals = names.map((name) => [name, shared[name]] as const);
   const running = new Set<Promise<unknown>>();
@@ -37,10 +40,29 @@ export async function watchFileCalls(before: (call: FileCall) => unknown): Promi
     const written = watched('write', descriptor, () => promisify(write)(descriptor, bytes, from, length, offset));
     written.then(({ bytesWritten }) => done(null, bytesWritten), done);
   });
+  const syncs = wrapSyncs(watched);
   return {
     [Symbol.dispose]: () => {
+      syncs[Symbol.dispose]();
       Object.assign(shared, Object.fromEntries(originals));
       replaceWrite(write);
+    },
+  };
+}
+
+/** Calls `around` in the place of `fsync` and `fdatasync` of `node:fs`, until the result is disposed. */
+export function wrapSyncs(
+  around: (name: SyncName, descriptor: number, start: () => Promise<void>) => Promise<void>,
+): Disposable {
+  const { fsync, fdatasync } = fs;
+  const wrapped = (name: SyncName, original: typeof fsync) =>
+    callbackify((descriptor: number) => around(name, descriptor, () => promisify(original)(descriptor)));
+  Object.assign(fs, { fsync: wrapped('sync', fsync), fdatasync: wrapped('datasync', fdatasync) });
+  syncBuiltinESMExports();
+  return {
+    [Symbol.dispose]: () => {
+      Object.assign(fs, { fsync, fdatasync });
+      syncBuiltinESMExports();
     },
   };
 }

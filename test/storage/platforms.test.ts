@@ -1,15 +1,8 @@
-import { type FileHandle, open } from 'node:fs/promises';
-import { afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { fstatSync } from 'node:fs';
+import { afterEach, describe, expect, test } from 'vitest';
+import { systemError, wrapSyncs } from './file-calls.ts';
 import { LevelMachine } from './level-machine.ts';
 import { asked, checkpoint, entriesAfter, genesis, positionOf, start, write } from './samples.ts';
-
-/** What all file handles share, so that this system can answer as another one would. */
-let handles: Pick<FileHandle, 'sync' | 'datasync'>;
-beforeAll(async () => {
-  const handle = await open('.', 'r');
-  handles = Object.getPrototypeOf(handle);
-  await handle.close();
-});
 
 const here = { platform: process.platform };
 const undo: (() => void)[] = [];
@@ -26,14 +19,11 @@ function behaveLike(platform: NodeJS.Platform): void {
 
 /** From now on a directory's `fsync` fails with `code`. */
 function refuseToSyncDirectories(code: string): void {
-  const { sync } = handles;
-  handles.sync = async function refuse(this: FileHandle): Promise<void> {
-    if ((await this.stat()).isDirectory()) throw Object.assign(new Error(`${code}: fsync`), { code });
-    await sync.call(this);
-  };
-  undo.push(() => {
-    handles.sync = sync;
+  const refusing = wrapSyncs(async (_name, descriptor, start) => {
+    if (fstatSync(descriptor).isDirectory()) throw systemError(code);
+    await start();
   });
+  undo.push(() => refusing[Symbol.dispose]());
 }
 
 async function make(): Promise<LevelMachine> {
@@ -78,14 +68,10 @@ test('on macOS the drive cache is flushed before a write or a checkpoint counts 
   await asked((done) => store.form(genesis, done));
   const entries = entriesAfter(start, 2);
   await write(store, { hardState: { term: 1, votedFor: undefined }, entries });
-  const { datasync } = handles;
   let flushes = 0;
-  handles.datasync = async function count(this: FileHandle): Promise<void> {
-    await datasync.call(this);
-    flushes += 1;
-  };
-  undo.push(() => {
-    handles.datasync = datasync;
+  using _ = wrapSyncs(async (name, _descriptor, start) => {
+    await start();
+    if (name === 'datasync') flushes += 1;
   });
   const flushesOf = async (act: () => Promise<void>): Promise<number> => {
     const before = flushes;

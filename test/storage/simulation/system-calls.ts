@@ -64,6 +64,8 @@ export class SystemCalls {
       open: callbackify((path: string, flags: string, _mode: number) => this.#openFile(path, flags)),
       close: callbackify((descriptor: number) => this.#close(descriptor)),
       fstat: callbackify(async (descriptor: number) => statsOf(this.#opened(descriptor).inode)),
+      fsync: callbackify((descriptor: number) => this.#sync(descriptor)),
+      fdatasync: callbackify((descriptor: number) => this.#sync(descriptor)),
       ftruncate: callbackify((descriptor: number, size: number) => this.#truncate(descriptor, size)),
       read: Object.assign(callbackify(read), { [promisify.custom]: read }),
       write: callbackify((descriptor: number, bytes: Buffer | string, from = 0, length = bytes.length, at = 0) =>
@@ -78,6 +80,7 @@ export class SystemCalls {
     await this.#process.call(`mkdir ${path}`, () => this.#files.create(path, new SimulatedDirectory()));
   }
 
+  /** Without `sync` and `datasync`, as under Yarn's Plug'n'Play. */
   #handle(descriptor: number): object {
     return {
       fd: descriptor,
@@ -87,8 +90,6 @@ export class SystemCalls {
       }),
       writeFile: (bytes: Buffer | string) => this.#write(descriptor, Buffer.from(bytes), 0),
       truncate: (size: number) => this.#truncate(descriptor, size),
-      sync: () => this.#sync(descriptor),
-      datasync: () => this.#sync(descriptor),
       close: () => this.#close(descriptor),
     };
   }
