@@ -6,6 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { programFile } from './own-package.ts';
 import type { TerminalUse } from './terminal.ts';
 import { TerminalJob } from './terminal-job.ts';
+import { watchdogEnvironment } from './watchdog/environment.ts';
 import { jobVariable } from './watchdog/job-processes.ts';
 import {
   controlPipe,
@@ -170,11 +171,10 @@ export class SupervisedCommand {
  * affect it.
  */
 function startWatchdog(): ChildProcess {
-  const { NODE_OPTIONS: _ours, ...environment } = process.env;
   return spawn(process.execPath, [programFile('watchdog/main.js')], {
     detached: true,
     stdio: ['inherit', 'inherit', 'inherit', 'pipe', 'pipe'],
-    env: environment,
+    env: watchdogEnvironment(process.env),
   });
 }
 
