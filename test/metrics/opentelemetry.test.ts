@@ -85,9 +85,26 @@ describe('metrics', () => {
     await (await cluster.node(a).acquireLock('y')).release();
     const later = await read();
     expect(pointsOf(later, 'holdfast.acquire_duration')).toHaveLength(2);
-    // The SDK repeats the last value of an instrument that nobody observes any more.
-    const tokensIn = (exported: Exported) => pointsOf(exported, 'holdfast.cluster.last_fencing_token');
-    expect(tokensIn(later).map(({ value }) => value)).toEqual(tokensIn(metrics).map(({ value }) => value));
+    expect(pointsOf(later, 'holdfast.cluster.last_fencing_token').map(({ value }) => value)).toEqual([0, 0]);
+  });
+
+  it('show one role for each node, and no closed node as the leader', async () => {
+    const cluster = await start({ nodes: [freshName(), freshName(), freshName()] });
+    const { meter, read } = recordingMeter();
+    for (const id of cluster.nodeIds) instrument(cluster.node(id), { meter });
+    const former = cluster.leader ?? '';
+    await read();
+
+    await cluster.settle(cluster.node(former).close());
+    await cluster.advance(3_000);
+
+    for (const metrics of [await read(), await read()]) {
+      const nodesWith = (name: string): readonly unknown[] =>
+        pointsOf(metrics, name).flatMap(({ attributes, value }) => (value === 1 ? [attributes['node']] : []));
+      expect(nodesWith('holdfast.node.is_leader')).toEqual([cluster.leader]);
+      expect(nodesWith('holdfast.node.info').toSorted()).toEqual(cluster.nodeIds.filter((id) => id !== former).sort());
+      expect(nodesWith('holdfast.cluster.spare_voters')).toEqual([]);
+    }
   });
 });
 
