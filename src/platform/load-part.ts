@@ -13,7 +13,15 @@ export async function loadPart<Part>(importing: () => Promise<Part>, file: strin
     return await importing();
   } catch (error) {
     if (typeof module === 'undefined' || module.filename === undefined) throw error;
-    const require = createRequire(module.filename);
-    return require(join(dirname(require.resolve('holdfast/package.json')), 'dist', file));
+    try {
+      const require = createRequire(module.filename);
+      return require(join(dirname(require.resolve('holdfast/package.json')), 'dist', file));
+    } catch (second) {
+      // A bundle has `module`, too. There the import was possible, and its error says why the part does not load.
+      throw isRefusedImport(error) ? second : error;
+    }
   }
 }
+
+const isRefusedImport = (error: unknown): boolean =>
+  typeof error === 'object' && error !== null && 'code' in error && /^ERR_VM_DYNAMIC_IMPORT/.test(String(error.code));

@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 import { rolldown } from 'rolldown';
 import type ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { temporaryDirectory } from '../api/real-cluster.ts';
 import { document, linksOf, resolved } from '../docs/markdown.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -181,6 +182,24 @@ describe('the package', () => {
     await bundle.write({ dir: join(project, 'bundled'), format: 'cjs', codeSplitting: false });
 
     expect(await node(join(project, 'bundled', 'function.js'))).toBe('CONNECTION');
+  });
+
+  it('says why a node cannot start in a bundle that has no package beside it', async () => {
+    const program = `
+      import { Holdfast } from 'holdfast';
+      Holdfast.open({ dataDir: 'unused' }).catch(({ message }) => console.log(message));`;
+    await writeFile(join(project, 'embedding.mjs'), program);
+    await using elsewhere = await temporaryDirectory();
+    const bundle = await rolldown({ input: join(project, 'embedding.mjs'), platform: 'node', external: ['level'] });
+    await bundle.write({ dir: elsewhere.path, format: 'cjs' });
+
+    expect(await node(join(elsewhere.path, 'embedding.js'))).toContain("cannot be loaded: Cannot find module 'level'");
+  });
+
+  it('admits only versions of Node.js that have crc32 in node:zlib, which 21 to 22.1 lack', () => {
+    const { engines } = JSON.parse(readFileSync(join(project, 'package', 'package.json'), 'utf8'));
+
+    expect(engines).toEqual({ node: '^20.19 || >=22.2' });
   });
 
   it('has a program that prints its version', async () => {
