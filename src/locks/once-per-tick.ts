@@ -1,12 +1,15 @@
 import { types } from 'node:util';
 import { checkKeys, checkSignal } from '../arguments/index.ts';
-import { CancelledError, LockError, LockLostError, outOfRange, wrongType } from '../errors.ts';
+import { FencedError, LockError, LockLostError, outOfRange, wrongType } from '../errors.ts';
 import type { Consistency } from '../gateway/index.ts';
-import { type Clock, reasonOf, whenAborted } from '../platform/index.ts';
+import { type Clock, type Logger, reasonOf, whenAborted } from '../platform/index.ts';
+import type { LockInspection } from '../queries/index.ts';
+import { runWhileHeld } from './acquire.ts';
 import { type AcquireOptions, checkTimeout } from './acquire-options.ts';
 import type { LockHandle } from './handle.ts';
 import type { DistributedLock } from './lock.ts';
 import type { DistributedRegister } from './register.ts';
+import { TickWait, type TickWaitDeps } from './tick-wait.ts';
 
 /** Options of `oncePerTick`. */
 export interface TickOptions extends Pick<AcquireOptions, 'timeout' | 'signal'> {
@@ -16,24 +19,27 @@ export interface TickOptions extends Pick<AcquireOptions, 'timeout' | 'signal'> 
    * process that waits for the slot repeats it.
    */
   readonly at: 'start' | 'end';
+  /**
+   * What a call does while the job still runs for another slot, in any process. `wait`: it runs afterwards. `skip`: it
+   * resolves with `ran: false`, and its slot is not recorded as done. Default: `wait`.
+   */
+  readonly overlap?: 'wait' | 'skip' | undefined;
 }
 
-/** `ran`: false if the slot was done already. `value` is what the work has returned. */
+/** `ran`: false if the slot was done already, or was skipped. `value` is what the work has returned. */
 export type TickResult<T> = { readonly ran: true; readonly value: T } | { readonly ran: false };
 
-/** What a scheduled job uses: both have the name of the job. */
-export interface TickParts {
+/** What a scheduled job uses. The lock and the register have the name of the job. */
+export interface TickParts extends TickWaitDeps {
   readonly lock: DistributedLock;
   /** See `SlotRecord`. */
   readonly register: DistributedRegister;
-  readonly clock: Clock;
+  readonly inspectLock: () => Promise<LockInspection>;
+  readonly logger: Logger;
 }
 
-/** How often a call that waits for the lock looks whether its slot is done, in milliseconds. */
+/** How often a call that waits for the lock looks whether it is still needed, in milliseconds. */
 const pollMs = 1_000;
-
-/** How long to rest after an error, in milliseconds: some come at once. */
-const restMs = 200;
 
 /**
  * The newest slots that are done. One number would not do: a process may get the lock for a later slot first, and the earlier
@@ -76,66 +82,142 @@ const slotMin = Date.UTC(2000, 0);
 
 /** See `Provider.oncePerTick`. */
 export async function oncePerTick<T>(
-  { lock, register, clock }: TickParts,
+  parts: TickParts,
   slot: Date | number,
   work: (handle: LockHandle) => T | Promise<T>,
   options: TickOptions,
 ): Promise<TickResult<T>> {
   const due = checkSlot(slot);
-  const { at, timeout = Number.POSITIVE_INFINITY, signal } = checkOptions(options);
+  const { at, timeout = Number.POSITIVE_INFINITY, signal, overlap } = checkTickOptions(options);
   if (typeof work !== 'function') throw wrongType('oncePerTick(name, slot, work): work must be a function');
-  const recorded = async (consistency: Consistency): Promise<SlotRecord> =>
-    new SlotRecord(register.name, (await unlessAborted(signal, () => register.get({ consistency })))?.value);
-  const until = clock.now() + timeout;
-  let hasBegun = false;
-  const run = async (handle: LockHandle): Promise<TickResult<T>> => {
-    const record = await recorded('linearizable');
-    if (record.has(due)) return { ran: false };
-    hasBegun = true;
-    if (at === 'start') await register.set(record.with(due), { guard: handle });
+  const wait = new TickWait(parts, parts.lock.name, timeout, signal);
+  const turn = await awaitTurn({ ...parts, due, signal, skips: overlap === 'skip', wait }).finally(() => wait.end());
+  if (turn === undefined) return { ran: false };
+  const { handle, record } = turn;
+  const markDone = (): Promise<void> => writeRecord(parts.register, record.with(due), handle);
+  const run = async (): Promise<TickResult<T>> => {
+    if (at === 'start') await markDone();
     const value = await work(handle);
-    if (at === 'end') await register.set(record.with(due), { guard: handle });
+    if (at === 'end') await markDone();
     return { ran: true, value };
   };
-  const isDone = async (): Promise<boolean> => (await recorded('linearizable')).has(due);
+  return await runWhileHeld(handle, run, parts.logger);
+}
+
+/** Returns the options of `oncePerTick`, or throws a TypeError or RangeError that says what is wrong. */
+export function checkTickOptions(options: TickOptions | undefined): TickOptions {
+  checkKeys(options ?? {}, ['at', 'timeout', 'signal', 'overlap'], 'oncePerTick');
+  // The time that remains until a deadline can be negative or a fraction.
+  if (typeof options?.timeout !== 'number' || Number.isNaN(options.timeout)) checkTimeout(options?.timeout);
+  checkSignal(options?.signal);
+  if (![undefined, 'wait', 'skip'].includes(options?.overlap)) throw wrongType("overlap must be 'wait' or 'skip'");
+  if (options?.at === 'start' || options?.at === 'end') return options;
+  throw wrongType("oncePerTick needs the option at: 'start' runs a job at most once, and 'end' at least once");
+}
+
+/** One call of `oncePerTick`. */
+interface Tick extends TickParts {
+  readonly due: number;
+  readonly signal: AbortSignal | undefined;
+  readonly skips: boolean;
+  readonly wait: TickWait;
+}
+
+/** The right to run a slot: the lock, and a record that was read under it and lacks the slot. */
+interface Turn {
+  readonly handle: LockHandle;
+  readonly record: SlotRecord;
+}
+
+/** Undefined if the slot is done or skipped. Tries again after errors that may pass. */
+async function awaitTurn(tick: Tick): Promise<Turn | undefined> {
+  const { wait, signal } = tick;
   for (;;) {
-    const waiting = waitUnless(isDone, clock, signal);
+    const isLastAttempt = wait.isStopped;
     try {
-      if ((await recorded('local')).has(due)) return { ran: false };
-      const leftMs = Math.max(0, Math.ceil(until - clock.now()));
-      const waitMs = leftMs > Number.MAX_SAFE_INTEGER ? undefined : leftMs;
-      return await lock.use({ timeout: waitMs, signal: waiting.signal }, (handle) => {
-        waiting.end();
-        return run(handle);
-      });
+      const handle = await acquireIfNeeded(tick);
+      return handle && (await confirmTurn(tick, handle));
     } catch (error) {
-      if (hasBegun || signal?.aborted === true) throw error;
-      if (waiting.signal.aborted) return { ran: false };
-      if (!mayPass(error) || clock.now() >= until) throw error;
-    } finally {
-      waiting.end();
+      if (isLastAttempt || signal?.aborted === true || !mayPass(error) || wait.isOver) throw error;
+      await wait.rest();
+      if (wait.isOver) throw error;
     }
-    await new Promise<void>((resolve) => clock.after(restMs, resolve));
+  }
+}
+
+async function acquireIfNeeded(tick: Tick): Promise<LockHandle | undefined> {
+  const { lock, clock, wait, signal, skips, due } = tick;
+  if (await wait.limit(() => isNeedless(tick, 'local'))) return undefined;
+  const waiting = waitUnless(() => isNeedless(tick, 'linearizable'), clock, signal);
+  try {
+    const metadata = skips ? metadataOf(due) : undefined;
+    return await lock.acquire({ timeout: wait.leftMs, signal: waiting.signal, metadata });
+  } catch (error) {
+    if (waiting.signal.aborted && signal?.aborted !== true) return undefined;
+    throw error;
+  } finally {
+    waiting.end();
+  }
+}
+
+/** The former holder may have run the slot. Releases the lock unless it returns a turn. */
+async function confirmTurn(tick: Tick, handle: LockHandle): Promise<Turn | undefined> {
+  const { wait, due } = tick;
+  try {
+    const record = await wait.limit(() => readRecord(tick, 'linearizable'));
+    if (record.has(due)) {
+      const release = handle[Symbol.asyncDispose]();
+      await wait.limit(() => release).catch(() => undefined);
+      return undefined;
+    }
+    if (!handle.isHeld) handle.signal.throwIfAborted();
+    return { handle, record };
+  } catch (error) {
+    // Not awaited, because without a leader that would take a session TTL.
+    void handle[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+/** A holder for the same slot is no reason to skip it: if that one fails, this call must be there to repeat the work. */
+async function isNeedless(tick: Tick, consistency: Consistency): Promise<boolean> {
+  if ((await readRecord(tick, consistency)).has(tick.due)) return true;
+  return tick.skips && (await tick.inspectLock()).holders.some(({ metadata }) => metadata !== metadataOf(tick.due));
+}
+
+const metadataOf = (slot: number): string => `slot ${slot}`;
+
+const readRecord = async ({ register }: TickParts, consistency: Consistency): Promise<SlotRecord> =>
+  new SlotRecord(register.name, (await register.get({ consistency }))?.value);
+
+/** If the write fails because the lock is lost, it rejects with that loss, as `use` does. */
+async function writeRecord(register: DistributedRegister, text: string, handle: LockHandle): Promise<void> {
+  try {
+    await register.set(text, { guard: handle });
+  } catch (error) {
+    if (error instanceof FencedError || handle.signal.aborted) await handle.release();
+    throw error;
   }
 }
 
 /**
- * A signal for the acquire, which aborts with that of the caller, or when the slot is done. Until then the call keeps its place
- * in the queue: if it gave that up to look, later slots could overtake it without end.
+ * A signal for the acquire, which aborts with that of the caller, or when the call is needless. Until then the call keeps its
+ * place in the queue: if it gave that up to look, later slots could overtake it without end.
  */
 function waitUnless(
-  isDone: () => Promise<boolean>,
+  isNeedless: () => Promise<boolean>,
   clock: Clock,
   signal: AbortSignal | undefined,
 ): { readonly signal: AbortSignal; end(): void } {
   const stop = new AbortController();
+  if (signal?.aborted === true) stop.abort(reasonOf(signal));
   const forget = signal?.aborted === false ? whenAborted(signal, () => stop.abort(reasonOf(signal))) : undefined;
   let isEnded = false;
   const poll = async (): Promise<void> => {
     // The read is repeated under the lock, where its error counts.
-    const done = await isDone().catch(() => false);
+    const needless = await isNeedless().catch(() => false);
     if (isEnded) return;
-    if (done) stop.abort();
+    if (needless) stop.abort();
     else timer = clock.after(pollMs, () => void poll());
   };
   let timer = clock.after(pollMs, () => void poll());
@@ -154,18 +236,6 @@ function waitUnless(
 const mayPass = (error: unknown): boolean =>
   error instanceof LockError && (error.retryable || error instanceof LockLostError);
 
-/** Reads take no signal, and without a leader they fail only after seconds. */
-function unlessAborted<T>(signal: AbortSignal | undefined, read: () => Promise<T>): Promise<T> {
-  if (signal === undefined) return read();
-  return new Promise((resolve, reject) => {
-    const abort = (): void =>
-      reject(new CancelledError('the signal of oncePerTick aborted', { cause: reasonOf(signal) }));
-    if (signal.aborted) return abort();
-    const forget = whenAborted(signal, abort);
-    void read().then(resolve, reject).finally(forget);
-  });
-}
-
 function checkSlot(slot: unknown): number {
   const ms = types.isDate(slot) ? slot.getTime() : slot;
   if (typeof ms !== 'number')
@@ -174,13 +244,4 @@ function checkSlot(slot: unknown): number {
   if (ms < slotMin)
     throw outOfRange(`slot ${ms} is before the year 2000: expected milliseconds since 1970, not seconds`);
   return ms;
-}
-
-function checkOptions(options: TickOptions | undefined): TickOptions {
-  checkKeys(options ?? {}, ['at', 'timeout', 'signal'], 'oncePerTick');
-  // The time that remains until a deadline can be negative or a fraction.
-  if (typeof options?.timeout !== 'number') checkTimeout(options?.timeout);
-  checkSignal(options?.signal);
-  if (options?.at === 'start' || options?.at === 'end') return options;
-  throw wrongType("oncePerTick needs the option at: 'start' runs a job at most once, and 'end' at least once");
 }

@@ -193,7 +193,8 @@ export class Provider extends ClusterProvider implements LockProvider {
     work: (handle: LockHandle) => T | Promise<T>,
     options: TickOptions,
   ): Promise<TickResult<T>> {
-    const parts = { lock: this.createLock(name), register: this.createRegister(name), clock: this.#clock };
+    const named = { lock: this.createLock(name), register: this.createRegister(name) };
+    const parts = { ...this.#context, ...named, clock: this.#clock, inspectLock: () => this.inspect(name) };
     return oncePerTick(parts, slot, work, options);
   }
 

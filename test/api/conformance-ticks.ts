@@ -60,6 +60,7 @@ export const scheduling = (pair: () => Pair): void => {
     ['no choice of at', midnight, {}, /needs the option at/],
     ['no options', midnight, undefined, /needs the option at/],
     ['a timeout as text', midnight, { at: 'end', timeout: '5000' }, /timeout/],
+    ['an unknown overlap', midnight, { at: 'end', overlap: true }, /overlap must be 'wait' or 'skip'/],
     ['a slot in seconds', midnight / 1_000, { at: 'end' }, /before the year 2000/],
     ['an invalid date', new Date('never'), { at: 'end' }, /must be a valid time/],
     ['a slot as text', '2026-11-14', { at: 'end' }, /must be the scheduled time/],

@@ -1,5 +1,6 @@
+import { EventEmitter, once } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { start } from './start.ts';
+import { codeOf, start } from './start.ts';
 
 const day = 86_400_000;
 const midnight = Date.UTC(2026, 10, 14);
@@ -120,5 +121,99 @@ describe('a scheduled job', () => {
     await Promise.all(calls);
 
     expect(ran).toEqual(calls.map((_, tick) => tick));
+  });
+});
+
+describe('a call that waits for its turn', () => {
+  it.each(['node', 'client'] as const)('of a %s ends at its timeout if there is no leader', async (kind) => {
+    const cluster = await start();
+    const provider = kind === 'node' ? cluster.node('a') : cluster.client('app');
+    await cluster.advance(500);
+    for (const id of cluster.nodeIds) cluster.isolate(id);
+    await cluster.advance(3_000);
+
+    for (const timeout of [100, 12_000]) {
+      const calledAt = cluster.now;
+      const call = provider.oncePerTick('report', midnight, () => 'done', { at: 'end', timeout });
+      await expect(cluster.settle(call)).rejects.toMatchObject({ retryable: true, cause: expect.any(Error) });
+      expect(cluster.now - calledAt).toBeLessThan(timeout + 50);
+    }
+  });
+
+  it.each([
+    ['its client closes', 'SHUTTING_DOWN'],
+    ['its signal aborts', 'CANCELLED'],
+  ])('ends at once if %s while it rests after an error', async (_when, code) => {
+    const cluster = await start();
+    const [operator, app] = [cluster.node('a'), cluster.client('app')];
+    const stop = new AbortController();
+    await operator.acquireLock('report');
+    const codes: unknown[] = [];
+    const call = app.oncePerTick('report', midnight, () => 'done', { at: 'end', signal: stop.signal });
+    void codeOf(call).then((each) => codes.push(each));
+    await cluster.advance(500);
+    const [waiter] = (await operator.inspect('report')).queue;
+    await operator.closeSession(waiter?.session ?? 0, { actor: 'ann', reason: '' });
+    await cluster.advance(50);
+
+    if (code === 'CANCELLED') stop.abort();
+    else void app.close();
+    await cluster.advance(1);
+
+    expect(codes).toEqual([code]);
+  });
+
+  it('makes one attempt if no time is left', async () => {
+    const cluster = await start();
+    const call = cluster.node('a').oncePerTick('report', midnight, () => 'done', { at: 'end', timeout: -5 });
+
+    expect(await call).toEqual({ ran: true, value: 'done' });
+  });
+});
+
+it.each(['start', 'end'] as const)(
+  'a job that loses its lock rejects with the loss, recorded at the %s',
+  async (at) => {
+    const cluster = await start();
+    const work = (): Promise<unknown> => cluster.node('b').forceRelease('report', { actor: 'ann', reason: '' });
+
+    const call = cluster.client('app').oncePerTick('report', midnight, work, { at });
+
+    await expect(cluster.settle(call)).rejects.toMatchObject({ code: 'LOCK_LOST', reason: 'forced' });
+  },
+);
+
+describe("a job with overlap: 'skip'", () => {
+  const options = { at: 'end', overlap: 'skip' } as const;
+
+  /** Begins the slot of midnight on node a. */
+  async function running() {
+    const cluster = await start();
+    const work = new EventEmitter();
+    const first = codeOf(cluster.node('a').oncePerTick('report', midnight, () => once(work, 'end'), options));
+    await cluster.advance(500);
+    return { cluster, work, first };
+  }
+
+  it('skips later slots while it runs, without queueing or recording them', async () => {
+    const { cluster, work, first } = await running();
+    const next = () => cluster.node('b').oncePerTick('report', midnight + day, () => 'next', options);
+    const calledAt = cluster.now;
+
+    expect(await cluster.settle(next())).toEqual({ ran: false });
+    expect(cluster.now - calledAt).toBeLessThan(100);
+    work.emit('end');
+    await cluster.settle(first);
+    expect(await cluster.settle(next())).toEqual({ ran: true, value: 'next' });
+  });
+
+  it('still repeats a slot whose run has failed in another process', async () => {
+    const { cluster, work } = await running();
+    const second = cluster.node('b').oncePerTick('report', midnight, () => 'again', options);
+    await cluster.advance(3_000);
+
+    work.emit('error', new Error('a bug'));
+
+    expect(await cluster.settle(second)).toEqual({ ran: true, value: 'again' });
   });
 });
