@@ -1,18 +1,18 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 /**
- * The owner set by `withOwner`. It applies to everything that is started inside `run`, across awaits. The async storage
- * is created by the first `run`, so that programs without owners do not pay for it.
+ * The owners of all providers. They share one storage, because on Node 20 each storage that was ever used makes every
+ * promise slower. It costs nothing before its first `run`.
  */
-export class OwnerScope {
-  #storage: AsyncLocalStorage<string> | undefined;
+const owners = new AsyncLocalStorage<ReadonlyMap<OwnerScope, string>>();
 
+/** The owner set by `withOwner` of one provider. It applies to everything that is started inside `run`, across awaits. */
+export class OwnerScope {
   get owner(): string | undefined {
-    return this.#storage?.getStore();
+    return owners.getStore()?.get(this);
   }
 
   run<T>(owner: string, fn: () => T): T {
-    this.#storage ??= new AsyncLocalStorage();
-    return this.#storage.run(owner, fn);
+    return owners.run(new Map(owners.getStore()).set(this, owner), fn);
   }
 }

@@ -140,3 +140,13 @@ describe('a signal that is handed to users', () => {
     expect(seen).toEqual([undefined]);
   });
 });
+
+it('keeps the owners of two providers apart', async () => {
+  const cluster = await start({ nodes: 1, time: 'virtual' });
+  const [one, two, three] = [cluster.client(), cluster.client(), cluster.client()];
+  const acquire = () => Promise.all([one, two, three].map((client) => client.acquireReadLock('x')));
+  await cluster.settle(one.withOwner('ann', () => two.withOwner('bob', acquire)));
+  const { holders } = await cluster.settle(one.inspect('x'));
+  const owners = Object.fromEntries(holders.map(({ label, owner }) => [label, owner]));
+  expect(owners).toEqual({ 'client-1': 'ann', 'client-2': 'bob', 'client-3': null });
+});
