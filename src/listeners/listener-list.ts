@@ -26,6 +26,12 @@ interface BoundEntry extends Entry {
   readonly call: (args: readonly unknown[]) => void;
 }
 
+interface FinalEvent {
+  readonly args: readonly unknown[];
+  /** The listeners that have been called. One that adds itself again would otherwise be called without end. */
+  readonly told: WeakSet<AnyListener>;
+}
+
 /** `events.once` and `events.on` of Node listen to it on every emitter. No object of this package emits it. */
 const errorEvent = 'error';
 
@@ -36,8 +42,8 @@ const errorEvent = 'error';
 export class ListenerList {
   readonly #options: ListenerListOptions;
   readonly #entries = new Map<string, readonly BoundEntry[]>();
-  /** The arguments of the events that were emitted for good. */
-  #final: Map<string, readonly unknown[]> | undefined;
+  /** The events that were emitted for good. */
+  #final: Map<string, FinalEvent> | undefined;
 
   constructor(options: ListenerListOptions) {
     this.#options = options;
@@ -53,10 +59,10 @@ export class ListenerList {
     const bound: BoundEntry = { ...entry, call };
     this.#entries.set(name, isFirst ? [bound, ...entries] : [...entries, bound]);
     if (entries.length === 0) this.#options.changed?.(name, true);
-    const args = this.#final?.get(name);
-    if (args === undefined) return;
+    const final = this.#final?.get(name);
+    if (final === undefined) return;
     void Promise.resolve().then(() => {
-      if (this.#of(name).includes(bound)) this.#call(name, bound, args);
+      if (this.#of(name).includes(bound)) this.#tell(name, bound, final);
     });
   }
 
@@ -86,13 +92,14 @@ export class ListenerList {
 
   /**
    * Emits an event that stands for a final state. Only the first call counts. A listener that is added later is called as
-   * well, from a microtask, unless it is removed before.
+   * well, from a microtask, unless it is removed before. No listener is called twice.
    */
   emitForGood(event: string, args: readonly unknown[]): void {
     this.#final ??= new Map();
     if (this.#final.has(event)) return;
-    this.#final.set(event, args);
-    this.emit(event, args);
+    const final: FinalEvent = { args, told: new WeakSet() };
+    this.#final.set(event, final);
+    for (const entry of this.#of(event)) this.#tell(event, entry, final);
   }
 
   /** The listeners of an event, in the order of their calls. */
@@ -103,6 +110,12 @@ export class ListenerList {
   /** The events that have listeners. */
   get names(): readonly string[] {
     return [...this.#entries].filter(([, entries]) => entries.length > 0).map(([name]) => name);
+  }
+
+  #tell(name: string, entry: BoundEntry, { args, told }: FinalEvent): void {
+    if (told.has(entry.listener)) return;
+    told.add(entry.listener);
+    this.#call(name, entry, args);
   }
 
   #call(name: string, { listener, isOnce, call }: BoundEntry, args: readonly unknown[]): void {
