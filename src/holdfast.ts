@@ -2,10 +2,11 @@ import { BackendError, type LockError } from './errors.ts';
 import { errorFor, leaveCluster, type NodeStatus } from './gateway/index.ts';
 import type { NodeEnvironment } from './host/index.ts';
 import { measuredNode } from './host/measured-node.ts';
+import type { JoiningSettings } from './joining/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from './metrics/index.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from './options.ts';
 import { loadPart, messageOf, rethrow, systemClock, systemRandom } from './platform/index.ts';
-import { connect, FleetProvider, type GraceOptions, type HoldfastClient, Provider } from './provider/index.ts';
+import { connect, FleetProvider, type GraceOptions, type HoldfastClient, opening, Provider } from './provider/index.ts';
 import { SessionPool } from './session/index.ts';
 import { checkNodeOptions, type NodeSettings } from './settings.ts';
 
@@ -83,6 +84,11 @@ export class HoldfastNode extends Provider {
   }
 
   /** @internal */
+  protected override get closeOptions(): readonly string[] {
+    return [...super.closeOptions, 'leave'];
+  }
+
+  /** @internal */
   protected override get shown(): Readonly<Record<string, unknown>> {
     const { nodeId, role, leader } = this.status();
     return { nodeId, role, leader };
@@ -148,9 +154,17 @@ function open(options: HoldfastOptions): Promise<HoldfastNode>;
 async function open(
   options: HoldfastOptions | SharedNodeOptions | JoiningOptions,
 ): Promise<HoldfastNode | FleetProvider> {
-  if (isJoining(options)) return openJoining(options);
+  if (isJoining(options)) {
+    const joining = (await loadJoining()).checkJoiningOptions(options);
+    return await opening({ signal: joining.own.signal, what: 'open' }, () => openJoining(joining));
+  }
   const settings = checkNodeOptions(options);
-  if (settings.shared) return openShared(settings);
+  return await opening<HoldfastNode | FleetProvider>({ signal: settings.signal, what: 'open' }, () =>
+    settings.shared ? openShared(settings) : openEmbedded(settings),
+  );
+}
+
+async function openEmbedded(settings: NodeSettings): Promise<HoldfastNode> {
   const { NodeHost } = await loadHost();
   const host = await NodeHost.open(settings).catch(rethrow);
   const node = new HoldfastNode(host, settings);
@@ -175,9 +189,8 @@ const isJoining = (
   options: HoldfastOptions | SharedNodeOptions | JoiningOptions | undefined,
 ): options is JoiningOptions => options?.join === 'auto';
 
-async function openJoining(options: JoiningOptions): Promise<FleetProvider> {
-  const { checkJoiningOptions, JoiningHost } = await loadJoining();
-  const settings = checkJoiningOptions(options);
+async function openJoining(settings: JoiningSettings): Promise<FleetProvider> {
+  const { JoiningHost } = await loadJoining();
   const { nodeId, sessionTtl, closeTimeout, logger } = settings.own;
   const host = new JoiningHost(settings);
   await host.open();

@@ -1,6 +1,7 @@
 /** The public interface of the package: nodes, clients, locks, elections and their errors. */
 
 export type { AccessRule, AccessRules } from './access/index.ts';
+export type { SignalOptions } from './arguments/index.ts';
 export type { HolderView, LockSummary, LockView, SessionView, WaiterView } from './commands/index.ts';
 export type { ElectionView, Leaders, LedView, ObserveOptions, VacantView } from './election/index.ts';
 export { type CampaignOptions, Election, Leadership, type RunOptions } from './election/index.ts';
@@ -62,6 +63,7 @@ export {
   FleetProvider,
   type GraceOptions,
   HoldfastClient,
+  type HoldfastProvider,
   type LockProvider,
   type MemberPolicy,
   type ProviderEvents,

@@ -58,6 +58,11 @@ export interface HoldfastOptions {
   readonly electionTimeout?: number | undefined;
   /** How long `open` waits for a leader, 1 to 3,600,000. Default 30,000. */
   readonly readyTimeout?: number | undefined;
+  /**
+   * Aborting it while `open` waits closes everything again, and `open` rejects with a `CancelledError`. It has no effect
+   * afterwards.
+   */
+  readonly signal?: AbortSignal | undefined;
   /** How long `close` may take to release locks and to hand over leadership, 0 to 600,000. Default 5,000. */
   readonly closeTimeout?: number | undefined;
   /** A leader steps down if a single disk write takes longer than this, 10 to 600,000. Default: `electionTimeout`. */
@@ -203,6 +208,8 @@ export interface ConnectOptions {
   readonly label?: string | undefined;
   /** How long `connect` waits for a node that knows a leader, 1 to 3,600,000 ms. Default 30,000. */
   readonly readyTimeout?: number | undefined;
+  /** Aborting it while `connect` waits rejects that call with a `CancelledError`. It has no effect afterwards. */
+  readonly signal?: AbortSignal | undefined;
   /** How long `close` may take to release locks and to end the session, 0 to 600,000 ms. Default 5,000. */
   readonly closeTimeout?: number | undefined;
   /**

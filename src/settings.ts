@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { AccessControl, type AccessRules } from './access/index.ts';
+import { isAbortSignal } from './arguments/index.ts';
 import { type Founders, isNodeId, ttlMsMax, ttlMsMin, validateText } from './commands/index.ts';
 import { outOfRange, wrongType } from './errors.ts';
 import type { Timings } from './node/index.ts';
@@ -37,6 +38,8 @@ export interface NodeSettings {
   readonly sessionTtl: number;
   readonly timings: Timings;
   readonly readyTimeout: number;
+  /** Concerns only the call of `open`, and not a node that the process starts later. */
+  readonly signal?: AbortSignal | undefined;
   readonly closeTimeout: number;
   readonly logger: Logger;
   readonly insecure: boolean;
@@ -59,6 +62,7 @@ export interface ClientSettings {
   readonly sessionTtl: number;
   readonly label: string;
   readonly readyTimeout: number;
+  readonly signal?: AbortSignal | undefined;
   readonly closeTimeout: number;
   readonly clusterId: string | undefined;
   readonly requireLeader: boolean;
@@ -80,6 +84,8 @@ const logger = z
   .custom<Logger>(isLogger, 'must have the methods debug, info, warn and error')
   .default(() => silentLogger)
   .transform(guardedLogger);
+
+const signal = z.custom<AbortSignal>(isAbortSignal, 'must be an AbortSignal').optional();
 
 const limits = z.strictObject({
   openRequests: whole(1, 1_000_000).optional(),
@@ -122,6 +128,7 @@ const nodeOptions = z.strictObject({
   heartbeatInterval: whole(10, 60_000).default(100),
   electionTimeout: whole(50, 600_000).default(1_000),
   readyTimeout: whole(1, 3_600_000).default(30_000),
+  signal,
   closeTimeout: whole(0, 600_000).default(5_000),
   diskStallTimeout: whole(10, 600_000).optional(),
   logger,
@@ -146,6 +153,7 @@ const clientOptions = z.strictObject({
   sessionTtl: ttl,
   label: z.string().default('client'),
   readyTimeout: whole(1, 3_600_000).default(30_000),
+  signal,
   closeTimeout: whole(0, 600_000).default(5_000),
   clusterId: z.string().min(1, 'must not be empty').max(64, 'must have at most 64 characters').optional(),
   requireLeader: z.boolean().default(true),

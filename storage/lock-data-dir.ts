@@ -16,13 +16,15 @@ export interface LockOptions {
   readonly waitMs: number;
   /** Called once if it has to wait, with the reason. */
   readonly waits?: ((reason: string) => void) | undefined;
+  /** Ends the wait early. */
+  readonly signal?: { readonly aborted: boolean } | undefined;
 }
 
 /**
  * Locks a data directory for this process, and creates it if necessary. Pass the lock to the store, which closes it.
  * Rejects with `DATA_DIR_IN_USE`, and who uses it, if that does not end in time.
  */
-export async function lockDataDir(dataDir: string, { waitMs, waits }: LockOptions): Promise<DirectoryLock> {
+export async function lockDataDir(dataDir: string, { waitMs, waits, signal }: LockOptions): Promise<DirectoryLock> {
   const startedAt = performance.now();
   for (let attempts = 1; ; attempts += 1) {
     try {
@@ -30,7 +32,7 @@ export async function lockDataDir(dataDir: string, { waitMs, waits }: LockOption
     } catch (error) {
       if (!(error instanceof StorageError) || error.code !== 'DATA_DIR_IN_USE') throw error;
       const leftMs = startedAt + waitMs - performance.now();
-      if (leftMs <= 0) throw waitMs === 0 ? error : afterWait(error, waitMs);
+      if (leftMs <= 0 || signal?.aborted === true) throw waitMs === 0 ? error : afterWait(error, waitMs);
       if (attempts === 1) waits?.(error.message);
       const { min, max } = pauseMs;
       await sleep(Math.min(leftMs, min + Math.random() * (max - min)));

@@ -1,5 +1,6 @@
-/** Argument checks that several public calls share. They throw typed errors. */
+/** Argument checks that several public calls share, and the option `signal`. They throw typed errors. */
 
+export { type Cancellable, cancellable, cancelledError } from './cancellable.ts';
 export { checkName } from './names.ts';
 export { checkKeys, checkWhole } from './options.ts';
-export { checkSignal } from './signal.ts';
+export { checkSignal, isAbortSignal, type SignalOptions, signalIn } from './signal.ts';

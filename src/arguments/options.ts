@@ -13,6 +13,7 @@ export function checkKeys(options: unknown, known: readonly string[], call = 'th
 /** Returns a whole number of at least `min`. Throws a TypeError or RangeError for anything else. */
 export function checkWhole(value: unknown, what: string, min = 0): number {
   if (typeof value !== 'number') throw wrongType(`${what} must be a number, not ${typeof value}`);
-  if (Number.isSafeInteger(value) && value >= min) return value;
+  // Adding 0 turns -0 into 0. Nodes refuse a message with -0.
+  if (Number.isSafeInteger(value) && value >= min) return value + 0;
   throw outOfRange(`${what} must be a whole number of at least ${min}, not ${value}`);
 }

@@ -1,4 +1,4 @@
-import { checkKeys, checkSignal } from '../arguments/index.ts';
+import { cancellable, checkKeys, checkSignal, type SignalOptions, signalIn } from '../arguments/index.ts';
 import { outOfRange, wrongType } from '../errors.ts';
 import {
   type AcquireOptions,
@@ -162,7 +162,13 @@ export class Election {
    * Resolves to the current leader, or to a view without one; the answer is linearizable. Rejects as `inspect` does,
    * and with `KindMismatchError` if the name is in use as another kind of lock.
    */
-  leader(): Promise<ElectionView> {
+  async leader(options?: SignalOptions): Promise<ElectionView> {
+    return await cancellable({ signal: signalIn(options), what: 'the read', outcome: 'not-applied' }, () =>
+      this.#readLeader(),
+    );
+  }
+
+  #readLeader(): Promise<ElectionView> {
     return new Promise<ElectionView>((resolve, reject) => {
       const watch = new LeaderWatch(this.name, this.#context.ask, this.#context.clock);
       watch.once((result) => {

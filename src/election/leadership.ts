@@ -1,3 +1,4 @@
+import { cancellable, type SignalOptions, signalIn } from '../arguments/index.ts';
 import { metadataBytesMax, validateMetadata } from '../commands/index.ts';
 import { outOfRange, TimeoutError, wrongType } from '../errors.ts';
 import { type OutageSource, timeoutError } from '../gateway/index.ts';
@@ -44,23 +45,29 @@ export class Leadership extends LockHandle {
    * applied. Throws a TypeError or RangeError immediately for a value that is not well-formed text of at most 1,024
    * bytes of UTF-8.
    */
-  proclaim(value: string): Promise<void> {
+  proclaim(value: string, options?: SignalOptions): Promise<void> {
     const checked = checkValue(value);
-    return new Promise<void>((resolve, reject) => {
-      this.#hold.proclaim({ value: checked, limitMs: this.#ttlMs }, (error) => {
-        if (error instanceof TimeoutError) {
-          return reject(timeoutError(error.message, error.outcome, this.#pool?.outage));
-        }
-        if (error !== undefined) return reject(error);
-        this.#value = checked;
-        resolve();
-      });
-    }).catch(rethrow);
+    const call = { signal: signalIn(options), what: 'proclaim', outcome: 'unknown' } as const;
+    return cancellable(call, () => this.#proclaim(checked)).catch(rethrow);
   }
 
   /** Releases the leadership, so that the next candidate is elected. The same as `release`. */
-  resign(): Promise<void> {
-    return this.release();
+  resign(options?: SignalOptions): Promise<void> {
+    return this.release(options);
+  }
+
+  #proclaim(value: string): Promise<void> {
+    return new Promise<void>((resolve, reject) => {
+      this.#hold.proclaim({ value, limitMs: this.#ttlMs }, (error) => {
+        if (error instanceof TimeoutError) {
+          return reject(timeoutError(error.message, error.outcome, this.#pool?.outage));
+        }
+        if (error === undefined) resolve();
+        else reject(error);
+      });
+    }).then(() => {
+      this.#value = value;
+    });
   }
 }
 

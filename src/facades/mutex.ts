@@ -1,5 +1,6 @@
 /** A distributed lock with the interface of an in-process mutex: `holdfast/mutex`. */
 
+import { type SignalOptions, signalIn } from '../arguments/index.ts';
 import { wrongType } from '../errors.ts';
 import {
   type AcquireOptions,
@@ -8,7 +9,7 @@ import {
   type DistributedLock,
   type LockHandle,
 } from '../locks/index.ts';
-import { reasonOf, whenAborted } from '../platform/index.ts';
+import { reasonOf, report, silentLogger, whenAborted } from '../platform/index.ts';
 import type { LockProvider } from '../provider/index.ts';
 
 /** Releases the mutex that `acquire` returned it for. Like `LockHandle.release`, a second call has no effect. */
@@ -72,8 +73,8 @@ export class Mutex {
   }
 
   /** Resolves to whether any process holds the mutex. The answer may be outdated when it arrives. */
-  async isLocked(): Promise<boolean> {
-    return (await this.#provider.inspect(this.name)).holders.length > 0;
+  async isLocked(options?: SignalOptions): Promise<boolean> {
+    return (await this.#provider.inspect(this.name, { signal: signalIn(options) })).holders.length > 0;
   }
 
   /**
@@ -82,12 +83,21 @@ export class Mutex {
    */
   async waitForUnlock(options: AcquireOptions = {}): Promise<void> {
     const release = await this.acquire(options);
-    await release();
+    await release.handle.release({ signal: options.signal });
   }
 
-  /** Releases the latest hold of this object. Does nothing if that hold has ended. */
-  async release(): Promise<void> {
-    if (this.#held?.isHeld === true) await this.#held.release();
+  /**
+   * Releases the latest hold of this object, like `LockHandle.release`. If that hold is known to be lost, this emits a
+   * process warning instead of rejecting: programs for async-mutex do not await the call.
+   */
+  async release(options?: SignalOptions): Promise<void> {
+    const held = this.#held;
+    this.#held = undefined;
+    if (held === undefined) return;
+    // `isHeld` notices a passed deadline. It is also false when the clocks have jumped, but then the lock is not lost.
+    if (held.isHeld || !held.signal.aborted) return held.release(options);
+    const text = 'a mutex was lost before its release';
+    report(silentLogger, { level: 'error', text, err: held.signal.reason, about: { lock: this.name } });
   }
 
   /** Rejects all pending calls of this object with a `CancelledError` whose `cause` is `reason`. */

@@ -1,8 +1,9 @@
 /** Distributed locks with the interface of the Web Locks API: `holdfast/web-locks`. */
 
+import { cancellable, type SignalOptions, signalIn } from '../arguments/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
 import type { AcquireOptions, LockHandle } from '../locks/index.ts';
-import { isAbortOf, reasonOf, report, silentLogger } from '../platform/index.ts';
+import { isAbortOf, reasonOf, report, silentLogger, systemClock } from '../platform/index.ts';
 import type { LockProvider } from '../provider/index.ts';
 import {
   convertOptions,
@@ -74,6 +75,12 @@ const stealing = { actor: 'web-locks', reason: 'steal' };
 
 const pageRows = 1_000;
 
+/**
+ * How long `query` waits for earlier requests to reach their queues, in milliseconds. There must be a limit, because
+ * `onQueued` is not called if the position cannot be read.
+ */
+const arrivalMsMax = 5_000;
+
 /** Modes in the lock table that are shared. */
 const sharedModes: ReadonlySet<string> = new Set(['R']);
 
@@ -81,6 +88,8 @@ const sharedModes: ReadonlySet<string> = new Set(['R']);
 export class WebLocks {
   readonly #provider: LockProvider;
   readonly #prefix: string;
+  /** One promise for each request that is on its way. It resolves when the request is in its queue or has an outcome. */
+  readonly #arrivals = new Set<Promise<void>>();
 
   /** Throws a TypeError if `prefix` is not a string. The object does not close the provider. */
   constructor(provider: LockProvider, { prefix = '' }: WebLocksSettings = {}) {
@@ -113,26 +122,30 @@ export class WebLocks {
     const resolved = convertOptions(second === undefined ? undefined : first);
     const refusal = optionsError(name, resolved);
     if (refusal !== undefined) throw refusal;
-    const handle = await this.#ask(this.#prefix + name, resolved);
+    const handle = await this.#tracked((onQueued) => this.#ask(this.#prefix + name, resolved, onQueued));
     if (handle === null) return await callback(null);
     return await holding(handle, async () => {
       const { fencingToken, signal } = handle;
+      // A grant and its loss can arrive together.
+      signal.throwIfAborted();
       return await callback({ name, mode: resolved.mode, fencingToken, signal });
     });
   }
 
   /**
-   * Resolves to the held locks and waiting requests. Each lock is consistent with its queue, but different locks may be
-   * read at different times. Rejects with a `LockError`.
+   * Resolves to the held locks and waiting requests, including the earlier requests of this object. Each lock is
+   * consistent with its queue, but different locks may be read at different times. Rejects with a `LockError`.
    */
-  async query(): Promise<WebLocksSnapshot> {
+  async query(options?: SignalOptions): Promise<WebLocksSnapshot> {
+    const signal = signalIn(options);
+    await cancellable({ signal, what: 'the query', outcome: 'not-applied' }, () => this.#whenArrived());
     const held: WebLockInfo[] = [];
     const pending: WebLockInfo[] = [];
     let after: string | undefined;
     do {
-      const { locks } = await this.#provider.list({ prefix: this.#prefix, limit: pageRows, after });
+      const { locks } = await this.#provider.list({ prefix: this.#prefix, limit: pageRows, after, signal });
       for (const { name, holders, waiting } of locks) {
-        const whole = waiting === 0 ? { holders, queue: [] } : await this.#provider.inspect(name);
+        const whole = waiting === 0 ? { holders, queue: [] } : await this.#provider.inspect(name, { signal });
         for (const each of whole.holders) held.push(this.#infoOf(name, each));
         for (const each of whole.queue) pending.push(this.#infoOf(name, each));
       }
@@ -141,12 +154,42 @@ export class WebLocks {
     return { held, pending };
   }
 
-  async #ask(name: string, { mode, ifAvailable, steal, signal }: ResolvedWebLockOptions): Promise<LockHandle | null> {
+  async #whenArrived(): Promise<void> {
+    if (this.#arrivals.size === 0) return;
+    await new Promise<void>((resolve) => {
+      const timer = systemClock.after(arrivalMsMax, resolve);
+      void Promise.all(this.#arrivals).then(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+  }
+
+  /** Makes a request, and keeps it among `#arrivals` until it has arrived. */
+  async #tracked<T>(ask: (onQueued: () => void) => Promise<T>): Promise<T> {
+    let arrived = (): void => undefined;
+    const arrival = new Promise<void>((resolve) => {
+      arrived = resolve;
+    });
+    this.#arrivals.add(arrival);
+    void arrival.then(() => this.#arrivals.delete(arrival));
+    try {
+      return await ask(arrived);
+    } finally {
+      arrived();
+    }
+  }
+
+  async #ask(
+    name: string,
+    { mode, ifAvailable, steal, signal }: ResolvedWebLockOptions,
+    onQueued: () => void,
+  ): Promise<LockHandle | null> {
     if (steal) return this.#provider.stealWriteLock(name, stealing);
     const operations = operationsByMode[mode];
     if (ifAvailable) return operations.attempt(this.#provider, name);
     try {
-      return await operations.wait(this.#provider, name, { signal });
+      return await operations.wait(this.#provider, name, { signal, onQueued });
     } catch (error) {
       if (error instanceof CancelledError && signal?.aborted === true) throw reasonOf(signal);
       throw error;

@@ -6,8 +6,8 @@ import { removeHostRecord } from './host-record.ts';
 
 type DirectorySettings = Pick<NodeSettings, 'dataDir' | 'dataDirTimeout' | 'allowNetworkFileSystem' | 'logger'>;
 
-/** Locks the data directory of a node, and waits for it if it is in use. Rejects with a `LockError`. */
-export async function lockFor(settings: DirectorySettings): Promise<DirectoryLock> {
+/** Locks the data directory of a node, and waits for it while it is in use, until `signal` aborts. Rejects with a `LockError`. */
+export async function lockFor(settings: DirectorySettings, signal?: AbortSignal): Promise<DirectoryLock> {
   const { dataDir, dataDirTimeout, allowNetworkFileSystem, logger } = settings;
   const network = allowNetworkFileSystem ? undefined : await networkFileSystem(dataDir);
   if (network !== undefined) {
@@ -16,7 +16,7 @@ export async function lockFor(settings: DirectorySettings): Promise<DirectoryLoc
   }
   try {
     const waits = (reason: string): void => logger.info({ reason }, `waits up to ${dataDirTimeout} ms for ${dataDir}`);
-    const lock = await lockDataDir(dataDir, { waitMs: dataDirTimeout, waits });
+    const lock = await lockDataDir(dataDir, { waitMs: dataDirTimeout, waits, signal });
     // Processes that share a node must see that this one does not.
     await removeHostRecord(dataDir).catch(() => undefined);
     return lock;

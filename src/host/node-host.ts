@@ -142,7 +142,7 @@ export class NodeHost implements NodeEnvironment {
    * locked first, so that a node that waits for it disturbs no other process.
    */
   static async open(settings: NodeSettings): Promise<NodeHost> {
-    const host = await NodeHost.start(settings, await lockFor(settings));
+    const host = await NodeHost.start(settings, await lockFor(settings, settings.signal));
     try {
       await host.#ready();
     } catch (error) {
@@ -292,10 +292,10 @@ export class NodeHost implements NodeEnvironment {
   }
 
   #ready(): Promise<void> {
-    const { readyTimeout, logger, nodeId: label } = this.#settings;
+    const { readyTimeout, signal, logger, nodeId: label } = this.#settings;
     const reason = (ms: number): Error => this.notReady(ms);
     return new Promise((resolve, reject) => {
-      const timer = limitOpening({ clock: this.clock, logger, readyTimeout, label, reason }, reject);
+      const timer = limitOpening({ clock: this.clock, logger, readyTimeout, signal, label, reason }, reject);
       this.runtime.whenReady((outcome) => {
         timer.cancel();
         if (outcome.ok) resolve();

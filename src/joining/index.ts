@@ -7,7 +7,7 @@ export { ClusterSearch, type SearchResult } from './cluster-search.ts';
 export { discovererOf } from './discovery.ts';
 export { JoiningHost } from './joining-host.ts';
 export { JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';
-export { checkJoiningOptions } from './joining-settings.ts';
+export { checkJoiningOptions, type JoiningSettings } from './joining-settings.ts';
 export type { LocalNode, StartNode } from './local-node.ts';
 export type { OwnData } from './own-data.ts';
 export { probe } from './probe.ts';

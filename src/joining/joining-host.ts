@@ -106,11 +106,11 @@ export class JoiningHost {
   }
 
   #served(): Promise<Error | undefined> {
-    const { readyTimeout, logger, nodeId: label } = this.#settings.own;
+    const { readyTimeout, signal, logger, nodeId: label } = this.#settings.own;
     const reason = (ms: number): LockError =>
       new NotReadyError(`no cluster after ${ms} ms: ${whyNot(this.#settings, this.#joining, this.connection.outage)}`);
     return new Promise((resolve) => {
-      const timer = limitOpening({ clock, logger, readyTimeout, label, reason, warnAfterMs }, resolve);
+      const timer = limitOpening({ clock, logger, readyTimeout, signal, label, reason, warnAfterMs }, resolve);
       const finish = (failure?: Failure): void => {
         timer.cancel();
         resolve(failure && errorFor(failure));

@@ -1,6 +1,14 @@
 import type { HoldName, Part } from '../commands/index.ts';
-import { CancelledError, type LockOutcome, outOfRange, ShuttingDownError, TimeoutError, wrongType } from '../errors.ts';
-import { type OutageSource, timeoutError, withOutage } from '../gateway/index.ts';
+import {
+  CancelledError,
+  type LockLostError,
+  type LockOutcome,
+  outOfRange,
+  ShuttingDownError,
+  TimeoutError,
+  wrongType,
+} from '../errors.ts';
+import { type Failure, type OutageSource, timeoutError, withOutage } from '../gateway/index.ts';
 import { acquireChannel } from '../metrics/index.ts';
 import { type Logger, reasonOf, rethrow, whenAborted } from '../platform/index.ts';
 import type { QueryOptions } from '../queries/index.ts';
@@ -227,6 +235,8 @@ interface Releasable extends AsyncDisposable {
   readonly name: string;
   /** @internal */
   readonly holds: readonly Hold[];
+  /** @internal */
+  readonly loss: LockLostError | undefined;
   release(): Promise<void>;
 }
 
@@ -234,7 +244,7 @@ interface Releasable extends AsyncDisposable {
 export async function runWhileHeld<H extends Releasable, T>(handle: H, fn: Scope<H, T>, logger: Logger): Promise<T> {
   let result: T;
   try {
-    for (const { loss } of handle.holds) if (loss !== undefined) throw loss;
+    throwIfLost(handle);
     result = await traceUse(handle, fn);
   } catch (error) {
     await handle[Symbol.asyncDispose]();
@@ -244,9 +254,16 @@ export async function runWhileHeld<H extends Releasable, T>(handle: H, fn: Scope
     await handle.release();
   } catch (error) {
     if (!(error instanceof TimeoutError)) throw error;
+    // The lock was certainly held until the release: otherwise the error would be a `LockLostError`.
     logger.warn({ err: error, lock: handle.name }, 'the release of a lock is not confirmed yet');
   }
+  // Only the first release of a handle rejects, and `fn` may have made that one.
+  throwIfLost(handle);
   return result;
+}
+
+function throwIfLost({ loss }: Releasable): void {
+  if (loss !== undefined) throw loss;
 }
 
 function givenUpError(
@@ -260,13 +277,17 @@ function givenUpError(
   const outage = isUnsent || isUngranted || outcome === 'unknown' ? pool.outage : undefined;
   if (why.kind === 'timeout') {
     const { text, ...account } = accountOf(outcome === 'applied' ? undefined : wait);
-    return timeoutError(`${shown()} was not acquired in time, given up ${waited}${text}`, outcome, outage, account);
+    // Without a cause, the error would say that the lock was busy.
+    const cause = outage ?? (isUnsent ? noSession : undefined);
+    return timeoutError(`${shown()} was not acquired in time, given up ${waited}${text}`, outcome, cause, account);
   }
   const text = withOutage(`acquiring ${shown()} was aborted by its signal ${waited}`, outage);
   return new CancelledError(text, { outcome, cause: why.reason });
 }
 
 const unsentText = 'the cluster has not been asked yet';
+
+const noSession: Failure = { code: 'CONNECTION', text: 'the cluster has not opened a session for this process yet' };
 
 const outcomeText: OutcomeTexts = {
   'not-applied': 'the request is out of the queue',

@@ -1,3 +1,4 @@
+import type { SignalOptions } from '../arguments/index.ts';
 import { LockLostError } from '../errors.ts';
 import { BoundAbortController, type Logger } from '../platform/index.ts';
 import type { QueryOptions } from '../queries/index.ts';
@@ -6,6 +7,7 @@ import type { AcquireTarget, LockContext } from './acquire.ts';
 import { LockHandle } from './handle.ts';
 import { type LockRequest, partsOf } from './lock-requests.ts';
 import { ReaderWriterHandle } from './reader-writer-handle.ts';
+import { awaitRelease, releaseOver } from './release-wait.ts';
 import { SemaphoreHandle } from './semaphore.ts';
 
 /** The handle of one lock of several: the same as from the `acquire` of that lock. */
@@ -31,6 +33,11 @@ export class CompositeHandle implements AsyncDisposable {
   /** @internal */
   get holds(): readonly Hold[] {
     return this.parts.flatMap(({ holds }) => holds);
+  }
+
+  /** @internal */
+  get loss(): LockLostError | undefined {
+    return this.parts.find(({ loss }) => loss !== undefined)?.loss;
   }
 
   /** The names of all locks, separated by commas, for messages. */
@@ -84,11 +91,12 @@ export class CompositeHandle implements AsyncDisposable {
   /**
    * Releases all locks. Resolves when the cluster has applied that. Rejects after all releases have ended if one of
    * them failed: with the `LockLostError` of a lock that was lost before, otherwise with a `TimeoutError` of outcome
-   * `unknown`. Further calls return the same promise while the release is under way, and resolve after it.
+   * `unknown`. Further calls return the same promise while the release is under way, and resolve after it. `signal`
+   * ends only the wait: the locks are released in any case.
    */
-  release(): Promise<void> {
+  release(options?: SignalOptions): Promise<void> {
     this.#release ??= this.#releaseAll();
-    return this.#release;
+    return awaitRelease(this.#release, this, options);
   }
 
   /**
@@ -105,7 +113,7 @@ export class CompositeHandle implements AsyncDisposable {
 
   async #releaseAll(): Promise<void> {
     const outcomes = await Promise.allSettled(this.parts.map((part) => part.release()));
-    this.#release = Promise.resolve();
+    this.#release = releaseOver;
     const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
     const first: unknown = errors.find((error) => error instanceof LockLostError) ?? errors[0];
     if (errors.length > 0) throw first;

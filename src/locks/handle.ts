@@ -1,4 +1,5 @@
 import { type InspectOptions, inspect } from 'node:util';
+import type { SignalOptions } from '../arguments/index.ts';
 import { type ForcedBy, type LockKindName, LockLostError } from '../errors.ts';
 import { type OutageSource, timeoutError } from '../gateway/index.ts';
 import { EventSource, ListenerList } from '../listeners/index.ts';
@@ -6,6 +7,7 @@ import { BoundAbortController, inspected, type Logger, withCallerStack } from '.
 import type { QueryOptions } from '../queries/index.ts';
 import type { Hold, HoldListener, ReleaseOutcome } from '../session/index.ts';
 import type { AcquireTarget, LockContext, Verify } from './acquire.ts';
+import { awaitRelease, releaseOver } from './release-wait.ts';
 
 /** The events of a handle, with the arguments of their listeners. */
 export interface HandleEvents {
@@ -26,7 +28,10 @@ export interface HandleEvents {
    * disconnected process misses it. An upgrade of this handle itself does not count as a waiter.
    */
   readonly contended: readonly [];
-  /** The lock is lost for good. `signal` has aborted just before. */
+  /**
+   * The lock is lost for good. `signal` has aborted just before. Each listener is called once, also if it is added after
+   * the loss.
+   */
   readonly lost: readonly [error: LockLostError];
 }
 
@@ -63,7 +68,7 @@ class HandleEmitter implements HoldListener {
         else hold.unwatch();
       },
     });
-    if (hold.loss !== undefined) this.#abort.abort(hold.loss);
+    if (hold.loss !== undefined) this.lost(hold.loss);
     hold.listen(this);
   }
 
@@ -89,7 +94,7 @@ class HandleEmitter implements HoldListener {
 
   lost(error: LockLostError): void {
     this.#abort.abort(error);
-    this.listeners.emit('lost', [error]);
+    this.listeners.emitForGood('lost', [error]);
   }
 }
 
@@ -103,6 +108,8 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   readonly #context: HandleContext;
   #emitter: HandleEmitter | undefined;
   #release: Promise<void> | undefined;
+  /** A loss that only the answer to the release has shown. */
+  #lossAtRelease: LockLostError | undefined;
 
   /** Use `acquire` or `tryAcquire` to get a handle. */
   constructor(hold: Hold, context: HandleContext) {
@@ -114,6 +121,14 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   /** @internal */
   get holds(): readonly Hold[] {
     return [this.#hold];
+  }
+
+  /**
+   * Why the lock was lost before it was released, if that is known.
+   * @internal
+   */
+  get loss(): LockLostError | undefined {
+    return this.#hold.loss ?? this.#lossAtRelease;
   }
 
   /** @internal */
@@ -211,16 +226,14 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    * Releases the lock: `isHeld` is false at once. Resolves when the cluster has applied the release. Rejects with a
    * `LockLostError` if the lock was lost before, and with a `TimeoutError` of outcome `unknown` if the cluster did not
    * confirm within one session TTL; the release then continues in the background. Further calls return the same promise
-   * while it is under way, and resolve after it.
+   * while it is under way, and resolve after it. `signal` ends only the wait: the lock is released in any case.
    */
-  release(): Promise<void> {
-    if (this.#release !== undefined) return this.#release;
-    const release = new Promise<ReleaseOutcome>((resolve) => this.#hold.release(resolve)).then((outcome) => {
-      this.#release = Promise.resolve();
+  release(options?: SignalOptions): Promise<void> {
+    this.#release ??= new Promise<ReleaseOutcome>((resolve) => this.#hold.release(resolve)).then((outcome) => {
+      this.#release = releaseOver;
       this.#report(outcome);
     });
-    this.#release = release;
-    return release;
+    return awaitRelease(this.#release, this, options);
   }
 
   /**
@@ -285,6 +298,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
       case 'released':
         return;
       case 'lost':
+        this.#lossAtRelease = outcome.error;
         throw withCallerStack(outcome.error);
       case 'unknown':
         throw timeoutError(

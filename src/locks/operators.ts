@@ -1,23 +1,23 @@
-import { checkKeys, checkName, checkWhole } from '../arguments/index.ts';
+import { checkKeys, checkName, checkSignal, checkWhole, type SignalOptions } from '../arguments/index.ts';
 import { type Answer, validateActor, validateReason } from '../commands/index.ts';
 import { BackendError, type ForcedBy, outOfRange, wrongType } from '../errors.ts';
-import { rethrow, withCallerStack } from '../platform/index.ts';
+import { rethrow } from '../platform/index.ts';
 import {
   type AcquireOutcome,
   errorForAnswer,
-  type ImmediateOutcome,
   type OperatorRequestBody,
   operatorRequestOf,
   type SessionPool,
 } from '../session/index.ts';
 import { type AcquireTarget, awaitGrant, type LockContext } from './acquire.ts';
 import type { LockHandle } from './handle.ts';
+import { answerTo } from './immediate-request.ts';
 import { ReaderWriterHandle } from './reader-writer-handle.ts';
 
 /**
  * Who makes a call and why. Both are written to the log, and included in events and in the errors of affected holders.
  */
-export interface OperatorOptions {
+export interface OperatorOptions extends SignalOptions {
   /** A person or program: 1 to 256 bytes of UTF-8 without control characters. Not verified. */
   readonly actor: string;
   /** At most 512 bytes of UTF-8 without control characters; may be empty. */
@@ -82,19 +82,19 @@ export interface LockOperations {
 /** See `LockOperations.forceRelease`. */
 export async function forceRelease(pool: SessionPool, name: string, options: HoldersOptions): Promise<HoldersMeant> {
   const body = { kind: 'force-release', name: checkName(name), ...checkHolders(options) } as const;
-  return holdersIn(await answerTo(pool, body), body);
+  return holdersIn(await operate(pool, body, options), body);
 }
 
 /** See `LockOperations.requestRevoke`. */
 export async function requestRevoke(pool: SessionPool, name: string, options: HoldersOptions): Promise<HoldersMeant> {
   const body = { kind: 'request-revoke', name: checkName(name), ...checkHolders(options) } as const;
-  return holdersIn(await answerTo(pool, body), body);
+  return holdersIn(await operate(pool, body, options), body);
 }
 
 /** See `LockOperations.closeSession`. */
 export async function closeSession(pool: SessionPool, session: number, options: OperatorOptions): Promise<boolean> {
   const target = checkWhole(session, 'the session', 1);
-  const answer = await answerTo(pool, { kind: 'end-session', target, ...checkOperator(options, []) });
+  const answer = await operate(pool, { kind: 'end-session', target, ...checkOperator(options, []) }, options);
   if (answer.kind === 'session-closed') return true;
   if (answer.kind !== 'not-closed') throw errorForAnswer({ name: `session ${target}` }, answer);
   if (answer.why === 'unknown') return false;
@@ -122,7 +122,7 @@ export async function stealHold<H>(
   const request = { kind: 'steal', name, mode, ...checkOperator(options, []) } as const;
   const params = { request, limitMs: pool.ttlMs };
   const handle = await awaitGrant(
-    { shown, signal: undefined, now, pool },
+    { shown, signal: checkSignal(options.signal), now, pool },
     (done: (outcome: AcquireOutcome) => void) => pool.acquire(params, done),
     ({ hold, others }) => handleOf(hold, others),
   ).catch(rethrow);
@@ -130,11 +130,8 @@ export async function stealHold<H>(
   throw new BackendError(`${shown()}: the cluster unexpectedly answered "busy" to a steal`, { outcome: 'unknown' });
 }
 
-async function answerTo(pool: SessionPool, body: OperatorRequestBody): Promise<Answer> {
-  const outcome = await new Promise<ImmediateOutcome>((resolve) => pool.run(operatorRequestOf(body), resolve));
-  if (outcome.ok) return outcome.answer;
-  throw withCallerStack(outcome.error);
-}
+const operate = (pool: SessionPool, body: OperatorRequestBody, { signal }: SignalOptions): Promise<Answer> =>
+  answerTo(pool, operatorRequestOf(body), { signal: checkSignal(signal), what: `the ${body.kind}` });
 
 function holdersIn(answer: Answer, { name }: { readonly name: string }): HoldersMeant {
   switch (answer.kind) {
@@ -155,7 +152,7 @@ function checkHolders(options: HoldersOptions): ForcedBy & { readonly token: num
 }
 
 function checkOperator(options: OperatorOptions, others: readonly string[]): ForcedBy {
-  checkKeys(options, [...others, 'actor', 'reason']);
+  checkKeys(options, [...others, 'actor', 'reason', 'signal']);
   const { actor, reason } = options;
   const [actorFault, reasonFault] = [validateActor(actor), validateReason(reason)];
   if (actorFault !== undefined) throw wrongType(`actor must be 1 to 256 bytes of text; it is ${actorFault}`);

@@ -1,3 +1,4 @@
+import { cancellable, type SignalOptions, signalIn } from '../arguments/index.ts';
 import { BackendError } from '../errors.ts';
 import { errorFor } from '../gateway/index.ts';
 import { bindContext, type Logger, report, rethrow } from '../platform/index.ts';
@@ -11,7 +12,7 @@ export interface QueuePlace {
    * Asks the cluster for the current position. Resolves to `null` if the request is no longer waiting. This is one
    * linearizable query, and rejects like `inspect`.
    */
-  refresh(): Promise<number | null>;
+  refresh(options?: SignalOptions): Promise<number | null>;
 }
 
 /** Called once for a request that has to wait. */
@@ -27,7 +28,10 @@ export function notifyWhenQueued(listener: QueueListener, name: string, logger: 
   return (ask) => {
     if (isAsked) return;
     isAsked = true;
-    const refresh = (): Promise<number | null> => queryPosition(ask).catch(rethrow);
+    const refresh = async (options?: SignalOptions): Promise<number | null> =>
+      cancellable({ signal: signalIn(options), what: 'the read', outcome: 'not-applied' }, () =>
+        queryPosition(ask).catch(rethrow),
+      );
     const notify = (position: number | null): void => {
       if (position === null) return;
       try {

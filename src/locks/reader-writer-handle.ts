@@ -1,3 +1,4 @@
+import { cancellable, type SignalOptions, signalIn } from '../arguments/index.ts';
 import { NotHeldError, TimeoutError, wrongType } from '../errors.ts';
 import { rethrow } from '../platform/index.ts';
 import type { ConversionOutcome, ConversionParams, Hold } from '../session/index.ts';
@@ -70,12 +71,19 @@ export class ReaderWriterHandle extends LockHandle {
    * granted.
    *
    * Rejects with a `NotHeldError` if the current mode is not stronger, with a `LockLostError` if the lock is not held,
-   * and with a `TimeoutError` of outcome `unknown` if the cluster did not confirm within one session TTL.
+   * and with a `TimeoutError` of outcome `unknown` if the cluster did not confirm within one session TTL. A `signal`
+   * that aborts after the call ends only the wait.
    */
-  async downgrade(to: 'upgradeable' | 'read' = this.mode === 'write' ? 'upgradeable' : 'read'): Promise<void> {
+  async downgrade(
+    to: 'upgradeable' | 'read' = this.mode === 'write' ? 'upgradeable' : 'read',
+    options?: SignalOptions,
+  ): Promise<void> {
+    const signal = signalIn(options);
     const isWeaker = this.mode === 'write' || (this.mode === 'upgradeable' && to === 'read');
     this.#check(isWeaker && (to === 'read' || to === 'upgradeable'), `cannot be downgraded to ${to}`);
-    await this.#convert({ to: to === 'read' ? 'R' : 'U', limitMs: this.#context.pool.ttlMs }, undefined);
+    await cancellable({ signal, what: `the downgrade of ${this.#shown}`, outcome: 'unknown' }, () =>
+      this.#convert({ to: to === 'read' ? 'R' : 'U', limitMs: this.#context.pool.ttlMs }, undefined),
+    );
   }
 
   async #upgrade(params: ConversionParams & { readonly to: 'W' }, signal: AbortSignal | undefined): Promise<boolean> {

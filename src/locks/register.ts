@@ -1,17 +1,17 @@
-import { checkKeys, checkWhole } from '../arguments/index.ts';
-import { type Answer, type HoldName, type RegisterView, utf8Length, valueBytesMax } from '../commands/index.ts';
+import { checkKeys, checkSignal, checkWhole, type SignalOptions } from '../arguments/index.ts';
+import { type Answer, type RegisterView, utf8Length, valueBytesMax } from '../commands/index.ts';
 import { LimitExceededError, wrongType } from '../errors.ts';
 import type { Query } from '../gateway/index.ts';
-import { withCallerStack } from '../platform/index.ts';
 import { type AsOf, checkQueryOptions, decodeRegister, type QueryOptions } from '../queries/index.ts';
-import { errorForAnswer, type ImmediateOutcome, type SessionPool } from '../session/index.ts';
+import { errorForAnswer, type SessionPool } from '../session/index.ts';
 import { checkGuard, type HoldReference } from './hold-reference.ts';
+import { answerTo } from './immediate-request.ts';
 
 /** The content of a register: the value, its version, and the token of the hold under which it was written. */
 export interface RegisterEntry extends RegisterView, AsOf {}
 
 /** Options of every write to a register. */
-export interface RegisterWriteOptions {
+export interface RegisterWriteOptions extends SignalOptions {
   /**
    * A hold that must be current when the cluster executes the write. It can be a hold of any lock and of any process.
    * Its token must also be at least the highest that ever wrote the register. Otherwise nothing is written, and the
@@ -30,7 +30,7 @@ export interface RegisterWrite {
 
 export interface RegisterDeps {
   readonly pool: SessionPool;
-  readonly ask: (query: Query) => Promise<{ readonly value: unknown } & AsOf>;
+  readonly ask: (query: Query, signal?: AbortSignal) => Promise<{ readonly value: unknown } & AsOf>;
 }
 
 /**
@@ -57,8 +57,8 @@ export class DistributedRegister {
    * that was confirmed before the call.
    */
   async get(options: QueryOptions = {}): Promise<RegisterEntry | null> {
-    const consistency = checkQueryOptions(options);
-    const { value, appliedIndex } = await this.#deps.ask({ kind: 'register', name: this.name, consistency });
+    const { consistency, signal } = checkQueryOptions(options);
+    const { value, appliedIndex } = await this.#deps.ask({ kind: 'register', name: this.name, consistency }, signal);
     const entry = decodeRegister(value);
     return entry === null ? null : { ...entry, appliedIndex };
   }
@@ -91,25 +91,20 @@ export class DistributedRegister {
   }
 
   async #write(value: string | null, expected: number | undefined, options: RegisterWriteOptions): Promise<Written> {
-    const guard = checkWriteOptions(options);
+    checkKeys(options, ['guard', 'signal'], 'a write of a register');
+    const signal = checkSignal(options.signal);
+    const guard = checkGuard(options.guard);
     const { name } = this;
     const shown = `register ${JSON.stringify(name)}`;
     const request = { kind: 'write', register: name, value, expected } as const;
     const params = { body: { kind: 'guarded', guard, request }, undone: `${shown} was not written` } as const;
-    const outcome = await new Promise<ImmediateOutcome>((resolve) => this.#deps.pool.run(params, resolve));
-    if (!outcome.ok) throw withCallerStack(outcome.error);
-    const { answer } = outcome;
+    const answer = await answerTo(this.#deps.pool, params, { signal, what: `the write of ${shown}` });
     if (answer.kind === 'written' || answer.kind === 'version-mismatch') return answer;
     throw errorForAnswer({ name, guard, shown }, answer);
   }
 }
 
 type Written = Answer & { readonly kind: 'written' | 'version-mismatch' };
-
-const checkWriteOptions = (options: RegisterWriteOptions): HoldName => {
-  checkKeys(options, ['guard'], 'a write of a register');
-  return checkGuard(options.guard);
-};
 
 const checkValue = (value: string): string => {
   if (typeof value !== 'string') throw wrongType(`the value of a register must be a string, not ${typeof value}`);

@@ -1,11 +1,10 @@
-import { checkKeys } from '../arguments/index.ts';
-import type { HoldName } from '../commands/index.ts';
-import { withCallerStack } from '../platform/index.ts';
-import { errorForAnswer, type ImmediateOutcome, type SessionPool } from '../session/index.ts';
+import { checkKeys, checkSignal, type SignalOptions } from '../arguments/index.ts';
+import { errorForAnswer, type SessionPool } from '../session/index.ts';
 import { checkGuard, type HoldReference } from './hold-reference.ts';
+import { answerTo } from './immediate-request.ts';
 
 /** Options of a call that changes a setting for all processes. */
-export interface GuardOptions {
+export interface GuardOptions extends SignalOptions {
   /**
    * A hold that must be current when the cluster makes the change. It can be a hold of any lock and of any process.
    * Otherwise nothing is changed, and the call rejects with a `FencedError`.
@@ -19,19 +18,15 @@ export async function changeSemaphoreLimit(
   { name, limit }: { readonly name: string; readonly limit: number },
   options: GuardOptions = {},
 ): Promise<void> {
-  const guard = checkGuardOptions(options);
+  checkKeys(options, ['guard', 'signal'], 'a change of a limit');
+  const signal = checkSignal(options.signal);
+  const guard = options.guard === undefined ? undefined : checkGuard(options.guard);
   const request = { kind: 'limit', name, limit } as const;
   const params = {
     body: guard === undefined ? request : ({ kind: 'guarded', guard, request } as const),
     undone: `the limit of semaphore ${JSON.stringify(name)} was not changed`,
   };
-  const outcome = await new Promise<ImmediateOutcome>((resolve) => pool.run(params, resolve));
-  if (!outcome.ok) throw withCallerStack(outcome.error);
+  const answer = await answerTo(pool, params, { signal, what: `the change of the limit of ${JSON.stringify(name)}` });
   const parts = [{ name, mode: 'S', permits: 1, limit }] as const;
-  if (outcome.answer.kind !== 'limit-changed') throw errorForAnswer({ name, parts, guard }, outcome.answer);
+  if (answer.kind !== 'limit-changed') throw errorForAnswer({ name, parts, guard }, answer);
 }
-
-const checkGuardOptions = (options: GuardOptions): HoldName | undefined => {
-  checkKeys(options, ['guard'], 'a change of a limit');
-  return options.guard === undefined ? undefined : checkGuard(options.guard);
-};

@@ -1,3 +1,4 @@
+import { whenAborted } from './abort-signals.ts';
 import type { Clock, Timer } from './clock.ts';
 import { type Logger, report } from './logger.ts';
 
@@ -9,6 +10,7 @@ export interface Opening {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly readyTimeout: number;
+  readonly signal?: AbortSignal | undefined;
   /** For a start that is slower by design. Milliseconds. */
   readonly warnAfterMs?: number;
   /** Node id or client label. */
@@ -18,25 +20,29 @@ export interface Opening {
 }
 
 /**
- * Calls `fail` with the reason after `readyTimeout`. If the call waits for long, the reason is reported before that. Cancel
- * the timer when the call ends.
+ * Calls `fail` with the reason after `readyTimeout`, or when the signal aborts; never within this call. If the call waits
+ * for long, the reason is reported before that. Cancel the timer when the call ends.
  */
 export function limitOpening(
-  { clock, logger, readyTimeout, label, reason, warnAfterMs = usualWarnAfterMs }: Opening,
+  { clock, logger, readyTimeout, signal, label, reason, warnAfterMs = usualWarnAfterMs }: Opening,
   fail: (why: Error) => void,
 ): Timer {
   const slow = clock.after(warnAfterMs, () => {
     const text = `${reason(warnAfterMs).message}; still trying, for up to ${readyTimeout} ms`;
     report(logger, { level: 'info', text, about: { label } });
   });
-  const late = clock.after(readyTimeout, () => {
+  const startedAt = clock.now();
+  const cancel = (): void => {
     slow.cancel();
-    fail(reason(readyTimeout));
-  });
-  return {
-    cancel: () => {
-      slow.cancel();
-      late.cancel();
-    },
+    late.cancel();
+    forget?.();
   };
+  const giveUp = (ms: number): void => {
+    cancel();
+    fail(reason(ms));
+  };
+  const limitMs = signal?.aborted === true ? 0 : readyTimeout;
+  const late = clock.after(limitMs, () => giveUp(limitMs));
+  const forget = signal?.aborted === false ? whenAborted(signal, () => giveUp(clock.now() - startedAt)) : undefined;
+  return { cancel };
 }

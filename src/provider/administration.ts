@@ -1,4 +1,4 @@
-import { checkKeys, checkWhole } from '../arguments/index.ts';
+import { checkKeys, checkWhole, type SignalOptions } from '../arguments/index.ts';
 import { isNodeId, type RestorePart, raisedTokenMax } from '../commands/index.ts';
 import { ConnectionError, outOfRange, wrongType } from '../errors.ts';
 import {
@@ -13,16 +13,16 @@ import {
   membersMax,
   type NodeStatus,
 } from '../gateway/index.ts';
-import type { Clock } from '../platform/index.ts';
+import { type Clock, whenAborted } from '../platform/index.ts';
 
 /** Options of `raiseTokens`. */
-export interface RaiseTokensOptions {
+export interface RaiseTokensOptions extends SignalOptions {
   /** The highest fencing token that must not be granted again. */
   readonly above: number;
 }
 
 /** Options of `addMember`. */
-export interface AddMemberOptions {
+export interface AddMemberOptions extends SignalOptions {
   /** The new member replicates the lock table and serves clients, but never votes. Default false. */
   readonly observer?: boolean | undefined;
   /** The new member votes only when it is needed: see `setMemberPolicy`. Default false. */
@@ -43,7 +43,7 @@ export interface MemberPolicy {
 }
 
 /** Options of `removeMember`. */
-export interface RemoveMemberOptions {
+export interface RemoveMemberOptions extends SignalOptions {
   /** Also removes a node that is running. Default false. */
   readonly force?: boolean | undefined;
 }
@@ -79,23 +79,47 @@ const againMs = 100;
 /** Failures before which the leader has changed nothing. */
 const harmless: ReadonlySet<FailureCode> = new Set(['UPGRADE_PENDING', 'NOT_READY', 'OVERLOADED', 'INVALID_ARGUMENT']);
 
-/** Sends requests that change the cluster itself. */
+/** Sends the requests of one call that changes the cluster itself. */
 export class Administration {
   readonly #gateway: Gateway;
   readonly #clock: Clock;
+  readonly #ended: AbortSignal;
 
-  constructor(gateway: Gateway, clock: Clock) {
+  /** `ended` aborts when the call has settled, for example because it was cancelled. Nothing is sent after that. */
+  constructor(gateway: Gateway, clock: Clock, ended: AbortSignal) {
     this.#gateway = gateway;
     this.#clock = clock;
+    this.#ended = ended;
+  }
+
+  /** Throws if the call has ended. */
+  assertWanted(): void {
+    this.#ended.throwIfAborted();
+  }
+
+  /** Resolves after `ms` milliseconds. Rejects as soon as the call has ended. */
+  pause(ms: number): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.assertWanted();
+      const timer = this.#clock.after(ms, () => {
+        forget();
+        resolve();
+      });
+      const forget = whenAborted(this.#ended, () => {
+        timer.cancel();
+        reject(this.#ended.reason);
+      });
+    });
   }
 
   async replace(nodeId: string): Promise<void> {
     if (typeof nodeId !== 'string') throw wrongType('replace(nodeId): nodeId must be a string');
+    if (!isNodeId(nodeId)) throw outOfRange('replace(nodeId): a node id has 1 to 64 characters of A-Z a-z 0-9 . _ -');
     await this.#ask((done) => this.#gateway.replace(nodeId, done));
   }
 
   async raiseTokens(options: RaiseTokensOptions): Promise<void> {
-    checkKeys(options, ['above'], 'raiseTokens');
+    checkKeys(options, ['above', 'signal'], 'raiseTokens');
     const above = checkWhole(options.above, 'raiseTokens({ above }): above', 1);
     if (above > raisedTokenMax) throw outOfRange(`raiseTokens({ above }): above must be at most 2^52, not ${above}`);
     await this.#repeat({ kind: 'tokens', above });
@@ -115,7 +139,7 @@ export class Administration {
   }
 
   async addMembers(nodeIds: string | readonly string[], options: AddMemberOptions): Promise<void> {
-    checkKeys(options, ['observer', 'standby'], 'addMember');
+    checkKeys(options, ['observer', 'standby', 'signal'], 'addMember');
     const isObserver = checkFlag(options.observer, 'addMember({ observer })');
     const isStandby = checkFlag(options.standby, 'addMember({ standby })');
     if (isObserver && isStandby) throw wrongType('addMember: a member is either an observer or a standby');
@@ -124,7 +148,7 @@ export class Administration {
   }
 
   async removeMembers(nodeIds: string | readonly string[], options: RemoveMemberOptions): Promise<void> {
-    checkKeys(options, ['force'], 'removeMember');
+    checkKeys(options, ['force', 'signal'], 'removeMember');
     const force = checkFlag(options.force, 'removeMember({ force })');
     await this.#repeat({ kind: 'remove', nodeIds: checkNodeIds(nodeIds, 'removeMember'), force });
   }
@@ -165,11 +189,12 @@ export class Administration {
         if (this.#clock.now() - startedAt > leaderlessMsMax / 2) failingSince = this.#clock.now();
         if (!(error instanceof ConnectionError) || this.#clock.now() - failingSince >= leaderlessMsMax) throw error;
       }
-      await new Promise<void>((resolve) => void this.#clock.after(againMs, resolve));
+      await this.pause(againMs);
     }
   }
 
   async #ask(run: (done: (outcome: AdminOutcome) => void) => void): Promise<void> {
+    this.assertWanted();
     const outcome = await new Promise<AdminOutcome>((resolve) => run(resolve));
     if (outcome.ok) return;
     const { failure } = outcome;
@@ -183,9 +208,8 @@ function checkFlag(value: unknown, what: string): boolean {
 }
 
 function checkNodeIds(given: string | readonly string[], what: string): readonly string[] {
-  const nodeIds: readonly unknown[] = Array.isArray(given) ? given : [given];
-  const wrong = nodeIds.find((nodeId) => !isNodeId(nodeId));
-  if (nodeIds.length === 0 || wrong !== undefined)
+  const nodeIds: readonly unknown[] = Array.isArray(given) ? [...given] : [given];
+  if (nodeIds.length === 0 || !nodeIds.every(isNodeId))
     throw wrongType(`${what}(nodeId): expected a node id of 1 to 64 characters of A-Z a-z 0-9 . _ -, or several`);
   const twice = nodeIds.find((nodeId, at) => nodeIds.indexOf(nodeId) !== at);
   if (twice !== undefined) throw wrongType(`${what}(nodeId): ${twice} is named twice`);

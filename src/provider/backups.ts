@@ -1,12 +1,12 @@
-import { checkKeys } from '../arguments/index.ts';
+import { checkKeys, type SignalOptions } from '../arguments/index.ts';
 import { ConnectionError, NotReadyError, wrongType } from '../errors.ts';
 import { type BackupPage, backupPageOf, type Consistency, type Query } from '../gateway/index.ts';
 import { type Clock, loadPart, systemRandom } from '../platform/index.ts';
-import { checkQueryOptions, decodeStatus } from '../queries/index.ts';
+import { decodeStatus } from '../queries/index.ts';
 import type { Administration } from './administration.ts';
 
 /** Options of `backup`. */
-export interface BackupOptions {
+export interface BackupOptions extends SignalOptions {
   /**
    * `linearizable` (default): a quorum confirms that everything acknowledged before the call is in the backup. `local`:
    * what the serving node has, also without a quorum.
@@ -15,7 +15,7 @@ export interface BackupOptions {
 }
 
 /** Options of `restore` and `unseal`. */
-export interface RestoreOptions {
+export interface RestoreOptions extends SignalOptions {
   /**
    * Whether the cluster stays sealed until no process of the lost cluster can rely on its locks any more: for the longest
    * session TTL in the backup, at least 10 seconds. `unseal` waits 10 seconds. Default true. Use false only if all these processes have ended.
@@ -40,8 +40,8 @@ const loadFormat = (): Promise<typeof import('../backup/index.ts')> =>
 
 type Ask = (query: Query) => Promise<{ readonly value: unknown }>;
 
-/** Reads backups from a cluster, and restores them into a new one. */
-export class Backups {
+/** Fills a new cluster from a backup, or opens it without one. Serves one call. */
+export class Restoration {
   readonly #administration: Administration;
   readonly #clock: Clock;
   readonly #ask: Ask;
@@ -52,14 +52,8 @@ export class Backups {
     this.#ask = ask;
   }
 
-  /** The options are checked before the first step. */
-  lines(options: BackupOptions): AsyncGenerator<string, undefined> {
-    checkKeys(options, ['consistency'], 'backup');
-    return this.#lines(checkQueryOptions(options));
-  }
-
   async restore(lines: Iterable<string> | AsyncIterable<string>, options: RestoreOptions): Promise<void> {
-    checkKeys(options, ['wait', 'onWait'], 'restore');
+    checkKeys(options, ['wait', 'onWait', 'signal'], 'restore');
     const { wait = true, onWait } = options;
     if (typeof wait !== 'boolean') throw wrongType('restore({ wait }) must be true or false');
     if (typeof lines === 'string') throw wrongType('restore(lines): expected the lines one by one, not one string');
@@ -74,7 +68,7 @@ export class Backups {
 
   /** Without a backup, the session TTL of the lost cluster is unknown, so the default one counts. */
   async unseal(options: RestoreOptions): Promise<void> {
-    checkKeys(options, ['wait', 'onWait'], 'unseal');
+    checkKeys(options, ['wait', 'onWait', 'signal'], 'unseal');
     const { wait = true, onWait } = options;
     if (typeof wait !== 'boolean') throw wrongType('unseal({ wait }) must be true or false');
     const { isSealed } = decodeStatus((await this.#ask({ kind: 'status' })).value);
@@ -86,20 +80,32 @@ export class Backups {
     const leftMs = Math.ceil(until - this.#clock.now());
     if (leftMs <= 0) return;
     onWait?.(leftMs);
-    await new Promise<void>((resolve) => void this.#clock.after(leftMs, resolve));
+    await this.#administration.pause(leftMs);
   }
 
   /** A node in this process must go on while a large backup is checked. */
   async *#withPauses(lines: Iterable<string> | AsyncIterable<string>): AsyncGenerator<string, undefined> {
     let count = 0;
     for await (const line of lines) {
+      this.#administration.assertWanted();
       yield line;
       count += 1;
       if (count % linesPerTurn === 0) await new Promise<void>((resolve) => this.#clock.soon(resolve));
     }
   }
+}
 
-  async *#lines(consistency: Consistency): AsyncGenerator<string, undefined> {
+/** Reads a backup from a cluster. */
+export class BackupReader {
+  readonly #clock: Clock;
+  readonly #ask: Ask;
+
+  constructor(clock: Clock, ask: Ask) {
+    this.#clock = clock;
+    this.#ask = ask;
+  }
+
+  async *lines(consistency: Consistency): AsyncGenerator<string, undefined> {
     const clusterId = await this.#clusterId();
     const pages = await this.#allPages(consistency);
     if ((await this.#clusterId()) !== clusterId)

@@ -1,17 +1,18 @@
 import { type InspectOptions, inspect } from 'node:util';
-import { checkWhole } from '../arguments/index.ts';
-import { ShuttingDownError } from '../errors.ts';
+import { cancellable, checkKeys, checkWhole, isAbortSignal, type SignalOptions, signalIn } from '../arguments/index.ts';
+import { type LockOutcome, ShuttingDownError } from '../errors.ts';
 import {
   errorFor,
   type Failure,
   failureWithOutage,
   type Gateway,
+  type NodeStatus,
   type Query,
   type QueryOutcome,
 } from '../gateway/index.ts';
 import { EventSource, ListenerList } from '../listeners/index.ts';
-import { type Clock, inspected, type Logger } from '../platform/index.ts';
-import { type AsOf, decodeStatus } from '../queries/index.ts';
+import { type Clock, inspected, type Logger, report, rethrow, whenAborted } from '../platform/index.ts';
+import { type AsOf, checkQueryOptions, decodeStatus } from '../queries/index.ts';
 import type { SessionPool } from '../session/index.ts';
 import {
   type AddMemberOptions,
@@ -22,7 +23,7 @@ import {
   type RaiseTokensOptions,
   type RemoveMemberOptions,
 } from './administration.ts';
-import { type BackupOptions, Backups, type RestoreOptions } from './backups.ts';
+import { type BackupOptions, BackupReader, Restoration, type RestoreOptions } from './backups.ts';
 import { type ProviderEvents, providerEvents } from './provider-events.ts';
 
 /** The components of a provider. */
@@ -44,6 +45,8 @@ export interface GraceOptions {
    * `SHUTTING_DOWN`, and elections resign. The rest happens as soon as all locks are released. Default 0.
    */
   readonly gracePeriod?: number | undefined;
+  /** Aborting it ends the grace period early. The provider closes in any case, and `close` does not reject. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Share of `closeTimeout` in which the cluster may confirm the releases. */
@@ -59,8 +62,10 @@ const idleCloseMs = 250;
 export abstract class ClusterProvider extends EventSource<ProviderEvents> {
   readonly #deps: ProviderDeps;
   #listeners: ListenerList | undefined;
-  readonly #administration: Administration;
-  readonly #backups: Backups;
+  /** Ends each read that has no answer yet. */
+  readonly #reads = new Set<(outcome: QueryOutcome) => void>();
+  /** Rejects each call of `administer` that has not settled. */
+  readonly #administering = new Set<(error: ShuttingDownError) => void>();
   #closing: Promise<void> | undefined;
   #retiring: Promise<void> | undefined;
   #endGrace: () => void = () => undefined;
@@ -70,8 +75,6 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
   constructor(parts: ProviderDeps) {
     super();
     this.#deps = parts;
-    this.#administration = new Administration(parts.gateway, parts.clock);
-    this.#backups = new Backups(this.#administration, parts.clock, (query) => this.ask(query));
   }
 
   /**
@@ -80,7 +83,9 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
    * not in it, because they end with the cluster. See docs/backup.md.
    */
   backup(options: BackupOptions = {}): AsyncIterableIterator<string> {
-    return this.#backups.lines(options);
+    checkKeys(options, ['consistency', 'signal'], 'backup');
+    const { consistency, signal } = checkQueryOptions(options);
+    return new BackupReader(this.#deps.clock, (query) => this.ask(query, signal)).lines(consistency);
   }
 
   /**
@@ -90,7 +95,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
    * can be repeated.
    */
   restore(lines: Iterable<string> | AsyncIterable<string>, options: RestoreOptions = {}): Promise<void> {
-    return this.administer(() => this.#backups.restore(lines, options));
+    return this.administer(options, (requests) => this.#restoration(requests).restore(lines, options));
   }
 
   /**
@@ -98,7 +103,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
    * rely on its locks. Has no effect on any other cluster.
    */
   unseal(options: RestoreOptions = {}): Promise<void> {
-    return this.administer(() => this.#backups.unseal(options));
+    return this.administer(options, (requests) => this.#restoration(requests).unseal(options));
   }
 
   /**
@@ -107,8 +112,8 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
    * node, or another change in progress, and with a `LockError` of outcome `unknown` otherwise. The call can then be
    * repeated: it also succeeds if the leader saw the replacement complete within the last minute and the node answers.
    */
-  replace(nodeId: string): Promise<void> {
-    return this.administer((requests) => requests.replace(nodeId));
+  replace(nodeId: string, options?: SignalOptions): Promise<void> {
+    return this.administer(options, (requests) => requests.replace(nodeId));
   }
 
   /**
@@ -117,15 +122,15 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
    * highest token that your resources have seen. Rejects with `UPGRADE_PENDING` while a node runs release 0.1.
    */
   raiseTokens(options: RaiseTokensOptions): Promise<void> {
-    return this.administer((requests) => requests.raiseTokens(options));
+    return this.administer(options, (requests) => requests.raiseTokens(options));
   }
 
   /**
    * Returns the members of the cluster, as the node sees them that serves this provider. Only the leader knows how far
    * the others are behind.
    */
-  async members(): Promise<readonly ClusterMember[]> {
-    return membersIn(decodeStatus((await this.ask({ kind: 'status' })).value));
+  async members(options?: SignalOptions): Promise<readonly ClusterMember[]> {
+    return membersIn(await this.askStatus(options));
   }
 
   /**
@@ -134,7 +139,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
    * to join, or if there would be more than nine members. The call can be repeated.
    */
   addMember(nodeId: string | readonly string[], options: AddMemberOptions = {}): Promise<void> {
-    return this.administer((requests) => requests.addMembers(nodeId, options));
+    return this.administer(options, (requests) => requests.addMembers(nodeId, options));
   }
 
   /**
@@ -142,28 +147,31 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
    * not set, and with `NOT_READY` if the remaining voters would have no majority. The call can be repeated.
    */
   removeMember(nodeId: string | readonly string[], options: RemoveMemberOptions = {}): Promise<void> {
-    return this.administer((requests) => requests.removeMembers(nodeId, options));
+    return this.administer(options, (requests) => requests.removeMembers(nodeId, options));
   }
 
   /**
    * Changes how the leader chooses voters by itself; what is undefined stays as it is. At most one voter changes in a
    * minute. `members` and the event `membership` show the result.
    */
-  setMemberPolicy(policy: MemberPolicy): Promise<void> {
-    return this.administer((requests) => requests.setPolicy(policy));
+  setMemberPolicy(policy: MemberPolicy, options?: SignalOptions): Promise<void> {
+    return this.administer(options, (requests) => requests.setPolicy(policy));
   }
 
   /**
    * Changes the number of voters. More voters are taken from the standbys. Fewer voters remain by removing nodes: first
    * those that cannot be reached, then those that are behind, and never the leader.
    */
-  resizeMembers(voters: number): Promise<void> {
-    return this.administer((requests) => requests.resizeMembers(voters));
+  resizeMembers(voters: number, options?: SignalOptions): Promise<void> {
+    return this.administer(options, (requests) => requests.resizeMembers(voters));
   }
 
   close(options: GraceOptions = {}): Promise<void> {
+    this.#warnOfIgnored(options);
     if (this.allowsGrace(options)) {
       this.#retiring ??= this.#retire(options.gracePeriod).then(() => this.close());
+      const { signal } = options;
+      if (isAbortSignal(signal)) void this.#retiring.then(whenAborted(signal, () => this.#endGrace()));
       return this.#retiring;
     }
     this.#closing ??= this.#close();
@@ -176,8 +184,17 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
   }
 
   /** Whether `close` with these options waits for the holders. Throws a TypeError or RangeError for a wrong option. */
-  protected allowsGrace(options: GraceOptions): options is { readonly gracePeriod: number } {
-    return checkWhole(options.gracePeriod ?? 0, 'gracePeriod') > 0 && this.#closing === undefined;
+  protected allowsGrace(options: GraceOptions): options is GraceOptions & { readonly gracePeriod: number } {
+    const isWanted = checkWhole(options.gracePeriod ?? 0, 'gracePeriod') > 0 && options.signal?.aborted !== true;
+    return isWanted && this.#closing === undefined;
+  }
+
+  /**
+   * The names of the options of `close`.
+   * @internal
+   */
+  protected get closeOptions(): readonly string[] {
+    return ['gracePeriod', 'signal'];
   }
 
   /**
@@ -220,13 +237,71 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
     return this.#listeners;
   }
 
-  /** Sends a query, and rejects if this provider is closed or has failed. */
-  protected ask(query: Query): Promise<{ readonly value: unknown } & AsOf> {
+  /** Sends a query, and rejects if this provider is closed or has failed, or when the signal aborts. */
+  protected ask(query: Query, signal?: AbortSignal): Promise<{ readonly value: unknown } & AsOf> {
     const refusal = this.#refusal;
     if (refusal !== undefined) return Promise.reject(refusal);
+    return cancellable({ signal, what: 'the read', outcome: 'not-applied' }, () => this.#read(query));
+  }
+
+  /**
+   * Asks the node that serves this provider for its status.
+   * @internal
+   */
+  protected async askStatus(options?: SignalOptions): Promise<NodeStatus> {
+    return decodeStatus((await this.ask({ kind: 'status' }, signalIn(options))).value);
+  }
+
+  /** Ends all sessions and reads, and refuses all later calls, because the node has stopped by itself. */
+  protected fail(failure: Failure): void {
+    this.#failure ??= failure;
+    this.#deps.pool.fail(failure);
+    for (const end of [...this.#reads]) end({ ok: false, failure });
+  }
+
+  /**
+   * Runs a call that changes the cluster itself. Rejects if this provider is closed or has failed, and when the signal
+   * aborts. `run` can send nothing after that.
+   */
+  protected async administer(
+    options: SignalOptions | undefined,
+    run: (requests: Administration) => Promise<void>,
+  ): Promise<void> {
+    const refusal = this.#refusal;
+    if (refusal !== undefined) throw refusal;
+    const { gateway, clock } = this.#deps;
+    const call = new AbortController();
+    const start = (): Promise<void> =>
+      new Promise((resolve, reject) => {
+        this.#administering.add(reject);
+        whenAborted(call.signal, () => this.#administering.delete(reject));
+        run(new Administration(gateway, clock, call.signal)).then(resolve, reject);
+      });
+    try {
+      await cancellable(
+        { signal: signalIn(options), what: 'the change of the cluster', outcome: 'unknown' },
+        start,
+      ).catch(rethrow);
+    } finally {
+      call.abort();
+    }
+  }
+
+  #restoration(requests: Administration): Restoration {
+    return new Restoration(requests, this.#deps.clock, (query) => this.ask(query));
+  }
+
+  #read(query: Query): Promise<{ readonly value: unknown } & AsOf> {
     const { gateway, pool } = this.#deps;
     const end = pool.beginQuery();
-    return new Promise<QueryOutcome>((resolve) => gateway.query(query, resolve)).then((outcome) => {
+    return new Promise<QueryOutcome>((resolve) => {
+      const settle = (outcome: QueryOutcome): void => {
+        this.#reads.delete(settle);
+        resolve(outcome);
+      };
+      this.#reads.add(settle);
+      gateway.query(query, settle);
+    }).then((outcome) => {
       end();
       if (outcome.ok) return { value: outcome.value, appliedIndex: outcome.appliedIndex };
       // Made here and not in the callback of the gateway, so that the stack has the lines of the callers.
@@ -234,20 +309,21 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
     });
   }
 
-  /** Ends all sessions and refuses all later calls, because the node has stopped by itself. */
-  protected fail(failure: Failure): void {
-    this.#failure ??= failure;
-    this.#deps.pool.fail(failure);
-  }
-
-  /** Rejects if this provider is closed or has failed. */
-  protected administer(run: (requests: Administration) => Promise<void>): Promise<void> {
-    const refusal = this.#refusal;
-    return refusal === undefined ? run(this.#administration) : Promise.reject(refusal);
+  /**
+   * A misspelt grace period frees locks while their work is running. It is no error, because a provider must close in any
+   * case. Other values than objects come from events, such as the name of a process signal.
+   */
+  #warnOfIgnored(options: GraceOptions): void {
+    if (typeof options !== 'object') return;
+    const known = this.closeOptions;
+    const ignored = Object.keys(options).filter((key) => !known.includes(key));
+    if (ignored.length === 0) return;
+    const text = `close ignores the unknown option ${ignored.map((key) => JSON.stringify(key)).join(', ')}`;
+    report(this.#deps.logger, { level: 'warn', text, about: { known: known.join(', ') } });
   }
 
   get #refusal(): Error | undefined {
-    if (this.#closing !== undefined) return closed();
+    if (this.#closing !== undefined) return closed('not-applied');
     return this.#failure && errorFor(this.#failure, { outcome: 'not-applied' });
   }
 
@@ -277,7 +353,9 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
       });
     });
     await shutDown(Math.max(0, until - clock.now()));
+    for (const reject of [...this.#administering]) reject(closed('unknown'));
   }
 }
 
-const closed = (): ShuttingDownError => new ShuttingDownError('this node or client is closed');
+const closed = (outcome: LockOutcome): ShuttingDownError =>
+  new ShuttingDownError('this node or client is closed', { outcome });

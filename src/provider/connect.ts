@@ -2,10 +2,11 @@ import type { ConnectOptions } from '../options.ts';
 import { loadPart } from '../platform/index.ts';
 import { checkClientOptions } from '../settings.ts';
 import type { HoldfastClient } from './holdfast-client.ts';
+import { opening } from './opening.ts';
 
 /** See `Holdfast.connect`. Only a program that connects loads gRPC, which takes longer than the rest of the package. */
 export const connect = async (options: ConnectOptions): Promise<HoldfastClient> => {
   const settings = checkClientOptions(options);
   const { openClient } = await loadPart(() => import('./open-client.ts'), 'src/provider/open-client.js');
-  return openClient(settings);
+  return await opening({ signal: settings.signal, what: 'connect' }, () => openClient(settings));
 };

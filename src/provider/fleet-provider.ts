@@ -1,9 +1,9 @@
+import type { SignalOptions } from '../arguments/index.ts';
 import type { LockError } from '../errors.ts';
 import type { FleetConnection, FleetRole } from '../fleet/index.ts';
 import { errorFor, type Failure, type NodeStatus } from '../gateway/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../metrics/index.ts';
 import type { Clock, Logger, Random } from '../platform/index.ts';
-import { decodeStatus } from '../queries/index.ts';
 import { SessionPool } from '../session/index.ts';
 import type { GraceOptions } from './cluster-provider.ts';
 import { Provider } from './provider.ts';
@@ -93,9 +93,9 @@ export class FleetProvider extends Provider {
    * Resolves to the status of the node that serves this process. At once if this process hosts it. After a failure it
    * rejects with the reason, like every call.
    */
-  async status(): Promise<NodeStatus> {
+  async status(options?: SignalOptions): Promise<NodeStatus> {
     const node = this.hasFailed ? undefined : this.#connection.node;
-    return node?.status() ?? decodeStatus((await this.ask({ kind: 'status' })).value);
+    return node?.status() ?? (await this.askStatus(options));
   }
 
   /**

@@ -1,8 +1,8 @@
+import type { SignalOptions } from '../arguments/index.ts';
 import type { RemoteGateway } from '../client/index.ts';
 import { errorFor, type NodeStatus } from '../gateway/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../metrics/index.ts';
 import type { Clock, Random } from '../platform/index.ts';
-import { decodeStatus } from '../queries/index.ts';
 import { SessionPool } from '../session/index.ts';
 import type { ClientSettings } from '../settings.ts';
 import { Provider } from './provider.ts';
@@ -61,8 +61,8 @@ export class HoldfastClient extends Provider {
   }
 
   /** Resolves to the status of the node that serves this client, including its view of the cluster. */
-  async status(): Promise<NodeStatus> {
-    return decodeStatus((await this.ask({ kind: 'status' })).value);
+  status(options?: SignalOptions): Promise<NodeStatus> {
+    return this.askStatus(options);
   }
 
   /** @internal */

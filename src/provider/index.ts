@@ -18,6 +18,8 @@ export type { GraceOptions } from './cluster-provider.ts';
 export { connect } from './connect.ts';
 export { type FleetEvents, type FleetListener, FleetProvider } from './fleet-provider.ts';
 export { HoldfastClient } from './holdfast-client.ts';
+export type { HoldfastProvider } from './holdfast-provider.ts';
 export type { LockProvider } from './lock-provider.ts';
+export { opening } from './opening.ts';
 export { Provider } from './provider.ts';
 export type { ProviderEvents } from './provider-events.ts';

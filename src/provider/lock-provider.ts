@@ -31,7 +31,7 @@ import type {
 } from '../queries/index.ts';
 import type { GraceOptions } from './cluster-provider.ts';
 
-/** The calls that an embedded node and a remote client have in common. */
+/** The calls for locks that every provider has. You can implement it. See `HoldfastProvider` for all common calls. */
 export interface LockProvider extends LockOperations, AsyncDisposable {
   /** Returns an exclusive lock without a network request. Throws `InvalidNameError` for an invalid name. */
   createLock(name: string): DistributedLock;
@@ -140,7 +140,8 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * Ends all handles immediately, releases all holds that are not sticky, and frees all resources. Resolves shortly
    * after `closeTimeout` at the latest, with or without a quorum. Repeated calls return the same promise.
    *
-   * With a `gracePeriod`, work that holds locks may first end. A further call without one ends that period.
+   * With a `gracePeriod`, work that holds locks may first end. A further call without one ends that period, and so
+   * does `signal`.
    */
   close(options?: GraceOptions): Promise<void>;
 }

@@ -36,7 +36,8 @@ export const openClient = (settings: ClientSettings): Promise<HoldfastClient> =>
       reject(error);
     };
     const reason = (ms: number): Error => reasonOf(`not connected after ${ms} ms`);
-    const timer = limitOpening({ clock: systemClock, logger, readyTimeout, label, reason }, giveUp);
+    const { signal } = settings;
+    const timer = limitOpening({ clock: systemClock, logger, readyTimeout, signal, label, reason }, giveUp);
     gateway.start(() => {
       timer.cancel();
       resolve(new HoldfastClient(gateway, { ...settings, clock: systemClock, random: systemRandom, shutDown }));

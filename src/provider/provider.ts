@@ -1,4 +1,4 @@
-import { checkName } from '../arguments/index.ts';
+import { checkName, type SignalOptions, signalIn } from '../arguments/index.ts';
 import { type HoldName, levelHold } from '../commands/index.ts';
 import { Election, type QueryCluster } from '../election/index.ts';
 import { wrongType } from '../errors.ts';
@@ -176,7 +176,10 @@ export class Provider extends ClusterProvider implements LockProvider {
 
   createRegister(name: string): DistributedRegister {
     const pool = this.#pool;
-    return new DistributedRegister(checkName(name, 'register'), { pool, ask: (query) => this.ask(query) });
+    return new DistributedRegister(checkName(name, 'register'), {
+      pool,
+      ask: (query, signal) => this.ask(query, signal),
+    });
   }
 
   /**
@@ -199,19 +202,21 @@ export class Provider extends ClusterProvider implements LockProvider {
   }
 
   async inspect(name: string, options: QueryOptions = {}): Promise<LockInspection> {
-    const consistency = checkQueryOptions(options);
-    const { value, appliedIndex } = await this.ask({ kind: 'inspect', name: checkName(name), consistency });
+    const { consistency, signal } = checkQueryOptions(options);
+    const { value, appliedIndex } = await this.ask({ kind: 'inspect', name: checkName(name), consistency }, signal);
     const view = decodeLock(value) ?? noLock(name);
     return { ...view, appliedIndex };
   }
 
   async list(options: ListOptions = {}): Promise<LockList> {
-    const { value, appliedIndex } = await this.ask({ kind: 'list', ...checkListOptions(options) });
+    const { signal, ...range } = checkListOptions(options);
+    const { value, appliedIndex } = await this.ask({ kind: 'list', ...range }, signal);
     return { locks: decodeLocks(value), appliedIndex };
   }
 
   async sessions(options: QueryOptions = {}): Promise<SessionList> {
-    const { value, appliedIndex } = await this.ask({ kind: 'sessions', consistency: checkQueryOptions(options) });
+    const { consistency, signal } = checkQueryOptions(options);
+    const { value, appliedIndex } = await this.ask({ kind: 'sessions', consistency }, signal);
     return { sessions: decodeSessions(value), appliedIndex };
   }
 
@@ -252,8 +257,8 @@ export class Provider extends ClusterProvider implements LockProvider {
    * Keeps the feature level where it is, so that every node can return to the earlier version. Calls that need a higher
    * level reject with `UPGRADE_PENDING` until `raiseLevel` is called.
    */
-  async holdLevel(): Promise<void> {
-    await this.changeSemaphoreLimit(levelHold.name, levelHold.held);
+  async holdLevel(options?: SignalOptions): Promise<void> {
+    await this.changeSemaphoreLimit(levelHold.name, levelHold.held, { signal: signalIn(options) });
   }
 
   /**
@@ -261,14 +266,16 @@ export class Provider extends ClusterProvider implements LockProvider {
    * after that. It is never necessary: the first call that needs a level raises it. Rejects with `UPGRADE_PENDING` while
    * a node is not connected or runs an earlier version.
    */
-  async raiseLevel(): Promise<void> {
-    const { limit } = await this.inspect(levelHold.name);
-    if (limit === levelHold.held) await this.changeSemaphoreLimit(levelHold.name, levelHold.free);
-    await this.administer((requests) => requests.raiseLevel());
+  async raiseLevel(options?: SignalOptions): Promise<void> {
+    const signal = signalIn(options);
+    const { limit } = await this.inspect(levelHold.name, { signal });
+    if (limit === levelHold.held) await this.changeSemaphoreLimit(levelHold.name, levelHold.free, { signal });
+    await this.administer({ signal }, (requests) => requests.raiseLevel());
   }
 
   async #verify({ name, token }: HoldName, options: QueryOptions): Promise<boolean> {
-    const { value } = await this.ask({ kind: 'verify', name, token, consistency: checkQueryOptions(options) });
+    const { consistency, signal } = checkQueryOptions(options);
+    const { value } = await this.ask({ kind: 'verify', name, token, consistency }, signal);
     return decodeFlag(value);
   }
 }

@@ -1,10 +1,11 @@
 import { z } from 'zod';
-import { checkKeys } from '../arguments/index.ts';
+import { checkKeys, checkSignal, type SignalOptions } from '../arguments/index.ts';
 import {
   type HolderView,
   type LockSummary,
   type LockView,
   listMax,
+  nameBytesMax,
   type RegisterView,
   type SessionView,
   type WaiterView,
@@ -15,7 +16,7 @@ import type { Consistency, NodeStatus } from '../gateway/index.ts';
 export type { Consistency, HolderView, LockSummary, LockView, NodeStatus, SessionView, WaiterView };
 
 /** Options of every read. */
-export interface QueryOptions {
+export interface QueryOptions extends SignalOptions {
   /**
    * `linearizable` (default): a quorum confirms the answer, so it includes everything acknowledged before the call.
    * `local`: the serving node answers immediately from its own lock table, which may be older; `appliedIndex` says as
@@ -58,24 +59,26 @@ export interface SessionList extends AsOf {
   readonly sessions: readonly SessionView[];
 }
 
-/** Throws a TypeError for an invalid `consistency` and for options that are not in `known`. */
-export const checkQueryOptions = (options: QueryOptions, known: readonly string[] = ['consistency']): Consistency => {
-  checkKeys(options, known);
+/** The options of a read, with defaults. */
+export interface CheckedQueryOptions {
+  readonly consistency: Consistency;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Throws a TypeError for wrong options. `others`: names of options beyond those of every read. */
+export const checkQueryOptions = (options: QueryOptions, others: readonly string[] = []): CheckedQueryOptions => {
+  checkKeys(options, ['consistency', ...others, 'signal']);
   const consistency = options.consistency ?? 'linearizable';
-  if (consistency === 'linearizable' || consistency === 'local') return consistency;
+  const signal = checkSignal(options.signal);
+  if (consistency === 'linearizable' || consistency === 'local') return { consistency, signal };
   throw wrongType(`consistency must be "linearizable" or "local", not ${JSON.stringify(consistency)}`);
 };
 
 /** Fills in the defaults. Throws a TypeError or RangeError for wrong options. */
 export const checkListOptions = (
   options: ListOptions,
-): {
-  readonly prefix: string;
-  readonly limit: number;
-  readonly after: string | undefined;
-  readonly consistency: Consistency;
-} => {
-  const consistency = checkQueryOptions(options, ['consistency', 'prefix', 'limit', 'after']);
+): CheckedQueryOptions & { readonly prefix: string; readonly limit: number; readonly after: string | undefined } => {
+  const { consistency, signal } = checkQueryOptions(options, ['prefix', 'limit', 'after']);
   const { prefix = '', limit = 1_000, after } = options;
   if (typeof prefix !== 'string') throw wrongType('prefix must be a string');
   if (after !== undefined && typeof after !== 'string') throw wrongType('after must be a string');
@@ -83,8 +86,14 @@ export const checkListOptions = (
   if (!Number.isInteger(limit) || limit < 1 || limit > listMax) {
     throw outOfRange(`limit must be a whole number from 1 to ${listMax}, not ${limit}`);
   }
-  return { prefix, limit, after, consistency };
+  return { prefix: shortened(prefix), limit, after: after && shortened(after), consistency, signal };
 };
+
+/**
+ * Nodes refuse long texts. One character more than a name can have is enough: every name compares with that part as it
+ * does with the whole text.
+ */
+const shortened = (text: string): string => text.slice(0, nameBytesMax + 1);
 
 const who = {
   session: z.number(),

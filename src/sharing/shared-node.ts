@@ -68,10 +68,13 @@ export class SharedNode {
     try {
       await this.#refuseNetwork();
       await new Promise<void>((resolve, reject) => {
-        const { readyTimeout, logger, nodeId: label } = this.#settings;
+        const { readyTimeout, signal, logger, nodeId: label } = this.#settings;
         const reason = (ms: number): Error => this.#notReady(ms);
-        const timer = limitOpening({ clock: this.#clock, logger, readyTimeout, label, reason }, reject);
-        this.#refuse = reject;
+        const timer = limitOpening({ clock: this.#clock, logger, readyTimeout, signal, label, reason }, reject);
+        this.#refuse = (error) => {
+          timer.cancel();
+          reject(error);
+        };
         this.connection.gateway.start(() => {
           timer.cancel();
           this.#refuse = undefined;

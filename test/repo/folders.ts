@@ -61,7 +61,7 @@ export const folders: readonly Folder[] = [
   }),
   folder('fencing', { values: 'errors.ts', entries: ['src/fencing/index.ts', 'src/fencing/token.ts'] }),
   folder('gateway', { values: 'errors.ts commands', types: 'platform' }),
-  folder('arguments', { values: 'errors.ts commands' }),
+  folder('arguments', { values: 'errors.ts commands platform' }),
   folder('backup', { values: 'errors.ts commands table' }),
   folder('metrics', {
     values: 'errors.ts',
@@ -82,7 +82,7 @@ export const folders: readonly Folder[] = [
   folder('fleet', { values: 'platform client transport', types: 'gateway metrics' }),
   folder('server', { values: 'commands gateway protocol access metrics', types: 'platform transport node' }),
   folder('settings.ts', {
-    values: 'errors.ts commands platform access transport node options.ts',
+    values: 'errors.ts commands platform arguments access transport node options.ts',
     packages: ['zod'],
   }),
   folder('locks', { values: `${api} listeners fencing metrics session queries` }),

@@ -1,0 +1,20 @@
+import { cancellable } from '../arguments/index.ts';
+import type { Answer } from '../commands/index.ts';
+import { withCallerStack } from '../platform/index.ts';
+import type { ImmediateOutcome, SessionPool } from '../session/index.ts';
+
+/**
+ * Sends a request that never waits in a queue, and resolves to its answer. Rejects after one session TTL at the latest,
+ * or when the signal aborts. `what` names the request in the message of a `CancelledError`.
+ */
+export function answerTo(
+  pool: SessionPool,
+  params: Parameters<SessionPool['run']>[0],
+  { signal, what }: { readonly signal: AbortSignal | undefined; readonly what: string },
+): Promise<Answer> {
+  return cancellable({ signal, what, outcome: 'unknown' }, async () => {
+    const outcome = await new Promise<ImmediateOutcome>((resolve) => pool.run(params, resolve));
+    if (outcome.ok) return outcome.answer;
+    throw withCallerStack(outcome.error);
+  });
+}

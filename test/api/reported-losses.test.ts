@@ -1,0 +1,120 @@
+import { once } from 'node:events';
+import { describe, expect, it, vi } from 'vitest';
+import { Mutex } from '../../src/facades/mutex.ts';
+import { WebLocks } from '../../src/facades/web-locks.ts';
+import type { HoldfastProvider } from '../../src/index.ts';
+import type { TestCluster } from '../../src/testing/public.ts';
+import { codeOf, start } from '../testing/start.ts';
+
+const by = { actor: 'a test', reason: '' };
+
+const virtual = (): Promise<TestCluster> => start({ nodes: 1, time: 'virtual', networkDelay: 1 });
+
+async function takeAway(cluster: TestCluster, name: string): Promise<void> {
+  await cluster.settle(cluster.node('a').forceRelease(name, by));
+  await cluster.advance(10);
+}
+
+describe('a listener for lost', () => {
+  it.each([true, false])('is called once if it is added after the loss (others before it: %s)', async (hasOthers) => {
+    const cluster = await virtual();
+    const handle = await cluster.settle(cluster.client().acquireLock('x'));
+    if (hasOthers) handle.on('lost', () => undefined);
+    await takeAway(cluster, 'x');
+    const lost = vi.fn();
+    handle.on('lost', lost);
+    expect(await once(handle, 'lost')).toEqual([handle.signal.reason]);
+    await cluster.advance(20_000);
+    expect(lost.mock.calls).toEqual([[expect.objectContaining({ code: 'LOCK_LOST', reason: 'forced' })]]);
+  });
+
+  it('is called once if it adds itself again', async () => {
+    const cluster = await virtual();
+    const handle = await cluster.settle(cluster.client().acquireLock('x'));
+    let calls = 0;
+    const lost = (): void => {
+      calls += 1;
+      if (calls < 5) handle.once('lost', lost);
+    };
+    handle.once('lost', lost);
+    await takeAway(cluster, 'x');
+    expect(calls).toBe(1);
+  });
+
+  it('is called once if the listener of another handle adds it while their session ends', async () => {
+    const cluster = await virtual();
+    const client = cluster.client();
+    const [first, second] = await cluster.settle(Promise.all([client.acquireLock('x'), client.acquireLock('y')]));
+    const lost = vi.fn();
+    first.on('lost', () => second.on('lost', lost));
+    await cluster.settle(client.close());
+    expect(lost).toHaveBeenCalledOnce();
+  });
+});
+
+/** Each of these does its work under the lock `x`. */
+type Scope = (provider: HoldfastProvider, work: () => Promise<void>) => Promise<unknown>;
+
+describe('a function that holds a lock while it runs', () => {
+  const releasingItself: Readonly<Record<string, Scope>> = {
+    use: (provider, work) => provider.createLock('x').use((handle) => work().then(() => codeOf(handle.release()))),
+    useAll: (provider, work) =>
+      provider.useAll([{ lock: 'y' }, { lock: 'x' }], async (handle) => {
+        await work();
+        await handle.part('x')?.[Symbol.asyncDispose]();
+      }),
+  };
+
+  it.each(Object.entries(releasingItself))('fails %s with a loss that its own release has met', async (_, scope) => {
+    for (const isKnown of [true, false]) {
+      const cluster = await virtual();
+      let resume: (() => void) | undefined;
+      const code = codeOf(scope(cluster.client('worker'), () => new Promise((resolve) => (resume = resolve))));
+      await cluster.until(() => resume !== undefined);
+      if (!isKnown) cluster.pause('worker');
+      await takeAway(cluster, 'x');
+      resume?.();
+      await cluster.advance(1);
+      cluster.resume('worker');
+      expect(await cluster.settle(code)).toBe('LOCK_LOST');
+    }
+  });
+});
+
+it('a web lock whose grant and loss arrive together rejects, and its callback does not run', async () => {
+  const cluster = await virtual();
+  const first = await cluster.settle(cluster.node('a').acquireWriteLock('x'));
+  const callback = vi.fn();
+  const request = new WebLocks(cluster.client('worker')).request('x', callback).catch((error: unknown) => error);
+  await cluster.advance(100);
+  cluster.pause('worker');
+  await cluster.settle(first.release());
+  await takeAway(cluster, 'x');
+  cluster.resume('worker');
+  expect(await cluster.settle(request)).toMatchObject({ name: 'AbortError', cause: { code: 'LOCK_LOST' } });
+  expect(callback).not.toHaveBeenCalled();
+});
+
+it('query of web locks includes the earlier requests of the caller', async () => {
+  const cluster = await virtual();
+  const locks = new WebLocks(cluster.client());
+  for (const mode of ['exclusive', 'shared', 'exclusive'] as const) {
+    void codeOf(locks.request('x', { mode }, () => new Promise(() => undefined)));
+  }
+  const { held, pending } = await cluster.settle(locks.query());
+  expect([held, pending].map((list) => list.map(({ mode }) => mode))).toEqual([['exclusive'], ['shared', 'exclusive']]);
+});
+
+describe('release of a mutex', () => {
+  it('warns once of a loss, and resolves', async () => {
+    const cluster = await virtual();
+    const mutex = new Mutex(cluster.client(), 'x');
+    await cluster.settle(mutex.acquire());
+    await takeAway(cluster, 'x');
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+    await Promise.all([mutex.release(), mutex.release()]);
+    const warnings = warn.mock.calls.map(([text]) => text);
+    warn.mockRestore();
+    expect(warnings).toEqual([expect.stringContaining('a mutex was lost before its release')]);
+  });
+});
