@@ -42,6 +42,8 @@ export type CountedEvent =
   | 'full queues'
   | 'bounded holds'
   | 'overdue holds'
+  | 'abandoned holds'
+  | 'abandoned sessions'
   | 'delays'
   | 'forced ends'
   | 'heartbeats after revocations'

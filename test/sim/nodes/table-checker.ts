@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Entry, LogIndex, MemberId } from '../../../raft/index.ts';
-import { defaultTableLimits, type TableEvent } from '../../../src/commands/index.ts';
+import { abandons, type Command, defaultTableLimits, type TableEvent } from '../../../src/commands/index.ts';
 import { decodeBatch } from '../../../src/node/batch-codec.ts';
 import { digestOf } from '../../../src/node/row-codec.ts';
 import type { Table } from '../../../src/table/index.ts';
@@ -96,6 +96,7 @@ export class TableChecker {
     const expected = commands.flatMap((command) => {
       const events = this.#model.apply(stamp, command);
       this.#delays.executed(command, events);
+      if (abandons(command)) this.#abandoned(command, events);
       if (events.some(isArrival)) this.#holdEvents.claimsChanged(this.#model.claims);
       return events;
     });
@@ -130,6 +131,16 @@ export class TableChecker {
       const words = JSON.stringify({ commands, actual, expected });
       return `${member} executes ${entry.index} otherwise than the model: ${words}`;
     });
+  }
+
+  /** A holder must have stopped before it gives up a hold, as it must before an expiry. */
+  #abandoned({ kind }: Command, events: readonly TableEvent[]): void {
+    for (const event of events) {
+      if (event.kind === 'session-ended' && event.end === 'closed') this.#checker.count('abandoned sessions');
+      if (event.kind !== 'lost') continue;
+      if (kind !== 'abandon-session') this.#checker.count('abandoned holds');
+      this.#holdEvents.expired(event.name, event.token);
+    }
   }
 }
 
