@@ -14,6 +14,9 @@ const { createTestCluster }: typeof import('../../src/testing/public.ts') = awai
 
 const [few, many] = [500, 5_000];
 
+/** The best one counts, because the others also contain the work of V8's compiler. */
+const attempts = 4;
+
 /** Microseconds of processor time for each hold or waiter. Every size has the same number of them in all. */
 async function costOf(shape: Shape, size: number): Promise<number> {
   await using cluster = await createTestCluster({ nodes: 1 });
@@ -24,9 +27,11 @@ async function costOf(shape: Shape, size: number): Promise<number> {
 }
 
 async function figuresOf(shape: Shape): Promise<readonly MicroFigure[]> {
-  // The first run lets V8 compile the code.
-  await costOf(shape, few);
-  const [withFew, withMany] = [await costOf(shape, few), await costOf(shape, many)];
+  let [withFew, withMany] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];
+  for (let attempt = 0; attempt < attempts; attempt += 1) {
+    withFew = Math.min(withFew, await costOf(shape, few));
+    withMany = Math.min(withMany, await costOf(shape, many));
+  }
   const common = { point: shape.name, better: 'lower' } as const;
   return [
     { ...common, figure: `CPU each, ${few}`, unit: 'µs', value: withFew },
