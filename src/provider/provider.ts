@@ -263,8 +263,8 @@ export class Provider extends ClusterProvider implements LockProvider {
 
   /**
    * Raises the feature level of the cluster to that of the leader's version. Nodes of earlier versions cannot return
-   * after that. It is never necessary: the first call that needs a level raises it. Rejects with `UPGRADE_PENDING` while
-   * a node is not connected or runs an earlier version.
+   * after that. The first call that needs a level also raises it, but no call needs level 4. Rejects with
+   * `UPGRADE_PENDING` while a node is not connected or runs an earlier version.
    */
   async raiseLevel(options?: SignalOptions): Promise<void> {
     const signal = signalIn(options);

@@ -108,13 +108,15 @@ it('a cluster of 0.1.0 is upgraded, rolled back and upgraded under load; then it
   await expectEqualTables(running);
 });
 
-it('a cluster of 0.2.0 is upgraded, rolled back and upgraded under load', async (context) => {
+it('a cluster of 0.2.0 is upgraded, rolled back and upgraded under load; then it is raised to level 4', async (context) => {
   const running = await startRelease(context, { release: '0.2.0', ids: ['a', 'b', 'c'] });
   await running.formerClient.raiseLevel();
 
   await expectUpgrades(running);
 
   expect((await running.client.status()).level).toBe(3);
+  await running.client.raiseLevel();
+  expect((await running.formerClient.status()).level).toBe(4);
   await expectEqualTables(running);
 });
 
