@@ -1,27 +1,73 @@
 /** Runs a job of croner in one process for each scheduled time: `holdfast/croner`. */
 
 import type { Cron } from 'croner';
-import { wrongType } from '../errors.ts';
+import { LockError, ShuttingDownError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import type { LockHandle, TickOptions, TickResult } from '../locks/index.ts';
+import { messageOf } from '../platform/index.ts';
+import { checkJob } from './job-arguments.ts';
+import { ManualCalls, manualCallText } from './manual-calls.ts';
+import { fieldOf } from './name-template.ts';
+import { warn } from './warning.ts';
 
 /**
  * Returns a function for `new Cron` of croner. It runs `work` once for each scheduled time, however many processes have the
  * schedule: `new Cron('0 3 * * *', { catch: true }, oncePerTick(node, 'report', writeReport, { at: 'end' }))`. Resolves and
- * rejects like `oncePerTick` of the node or client. Without croner's option `catch`, a rejection ends the process.
+ * rejects like `oncePerTick` of the node or client. Without croner's option `catch`, a rejection ends the process. Throws
+ * at once for wrong arguments.
  */
-export const oncePerTick =
-  <T>(
-    provider: Pick<HoldfastNode, 'oncePerTick'>,
-    name: string,
-    work: (handle: LockHandle) => T | Promise<T>,
-    options: TickOptions,
-  ): ((job: Pick<Cron, 'currentRun' | 'previousRuns'>) => Promise<TickResult<T>>) =>
-  async (job) =>
-    provider.oncePerTick(name, scheduledTime(job), work, options);
+export function oncePerTick<T>(
+  provider: Pick<HoldfastNode, 'oncePerTick'>,
+  name: string,
+  work: (handle: LockHandle) => T | Promise<T>,
+  options: TickOptions,
+): {
+  // Croner passes its context, and its types accept no callback with a result.
+  (job: Pick<Cron, 'currentRun' | 'previousRuns'>, context: unknown): void;
+  (job: Pick<Cron, 'currentRun' | 'previousRuns'>): Promise<TickResult<T>>;
+} {
+  checkJob(name, work, options);
+  const madeAt = Date.now();
+  const callsOf = new WeakMap<Job, ManualCalls>();
+  return async (job: Job): Promise<TickResult<T>> => {
+    try {
+      const slot = slotOf(job);
+      // With an interval, a slot can be long before the call.
+      const calls = callsOf.get(job) ?? new ManualCalls(intervalMsOf(job) > 1_000 ? 0 : madeAt);
+      callsOf.set(job, calls);
+      const isManual = calls.isManual(slot);
+      const result = await provider.oncePerTick(name, new Date(slot), work, options);
+      if (isManual && !result.ran) warn(manualCallText, { job: name });
+      return result;
+    } catch (error) {
+      if (optionOf(job, 'catch') === true && mustShow(error)) warn(`a job failed: ${messageOf(error)}`, { job: name });
+      throw error;
+    }
+  };
+}
+
+type Job = Pick<Cron, 'currentRun' | 'previousRuns'>;
+
+/** With `catch: true`, croner discards errors. Those of Holdfast must still show, above all a lost lock. */
+const mustShow = (error: unknown): boolean =>
+  error instanceof LockError ? !(error instanceof ShuttingDownError) : fieldOf(error, 'code') === 'INVALID_ARGUMENT';
+
+const optionOf = (job: Job, name: keyof Cron['options']): unknown => fieldOf(fieldOf(job, 'options'), name);
+
+const intervalMsOf = (job: Job): number => Number(optionOf(job, 'interval') ?? 0) * 1_000;
+
+/**
+ * Each process counts croner's `interval` from its own start, so their times differ. They agree on periods of that length
+ * since 1970, in each of which every process is called at most once.
+ */
+function slotOf(job: Job): number {
+  const intervalMs = intervalMsOf(job);
+  const scheduled = scheduledTime(job).getTime();
+  return intervalMs > 1_000 ? scheduled - (scheduled % intervalMs) : scheduled;
+}
 
 /** Croner tells when the job started, and its runs before a time. Version 10 ignores the milliseconds of that time. */
-function scheduledTime(job: Pick<Cron, 'currentRun' | 'previousRuns'>): Date {
+function scheduledTime(job: Job): Date {
   const startedAt = job.currentRun()?.getTime() ?? Date.now();
   const nextSecond = (Math.floor(startedAt / 1_000) + 1) * 1_000;
   const [scheduled] = job.previousRuns(1, new Date(nextSecond));

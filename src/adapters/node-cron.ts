@@ -1,20 +1,52 @@
 /** Runs a job of node-cron in one process for each scheduled time: `holdfast/node-cron`. */
 
 import type { TaskContext } from 'node-cron';
+import { wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import type { LockHandle, TickOptions, TickResult } from '../locks/index.ts';
+import { checkJob } from './job-arguments.ts';
 
 /**
  * Returns a function for `cron.schedule` of node-cron 4. It runs `work` once for each scheduled time, however many processes
  * have the schedule: `cron.schedule('0 3 * * *', oncePerTick(node, 'report', writeReport, { at: 'end' }))`. Resolves and
- * rejects like `oncePerTick` of the node or client.
+ * rejects like `oncePerTick` of the node or client. Throws at once for wrong arguments.
  */
-export const oncePerTick =
-  <T>(
-    provider: Pick<HoldfastNode, 'oncePerTick'>,
-    name: string,
-    work: (handle: LockHandle) => T | Promise<T>,
-    options: TickOptions,
-  ): ((context: Pick<TaskContext, 'date'>) => Promise<TickResult<T>>) =>
-  ({ date }) =>
-    provider.oncePerTick(name, date, work, options);
+export function oncePerTick<T>(
+  provider: Pick<HoldfastNode, 'oncePerTick'>,
+  name: string,
+  work: (handle: LockHandle) => T | Promise<T>,
+  options: TickOptions,
+): (context: Pick<TaskContext, 'date'>) => Promise<TickResult<T>> {
+  checkJob(name, work, options);
+  return ({ date }) => provider.oncePerTick(name, date, work, options);
+}
+
+/**
+ * Returns a `RunCoordinator` of node-cron, for `cron.setRunCoordinator` or the option `runCoordinator`. It elects one process
+ * for each scheduled time of a task with `distributed: true`, so the task runs at most once. The task holds no lock. The
+ * election waits for the cluster for the task's `distributedLease` at most; then node-cron logs the error and skips the run.
+ */
+export function runCoordinator(provider: Pick<HoldfastNode, 'oncePerTick'>): {
+  shouldRun(key: string, ttlMs: number): Promise<boolean>;
+} {
+  return {
+    async shouldRun(key, ttlMs) {
+      const [, task, time] = /^(.+):(\d{4}-\d\d-\d\dT[\d:.]+Z)$/s.exec(key) ?? [];
+      if (task === undefined || time === undefined) {
+        throw wrongType(`expected the name and time of a task as the key of node-cron, not ${JSON.stringify(key)}`);
+      }
+      let isElected = false;
+      const elect = (): void => {
+        isElected = true;
+      };
+      try {
+        // With a prefix, so that the task can use a lock or register of its own name.
+        await provider.oncePerTick(`node-cron/${task}`, new Date(time), elect, { at: 'start', timeout: ttlMs });
+      } catch (error) {
+        // Once the slot is recorded, no other process will run it, whatever happens to the lock.
+        if (!isElected) throw error;
+      }
+      return isElected;
+    },
+  };
+}

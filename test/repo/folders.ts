@@ -112,9 +112,9 @@ export const folders: readonly Folder[] = [
     types: 'access',
   }),
   folder('adapters', {
-    values: 'errors.ts arguments options.ts holdfast.ts provider',
-    types: 'locks election platform',
-    packages: ['@nestjs/common', '@nestjs/core', 'fastify', 'node-cron', 'croner'],
+    values: 'errors.ts platform arguments locks options.ts holdfast.ts provider',
+    types: 'election',
+    packages: ['@nestjs/common', '@nestjs/core', 'rxjs', 'fastify', 'node-cron', 'croner'],
     entries: ['nestjs/index', 'fastify', 'node-cron', 'croner'].map((name) => `src/adapters/${name}.ts`),
   }),
   folder('testing', {

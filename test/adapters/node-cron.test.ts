@@ -1,0 +1,41 @@
+import cron, { type RunCoordinator } from 'node-cron';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { oncePerTick, runCoordinator } from '../../src/adapters/node-cron.ts';
+import { start } from '../testing/start.ts';
+
+it('a wrong option throws when the job is made', async () => {
+  const node = (await start()).node('a');
+  const options = { at: 'end', timeout: '5000' };
+
+  expect(() => Reflect.apply(oncePerTick, undefined, [node, 'report', () => 0, options])).toThrow('timeout must be');
+});
+
+it('the coordinator elects one process for each time of a distributed task', async () => {
+  const cluster = await start();
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'], now: Date.UTC(2030, 0, 1, 0, 0, 30) });
+  onTestFinished(() => void vi.useRealTimers());
+  const outcomes: string[] = [];
+  for (const id of cluster.nodeIds) {
+    const coordinator: RunCoordinator = runCoordinator(cluster.node(id));
+    const options = { name: 'mail:daily', distributed: true, runCoordinator: coordinator };
+    const task = cron.schedule('* * * * *', () => outcomes.push('ran'), options);
+    task.on('execution:skipped', ({ reason }) => void outcomes.push(String(reason)));
+    onTestFinished(() => task.destroy());
+  }
+
+  for (let minute = 0; minute < 2; minute += 1) {
+    await vi.advanceTimersByTimeAsync(60_000);
+    await cluster.advance(2_000);
+    expect(outcomes.splice(0).sort()).toEqual(['not-elected', 'not-elected', 'ran']);
+  }
+});
+
+it('the coordinator rejects after the lease if there is no leader', async () => {
+  const cluster = await start();
+  cluster.kill('b');
+  cluster.kill('c');
+
+  const election = runCoordinator(cluster.node('a')).shouldRun('mail:2030-01-01T00:00:00.000Z', 1_000);
+
+  await expect(cluster.settle(election)).rejects.toMatchObject({ code: 'TIMEOUT' });
+});
