@@ -1,40 +1,64 @@
-import { finished } from 'node:stream/promises';
+import { types } from 'node:util';
 import type { FastifyReply } from 'fastify';
+import { LockLostError } from '../errors.ts';
+import type { LockHandle } from '../locks/index.ts';
+import { WatchedAnswer } from './fastify-answer.ts';
+import { fieldOf } from './name-template.ts';
+import { neutralError, neutralized } from './neutral-error.ts';
 
 /**
- * Calls the handler of a route, and resolves with its result when its work has ended. A handler that has a callback or
- * returns its reply works until it answers. The end of the connection does not show that: the client may leave earlier.
+ * Calls the handler of a route, and releases its lock when its work has ended. Resolves with what Fastify must still send.
+ * A lost lock is reported once: as the answer if that is still possible, otherwise in the log of the request.
  */
-export async function runHandler(handler: () => unknown, reply: FastifyReply): Promise<unknown> {
-  let isSending = false;
-  const sending = new Promise<void>((resolve) => {
-    const notice = (): void => {
-      isSending = true;
-      resolve();
-    };
-    reply.send = observed(reply.send, notice);
-    reply.raw.end = observed(reply.raw.end, notice);
-  });
-  const hasBegun = (): boolean => isSending || reply.sent || reply.raw.headersSent;
-  const answered = async (): Promise<void> => {
-    if (reply.sent) return;
-    await finished(reply.raw).catch(() => undefined);
-    if (!hasBegun()) await sending;
+export async function runHandler(handler: () => unknown, handle: LockHandle, reply: FastifyReply): Promise<unknown> {
+  let isReported = false;
+  const asAnswer = (loss: LockLostError): Error => {
+    isReported = true;
+    // Fastify would keep a status such as 201 that the handler has set.
+    void reply.code(500);
+    return neutralError(loss);
   };
-  // biome-ignore lint/suspicious/noThenProperty: after a disconnect, Fastify's own resolves at once or never, by version.
-  reply.then = (fulfilled, rejected) => void answered().then(fulfilled, rejected);
+  const asError = (error: unknown): unknown => {
+    const loss = lossOf(handle);
+    if (loss === undefined || isReported) return neutralized(error);
+    if (error === loss) return asAnswer(loss);
+    isReported = fieldOf(error, 'cause') === loss;
+    return neutralized(error);
+  };
+  const answer: WatchedAnswer = new WatchedAnswer(reply, (payload) => {
+    if (types.isNativeError(payload)) return asError(payload);
+    const loss = answer.hasBegun || isOver ? undefined : lossOf(handle);
+    return loss === undefined ? payload : asAnswer(loss);
+  });
 
-  const result = handler();
-  const value = await result;
-  // For an async handler that has neither returned nor sent anything, Fastify sends an empty answer after this.
-  if (result === undefined || (value === undefined && hasBegun())) await answered();
-  return value;
+  let isOver = false;
+  const [outcome] = await Promise.allSettled([answer.run(handler)]);
+  const loss = await release(handle, reply);
+  isOver = true;
+  const failure = outcome.status === 'rejected' ? { error: asError(outcome.reason) } : undefined;
+  if (loss !== undefined && !isReported) {
+    if (failure === undefined && !answer.hasBegun) throw asAnswer(loss);
+    isReported = true;
+    reply.log.error({ err: loss, lock: handle.name }, 'the lock of this request was lost while its handler ran');
+  }
+  if (failure !== undefined) throw failure.error;
+  return outcome.status === 'fulfilled' ? outcome.value : undefined;
 }
 
-const observed = <F extends (...args: never) => unknown>(method: F, onCall: () => void): F =>
-  new Proxy(method, {
-    apply: (target, receiver, args) => {
-      onCall();
-      return Reflect.apply(target, receiver, args);
-    },
-  });
+/** Reading `isHeld` compares the clocks, and so notices a deadline that has passed while the event loop was blocked. */
+function lossOf(handle: LockHandle): LockLostError | undefined {
+  if (handle.isHeld) return undefined;
+  const { reason } = handle.signal;
+  return reason instanceof LockLostError ? reason : undefined;
+}
+
+/** Resolves with the loss if the lock was lost. */
+async function release(handle: LockHandle, { log }: FastifyReply): Promise<LockLostError | undefined> {
+  try {
+    await handle.release();
+  } catch (error) {
+    if (error instanceof LockLostError) return error;
+    log.warn({ err: error, lock: handle.name }, 'the release of a lock is not confirmed yet');
+  }
+  return undefined;
+}

@@ -1,13 +1,16 @@
 /** A plugin for Fastify that runs routes under locks: `holdfast/fastify`. */
 
-import type { FastifyInstance, FastifyPluginCallback, FastifyRequest, RouteOptions } from 'fastify';
-import { InvalidNameError, LockError, wrongType } from '../errors.ts';
-import { Holdfast, type HoldfastNode } from '../holdfast.ts';
-import type { LockHandle, ReentrantOptions } from '../locks/index.ts';
+import type { FastifyInstance, FastifyPluginCallback, FastifyReply, FastifyRequest, RouteOptions } from 'fastify';
+import { LockError, wrongType } from '../errors.ts';
+import type { HoldfastNode } from '../holdfast.ts';
+import { checkAcquireOptions, type LockHandle, type ReentrantOptions } from '../locks/index.ts';
 import type { ConnectOptions, HoldfastOptions } from '../options.ts';
 import type { HoldfastClient } from '../provider/index.ts';
 import { runHandler } from './fastify-handler.ts';
+import { startProvider } from './fastify-start.ts';
+import { closingWaitMs, closingWorkMs, LockWaits } from './lock-waits.ts';
 import { fieldOf, NameTemplate } from './name-template.ts';
+import { neutralError, statusOf } from './neutral-error.ts';
 
 declare module 'fastify' {
   interface FastifyInstance {
@@ -20,7 +23,7 @@ declare module 'fastify' {
   }
   interface FastifyContextConfig {
     /** Runs the handler of the route while it holds this lock. `:id` is the parameter `id` of the route. */
-    lock?: string | RouteLock;
+    lock?: string | RouteLock | ComputedRouteLock;
   }
 }
 
@@ -29,30 +32,39 @@ export interface RouteLock extends ReentrantOptions {
   readonly name: string;
 }
 
+/** The lock of a route whose name a function makes, where a template cannot. */
+export interface ComputedRouteLock extends ReentrantOptions {
+  // A method, so that the function can declare the types of its route's parameters.
+  name(request: FastifyRequest): string;
+}
+
 /** Options of `Holdfast.connect` if they have `endpoints`, otherwise those of `Holdfast.open`; or a node or client. */
 export type HoldfastPluginOptions =
   | HoldfastOptions
   | ConnectOptions
   | { readonly provider: HoldfastNode | HoldfastClient };
 
-/** Status 503: the client can try again later. */
-const unavailable = { statusCode: 503 };
-
 /** Marks the `config` of routes whose handler takes the lock. */
 const locking = Symbol('holdfast.locking');
 
-/** How long handlers may go on when the application closes. Fastify waits only for those whose client is connected. */
-const graceMs = 10_000;
+/** What the routes of an application share. */
+interface RouteLocks {
+  readonly provider: HoldfastNode | HoldfastClient;
+  readonly waits: LockWaits;
+  readonly held: Set<LockHandle>;
+}
 
 const setUp = async (app: FastifyInstance, options: HoldfastPluginOptions): Promise<void> => {
-  const isGiven = 'provider' in options;
-  const provider = isGiven ? options.provider : await start(options);
+  const held = new Set<LockHandle>();
+  // Fastify waits only for handlers whose client is connected.
+  const graceMs = (): number => (held.size > 0 ? closingWorkMs : 0);
+  const provider = 'provider' in options ? options.provider : await startProvider(app, options, graceMs);
+  const waits = new LockWaits(closingWaitMs);
   app.decorate('holdfast', { getter: () => provider });
   app.decorateRequest('lock', null);
-  const held = new Set<LockHandle>();
-  app.addHook('onRoute', (route) => lockRoute(provider, route, held));
+  app.addHook('onRoute', (route) => lockRoute({ provider, waits, held }, route));
   app.addHook('onRequest', (request, _reply, done) => done(missedRouteError(request)));
-  if (!isGiven) app.addHook('onClose', () => provider.close({ gracePeriod: held.size > 0 ? graceMs : 0 }));
+  app.addHook('preClose', async () => waits.close());
 };
 
 /**
@@ -68,43 +80,53 @@ export const holdfastPlugin: FastifyPluginCallback<HoldfastPluginOptions> = Obje
   { [Symbol.for('skip-override')]: true, [Symbol.for('fastify.display-name')]: 'holdfast' },
 );
 
-const start = (options: HoldfastOptions | ConnectOptions): Promise<HoldfastNode | HoldfastClient> =>
-  'endpoints' in options ? Holdfast.connect(options) : Holdfast.open(options);
-
 /** Fastify shows a plugin only the routes that are declared after it was loaded. Others would run without their lock. */
 function missedRouteError({ routeOptions: { config, url } }: FastifyRequest): Error | undefined {
   if (config?.lock === undefined || locking in config) return undefined;
   return wrongType(`the route ${url} cannot take its lock: declare it after "await app.register(holdfastPlugin, ...)"`);
 }
 
-function lockRoute(provider: HoldfastNode | HoldfastClient, route: RouteOptions, held: Set<LockHandle>): void {
+function lockRoute(locks: RouteLocks, route: RouteOptions): void {
   const config = route.config?.lock;
   if (config === undefined) return;
+  if (typeof config === 'function')
+    throw wrongType('config.lock takes a function as its name: { name: (request) => ... }');
   const { name, ...options } = typeof config === 'string' ? { name: config } : config;
-  const template = new NameTemplate(name);
-  const acquire = async ({ params }: FastifyRequest): Promise<LockHandle> => {
-    const filled = template.fill((parameter) => fieldOf(params, parameter));
-    return await provider.acquireLock(filled, options);
-  };
+  checkAcquireOptions(options);
+  const nameOf = typeof name === 'function' ? name : filling(new NameTemplate(name));
   const { handler } = route;
   // A copy, because routes can share their `config`.
   Object.assign(route, { config: { ...route.config, [locking]: true } });
   route.handler = async function (request, reply) {
-    const handle = await acquire(request).catch(throwWithStatus);
+    const handle = await acquire(locks, () => nameOf(request), options, reply);
     request.lock = handle;
-    held.add(handle);
+    locks.held.add(handle);
     try {
       // A time limit of the application may have answered during the wait.
-      if (reply.sent) return undefined;
-      return await runHandler(() => Reflect.apply(handler, this, [request, reply]), reply);
+      if (reply.sent) return await handle[Symbol.asyncDispose]();
+      return await runHandler(() => Reflect.apply(handler, this, [request, reply]), handle, reply);
     } finally {
-      held.delete(handle);
-      await handle[Symbol.asyncDispose]();
+      locks.held.delete(handle);
     }
   };
 }
 
-function throwWithStatus(error: unknown): never {
-  if (error instanceof InvalidNameError) throw Object.assign(error, { statusCode: 400 });
-  throw error instanceof LockError && error.retryable ? Object.assign(error, unavailable) : error;
+const filling =
+  (template: NameTemplate) =>
+  ({ params }: FastifyRequest): string =>
+    template.fill({ has: (name) => fieldOf(params, name) !== undefined, get: (name) => fieldOf(params, name) });
+
+async function acquire(
+  { provider, waits }: RouteLocks,
+  nameOf: () => string,
+  options: ReentrantOptions,
+  reply: FastifyReply,
+): Promise<LockHandle> {
+  try {
+    return await waits.run(options.signal, (signal) => provider.acquireLock(nameOf(), { ...options, signal }));
+  } catch (error) {
+    // The server has closed its idle connections already, and would wait for this one until its keep-alive ends.
+    if (waits.isClosing && reply.request.raw.httpVersionMajor === 1) void reply.header('connection', 'close');
+    throw error instanceof LockError ? neutralError(error, statusOf(error)) : error;
+  }
 }

@@ -49,7 +49,6 @@ describe('a route with a lock', () => {
     const answer = await app.inject('/');
 
     expect(answer.statusCode).toBe(503);
-    expect(answer.json().message).toContain('held by "b"');
     await held.release();
     await app.close();
     expect(cluster.node('a').status().role).not.toBe('stopped');

@@ -8,20 +8,13 @@ import { currentLock, HOLDFAST, HoldfastModule, OncePerTick, WithLock } from '..
 import { parameterNames } from '../../src/adapters/nestjs/parameter-names.ts';
 import type { HoldfastNode } from '../../src/index.ts';
 import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { decorate } from './nestjs-application.ts';
 
 let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
 beforeEach(async () => {
   directory = await temporaryDirectory();
 });
 afterEach(() => directory[Symbol.asyncDispose]());
-
-/** Applies a decorator, as the compiler does with `experimentalDecorators`. */
-const decorate = (target: object, method: string, ...decorators: readonly MethodDecorator[]): void => {
-  for (const decorator of decorators.toReversed()) {
-    const descriptor = Object.getOwnPropertyDescriptor(target, method) ?? {};
-    Object.defineProperty(target, method, decorator(target, method, descriptor) ?? descriptor);
-  }
-};
 
 async function applicationWith(provider: new () => object) {
   class App {}

@@ -1,3 +1,4 @@
+import { adapterMutants } from './adapter-mutants.ts';
 import { addressMutants } from './address-mutants.ts';
 import { admissionMutants } from './admission-mutants.ts';
 import { backupMutants } from './backup-mutants.ts';
@@ -66,4 +67,5 @@ export const catalogue: readonly Mutant[] = [
   ...backupMutants,
   ...sharingMutants,
   ...tickMutants,
+  ...adapterMutants,
 ];

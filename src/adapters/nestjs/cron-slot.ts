@@ -11,6 +11,8 @@ interface CronMetadata {
 
 /** A job of the package `cron`. */
 interface CronJob {
+  /** Absent in older versions. */
+  readonly isCallbackRunning?: boolean;
   readonly cronTime: {
     readonly source: unknown;
     readonly timeZone?: string | undefined;
@@ -40,9 +42,14 @@ export function scheduledTimeOf(method: object, registry: JobRegistry | undefine
   const { cronTime } = options;
   if (types.isDate(cronTime)) return cronTime.getTime();
   const job = registry && jobOf(options, registry.getCronJobs());
-  if (job === undefined)
-    throw wrongType(`@OncePerTick found no job for ${String(cronTime)}: import ScheduleModule.forRoot()`);
-  return latestBefore(job, now);
+  if (job !== undefined) return latestBefore(job, now);
+  throw wrongType(`@OncePerTick found no job for ${String(cronTime)}: ${adviceFor(options, registry)}`);
+}
+
+function adviceFor({ name }: CronMetadata, registry: JobRegistry | undefined): string {
+  if (registry === undefined) return 'import ScheduleModule.forRoot()';
+  const absent = 'it has not started yet, or was deleted';
+  return name === undefined ? `if setTime changes its times, give it a name in @Cron; otherwise ${absent}` : absent;
 }
 
 /** The job itself if it has a name, otherwise any that has the same times. */

@@ -1,10 +1,18 @@
-import { Inject, SetMetadata } from '@nestjs/common';
-import { CancelledError, wrongType } from '../../errors.ts';
-import type { ReentrantOptions, TickOptions } from '../../locks/index.ts';
-import { fieldOf, NameTemplate } from '../name-template.ts';
+import { Inject, Optional, SetMetadata } from '@nestjs/common';
+import { DiscoveryService, MetadataScanner, ModulesContainer } from '@nestjs/core';
+import { ShuttingDownError, wrongType } from '../../errors.ts';
+import type { HoldfastNode } from '../../holdfast.ts';
+import { checkAcquireOptions, type LockHandle, type ReentrantOptions, type TickOptions } from '../../locks/index.ts';
+import type { HoldfastClient } from '../../provider/index.ts';
+import { checkJob } from '../job-arguments.ts';
+import { ManualCalls, manualCallText } from '../manual-calls.ts';
+import { NameTemplate } from '../name-template.ts';
+import { callValues } from './call-values.ts';
 import { runUnder } from './current-lock.ts';
+import { callUnderLock } from './locked-call.ts';
+import { consume } from './nest-results.ts';
 import { parameterNames } from './parameter-names.ts';
-import { HoldfastRuntime, type LeaderMetadata, leaderKey } from './runtime.ts';
+import { HoldfastRuntime, type LeaderMetadata, leaderKey, RuntimeWithoutModule } from './runtime.ts';
 import { type AnyMethod, methodDecorator } from './wrap-method.ts';
 
 /** The token of the node or client, for `app.get(HOLDFAST)` and `overrideProvider(HOLDFAST)`. */
@@ -15,17 +23,17 @@ export const InjectHoldfast = (): ParameterDecorator & PropertyDecorator => Inje
 
 /**
  * Runs a method while it holds an exclusive lock. `:id` in the name is the parameter `id` of the method, or the field `id`
- * of one of its arguments; a function makes the name from all arguments. The call rejects as `lock.use` does.
+ * of an argument if no other argument can be meant; a function makes the name from all arguments. The call rejects as
+ * `lock.use` does. If the method returns an Observable or a stream, that keeps the lock until it has ended.
  */
 export function WithLock(name: string | ((...args: never[]) => string), options?: ReentrantOptions): MethodDecorator {
+  checkAcquireOptions(options);
   return methodDecorator('WithLock', (method, target, key) => {
     const runtimeOf = injectRuntime(target, key);
-    const nameFor = typeof name === 'string' ? nameFrom(new NameTemplate(name), method) : callWith(name);
+    const nameFor = typeof name === 'function' ? callWith(name) : nameFrom(new NameTemplate(name), method, key);
     return async function (...args) {
-      const runtime = runtimeOf(this);
-      const lock = runtime.provider.createLock(nameFor(args));
-      const work = (): unknown => method.apply(this, args);
-      return runtime.run((signal) => lock.use({ signal, ...options }, (handle) => runUnder(handle, work)));
+      const call = { runtime: runtimeOf(this), nameOf: () => nameFor(args), options };
+      return await callUnderLock(call, () => method.apply(this, args));
     };
   });
 }
@@ -36,22 +44,32 @@ export function WithLock(name: string | ((...args: never[]) => string), options?
  */
 export function OncePerTick(name: string, options: TickOptions): MethodDecorator {
   return methodDecorator('OncePerTick', (method, target, key) => {
+    checkJob(name, method, options);
     const runtimeOf = injectRuntime(target, key);
+    const callsOf = new WeakMap<object, ManualCalls>();
     return async function replaced(...args) {
       const runtime = runtimeOf(this);
+      const { isTicking } = runtime;
       const slot = await runtime.scheduledTimeOf(Reflect.get(this, key));
-      const work = (): unknown => method.apply(this, args);
-      return runtime.run(async (signal) => {
-        try {
-          const all = { signal, ...options };
-          const result = await runtime.provider.oncePerTick(name, slot, (handle) => runUnder(handle, work), all);
-          return result.ran ? result.value : undefined;
-        } catch (error) {
-          // Another process has the tick, or will have it.
-          if (signal.aborted && error instanceof CancelledError) return undefined;
-          throw error;
-        }
-      });
+      const calls = callsOf.get(this) ?? new ManualCalls(runtime.startedAt);
+      callsOf.set(this, calls);
+      const isManual = calls.isManual(slot) && !isTicking;
+      let hasBegun = false;
+      const work = (handle: LockHandle): Promise<unknown> => {
+        hasBegun = true;
+        return runUnder(handle, async () => consume(await method.apply(this, args)));
+      };
+      const tick = (signal: AbortSignal) => runtime.provider.oncePerTick(name, slot, work, { ...options, signal });
+      try {
+        const result = await runtime.job(runtime.tickWaits.run(options.signal, tick));
+        if (result.ran) return result.value;
+        if (isManual) runtime.logger.warn(`${key}(): ${manualCallText}`);
+      } catch (error) {
+        // Another process has the tick, or will have it.
+        const isLeft = !hasBegun && runtime.tickWaits.isClosing && error instanceof ShuttingDownError;
+        if (!isLeft) throw error;
+      }
+      return undefined;
     };
   });
 }
@@ -71,14 +89,30 @@ export function OnLeader(election: string, { value }: OnLeaderOptions = {}): Met
   return SetMetadata(leaderKey, metadata);
 }
 
-/** Lets Nest inject the runtime into instances of the class, under a name that no other code uses. */
-function injectRuntime(target: object, method: string): (instance: object) => HoldfastRuntime {
-  const property = 'holdfastRuntime';
-  Inject(HoldfastRuntime)(target, property);
+/** What Nest injects into an instance whose methods take locks. */
+interface Injected {
+  readonly holdfastProvider?: HoldfastNode | HoldfastClient;
+  readonly holdfastModules?: ModulesContainer;
+  /** Absent if the application provides `HOLDFAST` itself. */
+  holdfastRuntime?: HoldfastRuntime;
+}
+
+/** Lets Nest inject the runtime into instances of the class, under names that no other code uses. */
+function injectRuntime(target: object, method: string): (instance: Injected) => HoldfastRuntime {
+  Inject(HOLDFAST)(target, 'holdfastProvider');
+  Inject(ModulesContainer)(target, 'holdfastModules');
+  Inject(HoldfastRuntime)(target, 'holdfastRuntime');
+  Optional()(target, 'holdfastRuntime');
   return (instance) => {
-    const runtime = fieldOf(instance, property);
-    if (runtime instanceof HoldfastRuntime) return runtime;
-    throw wrongType(`${method}() needs an instance that Nest has made, with HoldfastModule in its application`);
+    const { holdfastProvider: provider, holdfastModules: modules } = instance ?? {};
+    if (provider === undefined || modules === undefined) {
+      throw wrongType(`${method}() needs an instance that Nest has made, with HoldfastModule in its application`);
+    }
+    instance.holdfastRuntime ??= new RuntimeWithoutModule(provider, {
+      discovery: new DiscoveryService(modules),
+      scanner: new MetadataScanner(),
+    });
+    return instance.holdfastRuntime;
   };
 }
 
@@ -87,12 +121,7 @@ const callWith =
   (args: readonly unknown[]): string =>
     Reflect.apply(name, undefined, args);
 
-function nameFrom(template: NameTemplate, method: AnyMethod): (args: readonly unknown[]) => string {
+function nameFrom(template: NameTemplate, method: AnyMethod, key: string): (args: readonly unknown[]) => string {
   const parameters = parameterNames(method);
-  return (args) =>
-    template.fill((name) => {
-      const place = parameters.indexOf(name);
-      if (place >= 0) return args[place];
-      return args.map((arg) => fieldOf(arg, name)).find((value) => value !== undefined);
-    });
+  return (args) => template.fill(callValues(key, parameters, args));
 }

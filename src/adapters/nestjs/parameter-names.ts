@@ -4,6 +4,8 @@
  */
 export function parameterNames(method: (...args: never) => unknown): readonly string[] {
   const source = Function.prototype.toString.call(method).replace(noise, '');
+  // An arrow function without parentheses: the first one belongs to its body.
+  if (/^[^(]*=>/.test(source)) return [];
   return splitAtCommas(source.slice(source.indexOf('(') + 1)).map((text) => /^\s*([\w$]+)/.exec(text)?.[1] ?? '');
 }
 

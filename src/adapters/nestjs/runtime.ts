@@ -1,9 +1,15 @@
-import { Logger, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
+import {
+  type BeforeApplicationShutdown,
+  Logger,
+  type OnApplicationBootstrap,
+  type OnApplicationShutdown,
+} from '@nestjs/common';
 import type { DiscoveryService, MetadataScanner } from '@nestjs/core';
 import type { Leadership } from '../../election/index.ts';
 import { wrongType } from '../../errors.ts';
 import type { HoldfastNode } from '../../holdfast.ts';
 import type { HoldfastClient } from '../../provider/index.ts';
+import { closingWaitMs, closingWorkMs, LockWaits } from '../lock-waits.ts';
 import { isJobRegistry, type JobRegistry, scheduledTimeOf } from './cron-slot.ts';
 
 /** Metadata of a method with `@OnLeader`. */
@@ -17,53 +23,73 @@ export const leaderKey = 'holdfast:leader';
 /** How long an application may take to call `enableShutdownHooks` after its start, in milliseconds. */
 const hooksMs = 1_000;
 
-/** Runs the methods with `@OnLeader`, and closes the node or client when the application has shut down. */
-export class HoldfastRuntime implements OnApplicationBootstrap, OnApplicationShutdown {
+/** How Nest finds the providers of an application, and their methods. */
+export interface Discovery {
+  readonly discovery: DiscoveryService;
+  readonly scanner: MetadataScanner;
+}
+
+/**
+ * Runs the methods with `@OnLeader`, and shuts down in two steps. Leaders and jobs end first, while the modules that they use
+ * are still open. The node or client closes last, because requests and other modules need their locks until then.
+ */
+export class HoldfastRuntime implements OnApplicationBootstrap, BeforeApplicationShutdown, OnApplicationShutdown {
   readonly provider: HoldfastNode | HoldfastClient;
+  readonly logger: Logger = new Logger('Holdfast');
+  readonly startedAt: number = Date.now();
+  /** Of methods with `@WithLock`. */
+  readonly waits: LockWaits = new LockWaits(closingWaitMs);
+  /** Of scheduled jobs. They end at once, because another process can take the tick. */
+  readonly tickWaits: LockWaits = new LockWaits(0);
   readonly #discovery: DiscoveryService;
   readonly #scanner: MetadataScanner;
-  readonly #logger = new Logger('Holdfast');
   readonly #shutdown = new AbortController();
-  #terms: readonly Promise<void>[] = [];
+  /** Campaigns and ticks. */
+  readonly #jobs = new Set<Promise<unknown>>();
   /** Calls of methods that hold a lock, or wait for one. */
   readonly #calls = new Set<Promise<unknown>>();
+  readonly #lazyResults = new Set<Promise<unknown>>();
   #registry: JobRegistry | undefined;
   #hooksTimer: NodeJS.Timeout | undefined;
 
-  constructor(
-    provider: HoldfastNode | HoldfastClient,
-    { discovery, scanner }: { readonly discovery: DiscoveryService; readonly scanner: MetadataScanner },
-  ) {
+  constructor(provider: HoldfastNode | HoldfastClient, { discovery, scanner }: Discovery) {
     this.provider = provider;
     this.#discovery = discovery;
     this.#scanner = scanner;
   }
 
   onApplicationBootstrap(): void {
-    this.#terms = this.#instances.flatMap((instance) => this.#campaigns(instance));
+    for (const [instance, isBuilt] of this.#instances) this.#campaign(instance, isBuilt);
     this.#hooksTimer = setTimeout(() => this.#checkHooks(), hooksMs).unref();
   }
 
-  /** Only here, because jobs and requests that are still running need their locks before. */
-  async onApplicationShutdown(): Promise<void> {
+  async beforeApplicationShutdown(): Promise<void> {
     clearTimeout(this.#hooksTimer);
     this.#shutdown.abort();
-    await Promise.allSettled([...this.#terms, ...this.#calls]);
-    await this.provider.close();
+    this.waits.close();
+    this.tickWaits.close();
+    await Promise.allSettled(this.#jobs);
   }
 
-  /**
-   * Runs a call that needs a lock, and keeps the node or client open until it has ended. The call must stop waiting for its
-   * lock when `signal` aborts, because the application shuts down then.
-   */
-  async run<T>(call: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const running = call(this.#shutdown.signal);
-    this.#calls.add(running);
-    try {
-      return await running;
-    } finally {
-      this.#calls.delete(running);
-    }
+  async onApplicationShutdown(): Promise<void> {
+    while (this.#calls.size > 0) await Promise.allSettled(this.#calls);
+    // A stream or an Observable may never end.
+    await this.provider.close({ gracePeriod: this.#lazyResults.size > 0 ? closingWorkMs : 0 });
+  }
+
+  /** Lets the shutdown of the other modules wait for a job. */
+  job<T>(running: Promise<T>): Promise<T> {
+    return keptIn(this.#jobs, running);
+  }
+
+  /** Keeps the node or client open until a call has ended. */
+  call<T>(running: Promise<T>): Promise<T> {
+    return keptIn(this.#calls, running);
+  }
+
+  /** Gives a lazy result some time to end before the node or client closes. */
+  lazyResult<T>(running: Promise<T>): Promise<T> {
+    return keptIn(this.#lazyResults, running);
   }
 
   /** The scheduled time for which `@Cron` calls this method now. */
@@ -71,31 +97,51 @@ export class HoldfastRuntime implements OnApplicationBootstrap, OnApplicationShu
     const now = Date.now();
     // A job that starts at one of its times fires before it is registered, and perhaps before this module has started.
     await Promise.resolve();
-    this.#registry ??= this.#instances.find(isJobRegistry);
-    return scheduledTimeOf(method, this.#registry, now);
+    return scheduledTimeOf(method, this.registry, now);
   }
 
-  get #instances(): readonly object[] {
-    const instances = new Set<object>();
-    for (const { instance } of [...this.#discovery.getProviders(), ...this.#discovery.getControllers()]) {
-      if (typeof instance === 'object' && instance !== null) instances.add(instance);
+  /** Whether the scheduler is calling a job at this moment. After a stall, it can do that twice for one slot. */
+  get isTicking(): boolean {
+    return [...(this.registry?.getCronJobs().values() ?? [])].some((job) => job.isCallbackRunning === true);
+  }
+
+  /** Undefined without `ScheduleModule`. */
+  protected get registry(): JobRegistry | undefined {
+    this.#registry ??= [...this.#instances.keys()].find(isJobRegistry);
+    return this.#registry;
+  }
+
+  /** False for the placeholder of a provider that Nest builds for each request or consumer: its constructor has not run. */
+  get #instances(): ReadonlyMap<object, boolean> {
+    const instances = new Map<object, boolean>();
+    for (const wrapper of [...this.#discovery.getProviders(), ...this.#discovery.getControllers()]) {
+      const { instance } = wrapper;
+      const isBuilt = wrapper.isDependencyTreeStatic() && !wrapper.isTransient;
+      if (typeof instance === 'object' && instance !== null) instances.set(instance, isBuilt);
     }
-    return [...instances];
+    return instances;
   }
 
-  #campaigns(instance: object): readonly Promise<void>[] {
+  #campaign(instance: object, isBuilt: boolean): void {
     const prototype: object | null = Object.getPrototypeOf(instance);
-    if (prototype === null) return [];
-    return this.#scanner.getAllMethodNames(prototype).flatMap((name) => {
+    if (prototype === null) return;
+    for (const name of this.#scanner.getAllMethodNames(prototype)) {
       const method: unknown = Reflect.get(instance, name);
-      if (typeof method !== 'function') return [];
+      if (typeof method !== 'function') continue;
       const metadata: LeaderMetadata | undefined = Reflect.getMetadata(leaderKey, method);
-      if (metadata === undefined) return [];
+      if (metadata === undefined) continue;
       if (Reflect.hasMetadata('SCHEDULER_TYPE', method)) {
         throw wrongType(`${name} has @OnLeader and a schedule: use @OncePerTick for a scheduled job`);
       }
-      return [this.#lead(metadata, (leadership, stop) => Reflect.apply(method, instance, [leadership, stop]))];
-    });
+      if (isBuilt) {
+        void this.job(this.#lead(metadata, (leadership, stop) => Reflect.apply(method, instance, [leadership, stop])));
+        continue;
+      }
+      this.logger.warn(
+        `${instance.constructor.name}.${name} does not campaign for ${metadata.election}: @OnLeader needs a provider ` +
+          'of the default scope, which depends on no request-scoped one',
+      );
+    }
   }
 
   async #lead(
@@ -103,17 +149,34 @@ export class HoldfastRuntime implements OnApplicationBootstrap, OnApplicationShu
     lead: (leadership: Leadership, stop: AbortSignal) => Promise<void> | void,
   ): Promise<void> {
     const { signal } = this.#shutdown;
-    const onError = (error: unknown): void => this.#logger.error(error, `a term of ${election} failed`);
+    const onError = (error: unknown): void => this.logger.error(error, `a term of ${election} failed`);
     try {
       await this.provider.createElection(election).run({ value, signal, onError, lead });
     } catch (error) {
-      this.#logger.error(error, `this process no longer campaigns for ${election}`);
+      this.logger.error(error, `this process no longer campaigns for ${election}`);
     }
   }
 
   /** Nest listens to signals only if it was asked to. Without that, a stop loses the locks until the session expires. */
   #checkHooks(): void {
     if (['SIGTERM', 'SIGINT'].some((signal) => process.listenerCount(signal) > 0)) return;
-    this.#logger.warn('call app.enableShutdownHooks(), or a stopped process keeps its locks until its session expires');
+    this.logger.warn('call app.enableShutdownHooks(), or a stopped process keeps its locks until its session expires');
+  }
+}
+
+/** For an application that provides `HOLDFAST` without `HoldfastModule`, as a test does. Nest calls none of its hooks. */
+export class RuntimeWithoutModule extends HoldfastRuntime {
+  /** Without a scheduler, each call is a tick of its own, so that a test can call a job. */
+  override async scheduledTimeOf(method: object): Promise<number> {
+    return this.registry === undefined ? Date.now() : super.scheduledTimeOf(method);
+  }
+}
+
+async function keptIn<T>(set: Set<Promise<unknown>>, running: Promise<T>): Promise<T> {
+  set.add(running);
+  try {
+    return await running;
+  } finally {
+    set.delete(running);
   }
 }

@@ -1,0 +1,58 @@
+import type { FastifyInstance } from 'fastify';
+import { LockError, NotReadyError } from '../errors.ts';
+import { Holdfast, type HoldfastNode } from '../holdfast.ts';
+import type { ConnectOptions, HoldfastOptions } from '../options.ts';
+import type { HoldfastClient } from '../provider/index.ts';
+
+/** How long before Fastify's `pluginTimeout` the plugin fails, so that its own error comes first. Milliseconds. */
+const marginMs = 250;
+
+/** The share of the plugin's time for `readyTimeout`, whose error says more. The rest is for opening the store. */
+const readyShare = 0.9;
+
+const defaultReadyTimeout = 30_000;
+
+/**
+ * Opens a node or client within the time that Fastify gives a plugin, and closes it with the application. `graceMs` is asked
+ * at that moment. A node that opens after the plugin has failed is closed at once.
+ */
+export async function startProvider(
+  app: FastifyInstance,
+  options: HoldfastOptions | ConnectOptions,
+  graceMs: () => number,
+): Promise<HoldfastNode | HoldfastClient> {
+  const { pluginTimeout = 0 } = app.initialConfig;
+  const lastMs = Math.max(pluginTimeout / 2, pluginTimeout - marginMs);
+  const limitMs = Math.ceil(lastMs * readyShare);
+  const isCut = limitMs > 0 && limitMs < (options.readyTimeout ?? defaultReadyTimeout);
+  // A Fastify without a log has a logger without a level, which would swallow the process warnings.
+  const { logger = app.log.level === undefined ? undefined : app.log } = options;
+  const all = { ...options, logger, ...(isCut ? { readyTimeout: limitMs } : {}) };
+  const opening = 'endpoints' in all ? Holdfast.connect(all) : Holdfast.open(all);
+  const close = (): Promise<void> =>
+    opening.then(
+      (provider) => provider.close({ gracePeriod: graceMs() }),
+      () => undefined,
+    );
+  app.addHook('onClose', close);
+
+  const advice = `Fastify gives a plugin ${pluginTimeout} ms: to wait longer, raise its option pluginTimeout`;
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<never>((_resolve, reject) => {
+    if (pluginTimeout <= 0) return;
+    timer = setTimeout(() => {
+      reject(new NotReadyError(`Holdfast is not ready. ${advice}`));
+      void close();
+    }, lastMs);
+  });
+  try {
+    return await Promise.race([opening.catch((error: unknown) => throwWith(error, isCut ? advice : undefined)), late]);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+function throwWith(error: unknown, advice: string | undefined): never {
+  if (advice === undefined || !(error instanceof LockError) || !error.retryable) throw error;
+  throw new NotReadyError(`${error.message}. ${advice}`, { cause: error });
+}

@@ -1,0 +1,154 @@
+import { Readable } from 'node:stream';
+import { finished } from 'node:stream/promises';
+import { types } from 'node:util';
+import { bindContext } from '../platform/index.ts';
+
+/** A result whose work happens while it is read, after the function that made it has returned. */
+export interface LazyResult {
+  /** What the reader gets in place of the result. */
+  readonly value: unknown;
+  /** Resolves when the work has ended, in whatever way. */
+  readonly ended: Promise<void>;
+  hasReader(): boolean;
+  /** Asks the work to end. The reader gets the error. */
+  stop(error?: Error): void;
+}
+
+/** Follows a stream of Node.js, a web stream, a `Response` or an async generator. Undefined for anything else. */
+export function followResult(value: unknown): LazyResult | undefined {
+  if (isNodeStream(value)) return followNodeStream(value);
+  if (isWebStream(value)) return followWebStream(value);
+  if (isAsyncGenerator(value)) return followGenerator(value);
+  if (!isResponse(value) || value.bodyUsed || !isWebStream(value.body)) return undefined;
+  const body = followWebStream(value.body);
+  return { ...body, value: new Response(body.value, value) };
+}
+
+/** Also true for the streams of packages such as `readable-stream`. */
+export const isNodeStream = (value: unknown): value is Readable =>
+  hasMethods(value, 'pipe', 'on') && 'readable' in value && value.readable === true;
+
+export const isResponse = (value: unknown): value is Response =>
+  Object.prototype.toString.call(value) === '[object Response]';
+
+const isWebStream = (value: unknown): value is ReadableStream => value instanceof ReadableStream && !value.locked;
+
+const isAsyncGenerator = (value: unknown): value is AsyncGenerator =>
+  types.isGeneratorObject(value) && Symbol.asyncIterator in value;
+
+const hasMethods = (value: unknown, ...names: readonly string[]): value is object =>
+  typeof value === 'object' && value !== null && names.every((name) => typeof Reflect.get(value, name) === 'function');
+
+const nothing = (): void => undefined;
+
+/** A promise, and the function that resolves it. */
+export function latch(): { readonly opened: Promise<void>; readonly open: () => void } {
+  let open = nothing;
+  const opened = new Promise<void>((resolve) => {
+    open = resolve;
+  });
+  return { opened, open };
+}
+
+function followNodeStream(stream: Readable): LazyResult {
+  const { opened: ended, open: end } = latch();
+  const isOfNode: boolean = stream instanceof Readable;
+  finished(stream, { writable: false }).then(end, end);
+  return {
+    value: stream,
+    ended,
+    hasReader: () => stream.readableFlowing === true || ['data', 'readable'].some((to) => stream.listenerCount(to) > 0),
+    stop: (error) => {
+      if (stream.readableEnded) return;
+      if (hasMethods(stream, 'destroy')) stream.destroy(error);
+      // Streams of other packages do not all tell when they have closed.
+      if (!isOfNode) end();
+    },
+  };
+}
+
+/** Reads from a source, in the async context in which it was made, and notices when the source has ended. */
+class Reading {
+  readonly #end = latch();
+  readonly #next: () => Promise<IteratorResult<unknown>>;
+  readonly #cancel: () => Promise<unknown>;
+  #error: Error | undefined;
+  #isCancelled = false;
+  hasBegun = false;
+
+  constructor(next: () => Promise<IteratorResult<unknown>>, cancel: () => Promise<unknown>) {
+    this.#next = bindContext(next);
+    this.#cancel = bindContext(cancel);
+  }
+
+  get ended(): Promise<void> {
+    return this.#end.opened;
+  }
+
+  async next(): Promise<IteratorResult<unknown>> {
+    this.hasBegun = true;
+    try {
+      if (this.#error !== undefined) throw this.#error;
+      const step = await this.#next();
+      if (this.#error !== undefined) throw this.#error;
+      if (step.done === true) this.#endByItself();
+      return step;
+    } catch (error) {
+      this.#endByItself();
+      throw error;
+    }
+  }
+
+  async cancel(): Promise<void> {
+    this.#isCancelled = true;
+    await this.#cancel().finally(this.#end.open);
+  }
+
+  stop(error: Error | undefined): void {
+    this.#error ??= error;
+    this.cancel().catch(nothing);
+  }
+
+  /** After `cancel`, a read ends at once, while the source is still at work. */
+  #endByItself(): void {
+    if (!this.#isCancelled) this.#end.open();
+  }
+}
+
+function followWebStream(source: ReadableStream): LazyResult & { readonly value: ReadableStream } {
+  const reader = source.getReader();
+  let cancelled: Promise<void> | undefined;
+  const reading = new Reading(
+    async () => {
+      const { done, value } = await reader.read();
+      return done ? { done, value } : { value };
+    },
+    // A second call would resolve before the source has finished the first.
+    () => (cancelled ??= reader.cancel()),
+  );
+  const pull = async (controller: ReadableStreamDefaultController): Promise<void> => {
+    const step = await reading.next();
+    if (step.done === true) controller.close();
+    else controller.enqueue(step.value);
+  };
+  const value = new ReadableStream({ pull, cancel: () => reading.cancel() }, { highWaterMark: 0 });
+  return { value, ended: reading.ended, hasReader: () => value.locked, stop: (error) => reading.stop(error) };
+}
+
+function followGenerator(source: AsyncGenerator): LazyResult {
+  let sent: unknown;
+  const reading = new Reading(
+    () => source.next(sent),
+    () => source.return(undefined),
+  );
+  const value: AsyncIterableIterator<unknown> = {
+    [Symbol.asyncIterator]: () => value,
+    next: (given?: unknown) => {
+      sent = given;
+      return reading.next();
+    },
+    return: (result?: unknown) => reading.cancel().then(() => ({ done: true, value: result })),
+    throw: (error?: unknown) => reading.cancel().then(() => Promise.reject(error)),
+  };
+  return { value, ended: reading.ended, hasReader: () => reading.hasBegun, stop: (error) => reading.stop(error) };
+}

@@ -1,0 +1,96 @@
+import { BaseExceptionFilter } from '@nestjs/core';
+import { LockError, LockLostError } from '../../errors.ts';
+import type { LockHandle, ReentrantOptions } from '../../locks/index.ts';
+import { whenAborted } from '../../platform/index.ts';
+import type { LazyResult } from '../lazy-result.ts';
+import { neutralError, neutralized, statusOf } from '../neutral-error.ts';
+import { runUnder } from './current-lock.ts';
+import { followNestResult, type NestResult } from './nest-results.ts';
+import type { HoldfastRuntime } from './runtime.ts';
+
+/** A call of a method with `@WithLock`. */
+export interface LockedCall {
+  readonly runtime: HoldfastRuntime;
+  readonly nameOf: () => string;
+  readonly options: ReentrantOptions | undefined;
+}
+
+/** How long a lazy result may be without a reader, in milliseconds. Nobody may ever read it, and its lock must end. */
+const unreadMs = 5_000;
+
+/**
+ * Runs `method` under the lock, and settles like `use`. A lazy result is handed to the caller at once, because its work needs
+ * a reader. It keeps the lock until it has ended.
+ */
+export function callUnderLock(call: LockedCall, method: () => unknown): Promise<unknown> {
+  const { runtime, nameOf, options } = call;
+  const settled = new Promise<unknown>((resolve, reject) => {
+    let hasBegun = false;
+    let handedOut: NestResult | undefined;
+    let isLossTold = false;
+    const work = async (handle: LockHandle): Promise<unknown> => {
+      hasBegun = true;
+      const value = await method();
+      const again = (source: unknown): Promise<unknown> =>
+        callUnderLock({ ...call, nameOf: () => handle.name }, () => source);
+      const lazy = followNestResult(value, again);
+      if (lazy === undefined) return value;
+      // Its work must not begin without the lock. `use` rejects with the loss.
+      if (!handle.isHeld && handle.signal.aborted) return lazy.stop();
+      handedOut = lazy;
+      resolve(lazy.value);
+      isLossTold = await runtime.lazyResult(holdFor(lazy, handle, runtime));
+      return undefined;
+    };
+    const used = runtime.waits.run(options?.signal, async (signal) =>
+      runtime.provider
+        .createLock(nameOf())
+        .use({ ...options, signal }, (handle) => runUnder(handle, () => work(handle))),
+    );
+    const succeed = (value: unknown): void => {
+      resolve(value);
+      handedOut?.conclude?.(undefined);
+    };
+    used.then(succeed, (error: unknown) => {
+      if (handedOut === undefined) return reject(hasBegun ? error : withStatus(error));
+      if (isLossTold || handedOut.conclude?.(neutralized(error)) === true) return;
+      runtime.logger.error(error, 'a lock was lost before the result of its method had ended');
+    });
+  });
+  return runtime.call(settled);
+}
+
+/** Resolves when the result has ended: with true if the result itself tells its reader of a loss. */
+async function holdFor(lazy: LazyResult, handle: LockHandle, { logger }: HoldfastRuntime): Promise<boolean> {
+  let isTold = false;
+  const forget = whenAborted(handle.signal, () => {
+    const { reason } = handle.signal;
+    isTold = lazy.hasReader();
+    // Nest can send the message of an error in a stream to the HTTP caller.
+    lazy.stop(reason instanceof LockLostError ? neutralError(reason) : undefined);
+  });
+  const timer = setInterval(() => {
+    if (lazy.hasReader()) return;
+    clearInterval(timer);
+    const text = `nobody reads the result of a method with @WithLock, so its lock ${JSON.stringify(handle.name)} ends`;
+    logger.warn(text);
+    lazy.stop(new Error('this result was not read in time, and no longer has its lock'));
+  }, unreadMs).unref();
+  await lazy.ended;
+  clearInterval(timer);
+  forget();
+  return isTold;
+}
+
+/** Newer versions of Nest send only the text of the status for an error with `expose: false`. Older ones send the message. */
+const hidesMessages = 'getHttpErrorMessage' in BaseExceptionFilter.prototype;
+
+/** Lets Nest answer a request that did not get its lock with 503 or 400. For other errors it says no more than 500. */
+function withStatus(error: unknown): unknown {
+  if (!(error instanceof LockError)) return error;
+  const status = statusOf(error);
+  if (status === 500) return error;
+  return hidesMessages
+    ? Object.assign(error, { status, statusCode: status, expose: false })
+    : neutralError(error, status);
+}

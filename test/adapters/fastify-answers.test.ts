@@ -1,0 +1,256 @@
+import { once } from 'node:events';
+import { request as httpRequest } from 'node:http';
+import { Readable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
+import Fastify, { type FastifyReply, type FastifyRequest } from 'fastify';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { holdfastPlugin } from '../../src/adapters/fastify.ts';
+import { latch } from '../../src/adapters/lazy-result.ts';
+import { TimeoutError } from '../../src/index.ts';
+import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
+import { freshName } from '../api/pair.ts';
+import { freePorts, quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { bodies, pausingWork } from './lazy-work.ts';
+import { processWarnings } from './warnings.ts';
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await createTestCluster();
+});
+afterAll(() => cluster.close());
+afterEach(() => void vi.useRealTimers());
+
+type Handler = (request: FastifyRequest, reply: FastifyReply) => unknown;
+
+/** An application with one locked route, and the lines of its log. */
+async function serving(handler: Handler, options: { readonly timeout?: number } = {}) {
+  const name = freshName();
+  const log: string[] = [];
+  const app = Fastify({ logger: { level: 'warn', stream: { write: (line: string) => void log.push(line) } } });
+  onTestFinished(() => app.close());
+  await app.register(holdfastPlugin, { provider: cluster.node('a') });
+  app.get('/', { config: { lock: { name, ...options } } }, handler);
+  const isHeld = async (): Promise<boolean> => (await cluster.node('b').inspect(name)).holders.length > 0;
+  return { app, name, log, isHeld };
+}
+
+/** Sends a request, and disconnects once `when` has resolved. */
+async function leave(url: string, when: Promise<unknown>, replies: readonly FastifyReply[]): Promise<void> {
+  const request = httpRequest(url).on('error', () => undefined);
+  request.end();
+  await when;
+  request.destroy();
+  await Promise.all(replies.map(({ raw }) => once(raw, 'close')));
+}
+
+const loopback = { host: '127.0.0.1', port: 0 };
+
+describe.each(bodies)('%s as the answer', (_kind, bodyOf) => {
+  it.each(['return', 'send'])('keeps the lock until it has ended: %s', async (way) => {
+    const work = pausingWork();
+    const { app, isHeld } = await serving((_request, reply) => {
+      const body = bodyOf(work.chunks());
+      return way === 'send' ? void reply.send(body) : Promise.resolve(body);
+    });
+    const answer = app.inject('/').then(({ body }) => body);
+    await work.paused;
+
+    expect([await isHeld(), await isHeld()]).toEqual([true, true]);
+    work.resume();
+    expect(await answer).toBe('ab');
+    await expect.poll(isHeld).toBe(false);
+  });
+
+  it('keeps the lock after its client has left, until its work has stopped', async () => {
+    const work = pausingWork();
+    const replies: FastifyReply[] = [];
+    const { app, isHeld } = await serving(async (_request, reply) => {
+      replies.push(reply);
+      return bodyOf(work.chunks());
+    });
+    await leave(await app.listen(loopback), work.paused, replies);
+
+    expect([await isHeld(), await isHeld()]).toEqual([true, true]);
+    work.resume();
+    await expect.poll(isHeld).toBe(false);
+  });
+});
+
+it('a stream that Fastify reads after the answer to HEAD keeps the lock', async () => {
+  const work = pausingWork();
+  const { app, isHeld } = await serving(async () => Readable.from(work.chunks()));
+  await Promise.all([app.inject({ method: 'HEAD', url: '/' }), work.paused]);
+
+  expect([await isHeld(), await isHeld()]).toEqual([true, true]);
+  work.resume();
+  await expect.poll(isHeld).toBe(false);
+});
+
+describe('a hijacked reply', () => {
+  async function hijacked() {
+    const begun = latch();
+    const replies: FastifyReply[] = [];
+    const served = await serving(async (_request, reply) => {
+      replies.push(reply.hijack());
+      reply.raw.write('a');
+      begun.open();
+    });
+    return { ...served, replies, begun: begun.opened, url: await served.app.listen(loopback) };
+  }
+
+  it('keeps the lock until it is ended', async () => {
+    const { url, replies, isHeld } = await hijacked();
+    const answer = await fetch(url, { headers: { connection: 'close' } });
+
+    expect([await isHeld(), await isHeld()]).toEqual([true, true]);
+    replies[0]?.raw.end('b');
+    expect(await answer.text()).toBe('ab');
+    await expect.poll(isHeld).toBe(false);
+  });
+
+  it('that is never ended keeps the lock until it has been silent for 10 s without a client', async () => {
+    const { url, replies, begun, isHeld, log } = await hijacked();
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    await leave(url, begun, replies);
+    await isHeld();
+    await vi.advanceTimersByTimeAsync(9_000);
+    replies[0]?.raw.write('b');
+    await vi.advanceTimersByTimeAsync(9_000);
+
+    expect(await isHeld()).toBe(true);
+    await vi.advanceTimersByTimeAsync(1_000);
+    await expect.poll(isHeld).toBe(false);
+    expect(log).toEqual([expect.stringContaining('reply.raw.end() was not called')]);
+  });
+});
+
+describe('a lock that is lost during a request', () => {
+  const lose = async ({ lock }: FastifyRequest): Promise<void> => {
+    if (lock === null) throw new Error('the route has no lock');
+    const lost = once(lock.signal, 'abort');
+    await cluster.node('b').forceRelease(lock.name, { actor: 'operator-ann', reason: '' });
+    await lost;
+  };
+
+  it.each<[string, Handler]>([
+    ['returns a value', (request, reply) => lose(request).then(() => `status ${reply.code(201).statusCode}`)],
+    ['returns a stream', (request) => lose(request).then(() => Readable.from(['done']))],
+    ['sends a value', (request, reply) => void lose(request).then(() => void reply.code(201).send('done'))],
+    ['throws the loss', (request) => lose(request).then(() => request.lock?.assertHeld())],
+  ])('gives a neutral 500 and one line in the log if the handler then %s', async (_what, handler) => {
+    const { app, log } = await serving(handler);
+    const answer = await app.inject('/');
+    await app.close();
+
+    expect(answer.json()).toMatchObject({ statusCode: 500, code: 'LOCK_LOST', message: 'Internal Server Error' });
+    expect(log).toEqual([expect.stringContaining('operator-ann')]);
+  });
+
+  it.each<[string, Handler, number]>([
+    ['has answered', (_request, reply) => lose(reply.send('done').request), 200],
+    ['throws another error', (request) => lose(request).then(() => Promise.reject(new Error('a bug'))), 500],
+  ])('is logged once if the handler %s', async (_what, handler, status) => {
+    const { app, log } = await serving(handler);
+
+    expect((await app.inject('/')).statusCode).toBe(status);
+    await expect.poll(() => log.filter((line) => line.includes('operator-ann'))).toHaveLength(1);
+  });
+});
+
+describe('an error of Holdfast', () => {
+  it('reaches the caller as its status only, and an error handler with its class and cause', async () => {
+    const { app, name } = await serving(async () => 'never', { timeout: 0 });
+    const errors: unknown[] = [];
+    app.addHook('onError', async (_request, _reply, error) => void errors.push(error));
+    await using _held = await cluster.node('b').acquireLock(name, { owner: 'customer-17' });
+
+    const text = 'Service Unavailable';
+    expect((await app.inject('/')).json()).toEqual({ statusCode: 503, code: 'TIMEOUT', error: text, message: text });
+    expect(errors[0]).toBeInstanceOf(TimeoutError);
+    expect(errors[0]).toMatchObject({ cause: { message: expect.stringContaining('held by "b"') } });
+  });
+
+  it('is neutral also if the handler has met it', async () => {
+    await using held = await cluster.node('b').acquireLock(freshName());
+    const { app } = await serving(() => cluster.node('a').acquireLock(held.name, { timeout: 0 }));
+
+    expect((await app.inject('/')).json()).toMatchObject({ statusCode: 500, message: 'Internal Server Error' });
+  });
+});
+
+it('a request that waits for its lock gets 503 when the application closes, and does not block that', async () => {
+  const { app, name } = await serving(async () => 'never');
+  await using _held = await cluster.node('b').acquireLock(name);
+  const answer = fetch(await app.listen(loopback));
+  await expect.poll(async () => (await app.holdfast.inspect(name)).waiting).toBe(1);
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+
+  const closed = app.close();
+  await vi.waitUntil(() => !app.server.listening);
+  await vi.advanceTimersByTimeAsync(2_000);
+
+  expect((await answer).status).toBe(503);
+  await closed;
+});
+
+describe('the lock of a route', () => {
+  it('keeps a placeholder within a word as text, with one warning, and a function can fill it', async () => {
+    const warnings = processWarnings();
+    const { app } = await serving(() => undefined);
+    const handler: Handler = async (request) => request.lock?.name;
+    const name = ({ params }: FastifyRequest<{ Params: { id: string } }>): string => `order-${params.id}`;
+    app.get('/text/:row-:seat', { config: { lock: 'seats/:row-:seat' } }, handler);
+    app.get('/plain/:id', { config: { lock: 'cache:orders/:id' } }, handler);
+    app.get('/function/:id', { config: { lock: { name } } }, handler);
+    const names: string[] = [];
+    for (const url of ['/text/3-9', '/text/3-8', '/plain/7', '/function/7']) names.push((await app.inject(url)).body);
+
+    expect(names).toEqual(['seats/3-:seat', 'seats/3-:seat', 'cache:orders/7', 'order-7']);
+    expect(warnings).toEqual([expect.stringMatching(/:seat is not filled in.*function.*seats\/:row-:seat/)]);
+  });
+
+  it('has its options checked when the route is declared', async () => {
+    await expect(serving(() => undefined, { timeout: -1 })).rejects.toThrow('timeout must be');
+  });
+});
+
+it("the plugin's own node writes to the log of the application", async () => {
+  await using directory = await temporaryDirectory();
+  const log: string[] = [];
+  const app = Fastify({ logger: { level: 'warn', stream: { write: (line: string) => void log.push(line) } } });
+  await app.register(holdfastPlugin, { ...quick, logger: undefined, dataDir: directory.path });
+  const handle = await app.holdfast.acquireLock('x');
+  handle.on('lost', () => {
+    throw new Error('a bug in a listener');
+  });
+
+  await app.close();
+
+  expect(log).toContainEqual(expect.stringContaining('a bug in a listener'));
+});
+
+describe('a plugin whose cluster is not there', () => {
+  it("fails before Fastify's pluginTimeout, names it, and leaves no node running", async () => {
+    await using directory = await temporaryDirectory();
+    const app = Fastify({ pluginTimeout: 300 });
+    const [a = '', b = '', c = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+    const options = { ...quick, nodeId: 'a', listen: a, members: { a, b, c }, dataDir: directory.path };
+
+    const registering = async (): Promise<unknown> => await app.register(holdfastPlugin, options);
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    const registered = registering().catch((error: unknown) => error);
+    while (vi.getTimerCount() < 2) await setImmediate();
+    await vi.advanceTimersByTimeAsync(300);
+    expect(await registered).toMatchObject({
+      code: 'NOT_READY',
+      message: expect.stringContaining('pluginTimeout'),
+    });
+    vi.useRealTimers();
+    await app.close();
+
+    const again = Fastify({ pluginTimeout: 0 });
+    await expect(again.register(holdfastPlugin, { ...options, readyTimeout: 1 }).ready()).rejects.toThrow(
+      'is not ready after 1 ms',
+    );
+  });
+});

@@ -1,0 +1,26 @@
+import { Logger, type LoggerService, Module, type ModuleMetadata } from '@nestjs/common';
+import { onTestFinished } from 'vitest';
+
+/** Applies decorators from top to bottom, as the compiler does with `experimentalDecorators`. */
+export const decorate = (target: object, method: string, ...decorators: readonly MethodDecorator[]): void => {
+  for (const decorator of decorators.toReversed()) {
+    const descriptor = Object.getOwnPropertyDescriptor(target, method) ?? {};
+    Object.defineProperty(target, method, decorator(target, method, descriptor) ?? descriptor);
+  }
+};
+
+export function moduleOf(metadata: ModuleMetadata): new () => object {
+  class App {}
+  Module(metadata)(App);
+  return App;
+}
+
+/** A logger for Nest, with the warnings and errors that it has got. */
+export function recordingLogger(): { readonly logger: LoggerService; readonly log: readonly string[] } {
+  const log: string[] = [];
+  const note = (text: unknown): void => {
+    if (!String(text).includes('enableShutdownHooks')) log.push(String(text));
+  };
+  onTestFinished(() => Logger.overrideLogger(false));
+  return { log, logger: { log: () => undefined, warn: note, error: note } };
+}
