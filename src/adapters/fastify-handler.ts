@@ -33,7 +33,8 @@ export async function runHandler(handler: () => unknown, handle: LockHandle, rep
 
   let isOver = false;
   const [outcome] = await Promise.allSettled([answer.run(handler)]);
-  const loss = await release(handle, reply);
+  // Only the first release rejects, and the handler may have made that one.
+  const loss = (await release(handle, reply)) ?? lossOf(handle);
   isOver = true;
   const failure = outcome.status === 'rejected' ? { error: asError(outcome.reason) } : undefined;
   if (loss !== undefined && !isReported) {

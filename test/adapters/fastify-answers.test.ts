@@ -136,6 +136,7 @@ describe('a lock that is lost during a request', () => {
     ['returns a value', (request, reply) => lose(request).then(() => `status ${reply.code(201).statusCode}`)],
     ['returns a stream', (request) => lose(request).then(() => Readable.from(['done']))],
     ['sends a value', (request, reply) => void lose(request).then(() => void reply.code(201).send('done'))],
+    ['disposes of the lock', (request) => lose(request).then(() => request.lock?.[Symbol.asyncDispose]())],
     ['throws the loss', (request) => lose(request).then(() => request.lock?.assertHeld())],
   ])('gives a neutral 500 and one line in the log if the handler then %s', async (_what, handler) => {
     const { app, log } = await serving(handler);
