@@ -1,6 +1,6 @@
 import { LockError } from '../errors.ts';
 import type { Clock, Timer } from '../platform/index.ts';
-import type { AcquireOutcome, AcquireRequest, Acquisition, Hold, SessionPool } from '../session/index.ts';
+import type { AcquireOutcome, AcquireRequest, Hold, PendingCall, SessionPool } from '../session/index.ts';
 
 /** What a `CampaignLoop` requests, and how often. */
 export interface CampaignPlan {
@@ -65,7 +65,7 @@ export class CampaignLoop {
   /** Consecutive failures. */
   #failures = 0;
   #electedAt = Number.NEGATIVE_INFINITY;
-  #campaign: Acquisition | undefined;
+  #campaign: PendingCall | undefined;
   #rest: Timer | undefined;
 
   constructor(plan: CampaignPlan, deps: CampaignDeps, candidate: CampaignCallbacks) {

@@ -1,5 +1,4 @@
 import type { Part, PlainBody } from '../commands/index.ts';
-import type { BoundedRequest } from './max-hold-tracker.ts';
 
 /** Asks for one lock, for several at once, for a lock that others hold, or for a hold that is transferred. */
 export type AcquireRequest = Extract<PlainBody, { readonly kind: 'acquire' | 'acquire-all' | 'steal' | 'take-over' }>;
@@ -11,13 +10,6 @@ export const partsOf = (request: AcquireRequest): readonly Part[] => {
   if (request.kind === 'steal' && request.mode === 'W') return [writeOf(request.name)];
   return none;
 };
-
-export function boundedOf(request: AcquireRequest): BoundedRequest | undefined {
-  if (request.kind !== 'acquire-all') return undefined;
-  const { owner, parts, options } = request;
-  if (owner === undefined || options?.holdMsMax === undefined) return undefined;
-  return { owner, parts, holdMsMax: options.holdMsMax };
-}
 
 /**
  * Whether the request may be sent again in another session, although the first may have been granted. A sticky hold would

@@ -1,24 +1,15 @@
-import type { Answer, HoldName, HoldTerms, Part, Sequence } from '../commands/index.ts';
-import { type LockError, type LockOutcome, SessionExpiredError } from '../errors.ts';
-import type { Consistency, Gateway } from '../gateway/index.ts';
+import type { Answer, HoldName, Part, RequestBody, Sequence } from '../commands/index.ts';
+import type { LockError } from '../errors.ts';
 import { type AcquiredKind, type AcquireEnd, heldKinds, type LockMetrics } from '../metrics/index.ts';
-import type { Clock, Timer } from '../platform/index.ts';
-import { type AcquireRequest, boundedOf, isRepeatable, nameOf, partsOf } from './acquire-request.ts';
+import { type AcquireRequest, isRepeatable, nameOf, partsOf } from './acquire-request.ts';
 import { errorForAnswer } from './answer-errors.ts';
-import { Cancellation, type CancellationHandler } from './cancellation.ts';
-import type { Hold, HoldOrigin } from './hold.ts';
-import type { BoundedRequest, MaxHoldTracker } from './max-hold-tracker.ts';
-import type {
-  AbandonReason,
-  AskPosition,
-  DeferredGrant,
-  NotGranted,
-  PositionListener,
-  ReplyHandler,
-  RequestSession,
-  SessionTermination,
-} from './reply-handler.ts';
-import { uptimeEveryMsAtGrant } from './session-lease.ts';
+import type { Grant } from './grant.ts';
+import { GrantRequest } from './grant-request.ts';
+import type { Grants, GrantTerms, OpenRequest } from './grants.ts';
+import type { Hold } from './hold.ts';
+import { HoldView } from './hold-view.ts';
+import type { AskPosition, NotGranted, SessionTermination, WaitReport } from './reply-handler.ts';
+import type { RequestSession, SessionDeps } from './session-deps.ts';
 import { WaitSurvey } from './wait-survey.ts';
 
 export interface AcquireParams {
@@ -31,343 +22,189 @@ export interface AcquireParams {
   readonly limitMs: number | undefined;
 }
 
-export type AcquireOutcome =
-  | { readonly kind: 'granted'; readonly hold: Hold; readonly others: readonly Hold[] }
-  | NotGranted;
+type Granted<H> = { readonly kind: 'granted'; readonly hold: H; readonly others: readonly H[] };
+
+export type AcquireOutcome<H = Hold> = Granted<H> | NotGranted;
 
 export interface AcquiringSession extends RequestSession {
-  /** When `check` was last called, on the monotonic clock. */
-  readonly checkedAt: number;
-  readonly maxHolds: MaxHoldTracker;
-  /** Whether its process is granted no more locks. */
-  readonly isClosing: boolean;
-  /** Whether it has ended only because a fleet was silent for long, and held nothing. */
-  readonly hasLapsed: boolean;
-  /** Tells the parked grants if the session is certainly alive. */
+  readonly grants: Grants;
+  /** Resumes the parked requests if the session is certainly alive. */
   resumeParked(): void;
-  askPosition(sequence: Sequence, done: PositionListener, consistency?: Consistency): void;
-  /** Makes the hold of a granted lock. Call it only after `check()` has returned true. */
-  keep(grant: HoldOrigin): Hold;
 }
 
-export interface AcquisitionDeps {
-  readonly clock: Clock;
-  readonly gateway: Gateway;
-  readonly metrics: LockMetrics;
-  /** When the caller asked for the lock, on the monotonic clock. */
-  readonly startedAt: number;
-  /** Called once. */
-  readonly done: (outcome: AcquireOutcome) => void;
-  /** Called if the request is given up before it was given a session. */
+export interface AcquisitionDeps extends Pick<SessionDeps, 'clock' | 'gateway' | 'changes'> {
+  /** Absent if the request stands for callers that are measured themselves. */
+  readonly metrics: LockMetrics | undefined;
+  /** The request waits for a session no longer. */
   readonly left: (acquisition: Acquisition) => void;
-  /** Called if the request needs another session. */
+  /** The request needs another session. */
   readonly again: (acquisition: Acquisition) => void;
 }
 
-/**
- * One acquire, from the call to its outcome. It never leaves a grant without a holder: an acquire that is given up is
- * cancelled in the cluster, and if the grant came first, it is released.
- */
-export class Acquisition implements ReplyHandler, DeferredGrant, CancellationHandler {
+/** One entry that the cluster has granted. */
+interface Entry {
+  readonly grant: Grant;
+  readonly terms: GrantTerms;
+}
+
+/** One acquire of one or several locks, a steal or a take-over. */
+export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSession> implements OpenRequest {
+  readonly request: AcquireRequest;
   readonly #params: AcquireParams;
   readonly #deps: AcquisitionDeps;
-  #state: 'asleep' | 'asked' | 'parked' | 'retrying' | 'cancelling' | 'settled' = 'asleep';
-  #isDone = false;
+  readonly #startedAt: number;
+  readonly #done: (outcome: AcquireOutcome<HoldView>) => void;
   #wasQueued = false;
-  /** The outcome if no request is granted from now on. One in a session that has lapsed may have been. */
-  #ungranted: LockOutcome = 'not-applied';
-  #abandonReason: AbandonReason = { kind: 'timeout' };
-  #session: AcquiringSession | undefined;
-  #sequence: Sequence = 0;
-  /** The token of a grant that is parked, or that came after the request was given up. */
-  #token: number | undefined;
-  /** Begun when the time limit had passed, before the request was withdrawn. */
-  #survey: WaitSurvey | undefined;
-  /** The terms of a hold that was taken over. */
-  #terms: HoldTerms | undefined;
-  /** Set if the request has an owner and a maximum hold time. */
-  #bounded: BoundedRequest | undefined;
-  #timer: Timer | undefined;
+  /** Those of the last grant, one for each lock. */
+  #entries: readonly Entry[] = none;
 
-  constructor(params: AcquireParams, deps: AcquisitionDeps) {
+  /** `startedAt`: when the caller asked for the lock, on the monotonic clock. `done` is called once. */
+  constructor(
+    params: AcquireParams,
+    deps: AcquisitionDeps,
+    startedAt: number,
+    done: (outcome: AcquireOutcome<HoldView>) => void,
+  ) {
+    super(deps.changes, params.limitMs);
+    this.request = params.request;
     this.#params = params;
     this.#deps = deps;
-    const { limitMs } = params;
-    if (limitMs !== undefined) this.#timer = deps.clock.after(limitMs, () => this.giveUp({ kind: 'timeout' }));
+    this.#startedAt = startedAt;
+    this.#done = done;
   }
 
-  /** Sends the request in this session. */
-  begin(session: AcquiringSession): void {
-    if (this.#state !== 'asleep') return;
-    this.#session = session;
-    this.#state = 'asked';
-    const { guard, request } = this.#params;
-    this.#bounded = boundedOf(request);
-    if (this.#bounded !== undefined) session.maxHolds.asked(this.#bounded);
-    if (request.kind === 'take-over') session.maxHolds.countTakeOver(request.name, 1);
-    this.#sequence = session.ask(guard === undefined ? request : { kind: 'guarded', guard, request }, this);
+  get names(): readonly string[] {
+    const { request } = this;
+    return request.kind === 'acquire-all' ? request.parts.map(({ name }) => name) : [request.name];
   }
 
-  /** Fails the request, because no session can be opened for it. */
-  refuse(errorOf: (outcome: LockOutcome) => LockError | RangeError): void {
-    if (this.#state === 'asleep') this.#settle({ kind: 'failed', error: errorOf(this.#ungranted) });
+  get needsTerms(): boolean {
+    return this.request.kind === 'take-over';
   }
 
-  /** Withdraws the request. Only the first reason counts. */
-  giveUp(why: AbandonReason): void {
-    const session = this.#session;
-    if (this.#state !== 'cancelling') this.#abandonReason = why;
-    switch (this.#state) {
-      case 'asleep':
-        this.#deps.left(this);
-        if (this.#ungranted === 'unknown') return this.#settle(this.#givenUp('unknown'));
-        return this.#settle({ kind: 'given-up', why: this.#abandonReason, outcome: 'not-applied', isUnsent: true });
-      case 'parked':
-        session?.unpark(this);
-        this.#putBack();
-        return this.#settle(this.#givenUp('applied'));
-      case 'retrying':
-        session?.unpark(this);
-        return this.#settle(this.#givenUp('not-applied'));
-      case 'asked':
-        // The session is ending at this moment: the `signal` of a hold that was lost with it can be what aborted this
-        // request.
-        if (session?.isOpen !== true) return this.#settle(this.#givenUp('unknown'));
-        this.#state = 'cancelling';
-        this.#timer?.cancel();
-        if (why.kind === 'timeout') this.#survey = this.#startSurvey(session);
-        new Cancellation(session, this.#sequence, this);
-        return;
-      case 'cancelling':
-      case 'settled':
-        return;
-      default:
-        this.#state satisfies never;
-    }
-  }
-
-  get isRetrying(): boolean {
-    return this.#state === 'retrying';
+  queued(): void {
+    const { sent } = this;
+    if (sent === undefined) return;
+    if (!this.#wasQueued) this.#deps.metrics?.queued();
+    this.#wasQueued = true;
+    const { onQueued } = this.#params;
+    if (onQueued === undefined) return;
+    this.#deps.changes.tell(() => onQueued(this.#askPosition(sent.session, sent.sequence, 'linearizable')));
   }
 
   closing(): void {
     this.giveUp({ kind: 'closing' });
   }
 
-  answered(answer: Answer): void {
-    if (this.#state === 'cancelling') return this.#answeredLate(answer);
-    if (this.#state !== 'asked') return;
-    switch (answer.kind) {
-      case 'queued':
-        return this.#queued();
-      case 'granted':
-        this.#token = answer.token;
-        this.#terms = answer.terms;
-        return this.#claim();
-      case 'busy':
-        return this.#settle({ kind: 'busy' });
-      default:
-        return this.#settle({ kind: 'failed', error: this.#errorFor(answer) });
-    }
+  override over(over: SessionTermination): void {
+    if (over.hasLapsed && isRepeatable(this.request) && this.restart()) this.#deps.again(this);
+    else super.over(over);
   }
 
-  #queued(): void {
-    if (!this.#wasQueued) this.#deps.metrics.queued();
-    this.#wasQueued = true;
-    this.#params.onQueued?.((done) => this.#session?.askPosition(this.#sequence, done));
-  }
-
-  sure(): void {
-    const session = this.#session;
-    if (this.#state === 'parked') return this.#claim();
-    if (this.#state !== 'retrying' || session === undefined) return;
-    if (this.#mayAskAgain) return this.#askAgain();
-    if (!session.isOpen) return this.#settle({ kind: 'failed', error: new SessionExpiredError('the session ended') });
-    this.#state = 'asleep';
+  protected prepare({ grants }: AcquiringSession): RequestBody {
+    const { guard, request } = this.#params;
     this.#wasQueued = false;
-    this.begin(session);
+    grants.setOpen(this, true);
+    return guard === undefined ? request : { kind: 'guarded', guard, request };
   }
 
-  over(over: SessionTermination): void {
-    if (this.#state === 'cancelling') return this.#settle(this.#givenUp('unknown'));
-    if (this.#mayAskAgain) return this.#askAgain();
-    this.#settle({ kind: 'failed', error: over.refuse(this.isRetrying ? 'not-applied' : 'unknown') });
-  }
-
-  get #mayAskAgain(): boolean {
-    return this.#state !== 'settled' && this.#session?.hasLapsed === true && isRepeatable(this.#params.request);
-  }
-
-  #askAgain(): void {
-    this.#closeRequest();
-    this.#session = undefined;
-    this.#token = undefined;
-    this.#state = 'asleep';
-    this.#wasQueued = false;
-    this.#ungranted = 'unknown';
-    this.#deps.again(this);
+  protected receive(session: AcquiringSession, answer: Answer): void {
+    const { request } = this;
+    const { grants } = session;
+    grants.setOpen(this, false);
+    if (request.kind === 'take-over') this.#deps.changes.tell(() => session.resumeParked());
+    if (answer.kind !== 'granted') return;
+    const enter = (name: string, at: number, terms: GrantTerms): Entry => ({
+      grant: grants.enter({ name, token: answer.token + at }, terms, this.#mayReenter),
+      terms,
+    });
+    this.#entries =
+      request.kind === 'acquire-all'
+        ? request.parts.map((part, at) => enter(part.name, at, termsOf(part, request)))
+        : [enter(request.name, 0, answer.terms ?? plainTerms[request.kind === 'steal' ? request.mode : 'X'])];
   }
 
   /**
-   * Makes the hold if the session is certainly alive. Otherwise waits until it is, or until the session has ended. An entry
-   * also waits while its deadline is unknown.
+   * An entry of a hold whose maximum hold time has passed in this process is of no use:
+   *
+   *   1. The deadline of caller A passes, and its handle is lost.
+   *   2. Before the cluster ends the hold, caller B of the same owner enters it.
+   *
+   * B puts its entry back, and asks again after the next heartbeat. Callers that asked again at once could keep the hold
+   * alive by entering it in turns.
    */
-  #claim(): void {
-    const session = this.#session;
-    const token = this.#token;
-    if (session === undefined || token === undefined) return;
-    const { request } = this.#params;
-    const isSure = session.check(uptimeEveryMsAtGrant);
-    // The check can end other holds, and their listeners can abort this request.
-    if (this.#state === 'settled') return;
-    if (this.#state === 'cancelling') return this.granted(token);
-    if (session.isOpen && session.maxHolds.isOver(token)) return this.#retry(session);
-    if (isSure && !(this.#mayBeEntry && session.maxHolds.isTakingOver(nameOf(request)))) {
-      const parts = partsOf(request);
-      // Every acquire runs this, and most have one part: this avoids an allocation.
-      const others =
-        parts.length < 2 ? noHolds : parts.slice(1).map((part, at) => this.#keep(session, token + 1 + at, part));
-      this.#settle({ kind: 'granted', hold: this.#keep(session, token, parts[0]), others });
-    } else if (session.isOpen) {
-      this.#state = 'parked';
-      session.park(this);
-    } else if (this.#mayAskAgain) this.#askAgain();
-    else {
-      const error = new SessionExpiredError('the session ended at the moment of the grant', { outcome: 'unknown' });
-      this.#settle({ kind: 'failed', error });
+  protected claim(session: AcquiringSession): AcquireOutcome<HoldView> | 'wait' | 'retry' {
+    const { request } = this;
+    if (this.#mayReenter && session.grants.isTakingOver(nameOf(request))) return 'wait';
+    for (const { grant } of this.#entries) grant.checkDeadline();
+    if (this.#entries.some(({ grant }) => grant.cause?.reason === 'overdue')) {
+      if (request.kind === 'acquire-all' && request.waits) return 'retry';
+      this.putBack();
+      return { kind: 'busy' };
+    }
+    const [hold, ...others] = this.#entries.map(({ grant, terms }) => new HoldView(grant, terms));
+    return hold === undefined ? 'retry' : { kind: 'granted', hold, others };
+  }
+
+  /** A hold that was taken over is not released, because its lock would then be free. */
+  protected putBack(): void {
+    for (const { grant, terms } of this.#entries) {
+      if (this.request.kind === 'take-over') grant.leaveUnused(terms.options);
+      else grant.putBack();
     }
   }
 
-  /** A request that has waited in the queue starts a hold of its own. */
-  get #mayBeEntry(): boolean {
-    const { request } = this.#params;
-    return request.kind === 'acquire-all' && request.reenters && !this.#wasQueued;
-  }
-
-  /** The grant is an entry of a hold that is over. Asking again at once could keep that hold alive. */
-  #retry(session: AcquiringSession): void {
-    const { request } = this.#params;
-    this.#putBack();
-    if (request.kind === 'acquire-all' && !request.waits) return this.#settle({ kind: 'busy' });
-    if (session.isClosing) {
-      this.#abandonReason = { kind: 'closing' };
-      return this.#settle(this.#givenUp('not-applied'));
-    }
-    this.#closeRequest();
-    this.#token = undefined;
-    this.#state = 'retrying';
-    session.park(this);
-  }
-
-  #keep(session: AcquiringSession, token: number, part: Part | undefined): Hold {
-    const { request } = this.#params;
-    if (request.kind === 'acquire-all' && part !== undefined) {
-      const { owner, options } = request;
-      const { name, mode, permits } = part;
-      return session.keep({ name, token, mode, permits, owner, options, mayBeEntry: this.#mayBeEntry });
-    }
-    const name = nameOf(request);
-    if (this.#terms !== undefined) return session.keep({ name, token, ...this.#terms });
-    const mode = request.kind === 'steal' ? request.mode : 'X';
-    return session.keep({ name, token, mode, permits: 1, owner: undefined, options: undefined });
-  }
-
-  #errorFor(answer: Answer): LockError {
+  protected errorFor(refusal: Answer): LockError {
     const { request, guard } = this.#params;
-    return errorForAnswer({ name: nameOf(request), parts: partsOf(request), guard }, answer);
+    return errorForAnswer({ name: nameOf(request), parts: partsOf(request), guard }, refusal);
   }
 
-  /** Handles the answer to the acquire itself, after the acquire was given up. */
-  #answeredLate(answer: Answer): void {
-    if (answer.kind === 'queued') return;
-    if (answer.kind !== 'granted') return this.#settle(this.#givenUp('not-applied'));
-    this.#token = answer.token;
-    this.#putBack();
-    this.#settle(this.#givenUp('applied'));
+  protected override causesOf(refusal: Answer): readonly string[] {
+    return this.request.kind === 'take-over' && refusal.kind === 'not-held' ? this.names : super.causesOf(refusal);
   }
 
-  cancelled(): void {
-    if (this.#state !== 'cancelling') return;
-    this.#session?.settle(this.#sequence);
-    this.#settle(this.#givenUp('not-applied'));
-  }
-
-  granted(token: number): void {
-    if (this.#state !== 'cancelling') return;
-    this.#session?.settle(this.#sequence);
-    this.#token = token;
-    this.#putBack();
-    this.#settle(this.#givenUp('applied'));
-  }
-
-  undecided(): void {
-    if (this.#state === 'cancelling') this.#report(this.#givenUp('unknown'));
-  }
-
-  /**
-   * Releases a grant that nobody uses. The gateway repeats the release until it is answered or the session ends. A hold
-   * that was taken over is not released, because its ticket stays valid; but its maximum hold time starts.
-   */
-  #putBack(): void {
-    const session = this.#session;
-    const token = this.#token;
-    if (session?.isOpen !== true || token === undefined) return;
-    const { request } = this.#params;
-    const name = nameOf(request);
-    if (request.kind === 'take-over') {
-      session.maxHolds.abandonTakeOver(name, token);
-      return;
-    }
-    session.ask({ kind: 'release', name, token });
-    for (const [at, part] of partsOf(request).entries()) {
-      if (at > 0) session.ask({ kind: 'release', name: part.name, token: token + at });
-    }
-  }
-
-  #givenUp(last: LockOutcome): AcquireOutcome {
-    const outcome = last === 'not-applied' ? this.#ungranted : last;
-    return { kind: 'given-up', why: this.#abandonReason, outcome, wait: this.#survey };
-  }
-
-  #startSurvey(session: AcquiringSession): WaitSurvey {
-    const { request } = this.#params;
-    const parts = partsOf(request);
-    const names = parts.length === 0 ? [nameOf(request)] : parts.map(({ name }) => name);
-    return new WaitSurvey(this.#deps.gateway, names, (done) => session.askPosition(this.#sequence, done, 'local'));
-  }
-
-  #settle(outcome: AcquireOutcome): void {
-    if (this.#state !== 'settled') this.#closeRequest();
-    this.#state = 'settled';
-    this.#report(outcome);
-    if (this.#params.request.kind === 'take-over') this.#session?.resumeParked();
-  }
-
-  #closeRequest(): void {
-    const { request } = this.#params;
-    if (this.#bounded !== undefined) this.#session?.maxHolds.settled(this.#bounded, this.#token);
-    if (request.kind === 'take-over') this.#session?.maxHolds.countTakeOver(request.name, -1);
-  }
-
-  /** Tells the caller the outcome, once. Cancelling and releasing may continue after that. */
-  #report(outcome: AcquireOutcome): void {
-    this.#timer?.cancel();
-    if (this.#isDone) return;
-    this.#isDone = true;
-    this.#measure(outcome);
-    this.#deps.done(outcome);
+  protected override survey(session: AcquiringSession, sequence: Sequence): WaitReport {
+    return new WaitSurvey(this.#deps.gateway, this.names, this.#askPosition(session, sequence, 'local'));
   }
 
   /** A grant was checked at this moment, so its time is known without another reading of the clock. */
-  #measure(outcome: AcquireOutcome): void {
-    const { metrics, startedAt, clock } = this.#deps;
-    const kind = acquiredKind(this.#params.request);
-    if (kind === undefined) return;
-    const now = outcome.kind === 'granted' ? this.#session?.checkedAt : undefined;
-    metrics.acquires.observe(kind, endOf(outcome), (now ?? clock.now()) - startedAt);
-    if (outcome.kind === 'failed') metrics.refused('code' in outcome.error ? outcome.error.code : 'INVALID_ARGUMENT');
+  protected report(outcome: AcquireOutcome<HoldView>): void {
+    const { metrics, clock, changes, left } = this.#deps;
+    const kind = acquiredKind(this.request);
+    if (outcome.kind !== 'granted') left(this);
+    if (metrics !== undefined && kind !== undefined) {
+      const now = outcome.kind === 'granted' ? outcome.hold.since : clock.now();
+      measure(metrics, kind, outcome, now - this.#startedAt);
+    }
+    changes.tell(() => this.#done(outcome));
+  }
+
+  /** A request that has waited in the queue starts a hold of its own. */
+  get #mayReenter(): boolean {
+    return this.request.kind === 'acquire-all' && this.request.reenters && !this.#wasQueued;
+  }
+
+  #askPosition({ id }: AcquiringSession, sequence: Sequence, consistency: 'linearizable' | 'local'): AskPosition {
+    return (done) => this.#deps.gateway.query({ kind: 'position', session: id, sequence, consistency }, done);
   }
 }
+
+const none: readonly Entry[] = [];
+
+const plainTerms: Readonly<Record<'X' | 'W', GrantTerms>> = {
+  X: { mode: 'X', permits: 1, owner: undefined, options: undefined },
+  W: { mode: 'W', permits: 1, owner: undefined, options: undefined },
+};
+
+const termsOf = (
+  { mode, permits }: Part,
+  { owner, options }: Partial<Pick<GrantTerms, 'owner' | 'options'>>,
+): GrantTerms => ({
+  mode,
+  permits,
+  owner,
+  options,
+});
 
 /** The kind of lock for the metrics. Undefined for a steal or take-over, because these never wait in a queue. */
 export function acquiredKind(request: AcquireRequest): AcquiredKind | undefined {
@@ -377,7 +214,13 @@ export function acquiredKind(request: AcquireRequest): AcquiredKind | undefined 
   return request.parts.length === 1 && first !== undefined ? heldKinds[first.mode] : 'several';
 }
 
-export function endOf(outcome: AcquireOutcome): AcquireEnd {
+/** Records the outcome of a call that has taken `ms` milliseconds. */
+export function measure(metrics: LockMetrics, kind: AcquiredKind, outcome: AcquireOutcome, ms: number): void {
+  metrics.acquires.observe(kind, endOf(outcome), ms);
+  if (outcome.kind === 'failed') metrics.refused('code' in outcome.error ? outcome.error.code : 'INVALID_ARGUMENT');
+}
+
+function endOf(outcome: AcquireOutcome): AcquireEnd {
   switch (outcome.kind) {
     case 'granted':
     case 'busy':
@@ -390,5 +233,3 @@ export function endOf(outcome: AcquireOutcome): AcquireEnd {
       return outcome satisfies never;
   }
 }
-
-const noHolds: readonly Hold[] = [];

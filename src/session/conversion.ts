@@ -1,214 +1,207 @@
-import type { Answer, Mode, Sequence } from '../commands/index.ts';
-import { LockLostError, type LockOutcome, NotHeldError } from '../errors.ts';
-import type { Timer } from '../platform/index.ts';
+import type { Answer, Mode, RequestBody } from '../commands/index.ts';
+import { type LockError, type LockLostError, NotHeldError } from '../errors.ts';
 import { errorForAnswer } from './answer-errors.ts';
-import { Cancellation, type CancellationHandler } from './cancellation.ts';
-import type {
-  AbandonReason,
-  DeferredGrant,
-  NotGranted,
-  ReplyHandler,
-  RequestSession,
-  SessionTermination,
+import { GrantRequest } from './grant-request.ts';
+import {
+  type AbandonReason,
+  type NotGranted,
+  type PendingCall,
+  type SessionTermination,
+  whenAnswered,
 } from './reply-handler.ts';
+import type { RequestSession } from './session-deps.ts';
 
-/** The parameters of an upgrade (to `W`) or a downgrade. */
-export type ConversionParams =
-  /** `waits`: false makes one attempt. `limitMs`: milliseconds until the upgrade is given up; absent: no limit. */
-  | { readonly to: 'W'; readonly waits: boolean; readonly limitMs: number | undefined }
-  /** `limitMs`: how long the caller waits for the answer. The downgrade continues after that. */
-  | { readonly to: 'U' | 'R'; readonly limitMs: number };
+/** `waits`: false makes one attempt. `limitMs`: milliseconds until the upgrade is given up; absent: no limit. */
+type UpgradeParams = { readonly to: 'W'; readonly waits: boolean; readonly limitMs: number | undefined };
+
+/** `limitMs`: how long the caller waits for the answer. The downgrade continues after that. */
+type DowngradeParams = { readonly to: 'U' | 'R'; readonly limitMs: number };
+
+export type ConversionParams = UpgradeParams | DowngradeParams;
 
 export type ConversionOutcome = { readonly kind: 'granted' } | NotGranted;
 
-export interface ConvertibleHold {
+type Done = (outcome: ConversionOutcome) => void;
+
+/** A grant, as its conversions see it. */
+export interface ConvertedGrant {
+  readonly session: RequestSession;
   readonly name: string;
   readonly token: number;
+  mode: Mode;
+  /** An upgrade was granted with this token. */
+  moveTo(token: number): void;
+  /** See `Grant`. */
+  noteAnswer(answer: Answer): void;
+}
+
+/** The hold whose mode changes. */
+interface Holder {
   readonly loss: LockLostError | undefined;
-  converted(mode: Mode, token: number): void;
-  /** The conversion has its final outcome. */
-  endConversion(conversion: Conversion): void;
 }
 
 /**
- * One upgrade or downgrade, from the call to its outcome. An upgrade that is given up leaves the hold as an upgradeable
- * read: it is cancelled in the cluster, and if the grant came first, the hold is downgraded again under its new token.
+ * The upgrades and downgrades of one grant. They run one after the other, because an upgrade changes the token that the
+ * next request must name.
  */
-export class Conversion implements ReplyHandler, DeferredGrant, CancellationHandler {
-  readonly #hold: ConvertibleHold;
-  readonly #session: RequestSession;
-  readonly #params: ConversionParams;
-  readonly #done: (outcome: ConversionOutcome) => void;
-  readonly #waiting: (() => void)[] = [];
-  #state: 'waiting' | 'dropped' | 'asked' | 'parked' | 'cancelling' | 'returning' | 'settled' = 'waiting';
-  #isDone = false;
-  #abandonReason: AbandonReason = { kind: 'timeout' };
-  #sequence: Sequence = 0;
-  #timer: Timer | undefined;
+export class Conversions {
+  readonly #grant: ConvertedGrant;
+  readonly #holder: Holder;
+  /** The first is under way. Each calls `next` when the token and mode are final. */
+  readonly #steps: ((next: () => void) => void)[] = [];
+  /** Those that have not settled, the newest first. */
+  #upgrades: readonly Upgrade[] = [];
 
-  /** Called by `Hold.convert` only. */
-  constructor(
-    {
-      hold,
-      session,
-      params,
-    }: { readonly hold: ConvertibleHold; readonly session: RequestSession; readonly params: ConversionParams },
-    done: (outcome: ConversionOutcome) => void,
-  ) {
-    this.#hold = hold;
-    this.#session = session;
-    this.#params = params;
-    this.#done = done;
-    if (params.limitMs === undefined) return;
-    this.#timer = session.after(params.limitMs, () => {
-      if (params.to === 'W') this.giveUp({ kind: 'timeout' });
-      else this.#report(this.#givenUp('unknown'));
+  constructor(grant: ConvertedGrant, holder: Holder) {
+    this.#grant = grant;
+    this.#holder = holder;
+  }
+
+  get areUnderWay(): boolean {
+    return this.#steps.length > 0;
+  }
+
+  /** A downgrade withdraws all upgrades, and cannot be withdrawn itself. */
+  add(params: ConversionParams, done: Done): PendingCall {
+    if (params.to !== 'W') {
+      this.withdraw({ kind: 'abort', reason: 'the lock was downgraded' });
+      this.#downgrade(params, done);
+      return { giveUp: () => undefined };
+    }
+    const upgrade = new Upgrade(this.#grant, this.#holder, params, done);
+    this.#upgrades = [upgrade, ...this.#upgrades];
+    this.#queue((next) =>
+      upgrade.start(() => {
+        this.#upgrades = this.#upgrades.filter((other) => other !== upgrade);
+        next();
+      }),
+    );
+    return upgrade;
+  }
+
+  withdraw(why: AbandonReason): void {
+    for (const upgrade of this.#upgrades) upgrade.giveUp(why);
+  }
+
+  /** The hold is lost. The upgrades fail with that after the current change, which may be their own answer. */
+  lose(loss: LockLostError): void {
+    const { changes } = this.#grant.session.deps;
+    for (const upgrade of this.#upgrades) changes.tell(() => upgrade.fail(loss));
+  }
+
+  /** Calls `run` when all conversions so far have settled. */
+  afterwards(run: () => void): void {
+    this.#queue((next) => {
+      run();
+      next();
     });
   }
 
-  /** Sends the request. Called once the conversion before it has its final outcome. */
-  begin(): void {
-    // It was given up while it waited for the conversion before it. Later conversions may proceed only from this point
-    // on.
-    if (this.#state === 'dropped') return this.#settle(this.#givenUp('not-applied'));
-    if (this.#state !== 'waiting') return;
-    const { name, token, loss } = this.#hold;
-    if (!this.#session.isOpen) return this.#settle({ kind: 'failed', error: loss ?? this.#lossOf('it was released') });
-    this.#state = 'asked';
-    const { to } = this.#params;
-    if (to === 'W') {
-      this.#sequence = this.#session.ask({ kind: 'upgrade', name, token, waits: this.#params.waits }, this);
-    } else {
-      this.#hold.converted(to, token);
-      this.#sequence = this.#session.ask({ kind: 'downgrade', name, token, to }, this);
-    }
-  }
-
-  /** Withdraws an upgrade. Only the first reason counts. A downgrade cannot be withdrawn. */
-  giveUp(why: AbandonReason): void {
-    const isUnderWay = this.#state === 'waiting' || this.#state === 'asked' || this.#state === 'parked';
-    if (this.#params.to !== 'W' || !isUnderWay) return;
-    this.#abandonReason = why;
-    if (this.#state === 'waiting') {
-      this.#state = 'dropped';
-      return this.#report(this.#givenUp('not-applied'));
-    }
-    if (this.#state === 'parked') {
-      this.#session.unpark(this);
-      return this.#putBack();
-    }
-    // The session is ending at this moment, so no cancel can be sent in it.
-    if (!this.#session.isOpen) return this.#settle(this.#givenUp('unknown'));
-    this.#state = 'cancelling';
-    this.#timer?.cancel();
-    new Cancellation(this.#session, this.#sequence, this);
-  }
-
-  /** Calls back when the token and mode of the hold are final. That is soon after the conversion was given up. */
-  whenSettled(done: () => void): void {
-    if (this.#state === 'settled') done();
-    else this.#waiting.push(done);
-  }
-
-  answered(answer: Answer): void {
-    if (answer.kind === 'queued' || (this.#state !== 'asked' && this.#state !== 'cancelling')) return;
-    if (answer.kind === 'granted') return this.#granted(answer.token);
-    if (this.#state === 'cancelling') return this.#settle(this.#givenUp('not-applied'));
-    if (answer.kind === 'downgraded') return this.#settle({ kind: 'granted' });
-    if (answer.kind === 'busy') return this.#settle({ kind: 'busy' });
-    this.#settle({ kind: 'failed', error: this.#errorOf(answer) });
-  }
-
-  sure(): void {
-    if (this.#state === 'parked') this.#settle({ kind: 'granted' });
-  }
-
-  over(over: SessionTermination): void {
-    const error = this.#hold.loss ?? over.refuse('unknown');
-    this.#settle(
-      this.#state === 'cancelling' || this.#state === 'returning'
-        ? this.#givenUp('unknown')
-        : { kind: 'failed', error },
+  #downgrade({ to, limitMs }: DowngradeParams, done: Done): void {
+    const grant = this.#grant;
+    const { changes } = grant.session.deps;
+    // The weaker mode is shown at once: the holder must not rely on the stronger one from here on.
+    grant.mode = to;
+    let isReported = false;
+    const report = (outcome: ConversionOutcome): void => {
+      timer.cancel();
+      const { loss } = this.#holder;
+      if (!isReported) changes.tell(() => done(loss === undefined ? outcome : { kind: 'failed', error: loss }));
+      isReported = true;
+    };
+    const timer = changes.after(limitMs, () =>
+      report({ kind: 'given-up', why: { kind: 'timeout' }, outcome: 'unknown' }),
     );
+    this.#queue((next) => {
+      const answered = (answer: Answer): void => {
+        grant.noteAnswer(answer);
+        report(answer.kind === 'downgraded' ? { kind: 'granted' } : { kind: 'failed', error: errorOf(grant, answer) });
+        next();
+      };
+      const over = ({ refuse }: SessionTermination): void => {
+        report({ kind: 'failed', error: refuse('unknown') });
+        next();
+      };
+      grant.session.ask({ kind: 'downgrade', name: grant.name, token: grant.token, to }, { answered, over });
+    });
   }
 
-  #granted(token: number): void {
-    this.#hold.converted('W', token);
-    if (this.#state === 'cancelling') return this.#putBack();
-    if (this.#session.check()) return this.#settle({ kind: 'granted' });
-    if (!this.#session.isOpen) return;
-    this.#state = 'parked';
-    this.#session.park(this);
-  }
-
-  cancelled(): void {
-    if (this.#state !== 'cancelling') return;
-    this.#settle(this.#givenUp('not-applied'));
-    this.#session.settle(this.#sequence);
-  }
-
-  granted(token: number): void {
-    if (this.#state !== 'cancelling') return;
-    this.#granted(token);
-    this.#session.settle(this.#sequence);
-  }
-
-  undecided(): void {
-    if (this.#state === 'cancelling') this.#report(this.#givenUp('unknown'));
-  }
-
-  /** Downgrades a write hold that nobody uses. The conversion is settled when the hold is an upgradeable read again. */
-  #putBack(): void {
-    const { name, token } = this.#hold;
-    const outcome = this.#givenUp('applied');
-    if (!this.#session.isOpen) return this.#settle(outcome);
-    this.#state = 'returning';
-    this.#hold.converted('U', token);
-    this.#report(outcome);
-    this.#session.ask(
-      { kind: 'downgrade', name, token, to: 'U' },
-      { answered: () => this.#settle(outcome), over: () => this.#settle(outcome) },
-    );
-  }
-
-  #errorOf(answer: Answer): LockLostError | ReturnType<typeof errorForAnswer> {
-    const { name, token, loss } = this.#hold;
-    const shown = `lock ${JSON.stringify(name)} (token ${token})`;
-    if (answer.kind === 'wrong-mode') return new NotHeldError(`${shown} is held in another mode than this call needs`);
-    if (answer.kind !== 'not-held' && answer.kind !== 'session-expired') return errorForAnswer({ name }, answer);
-    return loss ?? this.#lossOf('the cluster knows no such hold');
-  }
-
-  #lossOf(text: string): LockLostError {
-    const { name, token } = this.#hold;
-    return new LockLostError(`lock ${JSON.stringify(name)} (token ${token}) is lost: ${text}`, { reason: 'session' });
-  }
-
-  #givenUp(outcome: LockOutcome): ConversionOutcome {
-    return { kind: 'given-up', why: this.#abandonReason, outcome };
-  }
-
-  #settle(outcome: ConversionOutcome): void {
-    if (this.#state === 'settled') return;
-    this.#state = 'settled';
-    this.#hold.endConversion(this);
-    for (const each of this.#waiting) each();
-    // The hold may have been released by force since the grant.
-    const { loss } = this.#hold;
-    this.#report(outcome.kind === 'granted' && loss !== undefined ? { kind: 'failed', error: loss } : outcome);
-  }
-
-  /** Tells the caller the outcome, once. Cancelling and downgrading may continue after that. */
-  #report(outcome: ConversionOutcome): void {
-    this.#timer?.cancel();
-    if (this.#isDone) return;
-    this.#isDone = true;
-    this.#done(outcome);
+  #queue(step: (next: () => void) => void): void {
+    const next = (): void => {
+      this.#steps.shift();
+      this.#steps[0]?.(next);
+    };
+    if (this.#steps.push(step) === 1) step(next);
   }
 }
 
-/** Runs the function once the conversion, if there is one, has its final outcome. */
-export const afterwards = (conversion: Conversion | undefined, run: () => void): void => {
-  if (conversion === undefined) run();
-  else conversion.whenSettled(run);
-};
+/** One upgrade. If it is given up after its grant, the hold is downgraded again under its new token. */
+class Upgrade extends GrantRequest<{ readonly kind: 'granted' }, RequestSession> {
+  readonly #grant: ConvertedGrant;
+  readonly #holder: Holder;
+  readonly #waits: boolean;
+  readonly #done: Done;
+  #next: (() => void) | undefined;
+
+  constructor(grant: ConvertedGrant, holder: Holder, { waits, limitMs }: UpgradeParams, done: Done) {
+    super(grant.session.deps.changes, limitMs);
+    this.#grant = grant;
+    this.#holder = holder;
+    this.#waits = waits;
+    this.#done = done;
+  }
+
+  /** Calls `next` when the token and mode of the hold are final. */
+  start(next: () => void): void {
+    this.#next = next;
+    if (!this.begin(this.#grant.session)) this.settled();
+  }
+
+  protected prepare(): RequestBody {
+    return { kind: 'upgrade', name: this.#grant.name, token: this.#grant.token, waits: this.#waits };
+  }
+
+  protected receive(_: RequestSession, answer: Answer): void {
+    if (answer.kind === 'granted') this.#grant.moveTo(answer.token);
+    this.#grant.noteAnswer(answer);
+  }
+
+  protected claim(): ConversionOutcome {
+    const { loss } = this.#holder;
+    if (loss !== undefined) return { kind: 'failed', error: loss };
+    this.#grant.mode = 'W';
+    return { kind: 'granted' };
+  }
+
+  protected putBack(session: RequestSession): void {
+    const { name, token } = this.#grant;
+    const next = this.#next;
+    this.#next = undefined;
+    session.ask(
+      { kind: 'downgrade', name, token, to: 'U' },
+      whenAnswered(() => next?.()),
+    );
+  }
+
+  protected errorFor(refusal: Answer): LockError {
+    return errorOf(this.#grant, refusal);
+  }
+
+  protected report(outcome: ConversionOutcome): void {
+    const { loss } = this.#holder;
+    const isLost = loss !== undefined && outcome.kind !== 'given-up';
+    this.#grant.session.deps.changes.tell(() => this.#done(isLost ? { kind: 'failed', error: loss } : outcome));
+  }
+
+  protected override settled(): void {
+    const next = this.#next;
+    this.#next = undefined;
+    next?.();
+  }
+}
+
+function errorOf({ name, token }: ConvertedGrant, refusal: Answer): LockError {
+  const shown = `lock ${JSON.stringify(name)} (token ${token})`;
+  if (refusal.kind === 'wrong-mode') return new NotHeldError(`${shown} is held in another mode than this call needs`);
+  return refusal.kind === 'not-held' ? new NotHeldError(`${shown} is not held`) : errorForAnswer({ name }, refusal);
+}

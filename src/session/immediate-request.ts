@@ -1,8 +1,10 @@
 import type { Answer, OperatorRequest, RequestBody } from '../commands/index.ts';
 import type { LockError, LockOutcome } from '../errors.ts';
 import { type OutageSource, timeoutError } from '../gateway/index.ts';
-import type { Clock, Timer } from '../platform/index.ts';
-import type { ReplyHandler, RequestSession, SessionTermination } from './reply-handler.ts';
+import type { Timer } from '../platform/index.ts';
+import type { ReplyHandler, SessionTermination } from './reply-handler.ts';
+import type { RequestSession } from './session-deps.ts';
+import type { StateChanges } from './state-changes.ts';
 
 /** The parameters of a request that never waits in a queue. */
 export interface ImmediateRequestParams {
@@ -35,6 +37,7 @@ export type ImmediateOutcome =
 export class ImmediateRequest implements ReplyHandler {
   readonly #params: ImmediateRequestParams;
   readonly #done: (outcome: ImmediateOutcome) => void;
+  readonly #left: () => void;
   readonly #timer: Timer;
   #isAsked = false;
   #isDone = false;
@@ -43,7 +46,7 @@ export class ImmediateRequest implements ReplyHandler {
   constructor(
     params: ImmediateRequestParams,
     deps: {
-      readonly clock: Clock;
+      readonly changes: StateChanges;
       readonly ttlMs: number;
       readonly pool: OutageSource;
       readonly left: (request: ImmediateRequest) => void;
@@ -51,9 +54,10 @@ export class ImmediateRequest implements ReplyHandler {
     done: (outcome: ImmediateOutcome) => void,
   ) {
     this.#params = params;
-    this.#done = done;
-    this.#timer = deps.clock.after(deps.ttlMs, () => {
-      deps.left(this);
+    this.#done = (outcome) => deps.changes.tell(() => done(outcome));
+    this.#left = () => deps.left(this);
+    this.#timer = deps.changes.after(deps.ttlMs, () => {
+      this.#left();
       const outcome = this.#isAsked ? 'unknown' : 'not-applied';
       this.refuse(() => timeoutError(`${params.undone} within ${deps.ttlMs} ms`, outcome, deps.pool.outage));
     });
@@ -63,6 +67,14 @@ export class ImmediateRequest implements ReplyHandler {
     if (this.#isDone) return;
     this.#isAsked = true;
     session.ask(this.#params.body, this);
+  }
+
+  /** Drops the request if it still waits for a session. One that was sent goes on. `done` is not called after that. */
+  withdraw(): 'not-applied' | 'unknown' {
+    this.#isDone = true;
+    this.#timer.cancel();
+    this.#left();
+    return this.#isAsked ? 'unknown' : 'not-applied';
   }
 
   refuse(errorOf: (outcome: LockOutcome) => LockError | RangeError): void {

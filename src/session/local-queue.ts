@@ -1,22 +1,22 @@
 import type { Clock } from '../platform/index.ts';
 import type { AcquireRequest } from './acquire-request.ts';
-import type { AcquireOutcome, AcquireParams, Acquisition } from './acquisition.ts';
-import type { Hold } from './hold.ts';
+import type { AcquireOutcome, AcquireParams } from './acquisition.ts';
+import type { HoldView } from './hold-view.ts';
 import type { LocalWaiter } from './local-waiter.ts';
-import type { AbandonReason, AskPosition } from './reply-handler.ts';
+import type { AbandonReason, AskPosition, PendingCall } from './reply-handler.ts';
 import { SharedHold, type TurnQueue } from './shared-hold.ts';
 
 export interface LocalQueueDeps {
   readonly clock: Clock;
   /** Sends a request to the cluster. */
-  readonly acquire: (params: AcquireParams, done: (outcome: AcquireOutcome) => void) => Acquisition;
+  readonly acquire: (params: AcquireParams, done: (outcome: AcquireOutcome<HoldView>) => void) => PendingCall;
   /** No caller waits for the lock or holds it any more. */
   readonly empty: () => void;
 }
 
 /** The request that represents all callers of the queue. */
 interface ClusterRequest {
-  acquisition?: Acquisition;
+  acquisition?: PendingCall;
   /** Asks for its position in the cluster's queue. Set once the cluster has said that it waits. */
   askPosition?: AskPosition;
   /** The last caller has given up, and the request with it. The caller gets its outcome. */
@@ -31,7 +31,11 @@ interface ClusterRequest {
 export class LocalQueue implements TurnQueue {
   readonly #request: AcquireRequest;
   readonly #deps: LocalQueueDeps;
-  readonly #waiters = new Set<LocalWaiter>();
+  /** Numbered in the order of their calls. */
+  readonly #waiters = new Map<LocalWaiter, number>();
+  #joined = 0;
+  /** Whether a waiter has given up since they were numbered. */
+  #hasGaps = false;
   #asked: ClusterRequest | undefined;
   #shared: SharedHold | undefined;
 
@@ -45,7 +49,8 @@ export class LocalQueue implements TurnQueue {
   }
 
   join(waiter: LocalWaiter): void {
-    this.#waiters.add(waiter);
+    this.#joined += 1;
+    this.#waiters.set(waiter, this.#joined);
     const isFirst = this.#waiters.size === 1;
     if (this.#shared === undefined && this.#asked === undefined) return this.#ask();
     // Until the cluster has answered, it is unknown whether the other callers will wait long.
@@ -53,9 +58,15 @@ export class LocalQueue implements TurnQueue {
     if (isFirst) this.#shared?.joined();
   }
 
+  /** The process is granted no more locks. */
+  close(): void {
+    for (const waiter of [...this.#waiters.keys()]) waiter.giveUp({ kind: 'closing' });
+  }
+
   /** Called by a waiter that gives up. */
   leave(waiter: LocalWaiter, why: AbandonReason): void {
     this.#waiters.delete(waiter);
+    this.#hasGaps = true;
     const asked = this.#asked;
     if (asked === undefined || this.#waiters.size > 0) {
       waiter.settle({ kind: 'given-up', why, outcome: 'not-applied', isUngranted: asked !== undefined });
@@ -71,7 +82,7 @@ export class LocalQueue implements TurnQueue {
    * The next caller gets its turn from the event loop, because a chain of promises would keep timers and messages from
    * being handled.
    */
-  passed(hold: Hold): void {
+  passed(hold: HoldView): void {
     this.#deps.clock.soon(() => this.#grant(hold));
   }
 
@@ -86,13 +97,13 @@ export class LocalQueue implements TurnQueue {
     this.#asked = asked;
     const onQueued = (askPosition: AskPosition): void => {
       asked.askPosition = askPosition;
-      this.#notifyQueued(this.#waiters);
+      this.#notifyQueued(this.#waiters.keys());
     };
     const params = { request: this.#request, onQueued, limitMs: undefined };
     asked.acquisition = this.#deps.acquire(params, (outcome) => this.#answered(asked, outcome));
   }
 
-  #answered(asked: ClusterRequest, outcome: AcquireOutcome): void {
+  #answered(asked: ClusterRequest, outcome: AcquireOutcome<HoldView>): void {
     if (asked.lastWaiter !== undefined) return asked.lastWaiter.settle(outcome);
     this.#asked = undefined;
     if (outcome.kind === 'granted') {
@@ -100,19 +111,19 @@ export class LocalQueue implements TurnQueue {
       // A hold can be lost before its grant arrives. Nothing more is heard of it then.
       if (hold.loss !== undefined) return this.ended();
       const wasQueued = asked.askPosition !== undefined;
-      this.#shared = new SharedHold(hold, { queue: this, clock: this.#deps.clock, wasQueued });
+      this.#shared = new SharedHold(hold, this, wasQueued);
       this.#grant(hold);
-      return this.#notifyQueued(this.#waiters);
+      return this.#notifyQueued(this.#waiters.keys());
     }
-    const refused = [...this.#waiters];
+    const refused = [...this.#waiters.keys()];
     this.#waiters.clear();
     this.#closeIfIdle();
     for (const waiter of refused) waiter.settle(outcome);
   }
 
   /** Gives the turn to the first caller that still waits. Without one, the hold goes back to the cluster. */
-  #grant(hold: Hold): void {
-    const [next] = this.#waiters;
+  #grant(hold: HoldView): void {
+    const [next] = this.#waiters.keys();
     if (next === undefined || !hold.isHeld) return hold.release(() => undefined);
     this.#waiters.delete(next);
     next.settle({ kind: 'granted', hold, others: [] });
@@ -124,12 +135,22 @@ export class LocalQueue implements TurnQueue {
 
   /** Callers that are ahead in this process count, and requests that are ahead in the cluster. */
   #askPosition(waiter: LocalWaiter, done: Parameters<AskPosition>[0]): void {
-    const ahead = [...this.#waiters].indexOf(waiter);
+    if (this.#hasGaps) this.#renumber();
+    const [first = 0] = this.#waiters.values();
+    const ahead = (this.#waiters.get(waiter) ?? first - 1) - first;
     const answer = (position: number | null): void => done({ ok: true, value: position, appliedIndex: 0 });
     if (ahead < 0) return answer(null);
     const ask = this.#asked?.askPosition;
     if (ask === undefined) return answer(ahead + 1);
     ask((outcome) => (outcome.ok ? answer(ahead + Number(outcome.value ?? 1)) : done(outcome)));
+  }
+
+  #renumber(): void {
+    this.#hasGaps = false;
+    for (const waiter of this.#waiters.keys()) {
+      this.#joined += 1;
+      this.#waiters.set(waiter, this.#joined);
+    }
   }
 
   #closeIfIdle(): void {

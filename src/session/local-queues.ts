@@ -50,6 +50,11 @@ export class LocalQueues {
     return waiter;
   }
 
+  /** Withdraws all callers that wait. */
+  close(): void {
+    for (const queue of [...this.#queues.values()]) queue.close();
+  }
+
   #queueOf(request: AcquireRequest): LocalQueue {
     const key = keyOf(request);
     const known = this.#queues.get(key);

@@ -1,6 +1,7 @@
 import type { LockMetrics } from '../metrics/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
-import { type AcquireOutcome, type AcquireParams, endOf } from './acquisition.ts';
+import { type AcquireOutcome, type AcquireParams, measure } from './acquisition.ts';
+import type { HoldView } from './hold-view.ts';
 import type { AbandonReason, AskPosition } from './reply-handler.ts';
 
 export interface LocalWaiterDeps {
@@ -48,14 +49,13 @@ export class LocalWaiter {
     });
   }
 
-  settle(outcome: AcquireOutcome): void {
+  settle(outcome: AcquireOutcome<HoldView>): void {
     if (this.#state === 'settled') return;
     this.#state = 'settled';
     this.#timer?.cancel();
     const { metrics, clock, startedAt, done } = this.#deps;
     const now = outcome.kind === 'granted' ? outcome.hold.since : clock.now();
-    metrics.acquires.observe('exclusive', endOf(outcome), now - startedAt);
-    if (outcome.kind === 'failed') metrics.refused('code' in outcome.error ? outcome.error.code : 'INVALID_ARGUMENT');
+    measure(metrics, 'exclusive', outcome, now - startedAt);
     done(outcome);
   }
 }

@@ -1,10 +1,23 @@
 import type { Answer } from '../commands/index.ts';
-import { type LockError, LockLostError, type LockOutcome, NotHeldError, TimeoutError } from '../errors.ts';
+import { type LockError, type LockLostError, type LockOutcome, NotHeldError, TimeoutError } from '../errors.ts';
 import { errorForAnswer } from './answer-errors.ts';
-import type { ReplyHandler, RequestSession, SessionTermination } from './reply-handler.ts';
+import type { ReplyHandler, SessionTermination } from './reply-handler.ts';
+import type { RequestSession } from './session-deps.ts';
 
 /** The outcome of `proclaim`: undefined once the cluster has confirmed the value, or an error. */
 export type ProclaimCallback = (error: LockError | RangeError | undefined) => void;
+
+export interface ProclaimParams {
+  readonly value: string;
+  /** How long the caller waits, in milliseconds. The request continues after that. */
+  readonly limitMs: number;
+}
+
+interface ProclaimingGrant {
+  readonly session: RequestSession;
+  /** See `Grant`. */
+  noteAnswer(answer: Answer): void;
+}
 
 interface ProclaimingHold {
   readonly name: string;
@@ -31,20 +44,18 @@ interface Caller {
  */
 export class Proclamations implements ReplyHandler {
   readonly #hold: ProclaimingHold;
-  readonly #session: RequestSession;
+  readonly #grant: ProclaimingGrant;
   #underWay: ProclaimBatch | undefined;
   #next: ProclaimBatch | undefined;
 
-  /** Called by `Hold.proclaim` only. */
-  constructor(hold: ProclaimingHold, session: RequestSession) {
+  constructor(hold: ProclaimingHold, grant: ProclaimingGrant) {
     this.#hold = hold;
-    this.#session = session;
+    this.#grant = grant;
   }
 
-  /** `done` is called once, at the latest after `limitMs`. The request continues after that. */
-  add(params: { readonly value: string; readonly limitMs: number }, done: ProclaimCallback): void {
-    const { value, limitMs } = params;
-    const timer = this.#session.after(limitMs, () => {
+  add({ value, limitMs }: ProclaimParams, done: ProclaimCallback): void {
+    const { changes } = this.#grant.session.deps;
+    const timer = changes.after(limitMs, () => {
       const text = `the value of ${this.#shown} was not confirmed within ${limitMs} ms`;
       caller.settle(new TimeoutError(text, { outcome: caller.isSent ? 'unknown' : 'not-applied' }));
     });
@@ -53,7 +64,7 @@ export class Proclamations implements ReplyHandler {
       timer.cancel();
       if (isDone) return;
       isDone = true;
-      done(error);
+      changes.tell(() => done(error));
     };
     const caller: Caller = { settle, isSent: false };
     this.#next ??= { value, callers: [] };
@@ -63,7 +74,7 @@ export class Proclamations implements ReplyHandler {
   }
 
   answered(answer: Answer): void {
-    if (answer.kind === 'queued') return;
+    this.#grant.noteAnswer(answer);
     this.#settle(answer.kind === 'proclaimed' ? undefined : this.#errorOf(answer));
     this.#begin();
   }
@@ -83,9 +94,9 @@ export class Proclamations implements ReplyHandler {
     this.#next = undefined;
     const { name, token, isGone } = this.#hold;
     // The hold has ended since the call, so there is nothing to update.
-    if (isGone || !this.#session.isOpen) return this.#settle(this.#gone);
+    if (isGone) return this.#settle(this.#gone);
     for (const caller of round.callers) caller.isSent = true;
-    this.#session.ask({ kind: 'proclaim', name, token, metadata: round.value }, this);
+    this.#grant.session.ask({ kind: 'proclaim', name, token, metadata: round.value }, this);
   }
 
   #settle(error: LockError | RangeError | undefined): void {
@@ -100,10 +111,7 @@ export class Proclamations implements ReplyHandler {
   }
 
   get #gone(): LockError {
-    const { loss, isGone } = this.#hold;
-    if (loss !== undefined) return loss;
-    if (isGone) return new NotHeldError(`${this.#shown} was released, so its value cannot be set`);
-    return new LockLostError(`${this.#shown} is lost: the cluster knows no such hold`, { reason: 'session' });
+    return this.#hold.loss ?? new NotHeldError(`${this.#shown} was released, so its value cannot be set`);
   }
 
   get #shown(): string {

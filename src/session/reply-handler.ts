@@ -1,7 +1,6 @@
-import type { Answer, Attribution, RequestBody, Sequence } from '../commands/index.ts';
+import type { Answer, Attribution } from '../commands/index.ts';
 import type { LockError, LockLostError, LockOutcome, LossReason } from '../errors.ts';
 import type { QueryOutcome } from '../gateway/index.ts';
-import type { Timer } from '../platform/index.ts';
 
 /** Why a hold or a session has ended. */
 export interface TerminationCause {
@@ -13,39 +12,38 @@ export interface TerminationCause {
 
 /** Why a session has ended, and the error for requests that still waited in it. */
 export interface SessionTermination extends TerminationCause {
+  /** It has ended only because a fleet was silent for long, and held nothing. Its waits can go on in another session. */
+  readonly hasLapsed: boolean;
   refuse(outcome: LockOutcome): LockError | RangeError;
 }
 
-/** Receives the answers to one request. */
-export interface ReplyHandler {
-  /** `queued` is an interim answer, and may come repeatedly. Any other answer is the last call. */
-  answered(answer: Answer): void;
-  /** The session ended before the final answer. This is the last call. */
+/** A request that waits for something in a session. */
+export interface SessionWait {
+  /** The locks that it asks for, if any. */
+  readonly names?: readonly string[];
+  /** The session has ended. This is the last call. */
   over(over: SessionTermination): void;
   /** No more locks are granted to this process. Only requests for locks withdraw then. */
   closing?(): void;
 }
 
-/** For requests whose answer does not matter. */
-export const ignoreReply: ReplyHandler = { answered: () => undefined, over: () => undefined };
-
-/**
- * A request that cannot use its grant yet, and waits until the session is certainly alive. `sure` or `over` is called,
- * once.
- */
-export interface DeferredGrant {
-  /** It has given its grant back, and waits to ask again. */
-  readonly isRetrying?: boolean;
-  sure(): void;
-  /** See `ReplyHandler`. */
-  closing?(): void;
-  over(over: SessionTermination): void;
+/** Receives the answers to one request. */
+export interface ReplyHandler extends SessionWait {
+  /** A token is not enough for it: it needs the terms of the hold, which only its own answer has. */
+  readonly needsTerms?: boolean;
+  /** The request has to wait. May be called repeatedly. */
+  queued?(): void;
+  /** The final answer. This is the last call. */
+  answered(answer: Answer): void;
 }
 
-/** Whether one of them keeps a grant. */
-export function hasGrant(parked: Iterable<DeferredGrant>): boolean {
-  for (const { isRetrying } of parked) if (isRetrying !== true) return true;
-  return false;
+/** A handler that calls `run` with the final answer, or without one if the session ends first. */
+export const whenAnswered = (run: (answer?: Answer) => void): ReplyHandler => ({ answered: run, over: () => run() });
+
+/** A request that cannot use its grant yet, or has to ask again. */
+export interface ParkedRequest extends SessionWait {
+  /** The session is certainly alive. This is the last call. */
+  resume(): void;
 }
 
 /** What a node knew of a request when it was refused or given up. It answers without a quorum, and perhaps too late. */
@@ -89,19 +87,8 @@ export type AskPosition = (done: PositionListener) => void;
 
 export type PositionListener = (outcome: QueryOutcome) => void;
 
-export interface RequestSession {
-  readonly isOpen: boolean;
-  /** Sends a request and returns its sequence number. Throws unless the session is open. */
-  ask(body: RequestBody, handler?: ReplyHandler): Sequence;
-  /** The final outcome of a request became known from the answer to another one. */
-  settle(sequence: Sequence): void;
-  /**
-   * Whether the session is certainly alive, so that its holds count as held. `uptimeAgeMsMax`: see `SessionLease.observe`.
-   */
-  check(uptimeAgeMsMax?: number): boolean;
-  /** Registers a grant to be told when the session is certainly alive again, or has ended. */
-  park(parked: DeferredGrant): void;
-  unpark(parked: DeferredGrant): void;
-  /** Starts a timer on the monotonic clock. */
-  after(ms: number, fire: () => void): Timer;
+/** A call that waits for a grant. */
+export interface PendingCall {
+  /** Withdraws the request. Only the first reason counts. */
+  giveUp(why: AbandonReason): void;
 }

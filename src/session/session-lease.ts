@@ -6,6 +6,13 @@ import type { Clock } from '../platform/index.ts';
  */
 export const marginOf = (ttlMs: number): number => Math.max(ttlMs / 10, 200);
 
+/**
+ * How much earlier than `holdMsMax` the holder gives up, in milliseconds. It covers clocks that run at different rates,
+ * and clock jumps that are too small to be noticed.
+ */
+export const maxHoldMargin = (holdMsMax: number, ttlMs: number): number =>
+  Math.max(marginOf(holdMsMax), marginOf(ttlMs));
+
 /** Heartbeats per TTL. */
 const beatsPerTtl = 5;
 
@@ -18,8 +25,8 @@ const uptimeEveryMs = 1;
 const wallSlackMs = 20;
 
 /**
- * The same for the check at a grant, because reading the uptime takes a twentieth of an acquire. `isHeld` of the handle
- * looks more closely.
+ * The same for the checks at a grant and at a release, because reading the uptime takes a twentieth of an acquire.
+ * `isHeld` of the handle looks more closely.
  */
 export const uptimeEveryMsAtGrant = 50;
 
@@ -104,9 +111,14 @@ export class SessionLease {
     return this.#observedAt;
   }
 
-  /** Whether the session is certainly alive. Call `observe` first. */
+  /** Whether the session was certainly alive at the last `observe`. */
   get isSure(): boolean {
-    return !this.#inDoubt && this.remainingMs > 0;
+    return !this.#inDoubt && !this.isPast;
+  }
+
+  /** Whether the deadline had passed at the last `observe`. */
+  get isPast(): boolean {
+    return this.#deadline <= this.#observedAt;
   }
 
   /** Whether the newest heartbeat has been acknowledged. */

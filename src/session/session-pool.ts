@@ -11,11 +11,16 @@ import { LockMetrics } from '../metrics/index.ts';
 import type { Clock, Logger, Random } from '../platform/index.ts';
 import { nameOf } from './acquire-request.ts';
 import { type AcquireOutcome, type AcquireParams, Acquisition, type AcquisitionDeps } from './acquisition.ts';
+import type { HoldView } from './hold-view.ts';
 import { type ImmediateOutcome, ImmediateRequest, type ImmediateRequestParams } from './immediate-request.ts';
+import { Leftovers } from './leftovers.ts';
 import { LocalQueues } from './local-queues.ts';
 import { OutageWatch } from './outage-watch.ts';
-import type { AbandonReason, WaitReport } from './reply-handler.ts';
+import { PendingReleases } from './pending-releases.ts';
+import type { PendingCall, WaitReport } from './reply-handler.ts';
 import { Session } from './session.ts';
+import type { SessionDeps } from './session-deps.ts';
+import { StateChanges } from './state-changes.ts';
 import { surveyHolders } from './wait-survey.ts';
 
 export interface SessionPoolOptions {
@@ -79,32 +84,29 @@ export class SessionPool implements OutageSource {
   #isRetiring = false;
   readonly #outage: OutageWatch | undefined;
   readonly #local: LocalQueues;
-  readonly #left = (leaver: Acquisition): void => void this.#waiting.delete(leaver);
+  readonly #deps: SessionDeps;
+  readonly #acquiring: AcquisitionDeps;
   /** The cluster in which a request was sent before its session lapsed. */
   readonly #askedIn = new WeakMap<SessionWaiter, string | undefined>();
-  readonly #again = (acquisition: Acquisition): void => {
-    this.#askedIn.set(acquisition, this.#options.gateway.clusterId);
-    this.#admit(acquisition);
-  };
 
   constructor(options: SessionPoolOptions) {
     this.#options = options;
-    const { clock, gateway, label, logger, outage } = options;
-    this.metrics = new LockMetrics(clock);
-    // Each caller is measured, so the requests that represent them are not.
-    const unread = new LockMetrics(clock);
+    const { clock, gateway, ttlMs, label, logger, outage, stoppedBy } = options;
+    const metrics = new LockMetrics(clock);
+    const changes = new StateChanges(clock);
+    const releases = new PendingReleases(clock, ttlMs);
+    this.metrics = metrics;
+    this.#deps = { gateway, clock, ttlMs, metrics, changes, releases, leftovers: new Leftovers(), outage, stoppedBy };
+    const left = (leaver: SessionWaiter): void => void this.#waiting.delete(leaver);
+    const again = (acquisition: Acquisition): void => {
+      this.#askedIn.set(acquisition, gateway.clusterId);
+      this.#admit(acquisition);
+    };
+    this.#acquiring = { clock, gateway, changes, metrics, left, again };
+    const unmeasured = { ...this.#acquiring, metrics: undefined };
     this.#local = new LocalQueues({
-      ...{ clock, metrics: this.metrics, waitersMax: openRequestsMax },
-      acquire: (params, done) =>
-        this.#start(params, {
-          clock,
-          gateway,
-          metrics: unread,
-          startedAt: clock.now(),
-          done,
-          left: this.#left,
-          again: this.#again,
-        }),
+      ...{ clock, metrics, waitersMax: openRequestsMax },
+      acquire: (params, done) => this.#start(params, unmeasured, 0, done),
     });
     if (logger === undefined || outage === undefined) return;
     this.#outage = new OutageWatch({
@@ -130,7 +132,7 @@ export class SessionPool implements OutageSource {
   /** Requests without a final answer. Counts all sessions: retired ones may have many waiters. */
   get openRequests(): number {
     let open = this.#waiting.size + this.#local.waiting;
-    for (const session of this.#known) if (session.isOpen) open += session.openRequests;
+    for (const session of this.#known) if (session.isOpen) open += session.requests.open;
     return open;
   }
 
@@ -151,23 +153,15 @@ export class SessionPool implements OutageSource {
   }
 
   /**
-   * Starts an acquire. `done` is called once; within this call only if the request is refused. The returned acquisition
-   * can be given up. `startedAt`: when the caller asked for the lock, on the monotonic clock.
+   * Starts an acquire. `done` is called once; within this call only if the request is refused. `startedAt`: when the
+   * caller asked for the lock, on the monotonic clock.
    */
   acquire(
     params: AcquireParams,
     done: (outcome: AcquireOutcome) => void,
     startedAt: number = this.#options.clock.now(),
-  ): Acquisition {
-    return this.#start(params, {
-      clock: this.#options.clock,
-      gateway: this.#options.gateway,
-      metrics: this.metrics,
-      startedAt,
-      done,
-      left: this.#left,
-      again: this.#again,
-    });
+  ): PendingCall {
+    return this.#start(params, this.#acquiring, startedAt, done);
   }
 
   /**
@@ -178,25 +172,33 @@ export class SessionPool implements OutageSource {
     params: AcquireParams,
     done: (outcome: AcquireOutcome) => void,
     startedAt: number = this.#options.clock.now(),
-  ): { readonly giveUp: (why: AbandonReason) => void } {
-    return this.#local.acquire(params, done, startedAt);
+  ): PendingCall {
+    return this.#isRetiring ? this.acquire(params, done, startedAt) : this.#local.acquire(params, done, startedAt);
   }
 
-  #start(params: AcquireParams, deps: AcquisitionDeps): Acquisition {
-    const acquisition = new Acquisition(params, deps);
-    const entered = this.#enteredBy(params);
-    const isRefused = this.#isRetiring && this.#refusal === undefined && entered === undefined;
-    if (isRefused) acquisition.refuse((outcome) => new ShuttingDownError(retiring, { outcome }));
-    else this.#admit(acquisition, entered);
+  #start(
+    params: AcquireParams,
+    deps: AcquisitionDeps,
+    startedAt: number,
+    done: (outcome: AcquireOutcome<HoldView>) => void,
+  ): PendingCall {
+    const acquisition = new Acquisition(params, deps, startedAt, done);
+    deps.changes.make(() => {
+      const entered = this.#enteredBy(params);
+      const isRefused = this.#isRetiring && this.#refusal === undefined && entered === undefined;
+      if (isRefused) acquisition.refuse((outcome) => new ShuttingDownError(retiring, { outcome }));
+      else this.#admit(acquisition, entered);
+    });
     return acquisition;
   }
 
   /** Sends a request that never waits in a queue. `done` is called once, at the latest one session TTL later. */
-  run(params: ImmediateRequestParams, done: (outcome: ImmediateOutcome) => void): void {
-    const { clock, ttlMs } = this.#options;
-    this.#admit(
-      new ImmediateRequest(params, { clock, ttlMs, pool: this, left: (left) => this.#waiting.delete(left) }, done),
-    );
+  run(params: ImmediateRequestParams, done: (outcome: ImmediateOutcome) => void): Pick<ImmediateRequest, 'withdraw'> {
+    const { changes, ttlMs } = this.#deps;
+    const left = (leaver: SessionWaiter): void => void this.#waiting.delete(leaver);
+    const request = new ImmediateRequest(params, { changes, ttlMs, pool: this, left }, done);
+    changes.make(() => this.#admit(request));
+    return request;
   }
 
   /** Asks the node who holds these locks. Resolves after 10 ms at the latest. */
@@ -221,12 +223,17 @@ export class SessionPool implements OutageSource {
    * when nothing is held and no request is open, also after a failure.
    */
   retire(done: () => void): void {
+    const { changes } = this.#deps;
     this.#isRetiring = true;
-    this.#whenIdle = done;
+    // An election must stop before its campaign is refused, or it would report that as a failure.
     for (const listener of [...this.#onRetire]) listener();
-    for (const each of this.#takeAsleep()) each.refuse((outcome) => new ShuttingDownError(retiring, { outcome }));
-    for (const session of [...this.#known]) session.retire(true);
-    this.#notifyIfIdle();
+    changes.make(() => {
+      this.#whenIdle = done;
+      for (const each of this.#takeAsleep()) each.refuse((outcome) => new ShuttingDownError(retiring, { outcome }));
+      for (const session of [...this.#known]) session.retire(true);
+      changes.tell(() => this.#local.close());
+      this.#notifyIfIdle();
+    });
   }
 
   /** A reentrant acquire must use the session that has the owner's hold, even if new requests use another one. */
@@ -234,7 +241,7 @@ export class SessionPool implements OutageSource {
     if (request.kind !== 'acquire-all' || !request.reenters || request.owner === undefined) return undefined;
     const { owner } = request;
     const name = nameOf(request);
-    return [...this.#known].find((session) => session.isOpen && session.holdsFor(owner, name));
+    return [...this.#known].find((session) => session.isOpen && session.grants.isHeldBy(owner, name));
   }
 
   #admit(waiter: SessionWaiter, entered?: Session | undefined): void {
@@ -276,9 +283,12 @@ export class SessionPool implements OutageSource {
   #stop(reason: 'closed' | 'failed', text: string, refuse: (outcome: LockOutcome) => LockError | RangeError): void {
     this.#refusal ??= refuse;
     this.#outage?.close();
-    for (const session of [...this.#known]) if (session.isOpen) session.finish(reason, text, refuse);
-    for (const each of this.#takeAsleep()) each.refuse(refuse);
-    for (const listener of [...this.#onStop]) listener();
+    const { changes } = this.#deps;
+    changes.make(() => {
+      for (const session of [...this.#known]) if (session.isOpen) session.finish(reason, text, refuse);
+      for (const each of this.#takeAsleep()) each.refuse(refuse);
+      for (const listener of this.#onStop) changes.tell(() => void (this.#onStop.has(listener) && listener()));
+    });
   }
 
   /**
@@ -287,8 +297,9 @@ export class SessionPool implements OutageSource {
    */
   #usable(): Session | undefined {
     const current = this.#current;
-    if (current?.isStale === true) current.finish('deadline', 'no heartbeat was acknowledged in time');
-    if (current?.isOpen === true && current.span >= spanMax) {
+    const isStale = current?.isOpen === true && current.isIdle && current.remainingMs <= 0;
+    if (isStale) current.finish('deadline', 'no heartbeat was acknowledged in time');
+    if (current?.isOpen === true && current.requests.span >= spanMax) {
       this.#current = undefined;
       current.retire();
     }
@@ -302,7 +313,7 @@ export class SessionPool implements OutageSource {
    */
   #former(): Session | undefined {
     for (const session of this.#known) {
-      if (!session.isOpen || session.span > spanMax / 2) continue;
+      if (!session.isOpen || session.requests.span > spanMax / 2) continue;
       if (!this.#isRetiring) session.reinstate();
       return session;
     }
@@ -310,27 +321,25 @@ export class SessionPool implements OutageSource {
   }
 
   #open(): void {
-    const { gateway, clock, random, ttlMs, label, isHome, stoppedBy, outage } = this.#options;
-    const { metrics } = this;
-    const session: Session = new Session(
-      { gateway, clock, ttlMs, metrics, stoppedBy, outage },
-      {
-        over: () => {
-          if (this.#current === session) this.#current = undefined;
-          this.#notifyIfIdle();
-        },
-        gone: () => {
-          this.#known.delete(session);
-          this.#notifyIfGone();
-        },
+    const { gateway, random, ttlMs, label, isHome } = this.#options;
+    const session: Session = new Session(this.#deps, {
+      over: () => {
+        if (this.#current === session) this.#current = undefined;
+        this.#notifyIfIdle();
       },
-    );
+      gone: () => {
+        this.#known.delete(session);
+        this.#notifyIfGone();
+      },
+    });
     this.#current = session;
     this.#known.add(session);
-    gateway.open({ nonce: lapsingNonce(random.hex(16)), ttlMs, label, isHome }, session, (outcome) => {
-      if (outcome.ok) this.#opened(session, outcome.session);
-      else this.#notOpened(session, outcome.failure);
-    });
+    gateway.open({ nonce: lapsingNonce(random.hex(16)), ttlMs, label, isHome }, session.listener, (outcome) =>
+      this.#deps.changes.make(() => {
+        if (outcome.ok) this.#opened(session, outcome.session);
+        else this.#notOpened(session, outcome.failure);
+      }),
+    );
   }
 
   #opened(session: Session, id: SessionId): void {
@@ -354,7 +363,6 @@ export class SessionPool implements OutageSource {
   }
 
   #notOpened(session: Session, failure: Failure): void {
-    session.abandon();
     this.#current = undefined;
     this.#known.delete(session);
     for (const each of this.#takeAsleep()) each.refuse((outcome) => errorFor(failure, { outcome }));
@@ -371,13 +379,13 @@ export class SessionPool implements OutageSource {
     if (!this.isIdle) return;
     const done = this.#whenIdle;
     this.#whenIdle = undefined;
-    done?.();
+    if (done !== undefined) this.#deps.changes.tell(done);
   }
 
   #notifyIfGone(): void {
     if (this.#known.size > 0) return;
     const done = this.#whenGone;
     this.#whenGone = undefined;
-    done?.();
+    if (done !== undefined) this.#deps.changes.tell(done);
   }
 }

@@ -8,7 +8,7 @@ export const revocationCause = ({ by, isHandedOver }: RevokedHold): TerminationC
     ? { reason: 'handed-over', text: `${JSON.stringify(by.actor)} has taken it over by its ticket` }
     : byForce(by, 'ended it by force');
 
-/** Why a hold ended whose release the cluster has refused. */
+/** Why a hold ended that the cluster does not know, if no revocation has said more. */
 export const unknownHold: TerminationCause = { reason: 'session', text: 'the cluster knows no such hold' };
 
 /** Why a session ended that the cluster has ended. `by`: the administrator who closed it, if any. */

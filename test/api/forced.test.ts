@@ -103,12 +103,10 @@ describe('a hold that is ended by force', () => {
     clock.pass(10);
     ordered(process(), force('x'));
     clock.pass(10);
-    const [taken] = cluster.table.views.takenFrom(session);
     a.gateway.losesAnswersTo = undefined;
     for (const request of a.gateway.submitted.filter(({ sequence }) => sequence === 2)) a.gateway.submit(request);
     clock.pass(10);
 
-    expect(taken).toMatchObject({ name: 'x', by });
     expect(asked.hold.isHeld).toBe(false);
     expect(asked.hold.loss).toMatchObject({ reason: 'forced', by });
     expect(holders('x')).toEqual([]);

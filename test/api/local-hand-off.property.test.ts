@@ -114,7 +114,7 @@ class Fixture {
         const [token] = this.#simulated.holders('x');
         if (token === undefined) return;
         if (one.kind === 'force-release') this.#forced.add(token);
-        return pool.run({ body: { kind: one.kind, name: 'x', token, ...by }, undone: '' }, () => undefined);
+        return void pool.run({ body: { kind: one.kind, name: 'x', token, ...by }, undone: '' }, () => undefined);
       }
       default:
         one satisfies never;

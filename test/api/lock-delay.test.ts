@@ -41,7 +41,6 @@ describe('a hold with a lock-delay that its process has lost', () => {
 
     expect(handle.signal.reason).toMatchObject({ reason: 'deadline' });
     expect(lost).toEqual([true, 1]);
-    expect(gateway.ended).toEqual([]);
     expect(seen()).toEqual({ holders: 0, delayMs: lockDelay });
   });
 

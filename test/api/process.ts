@@ -1,8 +1,8 @@
 import type { LockLostError } from '../../src/errors.ts';
 import type { Failure } from '../../src/gateway/index.ts';
 import type { Clock } from '../../src/platform/index.ts';
-import type { AcquireOutcome, Acquisition } from '../../src/session/acquisition.ts';
 import type { Hold } from '../../src/session/hold.ts';
+import type { AcquireOutcome, PendingCall } from '../../src/session/index.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import { simulatedTimings } from '../../src/testing/simulated-cluster.ts';
 import { type AcquireSpec, acquireParams } from '../acquire-params.ts';
@@ -46,7 +46,7 @@ let processes = 0;
 /** An acquire and its outcome. */
 export class PendingAcquire {
   outcome: AcquireOutcome | undefined;
-  readonly acquisition: Acquisition;
+  readonly acquisition: PendingCall;
 
   constructor(process: Process, request: AcquireSpec) {
     this.acquisition = process.pool.acquire(acquireParams(request), (outcome) => {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Acquisition } from '../../src/session/acquisition.ts';
 import type { Hold } from '../../src/session/hold.ts';
+import type { PendingCall } from '../../src/session/reply-handler.ts';
 import { acquireParams } from '../acquire-params.ts';
 import { runs } from '../linearizability/runs.ts';
 import type { InstantCluster } from './instant-cluster.ts';
@@ -56,7 +56,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 /** A process whose clock is slightly faster or slower than that of the cluster. */
 class Actor extends Process {
-  readonly acquisitions: Acquisition[] = [];
+  readonly acquisitions: PendingCall[] = [];
   readonly holds: Hold[] = [];
   settled = 0;
 

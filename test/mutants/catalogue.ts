@@ -14,6 +14,7 @@ import { familyMutants } from './family-mutants.ts';
 import { fleetMutants } from './fleet-mutants.ts';
 import { followerCommitMutants } from './follower-commit-mutants.ts';
 import { founderMutants } from './founder-mutants.ts';
+import { grantMutants } from './grant-mutants.ts';
 import { guardMutants } from './guard-mutants.ts';
 import { handOffMutants } from './hand-off-mutants.ts';
 import { handOverMutants } from './hand-over-mutants.ts';
@@ -39,6 +40,7 @@ export const catalogue: readonly Mutant[] = [
   ...followerCommitMutants,
   ...tableMutants,
   ...familyMutants,
+  ...grantMutants,
   ...guardMutants,
   ...nodeMutants,
   ...sessionMutants,

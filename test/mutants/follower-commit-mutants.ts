@@ -121,17 +121,17 @@ export const followerCommitMutants: readonly Mutant[] = [
   {
     id: 'refused-release-keeps-other-entries',
     guard: 'a refused release ends the other entries of a reentrant lock',
-    in: 'RevokedHolds',
-    find: "answer.kind !== 'not-held'",
-    plant: "answer.kind !== 'queued'",
+    in: 'Grant',
+    find: '      if (answer !== undefined) this.noteAnswer(answer);\n',
+    plant: '',
     killer: missed,
   },
   {
     id: 'revoked-token-entered-again',
     guard: 'a late entry of a reentrant lock is lost if its token was revoked',
-    in: 'RevokedHolds',
-    find: 'this.#ended.get(hold.token)',
-    plant: 'this.#ended.get(-hold.token)',
+    in: 'Grant',
+    find: "    if (this.#cause !== undefined) return this.end(this.#cause, 'cluster');\n",
+    plant: '',
     killer: missed,
   },
   {

@@ -237,7 +237,7 @@ export const founderMutants: readonly Mutant[] = [
   {
     id: 'session-lapse-not-applied',
     guard: 'a request of a session that has lapsed is not reported as never granted',
-    in: 'Acquisition',
+    in: 'GrantRequest',
     find: "    this.#ungranted = 'unknown';\n",
     plant: '',
     killer: returning,

@@ -50,16 +50,16 @@ export const handOffMutants: readonly Mutant[] = [
     id: 'hand-off-uses-up-the-maximum-hold',
     guard: 'each turn has nearly the whole maximum hold time',
     in: 'SharedHold',
-    find: '    if (bound !== undefined && ageMs >= shareMsMax) return true;\n',
+    find: '    if (isBounded && ageMs >= shareMsMax) return true;\n',
     plant: '',
     killer: options,
   },
   {
     id: 'hand-off-begins-the-maximum-hold-again',
     guard: 'all turns share the maximum hold time that the cluster counts',
-    in: 'MaxHoldTracker',
-    find: 'hold.owner === undefined && hold.turn === 1',
-    plant: 'hold.owner === undefined',
+    in: 'Grant',
+    find: 'holdMsMax !== undefined && this.#deadline === undefined) {',
+    plant: 'holdMsMax !== undefined) {\n      this.#timer?.cancel();\n      this.#timer = undefined;',
     killer: options,
   },
   {
@@ -73,9 +73,9 @@ export const handOffMutants: readonly Mutant[] = [
   {
     id: 'hand-off-forgets-those-who-wait',
     guard: 'callers queue again after a loss',
-    in: 'Hold',
-    find: '      this.#session.metrics.publishLoss(this, loss);\n      this.#sharing?.ended();\n',
-    plant: '      this.#session.metrics.publishLoss(this, loss);\n',
+    in: 'HoldView',
+    find: '    if (sharing !== undefined) changes.tell(() => sharing.ended());\n    this.grant.conversions',
+    plant: '    this.grant.conversions',
     killer: queues,
   },
   {

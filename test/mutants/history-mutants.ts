@@ -73,9 +73,9 @@ export const historyMutants: readonly Mutant[] = [
   {
     id: 'hold-keeps-old-token',
     guard: 'a handle uses the new token after an upgrade',
-    in: 'Hold',
-    find: '    this.#mode = mode;\n    this.#token = token;\n    this.#session',
-    plant: '    this.#mode = mode;\n    this.#session',
+    in: 'Upgrade',
+    find: "    if (answer.kind === 'granted') this.#grant.moveTo(answer.token);\n",
+    plant: '',
     killer: byHistory,
   },
 ];

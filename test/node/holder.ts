@@ -1,6 +1,6 @@
 import type { LockLostError } from '../../src/errors.ts';
-import type { Acquisition } from '../../src/session/acquisition.ts';
 import type { Hold } from '../../src/session/hold.ts';
+import type { PendingCall } from '../../src/session/reply-handler.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
 import { acquireParams } from '../acquire-params.ts';
@@ -33,7 +33,7 @@ export class Holder {
     return this.#hold?.isHeld === true;
   }
 
-  ask(name: string): Acquisition {
+  ask(name: string): PendingCall {
     return this.pool.acquire(acquireParams({ name, waits: true, limitMs: undefined }), (outcome) => {
       if (outcome.kind !== 'granted') return void this.events.push(outcome.kind);
       this.#hold = outcome.hold;

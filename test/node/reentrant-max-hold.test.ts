@@ -52,10 +52,10 @@ describe('a further entry of a reentrant lock with a maximum hold time', () => {
     expect(entries.map(({ token, isHeld }) => [token === first?.token, isHeld])).toEqual([[false, true]]);
   });
 
-  it.each([short, reentrant])('does not keep an overdue hold alive together with other callers (%#)', (first) => {
+  it('does not keep an overdue hold alive together with other callers', () => {
     const { cluster, follower, pool } = setUp();
     const clock = cluster.clock(follower);
-    holdsOf(cluster, pool, [first]);
+    holdsOf(cluster, pool, [short]);
     const grants: string[] = [];
     const work = (): void =>
       void pool.acquire(acquireParams(short), (outcome) => {
@@ -69,6 +69,22 @@ describe('a further entry of a reentrant lock with a maximum hold time', () => {
 
     expect(grants.includes('lost')).toBe(false);
     expect(grants.at(-1)).not.toBe(grants[0]);
+  });
+
+  it.each([
+    { releasesAfterMs: 0, reason: undefined },
+    { releasesAfterMs: 1_000, reason: undefined },
+    { releasesAfterMs: 4_000, reason: 'overdue' },
+  ])('limits a first one without a limit only while it is held: $releasesAfterMs ms', ({ releasesAfterMs, reason }) => {
+    const { cluster, pool } = setUp();
+    const [first] = holdsOf(cluster, pool, [reentrant]);
+    const [further] = holdsOf(cluster, pool, [short]);
+
+    cluster.time.advance(releasesAfterMs);
+    further?.release(() => {});
+    cluster.time.advance(ttlMs);
+
+    expect(first?.loss?.reason).toBe(reason);
   });
 
   it('has the limit of a first one that was aborted too late', () => {

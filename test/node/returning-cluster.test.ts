@@ -115,7 +115,7 @@ describe('a cluster that returns after another one has granted a lock', () => {
     busy.acquire('taken');
     for (const id of three) cluster.cut('old', id);
     const limit = { body: { kind: 'limit', name: 'permits', limit: 2 }, undone: 'no limit' } as const;
-    const askOn = (): void => client.pool.run(limit, ({ ok }) => ok && askOn());
+    const askOn = (): void => void client.pool.run(limit, ({ ok }) => ok && askOn());
     for (let caller = 0; caller < 4; caller += 1) cluster.time.at(caller, askOn);
     cluster.time.advance(10);
     for (const id of three) cluster.kill(id);

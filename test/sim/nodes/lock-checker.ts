@@ -307,7 +307,7 @@ export class LockChecker implements HoldEvents {
   #isExcusedByFreeze({ hold, by, grantedMs }: Claim): boolean {
     const leftMs = hold.remainingMs;
     const guaranteedMs = by.clock.now() + leftMs - (this.#ttlMs - marginOf(this.#ttlMs));
-    return leftMs <= by.clock.frozenSince(hold.bound === undefined ? guaranteedMs : Math.min(guaranteedMs, grantedMs));
+    return leftMs <= by.clock.frozenSince(!hold.isBounded ? guaranteedMs : Math.min(guaranteedMs, grantedMs));
   }
 
   /** A grant can be reported before the revocation of the former hold is processed here, so the check runs later. */

@@ -1,8 +1,8 @@
 import { NotHeldError } from '../../../src/errors.ts';
 import { decodeLock } from '../../../src/queries/views.ts';
-import type { AcquireOutcome, Acquisition } from '../../../src/session/acquisition.ts';
 import type { Hold } from '../../../src/session/hold.ts';
 import { operatorRequestOf } from '../../../src/session/immediate-request.ts';
+import type { AcquireOutcome, PendingCall } from '../../../src/session/index.ts';
 import type { SessionPool } from '../../../src/session/session-pool.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import type { AcquireSpec } from '../../acquire-params.ts';
@@ -30,7 +30,7 @@ interface WorkerAccess {
     request: AcquireSpec,
     done: (claims: readonly Claim[] | undefined) => void,
     heard: (outcome: AcquireOutcome) => void,
-  ) => Pick<Acquisition, 'giveUp'>;
+  ) => PendingCall;
   readonly release: (claims: readonly Claim[], done: () => void) => void;
 }
 

@@ -1,8 +1,8 @@
 import { DeadlockError, QueueFullError } from '../../../src/errors.ts';
 import type { Gateway } from '../../../src/gateway/index.ts';
 import { decodeLock } from '../../../src/queries/views.ts';
-import type { AcquireOutcome, Acquisition } from '../../../src/session/acquisition.ts';
 import type { Hold } from '../../../src/session/hold.ts';
+import type { AcquireOutcome, PendingCall } from '../../../src/session/index.ts';
 import type { AskPosition } from '../../../src/session/reply-handler.ts';
 import { SessionPool } from '../../../src/session/session-pool.ts';
 import { type NodeClock, RandomStream } from '../../../src/testing/index.ts';
@@ -187,7 +187,7 @@ export class Worker implements HolderProcess {
     request: AcquireSpec,
     settled: (claims: readonly Claim[] | undefined) => void,
     heard: (outcome: AcquireOutcome) => void = () => {},
-  ): Pick<Acquisition, 'giveUp'> {
+  ): PendingCall {
     const { lockChecker } = this.#simulation;
     const { name } = request;
     const moment = lockChecker.requestTime(name, request.reenters === true);

@@ -1,0 +1,121 @@
+import type { Mutant } from './mutant.ts';
+
+const lost = { tests: ['test/api/lost-grants.test.ts'] };
+const changes = { tests: ['test/api/state-changes.test.ts'] };
+const entries = { tests: ['test/node/reentrant-max-hold.test.ts'] };
+
+/** The grants of a session: how they end, and what the cluster is told. */
+export const grantMutants: readonly Mutant[] = [
+  {
+    id: 'grant-deadlock-by-leftover',
+    guard: 'an owner is not refused because of a hold that it has lost',
+    in: 'GrantRequest',
+    find: 'causes.some((name) => leftovers.has(name))',
+    plant: 'causes.length < 0',
+    killer: lost,
+  },
+  {
+    id: 'grant-not-held-too-early',
+    guard: 'a take-over is not refused while a sticky request of a lost session can be granted',
+    in: 'Acquisition',
+    find: "refusal.kind === 'not-held' ? this.names",
+    plant: "refusal.kind === 'not-held' ? []",
+    killer: lost,
+  },
+  {
+    id: 'grant-leftover-stays',
+    guard: 'a deadlock is reported again when the cluster has ended the lost hold',
+    in: 'Grant',
+    find: '    else this.session.deps.leftovers.remove(this);\n',
+    plant: '',
+    killer: lost,
+  },
+  {
+    id: 'grant-close-skips-delay',
+    guard: 'closing a session does not skip the delay of a hold that was lost before',
+    in: 'Grant',
+    find: 'this.#isLeftover || (isLost',
+    plant: '(isLost',
+    killer: lost,
+  },
+  {
+    id: 'grant-never-abandoned',
+    guard: 'from level 4 on, the cluster is told that a hold is lost',
+    in: 'Grant',
+    find: 'gateway.level < abandonLevel',
+    plant: 'gateway.level <= abandonLevel',
+    killer: lost,
+  },
+  {
+    id: 'grant-release-trusts-timers',
+    guard: 'a release compares the clocks',
+    in: 'HoldView',
+    find: '      this.#check(uptimeEveryMsAtGrant);\n',
+    plant: '',
+    killer: changes,
+  },
+  {
+    id: 'grant-release-in-doubt',
+    guard: 'a release after a clock jump is a loss unless the cluster confirms it',
+    in: 'HoldView',
+    find: 'wasSure: isSure',
+    plant: 'wasSure: true',
+    killer: changes,
+  },
+  {
+    id: 'grant-start-under-old-token',
+    guard: 'the start of a bounded hold is reported again after an upgrade',
+    in: 'Grant',
+    find: 'this.#isCounted !== true) this.#reportStart();',
+    plant: 'this.#isCounted === true) this.#reportStart();',
+    killer: lost,
+  },
+  {
+    id: 'grant-older-upgrade-stays',
+    guard: 'a release withdraws all upgrades',
+    in: 'Conversions',
+    find: 'this.#upgrades = [upgrade, ...this.#upgrades];',
+    plant: 'this.#upgrades = [upgrade];',
+    killer: lost,
+  },
+  {
+    id: 'grant-upgrade-outlives-loss',
+    guard: 'an upgrade fails with the loss of its hold',
+    in: 'HoldView',
+    find: '    this.grant.conversions?.lose(error);\n',
+    plant: '',
+    killer: lost,
+  },
+  {
+    id: 'grant-turns-while-closing',
+    guard: 'callers that wait for a turn are refused when the process closes',
+    in: 'SessionPool',
+    find: '      changes.tell(() => this.#local.close());\n',
+    plant: '',
+    killer: lost,
+  },
+  {
+    id: 'grant-limit-of-open-request',
+    guard: 'a hold has the shortest limit of the requests that may have started it',
+    in: 'Grants',
+    find: "      if (request.kind === 'acquire-all') grant.mayHave(request.options);\n",
+    plant: '',
+    killer: entries,
+  },
+  {
+    id: 'grant-overdue-entered',
+    guard: 'nobody gets an entry of an overdue hold',
+    in: 'Acquisition',
+    find: "grant.cause?.reason === 'overdue'",
+    plant: "grant.cause?.reason === 'closed'",
+    killer: entries,
+  },
+  {
+    id: 'grant-entry-before-take-over',
+    guard: 'an entry waits for a take-over, which tells its limit',
+    in: 'Acquisition',
+    find: 'session.grants.isTakingOver(nameOf(request))',
+    plant: "session.grants.isTakingOver('')",
+    killer: entries,
+  },
+];
