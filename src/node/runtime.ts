@@ -274,11 +274,14 @@ export class Runtime implements Gateway {
   }
 
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
-    // The leader disconnects a member that it has removed, and its answer is usually lost with the connection.
-    const hasLeft =
-      request.kind === 'leave' && request.nodeId === this.#options.nodeId && this.#lifecycle.isRefusedAsRemoved;
-    if (hasLeft) return this.#soon(() => done({ ok: true }));
-    this.#asMember(done, (replica) => replica.admin.administer(request, done));
+    const isOwnLeave = request.kind === 'leave' && request.nodeId === this.#options.nodeId;
+    // The leader disconnects a member that it has removed, and its answer is usually lost with the connection. A refusal
+    // can be outdated, so it counts only in place of that answer.
+    const answered = (outcome: AdminOutcome): void => {
+      const isUnanswered = !outcome.ok && outcome.failure.code === 'CONNECTION';
+      done(isOwnLeave && isUnanswered && this.#lifecycle.isRefusedAsRemoved ? { ok: true } : outcome);
+    };
+    this.#asMember(done, (replica) => replica.admin.administer(request, answered));
   }
 
   #asMember(done: (outcome: AdminOutcome) => void, run: (replica: Replica) => void): void {

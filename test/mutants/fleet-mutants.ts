@@ -234,6 +234,14 @@ export const fleetMutants: readonly Mutant[] = [
     killer: platform,
   },
   {
+    id: 'departure-not-requested',
+    guard: 'a node that a peer has refused still asks the leader to remove it',
+    in: 'Runtime',
+    find: 'replica.admin.administer(request, answered)',
+    plant: '(this.#lifecycle.isRefusedAsRemoved ? done({ ok: true }) : replica.admin.administer(request, answered))',
+    killer: { tests: ['test/node/leaving.test.ts'] },
+  },
+  {
     id: 'blank-member-denies-break',
     guard: 'a follower of this release is not taken for one of 0.2.0',
     in: 'notLeader',

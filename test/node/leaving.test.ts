@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { AdminOutcome } from '../../src/gateway/index.ts';
+import { type AdminOutcome, leaveCluster } from '../../src/gateway/index.ts';
+import { silentLogger } from '../../src/platform/index.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
 import { three } from './client.ts';
 import { admit, fleetOf, recorded } from './founded-cluster.ts';
@@ -64,6 +65,38 @@ describe('in a cluster with founders', () => {
 
     expect(outcomes).toEqual([{ ok: true }, { ok: true }]);
     expect(membersOf(cluster)).toBe(`(${hung}) a b c ${hung === 'f' ? 'g' : 'f'}`);
+  });
+});
+
+describe('a node that a peer has refused before it was admitted again', () => {
+  /** The first admission of d is lost with its leader. One of the peers that say so never reaches d again. */
+  function admittedAgain() {
+    const cluster = clusterWith(three, ['d']);
+    const first = cluster.untilReady();
+    const others = cluster.followers().filter((id) => id !== 'd');
+    for (const id of others) cluster.cut(first, id);
+    cluster.runtime(first).administer(standby('d'), () => {});
+    cluster.time.until(() => cluster.runtime('d').status().members.length === 4, 500, 'd has its admission');
+    cluster.kill(first);
+    const leader = cluster.untilReady(others);
+    cluster.time.advance(100);
+    for (const id of others) if (id !== leader) cluster.cut('d', id);
+    expect(ask(cluster, standby('d'))).toEqual({ ok: true });
+    cluster.time.until(() => cluster.runtime('d').isReady, 500, 'd is ready');
+    return { cluster, leader };
+  }
+
+  it('is no member any more when it reports that it has left', () => {
+    const { cluster } = admittedAgain();
+    const seen: string[] = [];
+    const node = { nodeId: 'd', gateway: cluster.runtime('d'), clock: cluster.clock('d') };
+
+    leaveCluster({ ...node, outage: () => undefined, logger: silentLogger }, 5_000, () =>
+      seen.push(membersOf(cluster)),
+    );
+    cluster.time.advance(500);
+
+    expect(seen).toEqual(['a b c']);
   });
 });
 
