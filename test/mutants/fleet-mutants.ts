@@ -242,6 +242,14 @@ export const fleetMutants: readonly Mutant[] = [
     killer: { tests: ['test/node/leaving.test.ts'] },
   },
   {
+    id: 'departure-by-old-refusal',
+    guard: 'only a recent refusal tells a node that it has left',
+    in: 'Admission',
+    find: ' && this.#deps.now() - this.#unknownAt < this.#deps.graceMs',
+    plant: ' && this.#deps.now() >= this.#unknownAt',
+    killer: { tests: ['test/node/leaving.test.ts'] },
+  },
+  {
     id: 'blank-member-denies-break',
     guard: 'a follower of this release is not taken for one of 0.2.0',
     in: 'notLeader',

@@ -70,7 +70,7 @@ describe('in a cluster with founders', () => {
 
 describe('a node that a peer has refused before it was admitted again', () => {
   /** The first admission of d is lost with its leader. One of the peers that say so never reaches d again. */
-  function admittedAgain() {
+  function admittedAgain(): SimulatedCluster {
     const cluster = clusterWith(three, ['d']);
     const first = cluster.untilReady();
     const others = cluster.followers().filter((id) => id !== 'd');
@@ -83,11 +83,11 @@ describe('a node that a peer has refused before it was admitted again', () => {
     for (const id of others) if (id !== leader) cluster.cut('d', id);
     expect(ask(cluster, standby('d'))).toEqual({ ok: true });
     cluster.time.until(() => cluster.runtime('d').isReady, 500, 'd is ready');
-    return { cluster, leader };
+    return cluster;
   }
 
   it('is no member any more when it reports that it has left', () => {
-    const { cluster } = admittedAgain();
+    const cluster = admittedAgain();
     const seen: string[] = [];
     const node = { nodeId: 'd', gateway: cluster.runtime('d'), clock: cluster.clock('d') };
 
@@ -97,6 +97,14 @@ describe('a node that a peer has refused before it was admitted again', () => {
     cluster.time.advance(500);
 
     expect(seen).toEqual(['a b c']);
+  });
+
+  it('does not take that refusal for its removal later, when it cannot reach the leader', () => {
+    const cluster = admittedAgain();
+    cluster.time.advance(5_000);
+    cluster.isolate('d');
+
+    expect([ask(cluster, leave('d'), 'd').ok, membersOf(cluster)]).toEqual([false, '(d) a b c']);
   });
 });
 
