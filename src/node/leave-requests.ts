@@ -6,23 +6,10 @@ import {
   membersOf,
   nodeIdOf,
 } from '../../raft/index.ts';
-import type { Founders, MemberSettings } from '../commands/index.ts';
 import type { AdminOutcome, Failure } from '../gateway/index.ts';
-import type { Logger } from '../platform/index.ts';
 import { fleetVotersMin } from './founders.ts';
-import type { MemberProposals } from './member-proposals.ts';
 import { isSettled, readyStandbysIn, setVoters, standbysIn } from './member-view.ts';
-import type { SilentMembers } from './silent-members.ts';
-
-export interface LeaveRequestsDeps {
-  readonly status: () => CoreStatus;
-  readonly settings: () => MemberSettings;
-  readonly founders: () => Founders | undefined;
-  readonly proposals: MemberProposals;
-  readonly silence: Pick<SilentMembers, 'msOf'>;
-  readonly electionTimeout: number;
-  readonly logger: Logger;
-}
+import type { VoterChangeDeps } from './voter-change-deps.ts';
 
 interface LeaveRequest {
   readonly nodeId: string;
@@ -45,12 +32,12 @@ const openMax = 64;
  * standby, it leaves only if the remaining voters are enough.
  */
 export class LeaveRequests {
-  readonly #deps: LeaveRequestsDeps;
+  readonly #deps: VoterChangeDeps;
   #open: readonly LeaveRequest[] = [];
   /** The core has refused the last proposal. */
   #isPaused = false;
 
-  constructor(deps: LeaveRequestsDeps) {
+  constructor(deps: VoterChangeDeps) {
     this.#deps = deps;
   }
 

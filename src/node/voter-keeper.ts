@@ -1,28 +1,14 @@
 import {
   type Configuration,
-  type CoreStatus,
   type Member,
   type MemberChange,
   type MemberId,
   nodeIdOf,
   waitingLearner,
 } from '../../raft/index.ts';
-import type { Founders, MemberSettings } from '../commands/index.ts';
-import type { Logger } from '../platform/index.ts';
 import { areEnoughFounders, chooseVoters, fleetVotersMin, isFounder, votersMax } from './founders.ts';
-import type { MemberProposals } from './member-proposals.ts';
 import { byPreference, namesOf, readyStandbysIn, setVoters, type View } from './member-view.ts';
-import type { SilentMembers } from './silent-members.ts';
-
-export interface VoterKeeperDeps {
-  readonly status: () => CoreStatus;
-  readonly settings: () => MemberSettings;
-  readonly founders: () => Founders | undefined;
-  readonly proposals: MemberProposals;
-  readonly silence: Pick<SilentMembers, 'msOf'>;
-  readonly electionTimeout: number;
-  readonly logger: Logger;
-}
+import type { VoterChangeDeps } from './voter-change-deps.ts';
 
 /** The shortest time between two changes, and between an election and the first one, in milliseconds. */
 const pauseMs = 60_000;
@@ -47,14 +33,14 @@ interface Plan {
  * that decides alone, and only an administrator could make it grow again.
  */
 export class VoterKeeper {
-  readonly #deps: VoterKeeperDeps;
+  readonly #deps: VoterChangeDeps;
   /** When this node began to lead, or last changed the voters. Undefined while it does not lead. */
   #changedAt: number | undefined;
   #retryAt = 0;
   /** How far the learner of a replacement has come, and when. */
   #newcomer: { readonly id: MemberId; readonly match: number; readonly at: number } | undefined;
 
-  constructor(deps: VoterKeeperDeps) {
+  constructor(deps: VoterChangeDeps) {
     this.#deps = deps;
   }
 
