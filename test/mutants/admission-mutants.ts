@@ -60,7 +60,7 @@ export const admissionMutants: readonly Mutant[] = [
   },
   {
     id: 'lost-configuration-trusted',
-    guard: 'a peer whose newest configuration was lost is told that it is no member',
+    guard: 'a peer that is no member is refused, also if its newest configuration was lost',
     in: 'PeerRegistry',
     find: '<= this.#deps.commitIndex();',
     plant: '<= Math.min(this.#deps.commitIndex(), this.#deps.configuration()?.index ?? 0);',
