@@ -101,6 +101,11 @@ export class Core {
     return this.#state.membership.effective.configuration;
   }
 
+  /** Whether the configuration of the checkpoint, or a later one in the log, has this member. */
+  get wasMember(): boolean {
+    return this.#state.membership.hasKnown(this.#state.self);
+  }
+
   /** A copy of the current state. Code that runs for each request reads the single fields above instead. */
   get status(): CoreStatus {
     this.#status ??= this.#statusNow;

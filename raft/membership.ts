@@ -4,6 +4,11 @@ import { invariant, violation } from './invariant.ts';
 import { mayFollow } from './membership-change.ts';
 import type { Entry, LogIndex, MemberId } from './types.ts';
 
+function isMember({ voters, outgoing, learners }: Configuration, id: MemberId): boolean {
+  const same = (member: Member): boolean => member.id === id;
+  return voters.some(same) || outgoing.some(same) || learners.some(same);
+}
+
 /**
  * Determines the configuration in force: the last one in the log, committed or not (dissertation, 4.1). Its state
  * follows only from the checkpoint and the entries after it.
@@ -36,9 +41,12 @@ export class Membership {
 
   /** Whether `id` is a member, as a voter, outgoing voter or learner. */
   knows(id: MemberId): boolean {
-    const { voters, outgoing, learners } = this.configuration;
-    const same = (member: Member): boolean => member.id === id;
-    return voters.some(same) || outgoing.some(same) || learners.some(same);
+    return isMember(this.configuration, id);
+  }
+
+  /** Whether `id` is a member, or was one in the checkpoint or in an entry after it. */
+  hasKnown(id: MemberId): boolean {
+    return this.#history.some(({ configuration }) => isMember(configuration, id));
   }
 
   isVoter(id: MemberId): boolean {

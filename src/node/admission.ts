@@ -1,4 +1,4 @@
-import { type MemberId, membersOf, nodeIdOf } from '../../raft/index.ts';
+import { type MemberId, nodeIdOf } from '../../raft/index.ts';
 import type { Genesis } from '../../storage/index.ts';
 import type { Logger } from '../platform/index.ts';
 import type { Hello, Packet, PeerHandlers, Refused, Rejection } from '../transport/index.ts';
@@ -116,7 +116,10 @@ export class Admission implements PeerHandlers {
    * admitted, or if it has a removal that will be lost with a change of leader. Both pass soon.
    */
   #isRemoved(peer: string): boolean {
-    if (!this.#wasMember) return false;
+    if (this.#awaitsAdmission) {
+      this.#unknownSince.delete(peer);
+      return false;
+    }
     const now = this.#deps.now();
     const since = this.#unknownSince.get(peer) ?? now;
     this.#unknownSince.set(peer, since);
@@ -124,14 +127,14 @@ export class Admission implements PeerHandlers {
     return now - since >= this.#deps.graceMs;
   }
 
-  /** A node that has only received a snapshot from before its admission was not a member yet. */
-  get #wasMember(): boolean {
-    const { members } = this.#deps;
+  /**
+   * Whether refusals are expected, because this node has not seen its admission yet. An administrator can repeat an
+   * admission that was lost or undone. In a fleet nobody does, so the node waits only while it has a leader.
+   */
+  get #awaitsAdmission(): boolean {
     const replica = this.#deps.replica();
-    if (replica === undefined) return false;
-    const { nodeId, incarnation } = members.identity;
-    const isIn = membersOf(replica.configuration.configuration).some(({ id }) => id === members.self);
-    return isIn || replica.applier.table.views.runOf(nodeId)?.incarnation === incarnation;
+    if (replica === undefined) return true;
+    return !replica.wasMember && (this.#deps.lostCluster === undefined || replica.status.leader !== undefined);
   }
 
   /** Forms the cluster if this node is its only first member. */

@@ -321,7 +321,8 @@ export class PeerRegistry {
         }
       : { code: 'UNKNOWN_MEMBER', text: `${nodeId} is not, or no longer, a member of this cluster` };
     // A leader accepted the peer, but that was lost or undone before the peer had caught up. It can still join.
-    const isNewcomer = hello.genesis.length === 0 && (configIndex === 0 || !this.#runs.hasStarted(hello));
+    const isFirstMember = hello.genesis.some(([id, of]) => memberId(id, of) === member);
+    const isNewcomer = !isFirstMember && (configIndex === 0 || !this.#runs.hasStarted(hello));
     return isNewcomer ? this.#askToJoin(hello, refused) : refused;
   }
 

@@ -159,6 +159,12 @@ export class Replica {
     return { index: configIndex, configuration };
   }
 
+  /** Whether this node has seen itself as a member. After a restart, the lock table lacks what only the log has. */
+  get wasMember(): boolean {
+    const { nodeId, incarnation } = this.#deps.members.identity;
+    return this.#core.wasMember || this.#applier.table.views.runOf(nodeId)?.incarnation === incarnation;
+  }
+
   /** The configuration that this node has applied last. It is committed. */
   get applied(): Configuration {
     return this.#applier.head.configuration.configuration;

@@ -2,6 +2,7 @@ import type { Mutant } from './mutant.ts';
 
 const rules = { tests: ['test/node/voter-rules.test.ts'] };
 const leaving = { tests: ['test/node/leaving.test.ts'] };
+const removed = { tests: ['test/node/removed-nodes.test.ts'] };
 const unfinished = { tests: ['test/node/unfinished-replacements.test.ts'] };
 const conversion = { tests: ['test/node/conversion.test.ts'] };
 const platform = { tests: ['test/joining/platform.test.ts'] };
@@ -248,6 +249,38 @@ export const fleetMutants: readonly Mutant[] = [
     find: ' && this.#deps.now() - this.#unknownAt < this.#deps.graceMs',
     plant: ' && this.#deps.now() >= this.#unknownAt',
     killer: { tests: ['test/node/leaving.test.ts'] },
+  },
+  {
+    id: 'removal-forgotten-by-restart',
+    guard: 'a node whose log has its removal believes a refusal after a restart',
+    in: 'Membership',
+    find: 'this.#history.some((',
+    plant: 'this.#history.slice(-1).some((',
+    killer: removed,
+  },
+  {
+    id: 'removal-before-admission-ignored',
+    guard: 'a new member of a fleet stops if it is refused and has no leader',
+    in: 'Admission',
+    find: 'replica.status.leader !== undefined',
+    plant: 'replica.status.term >= 0',
+    killer: removed,
+  },
+  {
+    id: 'removal-by-lagging-voter',
+    guard: 'a new member of a fleet ignores refusals while it catches up with a leader',
+    in: 'Admission',
+    find: 'replica.status.leader !== undefined',
+    plant: 'replica.status.term < 0',
+    killer: removed,
+  },
+  {
+    id: 'removal-bars-newcomer',
+    guard: 'a node that has only a snapshot with the first members can be added again',
+    in: 'PeerRegistry',
+    find: 'hello.genesis.some(([id, of]) => memberId(id, of) === member)',
+    plant: 'hello.genesis.length > 0',
+    killer: removed,
   },
   {
     id: 'blank-member-denies-break',
