@@ -103,9 +103,9 @@ export class Permissions {
     return this.#patterns('inspect').length > 0;
   }
 
-  /** Whether there is a lock that it may acquire or operate on. Everything else needs no session. */
+  /** Whether it may acquire or operate on a lock, or hold the feature level. Everything else needs no session. */
   get mayOpenSessions(): boolean {
-    return this.#patterns('acquire').length > 0 || this.#patterns('operate').length > 0;
+    return this.#patterns('acquire').length > 0 || this.#patterns('operate').length > 0 || this.may('admin', undefined);
   }
 
   /** The rights for this permission, for messages. */

@@ -1,5 +1,5 @@
 import { type AccessControl, type Credentials, noPermissions, type Permissions } from '../access/index.ts';
-import { actorBytesMax, type SessionRequest } from '../commands/index.ts';
+import { actorBytesMax, levelHold, type SessionRequest } from '../commands/index.ts';
 import type { ClientMessage } from '../protocol/index.ts';
 import { type Need, needsOf } from './message-permissions.ts';
 
@@ -56,7 +56,9 @@ export class ClientPermissions {
   }
 
   #missing(message: ClientMessage, permissions: Permissions): Need | undefined {
-    return needsOf(message).find(({ permission, name }) => !permissions.may(permission, name));
+    // An administrator reads whether the level is held before raising it.
+    const isOfAdmin = (name: string | undefined): boolean => name === levelHold.name && permissions.may('admin', name);
+    return needsOf(message).find(({ permission, name }) => !permissions.may(permission, name) && !isOfAdmin(name));
   }
 
   /** `name`: undefined for what belongs to no single lock. */

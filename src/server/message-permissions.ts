@@ -1,5 +1,5 @@
 import type { Permission } from '../access/index.ts';
-import type { SessionRequest } from '../commands/index.ts';
+import { levelHold, type SessionRequest } from '../commands/index.ts';
 import type { Query } from '../gateway/index.ts';
 import type { ClientMessage } from '../protocol/index.ts';
 
@@ -18,7 +18,7 @@ const free: readonly Need[] = [];
 export function needsOf(message: ClientMessage): readonly Need[] {
   switch (message.kind) {
     case 'submit':
-      return needsOfRequest(message.request);
+      return needsOfRequest(message.request).map(withLevelHold);
     case 'query':
       return needsOfQuery(message.query);
     case 'replace':
@@ -38,6 +38,10 @@ export function needsOf(message: ClientMessage): readonly Need[] {
       return message satisfies never;
   }
 }
+
+/** Whoever can lock or change the semaphore `levelHold` decides whether the feature level is held. */
+const withLevelHold = (need: Need): Need =>
+  need.name === levelHold.name ? { permission: 'admin', name: undefined } : need;
 
 function needsOfRequest(request: SessionRequest): readonly Need[] {
   switch (request.kind) {

@@ -6,6 +6,7 @@ import {
   type ListQuery,
   type LockSummary,
   type LockView,
+  levelHold,
   listMax,
   lossesKeptMax,
   type QueuedRequest,
@@ -88,12 +89,15 @@ export class TableReader {
     present: number = Number.POSITIVE_INFINITY,
   ): readonly LockSummary[] {
     const { locks } = this.#state;
-    const names =
-      limit === 0 && prefix !== '' ? [prefix] : firstNames(locks.keys(), rangeOf(prefix, after), pageSize(limit));
-    return names.flatMap((name) => {
+    const isSingle = limit === 0 && prefix !== '';
+    const count = isSingle ? 1 : pageSize(limit);
+    // One name more, in case the hold of the feature level is among them. It is stored as a semaphore, but is no lock.
+    const names = isSingle ? [prefix] : firstNames(locks.keys(), rangeOf(prefix, after), count + 1);
+    const summaries = names.flatMap((name) => {
       const lock = locks.get(name);
       return lock === undefined ? [] : [summaryOf(lock, present)];
     });
+    return summaries.filter(({ name, holders }) => name !== levelHold.name || holders.length > 0).slice(0, count);
   }
 
   /** All sessions in order of their ids. Their number is limited. */

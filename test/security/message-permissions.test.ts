@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AccessControl, type Permission } from '../../src/access/index.ts';
-import { commandTuple, parseCommand, type SessionRequest } from '../../src/commands/index.ts';
+import { commandTuple, levelHold, parseCommand, type SessionRequest } from '../../src/commands/index.ts';
 import type { Query } from '../../src/gateway/index.ts';
 import type { ClientMessage } from '../../src/protocol/index.ts';
 import { ClientPermissions } from '../../src/server/client-permissions.ts';
@@ -130,7 +130,22 @@ describe('Each message of a client', () => {
     for (const permission of ['acquire', 'operate']) {
       expect(clientWith({ [permission]: ['x'] }).refusalOf(open)).toBeUndefined();
     }
-    expect(clientWith({ inspect: ['*'], admin: true }).refusalOf(open)).toMatch(/^"me" may not open a session/);
+    expect(clientWith({ admin: true }).refusalOf(open)).toBeUndefined();
+    expect(clientWith({ inspect: ['*'] }).refusalOf(open)).toMatch(/^"me" may not open a session/);
+  });
+
+  it.each(['limit', 'acquire', 'steal'] as const)('%s needs admin, and no more, for the hold of the level', (kind) => {
+    const message = { kind: 'submit', request: { ...requests[kind][0], name: levelHold.name } } as const;
+    expect(clientWith({ acquire: ['*'], operate: ['*'] }).refusalOf(message)).toContain('"admin": true');
+    expect(clientWith({ admin: true }).refusalOf(message)).toBeUndefined();
+  });
+
+  it('can read the hold of the level with admin or inspect', () => {
+    const message = { kind: 'query', id: 1, query: { kind: 'inspect', name: levelHold.name, consistency } } as const;
+    const refusals = [{ admin: true }, { inspect: ['*'] }, { operate: ['*'] }].map((rights) =>
+      clientWith(rights).refusalOf(message),
+    );
+    expect(refusals).toEqual([undefined, undefined, expect.stringContaining('may not inspect')]);
   });
 
   it('names its sender in the actor of an operation', () => {
