@@ -159,6 +159,12 @@ export class Connection {
     return this.#link !== undefined;
   }
 
+  /** Set while the node that serves this client leaves a ping unanswered, until its link is given up. */
+  get silence(): Failure | undefined {
+    const link = this.#link;
+    return link?.isSilent === true ? { code: 'CONNECTION', text: `${link.endpoint} does not answer` } : undefined;
+  }
+
   /** Returns false if no node serves this client at the moment. The message is then dropped. */
   send(message: ClientMessage): boolean {
     this.#link?.send(message);

@@ -62,6 +62,15 @@ export interface LinkOptions {
 
 const missesMax = 3;
 
+/**
+ * The interval of pings after a long pause of this process, until the node answers, in milliseconds. A proxy may have
+ * dropped the connection meanwhile without telling, and the call that has woken the process is waiting.
+ */
+const afterPauseMs = 200;
+
+/** A frame of 256 requests with this many locks, all with the longest names, is still below the limit of the transport. */
+const batchedPartsMax = 16;
+
 /** The id of the link's own query. Those of its user begin with 1. */
 const statusId = 0;
 
@@ -81,6 +90,8 @@ export class Link {
   #isClosed = false;
   #misses = 0;
   #pings = 0;
+  /** This process was paused, and has not heard from the node since. */
+  #isAfterPause = false;
 
   /** Dials at once. Throws a `TransportError` if the endpoint is not a valid address. */
   constructor(options: LinkOptions, events: LinkEvents) {
@@ -126,11 +137,18 @@ export class Link {
     return this.#levels;
   }
 
+  /** Whether a ping has been unanswered for a whole interval. */
+  get isSilent(): boolean {
+    return this.#misses > 1;
+  }
+
   send(message: ClientMessage): void {
     if (this.#isClosed) return;
     // Only requests wait here. Heartbeats and other messages are sent before them.
     if (this.#batcher.isSlow && message.kind === 'submit') this.#waiting.push(message);
-    else this.#batcher.send(clientTuple(message));
+    else this.#batcher.send(clientTuple(message), isLarge(message));
+    // The batcher sends at the end of this turn of the event loop, and the application may block it before that.
+    if (message.kind === 'beat') this.#batcher.flush();
   }
 
   close(): void {
@@ -140,6 +158,7 @@ export class Link {
 
   #receive(frame: Value): void {
     this.#misses = 0;
+    this.#isAfterPause = false;
     const bodies = messagesOf(frame);
     if (bodies === undefined) return this.#closeMalformed('a frame is a list of messages');
     for (const body of bodies) {
@@ -178,10 +197,15 @@ export class Link {
 
   /** Counts pings without an answer. A pause of this process counts as one, however long it was. */
   #schedulePing(): void {
-    this.#timer = this.#clock.after(this.#pingIntervalMs, () => {
+    const intervalMs = this.#isAfterPause ? Math.min(afterPauseMs, this.#pingIntervalMs) : this.#pingIntervalMs;
+    // The wall clock also shows a suspend. If it has only been set forward, a few early pings do no harm.
+    const dueAt = this.#clock.wall() + intervalMs;
+    this.#timer = this.#clock.after(intervalMs, () => {
+      if (this.#clock.wall() - dueAt > missesMax * this.#pingIntervalMs) this.#isAfterPause = true;
       this.#misses += 1;
       if (this.#misses > missesMax) {
-        this.#closed({ text: `${this.endpoint}: silent for ${missesMax * this.#pingIntervalMs} ms`, code: undefined });
+        const silent = this.#isAfterPause ? 'since a pause of this process' : `for ${missesMax * intervalMs} ms`;
+        this.#closed({ text: `${this.endpoint}: silent ${silent}`, code: undefined });
         return this.#channel.close();
       }
       this.#pings += 1;
@@ -197,4 +221,10 @@ export class Link {
     this.#waiting.length = 0;
     this.#events.closed(this, failure);
   }
+}
+
+function isLarge(message: ClientMessage): boolean {
+  if (message.kind !== 'submit') return false;
+  const request = message.request.kind === 'guarded' ? message.request.request : message.request;
+  return request.kind === 'acquire-all' && request.parts.length > batchedPartsMax;
 }

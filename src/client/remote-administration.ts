@@ -3,6 +3,7 @@ import type { AdminOutcome, AdminRequest, Failure } from '../gateway/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import type { ClientMessage } from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
+import { failureOfMalformed } from './malformed.ts';
 
 type Done = (outcome: AdminOutcome) => void;
 
@@ -75,7 +76,10 @@ export class RemoteAdministration {
     const refusal = this.#refusal ?? (this.#open.size >= openMax ? tooMany : undefined);
     if (refusal !== undefined) return this.#failSoon(done, refusal);
     const id = takeId();
-    if (!connection.send(messageOf(id))) return this.#failSoon(done, connection.failure);
+    const message = messageOf(id);
+    const malformed = failureOfMalformed(message);
+    if (malformed !== undefined) return this.#failSoon(done, malformed);
+    if (!connection.send(message)) return this.#failSoon(done, connection.failure);
     const timer = clock.after(replaceTimeoutMs, () => this.#giveUp(id, 'it takes too long; see its status'));
     this.#open.set(id, { done, timer });
   }

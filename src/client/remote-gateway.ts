@@ -23,6 +23,7 @@ import type { Clock, Random, Timer } from '../platform/index.ts';
 import type { ClusterView, ServerMessage } from '../protocol/index.ts';
 import { Connection, type ConnectionOptions, type ServingNode } from './connection.ts';
 import type { Targets } from './endpoints.ts';
+import { answerToMalformed } from './malformed.ts';
 import { RemoteAdministration } from './remote-administration.ts';
 import { RemoteQueries } from './remote-queries.ts';
 import { RemoteSession } from './remote-session.ts';
@@ -151,6 +152,11 @@ export class RemoteGateway implements Gateway {
     if (!isConnected || this.dismissal !== undefined) return this.failure;
     if (view === undefined || view.isReady) return undefined;
     return { code: 'NOT_READY', text: `node ${view.nodeId}, which serves this client, knows no leader` };
+  }
+
+  /** Like `outage`, but also if the node that serves this client has just stopped answering. For the errors of calls. */
+  get delay(): Failure | undefined {
+    return this.outage ?? this.#connection.silence;
   }
 
   /** Closes the connection and fails everything that is open. End the sessions before. */
@@ -315,7 +321,11 @@ export class RemoteGateway implements Gateway {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
     session.isAttached = true;
-    for (const request of session.open.values()) this.#sendRequest(request);
+    for (const request of session.open.values()) {
+      const answer = answerToMalformed(request);
+      if (answer === undefined) this.#sendRequest(request);
+      else this.#clock.soon(() => this.#answered({ kind: 'answer', session: id, sequence: request.sequence, answer }));
+    }
     for (const hold of session.watched.values()) this.#connection.send({ kind: 'watch-hold', session: id, hold });
     this.#sendEnd(session);
   }

@@ -4,6 +4,7 @@ import type { Clock, Timer } from '../platform/index.ts';
 import type { ServerMessage } from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
 import { listAllPages, pageRowsMax } from './list-paging.ts';
+import { failureOfMalformed } from './malformed.ts';
 import { ReaderPositions } from './reader-positions.ts';
 import { SendWindow } from './send-window.ts';
 
@@ -132,7 +133,7 @@ export class RemoteQueries {
   #sendFrom(window: SendWindow<Query>): void {
     for (let next = window.next(); next !== undefined; next = window.next()) {
       const { id, item: query } = next;
-      const refusal = this.#refusalOf(query);
+      const refusal = this.#refusalOf(query) ?? failureOfMalformed({ kind: 'query', id, query });
       if (refusal === undefined) this.#deps.connection.send({ kind: 'query', id, query });
       else this.#deps.clock.soon(() => this.failed(id, refusal));
     }

@@ -82,6 +82,7 @@ export {
 } from './levels.ts';
 export {
   actorBytesMax,
+  comparedPart,
   cycleStepsMax,
   defaultTableLimits,
   delayMsMax,

@@ -112,6 +112,12 @@ export function validateName(name: unknown): string | undefined {
   return validateText(name, nameBytesMax);
 }
 
+/**
+ * Shortens a text with which names are compared, such as a prefix. One character more than a name can have is enough:
+ * every name compares with that part as it does with the whole text.
+ */
+export const comparedPart = (text: string): string => text.slice(0, nameBytesMax + 1);
+
 /** Why `owner` is not valid, as words that follow "the owner is"; undefined if it is valid. */
 export function validateOwner(owner: unknown): string | undefined {
   if (typeof owner !== 'string') return `${owner === null ? 'null' : typeof owner}, not a string`;

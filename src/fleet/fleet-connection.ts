@@ -87,7 +87,7 @@ export class FleetConnection {
 
   /** Why this process cannot reach the cluster; undefined if it can. */
   get outage(): Failure | undefined {
-    return this.#node === undefined ? this.gateway.outage : this.#node.outage;
+    return this.#node === undefined ? this.gateway.delay : this.#node.outage;
   }
 
   set watcher(watcher: FleetWatcher) {

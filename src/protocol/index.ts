@@ -8,4 +8,4 @@ export {
   serverTuple,
 } from './client-protocol.ts';
 export { FrameBatcher, messagesOf } from './frame-batcher.ts';
-export { parseClientMessage, parseServerMessage } from './parse-message.ts';
+export { parseClientMessage, parseServerMessage, whyMalformed } from './parse-message.ts';

@@ -1,4 +1,5 @@
 import {
+  comparedPart,
   type HoldName,
   type OperatorAction,
   parseCommand,
@@ -7,7 +8,7 @@ import {
 } from '../commands/index.ts';
 import { type AdminRequest, adminRequestOf, failureCodes, type NodeStatus, type Query } from '../gateway/index.ts';
 import { MessageReader, reading, refuse, type Value } from '../messages/index.ts';
-import type { ClientMessage, ClusterView, ServerMessage } from './client-protocol.ts';
+import { type ClientMessage, type ClusterView, clientTuple, type ServerMessage } from './client-protocol.ts';
 import { readAnswer } from './parse-answer.ts';
 
 /** An invalid message. `bad` describes the mistake in one line for the log. */
@@ -27,6 +28,12 @@ export const parseClientMessage = (value: Value): ClientMessage | BadMessage => 
 
 /** Never throws for any input. */
 export const parseServerMessage = (value: Value): ServerMessage | BadMessage => guarded(() => readServer(value));
+
+/** Why a node would end the stream at this message; undefined if it is well-formed. */
+export function whyMalformed(message: ClientMessage): string | undefined {
+  const parsed = parseClientMessage(clientTuple(message));
+  return parsed.kind === 'bad' ? parsed.bad : undefined;
+}
 
 const guarded = <T>(read: () => T): T | BadMessage => {
   const decoded = reading(read);
@@ -165,9 +172,11 @@ const readQueryBody = (kind: Query['kind'], fields: MessageReader): Query => {
       return { kind, name, consistency: fields.oneOf('consistency', consistencies) };
     }
     case 'list': {
-      const prefix = fields.text('prefix', nameCharsMax);
+      // Clients up to release 0.2.0 send texts of any length, and would repeat the query until they have lost their locks.
+      const prefix = comparedPart(fields.text('prefix'));
       const limit = fields.count('limit');
-      const after = fields.optionalText('after', nameCharsMax);
+      const given = fields.optionalText('after', Number.POSITIVE_INFINITY);
+      const after = given && comparedPart(given);
       return { kind, prefix, limit, after, consistency: fields.oneOf('consistency', consistencies) };
     }
     case 'sessions':

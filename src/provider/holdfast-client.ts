@@ -33,7 +33,7 @@ export class HoldfastClient extends Provider {
       label,
       isHome: false,
       logger,
-      outage: () => gateway.outage,
+      outage: () => gateway.delay,
       stoppedBy: () => gateway.dismissal,
     });
     const { source, remove } = addSource({

@@ -1,11 +1,11 @@
 import { z } from 'zod';
 import { checkKeys, checkSignal, type SignalOptions } from '../arguments/index.ts';
 import {
+  comparedPart,
   type HolderView,
   type LockSummary,
   type LockView,
   listMax,
-  nameBytesMax,
   type RegisterView,
   type SessionView,
   type WaiterView,
@@ -86,14 +86,9 @@ export const checkListOptions = (
   if (!Number.isInteger(limit) || limit < 1 || limit > listMax) {
     throw outOfRange(`limit must be a whole number from 1 to ${listMax}, not ${limit}`);
   }
-  return { prefix: shortened(prefix), limit, after: after && shortened(after), consistency, signal };
+  // Nodes up to release 0.2.0 end the connection at a long text.
+  return { prefix: comparedPart(prefix), limit, after: after && comparedPart(after), consistency, signal };
 };
-
-/**
- * Nodes refuse long texts. One character more than a name can have is enough: every name compares with that part as it
- * does with the whole text.
- */
-const shortened = (text: string): string => text.slice(0, nameBytesMax + 1);
 
 const who = {
   session: z.number(),

@@ -27,7 +27,7 @@ import {
 import type { ClientChannel, Value } from '../transport/index.ts';
 import type { ClientPermissions } from './client-permissions.ts';
 import { ClientQueries } from './client-queries.ts';
-import { DeniedRequests } from './denied-requests.ts';
+import { DeniedRequests, limitExceeded } from './denied-requests.ts';
 import { HeartbeatThrottle } from './heartbeat-throttle.ts';
 import { VisibleQueries } from './visible-queries.ts';
 
@@ -202,7 +202,7 @@ export class ClientStream {
 
   #sendDenial(session: SessionId, sequence: Sequence, text: string): void {
     const knowsDenials = this.#deps.levelMax > firstLevel;
-    const answer: Answer = knowsDenials ? { kind: 'denied', text } : { kind: 'limit-exceeded', limit: text, max: 0 };
+    const answer: Answer = knowsDenials ? { kind: 'denied', text } : limitExceeded(text);
     this.#send({ kind: 'answer', session, sequence, answer });
   }
 
