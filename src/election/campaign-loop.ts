@@ -138,7 +138,9 @@ export class CampaignLoop {
   #resign(hold: Hold, failure: { readonly error: unknown } | undefined): void {
     this.#state = 'resigning';
     hold.release((outcome) => {
-      const loss = outcome.kind === 'lost' && !this.#isStopped ? { error: outcome.error } : undefined;
+      // A program that ends its run often closes the provider at once, and that is no failure of the run.
+      const isFailure = outcome.kind === 'lost' && !(this.#isStopped && outcome.error.reason === 'closed');
+      const loss = isFailure ? { error: outcome.error } : undefined;
       if (!this.#plan.again) return this.#end(failure ?? loss);
       if (failure !== undefined) return this.#failed(failure.error);
       this.#failures = 0;

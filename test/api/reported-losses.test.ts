@@ -3,8 +3,11 @@ import { describe, expect, it, vi } from 'vitest';
 import { Mutex } from '../../src/facades/mutex.ts';
 import { WebLocks } from '../../src/facades/web-locks.ts';
 import type { HoldfastProvider } from '../../src/index.ts';
+import { silentLogger } from '../../src/platform/index.ts';
+import { Provider } from '../../src/provider/index.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
 import { codeOf, start } from '../testing/start.ts';
+import { simulatedProcesses } from './process.ts';
 
 const by = { actor: 'a test', reason: '' };
 
@@ -105,7 +108,45 @@ it('query of web locks includes the earlier requests of the caller', async () =>
   expect([held, pending].map((list) => list.map(({ mode }) => mode))).toEqual([['exclusive'], ['shared', 'exclusive']]);
 });
 
+it.each([
+  ['rejects if its term was lost', (cluster: TestCluster) => takeAway(cluster, 'x'), 'LOCK_LOST'],
+  ['resolves if its provider was closed', (cluster: TestCluster) => cluster.settle(cluster.node('a').close()), 'none'],
+])('a run of one term whose signal has aborted %s', async (_, interrupt, expected) => {
+  const cluster = await virtual();
+  const enough = new AbortController();
+  let finish: ((result?: unknown) => void) | undefined;
+  const lead = (): Promise<unknown> =>
+    new Promise((resolve) => {
+      finish = resolve;
+    });
+  const code = codeOf(cluster.node('a').createElection('x').run({ lead, again: false, signal: enough.signal }));
+  await cluster.until(() => finish !== undefined);
+  enough.abort();
+  await interrupt(cluster);
+  finish?.();
+  expect(await cluster.settle(code)).toBe(expected);
+});
+
 describe('release of a mutex', () => {
+  it('releases a lock that is in doubt because the clocks have jumped', async () => {
+    const { clock, process, holders } = simulatedProcesses();
+    const { gateway, pool } = process();
+    const shutDown = async (): Promise<void> => undefined;
+    const mutex = new Mutex(
+      new Provider({ gateway, pool, clock, logger: silentLogger, closeTimeout: 0, shutDown }),
+      'x',
+    );
+    const acquired = mutex.acquire();
+    clock.pass(100);
+    const { handle } = await acquired;
+    clock.jump({ wallMs: 5_000 });
+    expect([handle.isHeld, handle.signal.aborted]).toEqual([false, false]);
+    const released = mutex.release();
+    clock.pass(100);
+    await released;
+    expect(holders('x')).toEqual([]);
+  });
+
   it('warns once of a loss, and resolves', async () => {
     const cluster = await virtual();
     const mutex = new Mutex(cluster.client(), 'x');
