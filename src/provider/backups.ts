@@ -41,7 +41,7 @@ const loadFormat = (): Promise<typeof import('../backup/index.ts')> =>
 type Ask = (query: Query) => Promise<{ readonly value: unknown }>;
 
 /** Fills a new cluster from a backup, or opens it without one. Serves one call. */
-export class Restoration {
+export class Restorer {
   readonly #administration: Administration;
   readonly #clock: Clock;
   readonly #ask: Ask;

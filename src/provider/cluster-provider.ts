@@ -23,7 +23,7 @@ import {
   type RaiseTokensOptions,
   type RemoveMemberOptions,
 } from './administration.ts';
-import { type BackupOptions, BackupReader, Restoration, type RestoreOptions } from './backups.ts';
+import { type BackupOptions, BackupReader, type RestoreOptions, Restorer } from './backups.ts';
 import { type ProviderEvents, providerEvents } from './provider-events.ts';
 
 /** The components of a provider. */
@@ -95,7 +95,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
    * can be repeated.
    */
   restore(lines: Iterable<string> | AsyncIterable<string>, options: RestoreOptions = {}): Promise<void> {
-    return this.administer(options, (requests) => this.#restoration(requests).restore(lines, options));
+    return this.administer(options, (requests) => this.#restorer(requests).restore(lines, options));
   }
 
   /**
@@ -103,7 +103,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
    * rely on its locks. Has no effect on any other cluster.
    */
   unseal(options: RestoreOptions = {}): Promise<void> {
-    return this.administer(options, (requests) => this.#restoration(requests).unseal(options));
+    return this.administer(options, (requests) => this.#restorer(requests).unseal(options));
   }
 
   /**
@@ -287,8 +287,8 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
     }
   }
 
-  #restoration(requests: Administration): Restoration {
-    return new Restoration(requests, this.#deps.clock, (query) => this.ask(query));
+  #restorer(requests: Administration): Restorer {
+    return new Restorer(requests, this.#deps.clock, (query) => this.ask(query));
   }
 
   #read(query: Query): Promise<{ readonly value: unknown } & AsOf> {

@@ -2,9 +2,13 @@ import { getEventListeners } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Mutex } from '../../src/facades/mutex.ts';
 import { WebLocks } from '../../src/facades/web-locks.ts';
+import type { Failure } from '../../src/gateway/index.ts';
 import type { HoldfastProvider, QueuePlace, SignalOptions } from '../../src/index.ts';
+import { silentLogger } from '../../src/platform/index.ts';
+import { Provider } from '../../src/provider/index.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
 import { codeOf, start } from '../testing/start.ts';
+import { simulatedProcesses } from './process.ts';
 
 const by = { actor: 'a test', reason: '' };
 const guard = { name: 'guard', token: 1 };
@@ -309,4 +313,19 @@ describe('close', () => {
       'close ignores the unknown option "gracePeriodMs"',
     ]);
   });
+});
+
+it('a pending read rejects when the node of its process fails, also if the connection goes on', async () => {
+  class FailingProvider extends Provider {
+    override fail(failure: Failure): void {
+      super.fail(failure);
+    }
+  }
+  const { clock, process } = simulatedProcesses();
+  const { gateway, pool } = process();
+  const shutDown = async (): Promise<void> => undefined;
+  const provider = new FailingProvider({ gateway, pool, clock, logger: silentLogger, closeTimeout: 0, shutDown });
+  const code = codeOf(provider.inspect('x'));
+  provider.fail({ code: 'BACKEND', text: 'the disk has failed' });
+  expect(await code).toBe('BACKEND');
 });

@@ -89,7 +89,7 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'opened-too-early',
     guard: 'a restored cluster opens only after the longest session of the lost one',
-    in: 'Backups',
+    in: 'Restorer',
     find: 'if (wait) await this.#wait(until, onWait);',
     plant: '',
     killer: { tests: ['test/backup/waiting.test.ts'] },

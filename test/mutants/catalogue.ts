@@ -2,6 +2,7 @@ import { adapterMutants } from './adapter-mutants.ts';
 import { addressMutants } from './address-mutants.ts';
 import { admissionMutants } from './admission-mutants.ts';
 import { backupMutants } from './backup-mutants.ts';
+import { callMutants } from './call-mutants.ts';
 import { cliMutants } from './cli-mutants.ts';
 import { clockMutants } from './clock-mutants.ts';
 import { contendedMutants } from './contended-mutants.ts';
@@ -58,6 +59,7 @@ export const catalogue: readonly Mutant[] = [
   ...delayMutants,
   ...clockMutants,
   ...errorMutants,
+  ...callMutants,
   ...networkMutants,
   ...addressMutants,
   ...admissionMutants,
