@@ -6,8 +6,11 @@ export interface Cancellable {
   readonly signal: AbortSignal | undefined;
   /** Names the call in the message: `the read`. */
   readonly what: string;
-  /** The outcome if the signal aborts after the call has begun: `not-applied` for a read, `unknown` for a change. */
-  readonly outcome: LockOutcome;
+  /**
+   * The outcome if the signal aborts after the call has begun: `not-applied` for a read, `unknown` for a change, or a
+   * function that withdraws the request and returns its outcome.
+   */
+  readonly outcome: LockOutcome | (() => LockOutcome);
 }
 
 /**
@@ -19,7 +22,8 @@ export function cancellable<T>({ signal, what, outcome }: Cancellable, start: ()
   return new Promise<T>((resolve, reject) => {
     if (signal.aborted) return reject(cancelledError({ signal, what, outcome: 'not-applied' }));
     const started = start();
-    const abort = (): void => reject(cancelledError({ signal, what, outcome }));
+    const abort = (): void =>
+      reject(cancelledError({ signal, what, outcome: typeof outcome === 'function' ? outcome() : outcome }));
     // `start` can call listeners, and one of them can abort the signal.
     if (signal.aborted) abort();
     const forget = signal.aborted ? undefined : whenAborted(signal, abort);
@@ -28,7 +32,11 @@ export function cancellable<T>({ signal, what, outcome }: Cancellable, start: ()
 }
 
 /** The error of a call whose signal has aborted. */
-export const cancelledError = ({ signal, what, outcome }: Cancellable): CancelledError =>
+export const cancelledError = ({
+  signal,
+  what,
+  outcome,
+}: Cancellable & { readonly outcome: LockOutcome }): CancelledError =>
   new CancelledError(`${what} was aborted by its signal${outcome === 'unknown' ? '; it may still take effect' : ''}`, {
     outcome,
     cause: signal && reasonOf(signal),

@@ -13,17 +13,22 @@ import { simulatedProcesses } from './process.ts';
 const by = { actor: 'a test', reason: '' };
 const guard = { name: 'guard', token: 1 };
 
+/** A backup. Making it also loads the code for backups, which virtual time could outrun. */
+const lines: string[] = [];
+beforeAll(async () => {
+  await using lost = await createTestCluster({ nodes: 1 });
+  await lost.node('a').acquireLock('x');
+  for await (const line of lost.node('a').backup()) lines.push(line);
+});
+
 /** Calls on handles need something that is held. */
 async function prepare(provider: HoldfastProvider) {
   const mutex = new Mutex(provider, 'mutex');
   await mutex.acquire();
-  const lines: string[] = [];
-  for await (const line of provider.backup()) lines.push(line);
   const kept = await provider.acquireLock('kept');
   return {
     provider,
     mutex,
-    lines,
     kept,
     place: await new Promise<QueuePlace>((onQueued) => void codeOf(provider.acquireLock('kept', { onQueued }))),
     released: await provider.acquireLock('released'),
@@ -91,7 +96,7 @@ const changesOfCluster: Calls = {
   removeMember: ({ provider }, options) => provider.removeMember('b', options),
   setMemberPolicy: ({ provider }, options) => provider.setMemberPolicy({ replaceDead: true }, options),
   resizeMembers: ({ provider }, options) => provider.resizeMembers(1, options),
-  restore: ({ provider, lines }, options) => provider.restore(lines, options),
+  restore: ({ provider }, options) => provider.restore(lines, options),
   unseal: ({ provider }, options) => provider.unseal(options),
 };
 
@@ -240,6 +245,17 @@ describe('a signal', () => {
   });
 });
 
+it('a forced release that is cancelled while it waits for a session is never sent', async () => {
+  const cluster = await start({ nodes: 1, time: 'virtual' });
+  const handle = await cluster.settle(cluster.node('a').acquireLock('x'));
+  const stop = new AbortController();
+  const forced = cluster.client().forceRelease('x', { ...by, signal: stop.signal });
+  stop.abort();
+  await expect(forced).rejects.toMatchObject({ code: 'CANCELLED', outcome: 'not-applied' });
+  await cluster.advance(1_000);
+  expect(handle.isHeld).toBe(true);
+});
+
 it('a change of the cluster is not repeated after its signal has aborted', async () => {
   const cluster = await start({ nodes: 1, time: 'virtual' });
   const client = cluster.client('client');
@@ -256,8 +272,6 @@ it('a change of the cluster is not repeated after its signal has aborted', async
 
 describe('the wait of a restore', () => {
   const waiting = async (signal?: AbortSignal) => {
-    const lost = await start({ nodes: 1, time: 'virtual' });
-    const { lines } = await lost.settle(prepare(lost.node('a')));
     const cluster = await start({ nodes: 1, time: 'virtual' });
     let isWaiting = false;
     const onWait = (): void => {
