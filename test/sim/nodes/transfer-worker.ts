@@ -1,4 +1,4 @@
-import { NotHeldError } from '../../../src/errors.ts';
+import { LimitExceededError, NotHeldError } from '../../../src/errors.ts';
 import { decodeLock } from '../../../src/queries/views.ts';
 import type { Hold } from '../../../src/session/hold.ts';
 import { operatorRequestOf } from '../../../src/session/immediate-request.ts';
@@ -119,6 +119,9 @@ export class TransferWorker {
     this.#newest.set(ticket, request);
     this.#access.acquire(request, done, (outcome) => {
       if (outcome.kind === 'granted') this.#simulation.count('hand-overs');
+      // The TTL of all workers is too long for the `maxHold` of this hold. After the faults, an operator has to end it.
+      const isRefused = outcome.kind === 'failed' && outcome.error instanceof LimitExceededError;
+      if (isRefused && this.#simulation.isOver) this.#simulation.forget(ticket);
       // The token may have changed. But if no hold has this secret, the ticket is no longer valid.
       const isOver = outcome.kind === 'failed' && outcome.error instanceof NotHeldError && !isPinned;
       // A request that a later one of the same session has overtaken fails in the same way, and proves nothing.
