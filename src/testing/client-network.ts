@@ -23,6 +23,8 @@ export interface ClientNetworkDeps {
   isCut(from: string, to: string): boolean;
   /** One-way delay in milliseconds. */
   delayMs(from: string, to: string): number;
+  /** Called when a message reaches its host. The callee delivers it, at once or later. Default: at once. */
+  arriving?(from: string, to: string, deliver: () => void): void;
 }
 
 /** One end of a stream. Messages for it wait while its machine is stopped. */
@@ -136,7 +138,9 @@ class SimulatedStream {
       if (this.#deps.isCut(from.host, to.host)) return void time.at(retryMs, arrive);
       // After a cut, the timer of a later message can fire first.
       const oldest = to.incoming.shift();
-      to.clock.deliver(() => to.isOver || oldest?.());
+      const receive = (): void => to.clock.deliver(() => to.isOver || oldest?.());
+      if (this.#deps.arriving === undefined) receive();
+      else this.#deps.arriving(from.host, to.host, receive);
     };
     time.at(to.arrivesAt - time.now, arrive);
   }

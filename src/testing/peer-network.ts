@@ -17,6 +17,8 @@ export interface PeerNetworkDeps {
   inTransit(packet: Packet): Packet;
   /** Called before a packet is sent. The callee may kill the sender. */
   leaving(from: string, to: string, packet: Packet): void;
+  /** Called when a packet reaches its host. The callee delivers it, at once, later or never. */
+  arriving(from: string, to: string, packet: Packet, deliver: () => void): void;
   /** Called when two processes have accepted each other's handshake. */
   linked(one: Hello, other: Hello): void;
   /** How often a node dials the peers to which it has no link, in milliseconds. Default 50. */
@@ -188,7 +190,9 @@ export class PeerNetwork {
       for (const delay of this.#deps.arrivals(process.nodeId, nodeId, packet)) {
         this.#deps.time.at(delay, () => {
           if (!peer.isAlive || this.#deps.isCut(process.nodeId, nodeId) || this.#isLost(process, peer, packet)) return;
-          peer.clock.deliver(() => peer.handlers?.receive(sender, this.#deps.inTransit(packet)));
+          this.#deps.arriving(process.nodeId, nodeId, packet, () =>
+            peer.clock.deliver(() => peer.handlers?.receive(sender, this.#deps.inTransit(packet))),
+          );
         });
       }
     }

@@ -70,6 +70,16 @@ export class SimulatedCluster {
   inTransit: (packet: Packet) => Packet = (packet) => packet;
   /** Called before each packet is sent. */
   leaving: (from: string, to: string, packet: Packet) => void = () => {};
+  /**
+   * Called when a message reaches its host, with a function that delivers it. `packet` is undefined in the streams of
+   * clients, whose messages must all be delivered, and in order. Default: delivers at once.
+   */
+  arriving: (from: string, to: string, packet: Packet | undefined, deliver: () => void) => void = (
+    _from,
+    _to,
+    _packet,
+    deliver,
+  ) => deliver();
   /** Called when two processes have accepted each other's handshake. */
   linked: (one: Hello, other: Hello) => void = () => {};
   /** Limits of single nodes from their next start, in addition to those of the cluster. */
@@ -113,6 +123,7 @@ export class SimulatedCluster {
       arrivals: (from, to, packet) => this.arrivals(from, to, packet),
       inTransit: (packet) => this.inTransit(packet),
       leaving: (from, to, packet) => this.leaving(from, to, packet),
+      arriving: (from, to, packet, deliver) => this.arriving(from, to, packet, deliver),
       linked: (one, other) => this.linked(one, other),
     });
   }
@@ -192,6 +203,7 @@ export class SimulatedCluster {
       processAt: (endpoint: string) => this.#at(endpoint),
       isCut: (from: string, to: string) => this.isCut(from, to),
       delayMs: (from: string, to: string) => this.linkMs(from, to, undefined),
+      arriving: (from: string, to: string, deliver: () => void) => this.arriving(from, to, undefined, deliver),
     };
     return clientDial(deps, name, clock);
   }

@@ -3,6 +3,7 @@ import { ttlMsMax, ttlMsMin } from '../commands/index.ts';
 import { outOfRange, wrongType } from '../errors.ts';
 import { guardedLogger, type Logger, testLogger } from '../platform/index.ts';
 import { readOptions } from '../settings.ts';
+import type { SimulatedCluster } from './simulated-cluster.ts';
 
 /** Options of a test cluster. Unknown options are a TypeError. */
 export interface TestClusterOptions {
@@ -37,9 +38,17 @@ export interface TestClusterSettings {
   readonly sessionTtl: number;
   readonly networkDelay: number;
   readonly logger: Logger;
+  /**
+   * Called before the nodes start. With it, tests of this repository control single messages.
+   * @internal
+   */
+  readonly prepare?: (simulation: SimulatedCluster) => void;
 }
 
 const nodesMax = 9;
+
+/** Ten years. */
+const jumpMsMax = 3_653 * 86_400_000;
 
 const schema = z.strictObject({
   nodes: z.unknown().optional(),
@@ -67,6 +76,13 @@ export const checkMs = (ms: unknown, what: string): number => {
   if (typeof ms !== 'number') throw wrongType(`${what} must be a number of milliseconds, not ${typeof ms}`);
   if (ms >= 0 && ms <= Number.MAX_SAFE_INTEGER) return ms;
   throw outOfRange(`${what} must be 0 to 2^53 - 1 milliseconds, not ${ms}`);
+};
+
+/** Returns a valid jump of a clock in milliseconds. Throws a TypeError or RangeError otherwise. */
+export const checkJumpMs = (ms: unknown): number => {
+  if (typeof ms !== 'number') throw wrongType(`jumpClock(host, ms): ms must be a number, not ${typeof ms}`);
+  if (Math.abs(ms) <= jumpMsMax) return ms;
+  throw outOfRange(`jumpClock(host, ms): ms must be at most ten years forward or back, not ${ms}`);
 };
 
 const nodeIdsOf = (nodes: unknown): readonly string[] => {

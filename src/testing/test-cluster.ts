@@ -7,7 +7,7 @@ import { RealTimeControl } from './real-time.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 import { StandstillWatch } from './standstill-watch.ts';
 import { VirtualTimeControl } from './stepped-time.ts';
-import { checkMs, type TestClusterSettings } from './test-cluster-options.ts';
+import { checkJumpMs, checkMs, type TestClusterSettings } from './test-cluster-options.ts';
 import { closeTimeoutMs, TestHosts } from './test-hosts.ts';
 import type { TimeControl } from './time-control.ts';
 
@@ -47,6 +47,7 @@ export class TestCluster implements AsyncDisposable {
     this.#cluster = new SimulatedCluster(nodeIds, { seed, logger, time: this.#timeControl.time });
     this.#cluster.linkMs = () => networkDelay;
     this.#cluster.writeMs = () => 0;
+    settings.prepare?.(this.#cluster);
     this.#hosts = new TestHosts(this.#cluster, settings);
     if (time === 'real') return;
     this.#standstill = new StandstillWatch({
@@ -177,9 +178,26 @@ export class TestCluster implements AsyncDisposable {
     this.#hosts.clock(host).pause();
   }
 
-  /** Resumes a paused host. Its due timers fire first, then it receives the messages that have arrived. */
+  /**
+   * Suspends the machine of a host until `resume`. Unlike in a pause, its timers stand still too. Its time of day goes on,
+   * so the host sees a jump of the clock afterwards.
+   */
+  suspend(host: string): void {
+    this.#hosts.clock(host).suspend();
+  }
+
+  /** Resumes a paused or suspended host. Its due timers fire first, then it receives the messages that have arrived. */
   resume(host: string): void {
     this.#hosts.clock(host).resume();
+  }
+
+  /**
+   * Sets the time of day of a host forward by `ms` milliseconds, or back if `ms` is negative. Its timers are not affected.
+   * A jump forward by more than the session margin puts the host's locks in doubt until its next heartbeat is
+   * acknowledged, and ends those with `maxHold`. Throws a RangeError unless `ms` is within ten years.
+   */
+  jumpClock(host: string, ms: number): void {
+    this.#hosts.clock(host).stepWall(checkJumpMs(ms));
   }
 
   /**

@@ -25,6 +25,7 @@ export class SimulatedPair {
     isCut: () => false,
     arrivals: () => (this.#isSilent ? [] : [1]),
     inTransit: (packet) => packet,
+    arriving: (_from, _to, _packet, deliver) => deliver(),
     leaving: () => {},
     linked: () => {},
   });
