@@ -1,9 +1,9 @@
 import { rmSync } from 'node:fs';
 import { defineConfig } from 'rolldown';
 
-/** The programs for developers: `npm run sim`, `mutants`, `chaos` and `bench`, and the processes that they start. */
+/** The programs for developers: `npm run sim`, `combinations`, `mutants`, `chaos` and `bench`, and the processes that they start. */
 const programs = [
-  ...['test/sim/main', 'test/sim/search-worker/main', 'test/mutants/main'],
+  ...['test/sim/main', 'test/sim/search-worker/main', 'test/combinations/main', 'test/mutants/main'],
   ...['test/chaos/main', 'test/chaos/scenario', 'test/chaos/child/main'],
   ...[
     'bench/main',

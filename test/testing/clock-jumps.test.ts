@@ -40,9 +40,9 @@ it('lets a suspended host doubt its lock, which another has taken meanwhile, alt
   const cluster = await start();
   const handle = await cluster.client('laptop').acquireLock('x');
 
+  cluster.isolate('laptop');
   cluster.suspend('laptop');
   await cluster.settle(cluster.node('a').acquireLock('x'));
-  cluster.isolate('laptop');
   cluster.resume('laptop');
   await cluster.advance(1_000);
 

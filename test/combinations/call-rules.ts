@@ -1,0 +1,139 @@
+import { Call, type CallPlan, type Failure, failureOf, slackMs } from './call.ts';
+import type { Process } from './process.ts';
+import type { World } from './world.ts';
+
+/** How to make a call, and what to do with its result. */
+export interface CallScript<T> extends CallPlan {
+  /** For the journal. */
+  readonly text: string;
+  /** Its time limit in milliseconds, if it has one. */
+  readonly limitMs?: number | undefined;
+  readonly start: (call: Call) => Promise<T>;
+  readonly resolved?: (value: T, call: Call) => void;
+  readonly rejected?: (failure: Failure, call: Call) => void;
+}
+
+/** Makes a call, and checks that it settles in time, and fails only for a reason. */
+export function makeCall<T>(world: World, process: Process, script: CallScript<T>): Call {
+  const { journal, cluster } = world;
+  const call = new Call(journal, process, `call ${world.calls.length + 1}`, script);
+  const { limitMs } = script;
+  const dueAt = cluster.now + (script.terms?.timeout ?? limitMs ?? Number.POSITIVE_INFINITY);
+  world.calls.push(call);
+  journal.step(`${call.name}: ${process.name} ${script.text}`);
+  if (limitMs !== undefined) call.dueIn(limitMs + graceOf(world, call), 'late-timeout');
+  if (process.closingSince !== undefined) expectRefusal(world, call);
+  const end = (failure: Failure | undefined): void => {
+    call.checkDue();
+    call.ended = journal.moment();
+    call.failure = failure;
+    journal.count('answer');
+    if (failure === undefined) return journal.observe(`${call.name} resolves`);
+    journal.observe(`${call.name} rejects with ${failure.code} (${failure.outcome}): ${failure.message}`);
+    checkFailure(world, call, failure, cluster.now >= dueAt - 1e-3);
+    script.rejected?.(failure, call);
+  };
+  world
+    .inContext(call.name, () => script.start(call))
+    .then(
+      (value) => {
+        end(undefined);
+        script.resolved?.(value, call);
+      },
+      (error: unknown) => end(failureOf(error)),
+    )
+    .catch((error: unknown) => journal.violate('exception', String(Object(error).stack)));
+  return call;
+}
+
+export function abortCall(world: World, call: Call): void {
+  if (!call.isPending || call.signal.aborted) return;
+  world.journal.step(`${call.name} is aborted`);
+  if (!call.hasWorked || call.kind === 'lead') call.dueIn(graceOf(world, call), 'late-abort');
+  call.abort();
+}
+
+/** The process of this call is closing. It still grants further entries of the locks that it holds. */
+export function expectRefusal(world: World, call: Call): void {
+  if (!call.isRequest || call.hasWorked || call.terms.reentrant) return;
+  // A tick may have its lock already.
+  call.dueIn(call.kind === 'tick' ? 2 * world.ttlMs : graceOf(world, call), 'late-close');
+}
+
+/**
+ * How long a call may go on after it should end. An election may have to resign. A tick may have to finish its one attempt,
+ * or to write its register before the work.
+ */
+function graceOf({ ttlMs }: World, { kind, names, terms }: Call): number {
+  if (kind === 'lead') return ttlMs + slackMs;
+  return kind === 'tick' && (names.includes('y') || terms.timeout === 0) ? 2 * ttlMs + slackMs : slackMs;
+}
+
+/** Checks an error of the call, or one that it has passed to a callback. */
+export function checkFailure(world: World, call: Call, failure: Failure, isTimeUp: boolean): void {
+  const { journal } = world;
+  const { code, outcome, cause } = failure;
+  if (call.process.end === 'killed') return;
+  journal.count(`error: ${code}`);
+  if (code === 'CANCELLED' || code === 'TIMEOUT') journal.count(`given up: ${outcome}`);
+  if (!hasReason(world, call, code, isTimeUp)) {
+    journal.violate('wrong-error', `${call.name} (${call.kind}) has no reason to fail with ${code}`);
+  }
+  if (code === 'DEADLOCK' && call.isRequest && !mayWaitForItself(world, call)) {
+    journal.violate('false-deadlock', `the owner of ${call.name} holds and awaits nothing else`);
+  }
+  const saysBusy = code === 'TIMEOUT' && outcome === 'not-applied' && cause === undefined && call.isRequest;
+  const isRival = (other: Call): boolean => other !== call && other.names.some((name) => call.names.includes(name));
+  if (saysBusy && !world.calls.some(isRival)) {
+    journal.violate('false-busy', `the TIMEOUT of ${call.name} has no cause, but nobody else has asked for the lock`);
+  }
+}
+
+function hasReason(world: World, call: Call, code: string, isTimeUp: boolean): boolean {
+  const converts = ['upgrade', 'try upgrade', 'downgrade'].includes(call.kind);
+  const hasHold = converts || call.kind === 'release' || call.hasWorked;
+  switch (code) {
+    case 'CANCELLED':
+      return call.signal.aborted || call.isWithdrawn;
+    case 'TIMEOUT':
+      return isTimeUp || (call.kind === 'tick' && world.wasDisturbed);
+    case 'SHUTTING_DOWN':
+      return call.process.closingSince !== undefined && !converts;
+    case 'SESSION_EXPIRED':
+      return world.wasDisturbed && !converts;
+    case 'CONNECTION':
+    case 'NOT_READY':
+    case 'UPGRADE_PENDING':
+      return world.wasDisturbed && ['tick', 'query', 'raise level', 'close session'].includes(call.kind);
+    case 'LOCK_LOST':
+      return hasHold || ['use', 'tick', 'lead'].includes(call.kind);
+    case 'AbortError':
+      return call.kind === 'web lock';
+
+    case 'NOT_HELD':
+      return converts || call.kind === 'attach';
+    case 'DEADLOCK':
+      return converts || call.terms.owner !== undefined;
+    default:
+      return false;
+  }
+}
+
+/** Whether the cluster can rightly count another hold or request for the owner of this call. A lost hold is none. */
+function mayWaitForItself({ calls, holds }: World, call: Call): boolean {
+  const { owner } = call.terms;
+  const isOpen = (other: Call): boolean => {
+    // The owner goes with a ticket to another process, and the shared owner is in all of them.
+    if (other.terms.transfer !== undefined || other.process !== call.process) return true;
+    // An election does not say whether its last request has been withdrawn.
+    if (other.kind === 'lead') return true;
+    return other.failure?.code !== 'SESSION_EXPIRED' && other.mayActAfter(call.began);
+  };
+  return (
+    calls.some((other) => other !== call && other.terms.owner === owner && isOpen(other)) ||
+    holds.some((hold) => {
+      if (hold.call.terms.owner !== owner || (hold.call === call && hold.signal.aborted)) return false;
+      return (hold.over ?? Number.POSITIVE_INFINITY) > call.began;
+    })
+  );
+}

@@ -1,0 +1,109 @@
+import type { Journal, Rule } from './journal.ts';
+import type { Process } from './process.ts';
+import type { Action, Extras, Way } from './steps.ts';
+
+/** How long a call may take after its timeout or signal: 10 ms for its outcome, and 10 ms to ask for the holders. */
+export const slackMs = 25;
+
+export interface CallPlan {
+  readonly kind: Way | Exclude<Action['kind'], 'request' | 'abort'> | 'query';
+  /** The locks that it concerns. */
+  readonly names: readonly string[];
+  /** The options that it really has, with the full name of the owner. */
+  readonly terms?: Omit<Extras, 'owner'> & { readonly owner?: string };
+}
+
+/** The fields of an error that the rules look at. */
+export interface Failure {
+  readonly code: string;
+  readonly outcome: unknown;
+  readonly cause: unknown;
+  readonly message: string;
+}
+
+export function failureOf(error: unknown): Failure {
+  const { code, name, outcome, cause, message } = Object(error);
+  return { code: typeof code === 'string' ? code : String(name), outcome, cause, message: String(message) };
+}
+
+/** One call of the public interface, and the time by which it must have settled. */
+export class Call {
+  readonly name: string;
+  readonly process: Process;
+  readonly kind: CallPlan['kind'];
+  readonly names: readonly string[];
+  readonly terms: NonNullable<CallPlan['terms']>;
+  /** See `Journal.moment`. */
+  readonly began: number;
+  ended: number | undefined;
+  failure: Failure | undefined;
+  /** Whether the function that the call was given is running. Only the test ends it. */
+  isWorking = false;
+  hasWorked = false;
+  /** Whether a release or downgrade has withdrawn this upgrade. */
+  isWithdrawn = false;
+  readonly #journal: Journal;
+  readonly #abort = new AbortController();
+  #due: { readonly atMs: number; readonly rule: Rule } | undefined;
+
+  constructor(journal: Journal, process: Process, name: string, { kind, names, terms = {} }: CallPlan) {
+    this.#journal = journal;
+    this.name = name;
+    this.process = process;
+    this.kind = kind;
+    this.names = names;
+    this.terms = terms;
+    this.began = journal.moment();
+  }
+
+  get signal(): AbortSignal {
+    return this.#abort.signal;
+  }
+
+  get isPending(): boolean {
+    return this.ended === undefined;
+  }
+
+  /** Whether it asks the cluster for a new hold. */
+  get isRequest(): boolean {
+    return requests.includes(this.kind);
+  }
+
+  /** Whether the cluster may still execute it after this moment. */
+  mayActAfter(moment: number): boolean {
+    if (this.ended === undefined || this.ended > moment) return true;
+    return this.failure !== undefined && this.failure.outcome !== 'not-applied';
+  }
+
+  abort(): void {
+    this.#abort.abort();
+  }
+
+  /** The call must settle within `ms` milliseconds in which its process runs. The earliest such limit counts. */
+  dueIn(ms: number, rule: Rule, { evenAtWork = false } = {}): void {
+    if (this.isWorking && !evenAtWork) return;
+    const atMs = this.process.runMs + ms;
+    if (atMs < (this.#due?.atMs ?? Number.POSITIVE_INFINITY)) this.#due = { atMs, rule };
+  }
+
+  /** Limits end with the grant. */
+  beginWork(): void {
+    this.checkDue();
+    this.#due = undefined;
+    this.isWorking = true;
+    this.hasWorked = true;
+  }
+
+  /** In a killed process, no caller is left. */
+  checkDue(): void {
+    if (this.#due === undefined || !this.isPending || this.process.end === 'killed') return;
+    const lateMs = this.process.runMs - this.#due.atMs;
+    if (lateMs > 1e-3)
+      this.#journal.violate(this.#due.rule, `${this.name} (${this.kind}) is ${Math.ceil(lateMs)} ms late`);
+  }
+}
+
+const requests: readonly Call['kind'][] = [
+  ...(['acquire', 'try', 'use', 'campaign', 'lead', 'tick', 'mutex', 'web lock'] as const),
+  ...(['steal', 'attach'] as const),
+];

@@ -1,0 +1,92 @@
+import { forceRelease } from './actions.ts';
+import type { Call } from './call.ts';
+import { abortCall } from './call-rules.ts';
+import { recover } from './faults.ts';
+import { mayBeForced, poll } from './hold-rules.ts';
+import { listenForLoss } from './holder.ts';
+import type { Process } from './process.ts';
+import { needsOperator } from './tickets.ts';
+import { checkTime, until } from './waits.ts';
+import type { World } from './world.ts';
+
+/** Without faults, everything must have ended after this time. It covers an election, sessions, `maxHold` and delays. */
+const endingMsMax = 30_000;
+
+/**
+ * Ends all faults and all work, and checks that every call settles and nothing stays in the cluster. The processes stay
+ * open until then, because the end of their sessions would remove what they have left behind.
+ */
+export async function end(world: World): Promise<void> {
+  const { journal, holds, calls } = world;
+  journal.step('the end: no more faults');
+  await recover(world);
+  await compareWithCluster(world);
+  journal.step('the end: all work ends');
+  world.isEnding = true;
+  for (const hold of [...holds]) hold.end();
+  for (const call of calls) if (call.kind === 'lead') abortCall(world, call);
+  await drain(world);
+  for (const hold of holds) if (hold.handle !== undefined) listenForLoss(world, hold);
+  await world.cluster.advance(0);
+  for (const hold of holds) {
+    poll(world, hold);
+    const missed = hold.lostEvents.findIndex((count) => count !== Number(hold.signal.aborted));
+    if (missed < 0) continue;
+    journal.violate(
+      'lost-event',
+      `a listener that was added to ${hold.name} ${missed === 0 ? 'at once' : 'late'} was not called`,
+    );
+  }
+}
+
+/** Each hold that is in use must be one that the cluster has, or be lost soon. */
+async function compareWithCluster(world: World): Promise<void> {
+  const { journal, cluster, ttlMs } = world;
+  const inUse = () => world.holds.filter(({ isInUse, handle }) => isInUse && handle !== undefined);
+  for (const hold of inUse()) {
+    const { lock: name, token } = hold;
+    const isCurrent = await ask(world, ({ provider }) => provider.verify({ name, token }));
+    if (isCurrent === false && token === hold.token) {
+      hold.forcedAtMs ??= cluster.now;
+      if (poll(world, hold) && !mayBeForced(world, hold))
+        journal.violate('two-holders', `the cluster has ended ${hold.name}`);
+      await until(world, () => !hold.isInUse, ttlMs + 1);
+    }
+    if (poll(world, hold) || (await until(world, () => !hold.isInUse || poll(world, hold), ttlMs + 1))) continue;
+    journal.violate('endless-doubt', `${hold.name} is neither held nor lost`);
+  }
+}
+
+async function drain(world: World): Promise<void> {
+  const { journal, cluster } = world;
+  const limit = cluster.now + endingMsMax;
+  const pending = (): readonly Call[] => world.calls.filter((call) => call.isPending && call.process.end !== 'killed');
+  let left = '';
+  for (let restMs = 20; cluster.now < limit; restMs = Math.min(2 * restMs, 500)) {
+    await cluster.advance(restMs);
+    checkTime(world);
+    if (world.processes.some(({ end, isNode }) => isNode && end !== undefined)) await world.replaceEnded();
+    const locks = (await ask(world, ({ provider }) => provider.list()))?.locks;
+    const reader = readerOf(world);
+    if (locks === undefined || reader === undefined) continue;
+    if (locks.length === 0 && pending().length === 0) return;
+    left = locks.length === 0 ? '' : JSON.stringify(locks);
+    for (const { name, holders } of locks) {
+      for (const holder of holders.filter((each) => needsOperator(world, name, each))) {
+        journal.count(holder.session === 0 ? 'sticky hold without a session' : 'hold attached too late');
+        forceRelease(world, reader, name, holder.token);
+      }
+    }
+  }
+  if (left !== '') journal.violate('left-behind', `the cluster still has ${left}`);
+  else journal.violate('never-settles', `${pending()[0]?.name ?? 'the list of locks'} is still pending`);
+}
+
+const readerOf = ({ processes }: World): Process | undefined =>
+  processes.find(({ isNode, closingSince, end }) => isNode && closingSince === undefined && end === undefined);
+
+/** Resolves to undefined if there is no answer, as while a majority is closing. */
+async function ask<T>(world: World, query: (reader: Process) => Promise<T>): Promise<T | undefined> {
+  const reader = readerOf(world);
+  return reader && (await world.cluster.settle(query(reader).catch(() => undefined)));
+}

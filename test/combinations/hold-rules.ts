@@ -1,0 +1,172 @@
+import { SemaphoreHandle } from '../../src/index.ts';
+import type { Call, Failure } from './call.ts';
+import type { Grant, Hold } from './hold.ts';
+import type { World } from './world.ts';
+
+/** The permits of the semaphore. */
+export const permitsMax = 3;
+
+/** A process has seen a new hold, or the upgrade of one. `call` has asked for that. */
+export function checkGrant(world: World, hold: Hold, call: Call): void {
+  const { journal, cluster, holds, grants } = world;
+  const grant: Grant = { hold, token: hold.token, mode: hold.mode, atMs: cluster.now, moment: journal.moment() };
+  journal.observe(`${hold.name}: ${hold.process.name} has ${hold.lock} (${hold.mode}) with token ${hold.token}`);
+  // An entry or turn has the token of a hold that may be older than its request.
+  const isShared = call.terms.reentrant === true || call.terms.localHandOff === true;
+  const newer = grants.find(({ token, moment }) => moment < call.began && token >= hold.token);
+  if (newer !== undefined && !isShared) {
+    journal.violate(
+      'token-order',
+      `${hold.name} has no higher token than ${newer.hold.name}, which came before its call`,
+    );
+  }
+  grants.push(grant);
+  for (const other of holds) {
+    if (other === hold || other.lock !== hold.lock) continue;
+    if (other.token === hold.token) checkSameToken(world, hold, other);
+    if (!other.isSupersededBy(grant)) continue;
+    poll(world, other);
+    checkLockDelay(world, other, grant);
+  }
+  if (supersededAt(world, hold) !== undefined) poll(world, hold);
+  if (hold.mode === 'permits') checkPermits(world);
+}
+
+/** Reads `isHeld`, and checks that it may be true. A stopped process is not asked: its code cannot run. */
+export function poll(world: World, hold: Hold): boolean {
+  const { journal, cluster } = world;
+  if (hold.process.isStopped || hold.handle === undefined) return false;
+  if (!hold.handle.isHeld) {
+    if (hold.isInUse) journal.count('hold in doubt');
+    return false;
+  }
+  const superseded = supersededAt(world, hold);
+  if (hold.isReleased || hold.signal.aborted) journal.violate('held-after-end', `${hold.name} says that it is held`);
+  if (superseded !== undefined && !mayBeForced(world, hold)) {
+    journal.violate('two-holders', `${hold.name} says that it is held, but a later holder has had ${hold.lock}`);
+  } else if (superseded !== undefined) journal.count('forced holder does not know yet');
+  if (cluster.now > (endedAt(world, hold) ?? Number.POSITIVE_INFINITY) + world.ttlMs) {
+    journal.violate('forced-loss-unnoticed', `${hold.name} says that it is held, a session TTL after its end`);
+  }
+  const maxHold = Math.max(
+    ...possibleOrigins(world, hold).map(({ terms }) => terms.maxHold ?? Number.POSITIVE_INFINITY),
+  );
+  const [first = hold] = world.holds.filter(({ token }) => token === hold.token);
+  if (cluster.now > first.grantedAtMs + maxHold) journal.violate('max-hold', `${hold.name} is held beyond its maxHold`);
+  hold.heldAtMs = cluster.now;
+  return true;
+}
+
+/** Since when another process knows that the cluster has ended this hold. */
+export const endedAt = (world: World, hold: Hold): number | undefined => hold.forcedAtMs ?? supersededAt(world, hold);
+
+/** Whether an operator or a transfer may have ended it. Only then may its holder learn of the end after others. */
+export function mayBeForced({ calls }: World, hold: Hold): boolean {
+  // A turn can belong to a hold that is older than its request.
+  const began = hold.call.terms.localHandOff ? 0 : hold.call.began;
+  return calls.some(
+    (call) =>
+      call !== hold.call &&
+      (call.kind === 'close session' || (forcing.includes(call.kind) && call.names.includes(hold.lock))) &&
+      call.mayActAfter(began),
+  );
+}
+
+const forcing: readonly Call['kind'][] = ['force release', 'steal', 'attach'];
+
+/** The signal of the hold has aborted. */
+export function checkLoss(world: World, hold: Hold): void {
+  const { journal, calls } = world;
+  const reason = hold.lossReason;
+  const reasons: Readonly<Record<string, boolean>> = {
+    deadline: world.wasDisturbed,
+    session: world.wasDisturbed || mayBeForced(world, hold),
+    overdue: calls.some(({ names, terms }) => names.includes(hold.lock) && terms.maxHold !== undefined),
+    forced: mayBeForced(world, hold),
+    'handed-over': mayBeForced(world, hold),
+    closed: hold.process.closingSince !== undefined,
+    failed: hold.process.end === 'killed',
+  };
+  if (reasons[reason ?? ''] !== true)
+    journal.violate('needless-loss', `nothing explains the loss of ${hold.name} (${reason})`);
+}
+
+/**
+ * Call it when the caller gives up these holds, and the returned function with the result of the call that releases them.
+ * That result must be a loss if the signal says so, or if another holder has had the lock before the release.
+ */
+export function expectResult(world: World, holds: readonly Hold[]): (failure: Failure | undefined) => void {
+  const { journal, cluster } = world;
+  const releasedAt = cluster.now;
+  const superseded = holds.filter((hold) => endedAt(world, hold) !== undefined);
+  return (failure) => {
+    if (failure === undefined || failure.code === 'LOCK_LOST') {
+      const isConfirmed = cluster.now < releasedAt + world.ttlMs;
+      if (isConfirmed) for (const hold of holds) hold.over ??= journal.moment();
+    }
+    if (failure?.code === 'LOCK_LOST' || failure?.code === 'AbortError') return journal.count('release reports a loss');
+    // A holder that is not told of a forced release can pass the lock on, or wait in vain for the answer to its release.
+    const cannotKnow = (hold: Hold): boolean =>
+      mayBeForced(world, hold) &&
+      (hold.call.terms.localHandOff === true || cluster.now >= releasedAt + world.ttlMs - 1);
+    const lost = holds.find((hold) => hold.signal.aborted || (superseded.includes(hold) && !cannotKnow(hold)));
+    if (lost === undefined || lost.process.end === 'killed') return;
+    journal.violate(
+      failure === undefined ? 'hidden-loss' : 'disguised-loss',
+      `${lost.name} was lost, but its ${lost.call.kind} ends with ${failure?.code ?? 'success'}`,
+    );
+  };
+}
+
+const supersededAt = ({ grants }: World, hold: Hold): number | undefined =>
+  grants.find((grant) => hold.isSupersededBy(grant))?.atMs;
+
+/** The requests whose options the hold may have. A reentrant request can enter the hold of any other one of its owner. */
+function possibleOrigins({ calls }: World, hold: Hold): readonly Call[] {
+  const { reentrant, owner } = hold.call.terms;
+  if (!reentrant) return [hold.call];
+  return calls.filter(
+    ({ began, terms, names }) => began < hold.granted && terms.owner === owner && names.includes(hold.lock),
+  );
+}
+
+function checkSameToken(world: World, hold: Hold, earlier: Hold): void {
+  const { journal, cluster } = world;
+  const [terms, others] = [hold.call.terms, earlier.call.terms];
+  const isEntry = (terms.reentrant || others.reentrant) && terms.owner === others.owner;
+  const isTurn = terms.localHandOff && others.localHandOff && hold.turn > earlier.turn;
+  if (hold.process !== earlier.process || !(isEntry || isTurn)) {
+    journal.violate('token-order', `${hold.name} has the token of ${earlier.name}, but is no further entry or turn`);
+  }
+  journal.count(isTurn ? 'further turn' : 'further entry');
+  if (earlier.isEnding && !isTurn) journal.count('entry after the release of another');
+  if (earlier.lostAtMs === undefined) return;
+  if (poll(world, hold))
+    journal.violate('held-after-end', `${hold.name} is held with the token of the lost ${earlier.name}`);
+  if (earlier.lossReason === 'overdue' && earlier.lostAtMs < cluster.now) {
+    journal.violate('overdue-entry', `${hold.name} has entered ${earlier.name}, which was overdue`);
+  }
+}
+
+/** A forced release can end a delay, and `close` leaves none. */
+function checkLockDelay(world: World, former: Hold, next: Grant): void {
+  const delayMs = Math.min(...possibleOrigins(world, former).map(({ terms }) => terms.lockDelay ?? 0));
+  if (delayMs === 0 || former.process.closingSince !== undefined || mayBeForced(world, former)) return;
+  if (!former.signal.aborted && former.isEnding) return;
+  world.journal.count('grant after a lock delay');
+  const earlyMs = former.heldAtMs + delayMs - next.atMs;
+  if (earlyMs < 1) return;
+  world.journal.violate(
+    'lock-delay',
+    `${next.hold.name} is granted ${Math.ceil(earlyMs)} ms before the delay of ${former.name} ends`,
+  );
+}
+
+function checkPermits(world: World): void {
+  let permits = 0;
+  for (const hold of world.holds) {
+    const { handle } = hold;
+    if (handle instanceof SemaphoreHandle && !mayBeForced(world, hold) && poll(world, hold)) permits += handle.permits;
+  }
+  if (permits > permitsMax) world.journal.violate('two-holders', `${permits} of ${permitsMax} permits are held`);
+}

@@ -1,0 +1,179 @@
+import type { WebLock } from '../../src/facades/web-locks.ts';
+import { CompositeHandle, type LockHandle } from '../../src/index.ts';
+import { type Call, type Failure, slackMs } from './call.ts';
+import { makeCall } from './call-rules.ts';
+import { Hold } from './hold.ts';
+import { checkGrant, checkLoss, expectResult, poll } from './hold-rules.ts';
+import type { World } from './world.ts';
+
+/** What a caller is given with a grant. */
+export type Given = LockHandle | CompositeHandle | WebLock;
+
+/** What a caller does in its listener for `lost`. */
+export type LossReaction = (hold: Hold) => void;
+
+/** The caller has a handle, which it releases itself. `release`: another way to do that, which need not report a loss. */
+export function keep(
+  world: World,
+  call: Call,
+  handle: LockHandle | CompositeHandle,
+  { onLost, release }: { readonly onLost?: LossReaction; readonly release?: () => Promise<void> } = {},
+): void {
+  const holds = receive(world, call, handle, onLost);
+  endWith(world, holds, () => {
+    const check = release === undefined ? expectResult(world, holds) : () => undefined;
+    makeCall(world, call.process, {
+      ...{ kind: 'release', names: [], text: `releases ${holds[0]?.name}`, limitMs: world.ttlMs },
+      start: release ?? (() => handle.release()),
+      resolved: () => check(undefined),
+      rejected: (failure) => check(failure),
+    });
+    for (const hold of holds) released(world, hold);
+  });
+}
+
+/** The function that `use`, an election, a tick or a web lock runs under its lock. It lasts until a step ends it. */
+export class Work {
+  readonly #world: World;
+  readonly #onLost: LossReaction;
+  #check: ((failure: Failure | undefined) => void) | undefined;
+
+  constructor(world: World, onLost: LossReaction) {
+    this.#world = world;
+    this.#onLost = onLost;
+  }
+
+  /** `stop`: the work also ends when this aborts. */
+  run(call: Call, given: Given, stop?: AbortSignal): Promise<void> {
+    const world = this.#world;
+    world.calledBack(call.name, `function of ${call.kind}`);
+    call.beginWork();
+    if (given.signal.aborted)
+      world.journal.violate('work-without-lock', `the work of ${call.name} begins after its loss`);
+    const holds = receive(world, call, given, this.#onLost);
+    if (call.kind === 'web lock') {
+      given.signal.addEventListener('abort', () => call.dueIn(slackMs, 'late-loss', { evenAtWork: true }));
+    }
+    return new Promise((resolve) => {
+      endWith(world, holds, () => {
+        world.journal.step(`the work of ${call.name} ends`);
+        call.isWorking = false;
+        if (call.kind !== 'lead') this.#check = expectResult(world, holds);
+        // A tick writes its register before it releases, and an election goes on.
+        if (call.kind !== 'lead') call.dueIn((call.kind === 'tick' ? 2 : 1) * world.ttlMs + slackMs, 'never-settles');
+        for (const hold of holds) withdrawUpgrades(hold);
+        resolve();
+      });
+      stop?.addEventListener('abort', () => holds[0]?.end());
+    });
+  }
+
+  /** The call has settled. */
+  ended(call: Call): void {
+    this.#check?.(call.failure);
+    for (const hold of this.#world.holds) if (hold.call === call && hold.isEnding) released(this.#world, hold);
+  }
+}
+
+/** Adds a listener for `lost`, which must be called once if the hold is or was lost. */
+export function listenForLoss(world: World, hold: Hold, onLost?: LossReaction): void {
+  const { journal } = world;
+  const at = hold.lostEvents.push(0) - 1;
+  const listener = (): void => {
+    world.calledBack(hold.name, 'lost');
+    hold.lostEvents[at] = (hold.lostEvents[at] ?? 0) + 1;
+    if (hold.lostEvents[at] > 1) return journal.violate('lost-twice', `${hold.name} emits lost again`);
+    const entries = world.holds.filter(({ token }) => token === hold.token);
+    if (!hold.signal.aborted || entries.some(({ handle }) => handle?.isHeld)) {
+      journal.violate(
+        'callback-order',
+        `${hold.name} emits lost before its signal has aborted and all entries have ended`,
+      );
+    }
+    onLost?.(hold);
+  };
+  world.inContext(hold.name, () => hold.handle?.on('lost', listener));
+}
+
+/** A release or downgrade ends the upgrades that wait. */
+export function withdrawUpgrades({ upgrades }: Hold): void {
+  for (const upgrade of upgrades) {
+    upgrade.isWithdrawn = true;
+    upgrade.dueIn(slackMs, 'late-withdrawal');
+  }
+}
+
+function receive(world: World, call: Call, given: Given, onLost: LossReaction | undefined): readonly Hold[] {
+  const { journal, cluster } = world;
+  const { closingSince, runMs } = call.process;
+  // The work of a tick begins some time after its grant.
+  if (runMs > (closingSince ?? runMs) && !call.terms.reentrant && call.kind !== 'tick') {
+    journal.violate('grant-while-closing', `${call.name} is granted after the call of close`);
+  }
+  journal.count('grant');
+  journal.count(`grant: ${call.kind}`);
+  for (const option of Object.keys(call.terms)) journal.count(`grant with ${option}`);
+  if (given instanceof CompositeHandle) journal.count('grant of several locks');
+  return (given instanceof CompositeHandle ? given.parts : [given]).map((part) => {
+    const hold = new Hold(`hold ${world.holds.length + 1}`, call, part, {
+      nowMs: cluster.now,
+      moment: journal.moment(),
+    });
+    world.holds.push(hold);
+    checkGrant(world, hold, call);
+    listen(world, hold, onLost);
+    return hold;
+  });
+}
+
+function listen(world: World, hold: Hold, onLost: LossReaction | undefined): void {
+  const { handle, signal, call } = hold;
+  if (signal.aborted) {
+    world.journal.count('grant that is lost on arrival');
+    lost(world, hold);
+  } else signal.addEventListener('abort', () => lost(world, hold));
+  if (handle === undefined) return;
+  listenForLoss(world, hold, onLost);
+  const events = [
+    'jeopardy',
+    'recovered',
+    'revokeRequested',
+    ...(call.terms.watches ? ['contended' as const] : []),
+  ] as const;
+  world.inContext(hold.name, () => {
+    for (const event of events) handle.on(event, () => world.calledBack(hold.name, event));
+  });
+}
+
+function lost(world: World, hold: Hold): void {
+  const { journal, cluster } = world;
+  journal.observe(`${hold.name} is lost: ${hold.lossReason}`);
+  journal.count('loss');
+  journal.count(`loss: ${hold.lossReason}`);
+  hold.lostAtMs = cluster.now;
+  hold.over ??= journal.moment();
+  // A process that runs notices these two before the cluster ends the hold.
+  if (['overdue', 'deadline'].includes(hold.lossReason ?? '') && !hold.process.wasEverStopped)
+    hold.heldAtMs = cluster.now;
+  checkLoss(world, hold);
+  for (const upgrade of hold.upgrades.filter(({ isPending }) => isPending)) {
+    journal.count('loss during an upgrade');
+    upgrade.dueIn(slackMs, 'late-loss');
+  }
+}
+
+function released(world: World, hold: Hold): void {
+  hold.isReleased = true;
+  withdrawUpgrades(hold);
+  poll(world, hold);
+}
+
+function endWith(world: World, holds: readonly Hold[], end: () => void): void {
+  const once = (): void => {
+    if (holds.some(({ isEnding }) => isEnding)) return;
+    for (const hold of holds) hold.isEnding = true;
+    end();
+  };
+  for (const hold of holds) hold.end = once;
+  if (world.isEnding || holds[0]?.call.terms.isBrief) once();
+}

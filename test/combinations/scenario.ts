@@ -1,0 +1,33 @@
+import fc from 'fast-check';
+import { knownLevels } from '../../src/commands/index.ts';
+import { oneOf } from './arbitraries.ts';
+import { stepsOf } from './episodes.ts';
+import type { Place, Scenario } from './steps.ts';
+import { mixedThemes } from './themes.ts';
+
+/** The scenario of a seed. */
+export function scenarioOf(seed: number): Scenario {
+  const [scenario] = fc.sample(scenarios, { seed, numRuns: 1, unbiased: true });
+  if (scenario === undefined) throw new Error(`seed ${seed} has no scenario`);
+  return { ...scenario, seed };
+}
+
+/** A new cluster, the last level at which a hold cannot be given up as lost, and the highest one. */
+export const levels: readonly number[] = [...new Set([1, 3, knownLevels.max])];
+
+const scenarios: fc.Arbitrary<Omit<Scenario, 'seed'>> = fc
+  .tuple(mixedThemes, oneOf(2_000, 2_000, 2_000, 4_000))
+  .chain(([theme, sessionTtl]) =>
+    fc.record({
+      sessionTtl: fc.constant(sessionTtl),
+      networkDelay: oneOf(0, 1, 1, 1),
+      level: oneOf(...levels, knownLevels.max),
+      places: fc.tuple(
+        oneOf<Place>('client', 'client', 'client', 'follower', 'follower', 'leader'),
+        oneOf<Place>('client', 'follower', 'leader'),
+        oneOf<Place>('follower', 'leader'),
+      ),
+      polls: fc.boolean(),
+      steps: stepsOf(theme, sessionTtl),
+    }),
+  );

@@ -1,0 +1,91 @@
+/** A scenario has three processes with roles. The first takes most steps, so that its calls race with each other. */
+export type Role = 0 | 1 | 2;
+
+/** Where the process of a role runs, as of the start of the scenario. */
+export type Place = 'client' | 'leader' | 'follower';
+
+export interface Scenario {
+  readonly seed: number;
+  readonly sessionTtl: number;
+  readonly networkDelay: number;
+  /** The nodes know no higher level than this one, except that those at level 1 know all and can be raised by a step. */
+  readonly level: number;
+  readonly places: readonly [Place, Place, Place];
+  /** Whether `isHeld` is read after each wait. Reading it can end a hold, which hides what happens otherwise. */
+  readonly polls: boolean;
+  readonly steps: readonly Step[];
+}
+
+/** How a lock is requested: by which call or facade. */
+export type Way = 'acquire' | 'try' | 'use' | 'campaign' | 'lead' | 'tick' | 'mutex' | 'web lock';
+
+/** `x` and `y` are exclusive locks. The modes are those of the lock `rw`, and the permits those of the semaphore `s`. */
+export type Target = 'x' | 'y' | 'read' | 'upgradeable' | 'write' | 'one permit' | 'two permits' | 'x and rw';
+
+/** The optional parts of a request. Those that its way or target does not allow are left out when it is made. */
+export interface Extras {
+  /** Each process has its own `ann` and `bob`. `shared` is the same owner in all processes. */
+  readonly owner?: 'ann' | 'bob' | 'shared';
+  /** The owner comes from `withOwner`. */
+  readonly isScoped?: true;
+  readonly reentrant?: true;
+  readonly localHandOff?: true;
+  readonly maxHold?: number;
+  readonly lockDelay?: number;
+  readonly transfer?: 'transferable' | 'sticky';
+  readonly timeout?: number;
+  /** The request is aborted when the newest hold of its process is lost. */
+  readonly endsWithHold?: true;
+  /** It listens for `onQueued` and `contended`, which cause further messages. */
+  readonly watches?: true;
+  /** The work ends as soon as it has begun. */
+  readonly isBrief?: true;
+  /** What the listener for `lost` does. */
+  readonly onLost?: 'request again' | 'release' | 'close';
+}
+
+export interface Request extends Extras {
+  readonly kind: 'request';
+  readonly role: Role;
+  readonly way: Way;
+  readonly target: Target;
+}
+
+/** What a process does. `pick` counts back from the newest hold, call or ticket. A step with nothing to pick is skipped. */
+export type Action =
+  | Request
+  | { readonly kind: 'release' | 'abort' | 'downgrade' | 'try upgrade'; readonly role: Role; readonly pick: number }
+  | { readonly kind: 'upgrade' | 'attach'; readonly role: Role; readonly pick: number; readonly timeout?: number }
+  | { readonly kind: 'force release' | 'steal' | 'request revoke'; readonly role: Role; readonly target: Target }
+  | { readonly kind: 'close session'; readonly role: Role; readonly of: Role }
+  | { readonly kind: 'close'; readonly role: Role; readonly gracePeriod: number }
+  | { readonly kind: 'raise level'; readonly role: Role };
+
+/** The host of a role, or a node by its present part in the cluster. */
+export type Host = Role | 'leader' | 'follower' | 'other follower';
+
+/** The messages that a host receives, those that it sends, or only the log entries that it receives. */
+export type Direction = 'to' | 'from' | 'entries to';
+
+/**
+ * What happens to messages that are held back. `lose` drops those between nodes and delivers the others: messages of
+ * clients are lost only when a client gives up its stream.
+ */
+export type Delivery = 'one' | 'all' | 'all but entries' | 'lose';
+
+export type Fault =
+  | { readonly kind: 'hold back'; readonly host: Host; readonly direction: Direction }
+  | { readonly kind: 'deliver'; readonly what: Delivery }
+  | { readonly kind: 'isolate' | 'pause' | 'suspend' | 'kill'; readonly host: Host }
+  | { readonly kind: 'jump clock'; readonly host: Host; readonly ms: number }
+  /** `restart` ends all faults, and replaces the processes that have ended. */
+  | { readonly kind: 'split nodes' | 'heal' | 'resume' | 'restart' };
+
+/** Steps without a wait between them happen in one turn of the event loop. */
+export type Wait =
+  | { readonly kind: 'wait'; readonly ms: number }
+  | { readonly kind: 'wait for'; readonly event: 'grant' | 'loss' | 'answer' }
+  /** Until `ms` before the newest hold of the first process would be lost. */
+  | { readonly kind: 'approach deadline'; readonly ms: number };
+
+export type Step = Action | Fault | Wait;

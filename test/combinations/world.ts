@@ -1,0 +1,135 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { HoldTicket } from '../../src/index.ts';
+import { TestCluster } from '../../src/testing/test-cluster.ts';
+import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
+import type { Call } from './call.ts';
+import { HeldMessages } from './held-messages.ts';
+import type { Grant, Hold } from './hold.ts';
+import { Journal } from './journal.ts';
+import { Process } from './process.ts';
+import type { Host, Place, Scenario } from './steps.ts';
+
+/** The ticket of a transferable request, which is known before the request is sent. */
+export interface Ticket extends HoldTicket {
+  readonly request: Call;
+  readonly attaches: Call[];
+  /** See `Journal.moment`: when the caller was told for certain that the request has left no hold. */
+  void: number | undefined;
+}
+
+/** Stands for the `AsyncLocalStorage` of an application. Its value is the name of a call or hold. */
+const context = new AsyncLocalStorage<string>();
+
+/** The cluster of one run, its processes, and all that they have called and seen. */
+export class World {
+  readonly scenario: Scenario;
+  readonly cluster: TestCluster;
+  readonly journal: Journal;
+  readonly messages: HeldMessages;
+  readonly calls: Call[] = [];
+  readonly holds: Hold[] = [];
+  readonly grants: Grant[] = [];
+  readonly tickets: Ticket[] = [];
+  /** By job and slot: how often the work has begun, and whether a call has reported it as done. */
+  readonly slots = new Map<string, { runs: number; isDone: boolean }>();
+  isPartitioned = false;
+  /** Whether any fault so far can explain a lost session or a missing answer. */
+  wasDisturbed = false;
+  /** After the last step, all work ends as soon as it begins. */
+  isEnding = false;
+  /** The newest process of each host. */
+  readonly #processes = new Map<string, Process>();
+  readonly #hostsOfRoles: string[];
+  #started = 0;
+
+  static async start(scenario: Scenario): Promise<World> {
+    const { seed, sessionTtl, networkDelay, level } = scenario;
+    const messages = new HeldMessages();
+    const cluster = await TestCluster.start({
+      ...checkTestClusterOptions({ seed, sessionTtl, networkDelay }),
+      prepare: (simulation) => {
+        simulation.arriving = (from, to, packet, deliver) => messages.arrive({ from, to, packet, deliver });
+        if (level > 1)
+          for (const id of Object.keys(simulation.members)) simulation.levelsOf.set(id, { min: 1, max: level });
+      },
+    });
+    if (level > 1) await cluster.settle(cluster.node('a').raiseLevel());
+    return new World(scenario, cluster, messages);
+  }
+
+  private constructor(scenario: Scenario, cluster: TestCluster, messages: HeldMessages) {
+    const startedAt = cluster.now;
+    this.scenario = scenario;
+    this.cluster = cluster;
+    this.messages = messages;
+    this.journal = new Journal(() => cluster.now - startedAt);
+    for (const id of cluster.nodeIds) this.#add(id, id);
+    const free = this.#nodesByPart();
+    const hostAt = (place: Place, role: number): string => {
+      if (place === 'client') return this.#add(`client${role}`, `client${role}`);
+      return (place === 'leader' ? free.shift() : free.pop()) ?? 'a';
+    };
+    this.#hostsOfRoles = scenario.places.map(hostAt);
+    this.journal.step(`${cluster.leader} leads; the processes are ${this.#hostsOfRoles.join(', ')}`);
+  }
+
+  get ttlMs(): number {
+    return this.scenario.sessionTtl;
+  }
+
+  get processes(): readonly Process[] {
+    return [...this.#processes.values()];
+  }
+
+  processAt(host: Host): Process {
+    const parts = ['leader', 'follower', 'other follower'];
+    const name = typeof host === 'number' ? this.#hostsOfRoles[host] : this.#nodesByPart()[parts.indexOf(host)];
+    const process = this.#processes.get(name ?? '');
+    if (process === undefined) throw new Error(`no process for ${host}`);
+    return process;
+  }
+
+  /** Starts a new process for each that has ended. Time passes until the nodes are ready. */
+  async replaceEnded(): Promise<void> {
+    const starts: Promise<unknown>[] = [];
+    for (const { host, isNode } of this.processes.filter(({ end }) => end !== undefined)) {
+      this.#started += 1;
+      const name = `${host.replace(/\..*/, '')}.${this.#started}`;
+      this.journal.step(`${name} starts`);
+      this.#processes.delete(host);
+      if (isNode) starts.push(this.cluster.restart(host));
+      const newHost = this.#add(isNode ? host : name, name);
+      if (this.#hostsOfRoles.includes(host)) this.#hostsOfRoles[this.#hostsOfRoles.indexOf(host)] = newHost;
+    }
+    // A node is not ready if the others close meanwhile.
+    await Promise.allSettled(starts);
+  }
+
+  /** Runs `give`, which gives callbacks to the library, in an async context of this name. */
+  inContext<T>(name: string, give: () => T): T {
+    return context.run(name, give);
+  }
+
+  /** Called by a callback that was given in the context of this name. */
+  calledBack(name: string, callback: string): void {
+    this.journal.count(`callback: ${callback}`);
+    const actual = context.getStore();
+    if (actual === name) return;
+    this.journal.violate('callback-context', `${callback} of ${name} runs in the context of ${actual ?? 'nobody'}`);
+  }
+
+  #add(host: string, name: string): string {
+    const process = new Process(this.cluster, host, name);
+    this.#processes.set(host, process);
+    process.provider.on('failed', ({ message }) => {
+      if (process.end === undefined) this.journal.violate('exception', `${name} has stopped: ${message}`);
+    });
+    return host;
+  }
+
+  /** The leader first. */
+  #nodesByPart(): string[] {
+    const { leader, nodeIds } = this.cluster;
+    return [...nodeIds.filter((id) => id === leader), ...nodeIds.filter((id) => id !== leader)];
+  }
+}
