@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { HoldTicket } from '../../src/index.ts';
+import type { VirtualTime } from '../../src/testing/index.ts';
 import { TestCluster } from '../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
 import type { Call } from './call.ts';
@@ -48,6 +49,7 @@ export class World {
     const cluster = await TestCluster.start({
       ...checkTestClusterOptions({ seed, sessionTtl, networkDelay }),
       prepare: (simulation) => {
+        failIfStuck(simulation.time);
         simulation.arriving = (from, to, packet, deliver) => messages.arrive({ from, to, packet, deliver });
         if (level > 1)
           for (const id of Object.keys(simulation.members)) simulation.levelsOf.set(id, { min: 1, max: level });
@@ -132,4 +134,15 @@ export class World {
     const { leader, nodeIds } = this.cluster;
     return [...nodeIds.filter((id) => id === leader), ...nodeIds.filter((id) => id !== leader)];
   }
+}
+
+/** Without a network delay, a process that repeats a request without a rest would keep the run from ever ending. */
+function failIfStuck(time: VirtualTime): void {
+  const step = time.step.bind(time);
+  let since = { now: time.now, steps: time.steps };
+  time.step = (): boolean => {
+    if (time.now > since.now) since = { now: time.now, steps: time.steps };
+    if (time.steps - since.steps > 10_000) throw new Error('events follow each other without end, and no time passes');
+    return step();
+  };
 }
