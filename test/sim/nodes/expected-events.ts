@@ -69,6 +69,7 @@ export const rareEvents: readonly CountedEvent[] = [
   'restarts before the first token',
   'clusters that begin with token 1',
   'overdue holds',
+  'abandoned holds',
   'lost packets',
   'repeated packets',
   'broken streams',
