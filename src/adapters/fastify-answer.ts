@@ -99,12 +99,9 @@ export class WatchedAnswer {
    * with `pipe`. Without a limit, every client could then keep the lock for ever.
    */
   async #outliveClient(): Promise<void> {
-    const { raw, log, request } = this.#reply;
+    const { raw, log } = this.#reply;
     const giveUp = (): void => {
-      log.warn(
-        { lock: request.lock?.name },
-        'the client has left and reply.raw.end() was not called: releasing the lock',
-      );
+      log.warn('the client has left and reply.raw.end() was not called: releasing the lock');
       this.#sending.open();
     };
     const hasWritten = raw.headersSent || (this.#reply.sent && this.#bytes !== this.#bytesBefore);
