@@ -36,6 +36,7 @@ async function serving(method: () => unknown, decoratorFor: (name: string) => Me
   const providers = [{ provide: HOLDFAST, useValue: cluster.node('a') }];
   const app = await NestFactory.create(moduleOf({ controllers: [Orders], providers }), new ExpressAdapter(), {
     logger,
+    forceCloseConnections: true,
   });
   onTestFinished(() => app.close());
   const isHeld = async (): Promise<boolean> => (await cluster.node('b').inspect(name)).holders.length > 0;
