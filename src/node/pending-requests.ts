@@ -247,11 +247,12 @@ export class PendingRequests {
         this.#ended(session, 'unknown');
         continue;
       }
+      // Revocations come first, as they do in the log: an answer `not-held` does not tell who ended the hold.
+      for (const revoked of table.views.takenFrom(session)) attachment.listener.holdRevoked(revoked);
       for (const sequence of [...attachment.open.keys()]) {
         const answer = table.views.answerOf(session, sequence);
         if (answer !== undefined) this.#answered(session, sequence, answer);
       }
-      for (const revoked of table.views.takenFrom(session)) attachment.listener.holdRevoked(revoked);
     }
     const run = table.views.runOf(nodeId);
     if (run !== undefined && this.#isOwnStart(run)) this.#begun(true);

@@ -1,4 +1,4 @@
-import type { Answer, HoldName, Part, RequestBody, Sequence } from '../commands/index.ts';
+import type { Answer, HoldName, RequestBody, Sequence } from '../commands/index.ts';
 import type { LockError } from '../errors.ts';
 import { type AcquiredKind, type AcquireEnd, heldKinds, type LockMetrics } from '../metrics/index.ts';
 import { type AcquireRequest, isRepeatable, nameOf, partsOf } from './acquire-request.ts';
@@ -28,7 +28,6 @@ export type AcquireOutcome<H = Hold> = Granted<H> | NotGranted;
 
 export interface AcquiringSession extends RequestSession {
   readonly grants: Grants;
-  /** Resumes the parked requests if the session is certainly alive. */
   resumeParked(): void;
 }
 
@@ -120,7 +119,14 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     });
     this.#entries =
       request.kind === 'acquire-all'
-        ? request.parts.map((part, at) => enter(part.name, at, termsOf(part, request)))
+        ? request.parts.map((part, at) =>
+            enter(part.name, at, {
+              mode: part.mode,
+              permits: part.permits,
+              owner: request.owner,
+              options: request.options,
+            }),
+          )
         : [enter(request.name, 0, answer.terms ?? plainTerms[request.kind === 'steal' ? request.mode : 'X'])];
   }
 
@@ -138,9 +144,8 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     if (this.#mayReenter && session.grants.isTakingOver(nameOf(request))) return 'wait';
     for (const { grant } of this.#entries) grant.checkDeadline();
     if (this.#entries.some(({ grant }) => grant.cause?.reason === 'overdue')) {
-      if (request.kind === 'acquire-all' && request.waits) return 'retry';
       this.putBack();
-      return { kind: 'busy' };
+      return request.kind === 'acquire-all' && request.waits ? 'retry' : { kind: 'busy' };
     }
     const [hold, ...others] = this.#entries.map(({ grant, terms }) => new HoldView(grant, terms));
     return hold === undefined ? 'retry' : { kind: 'granted', hold, others };
@@ -169,14 +174,17 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
 
   /** A grant was checked at this moment, so its time is known without another reading of the clock. */
   protected report(outcome: AcquireOutcome<HoldView>): void {
-    const { metrics, clock, changes, left } = this.#deps;
+    const { metrics, clock } = this.#deps;
     const kind = acquiredKind(this.request);
-    if (outcome.kind !== 'granted') left(this);
     if (metrics !== undefined && kind !== undefined) {
       const now = outcome.kind === 'granted' ? outcome.hold.since : clock.now();
       measure(metrics, kind, outcome, now - this.#startedAt);
     }
-    changes.tell(() => this.#done(outcome));
+    this.#done(outcome);
+  }
+
+  protected override settled(): void {
+    this.#deps.left(this);
   }
 
   /** A request that has waited in the queue starts a hold of its own. */
@@ -195,16 +203,6 @@ const plainTerms: Readonly<Record<'X' | 'W', GrantTerms>> = {
   X: { mode: 'X', permits: 1, owner: undefined, options: undefined },
   W: { mode: 'W', permits: 1, owner: undefined, options: undefined },
 };
-
-const termsOf = (
-  { mode, permits }: Part,
-  { owner, options }: Partial<Pick<GrantTerms, 'owner' | 'options'>>,
-): GrantTerms => ({
-  mode,
-  permits,
-  owner,
-  options,
-});
 
 /** The kind of lock for the metrics. Undefined for a steal or take-over, because these never wait in a queue. */
 export function acquiredKind(request: AcquireRequest): AcquiredKind | undefined {

@@ -22,6 +22,9 @@ export interface RequestDescription {
   readonly shown?: string | undefined;
 }
 
+/** How error messages name a hold. */
+export const shownHold = ({ name, token }: HoldName): string => `lock ${JSON.stringify(name)} (token ${token})`;
+
 /** The error for a request that got this answer. An answer that no such request should get is a `BackendError`. */
 export const errorForAnswer = (wanted: RequestDescription, answer: Answer): LockError => {
   const shown = wanted.shown ?? `lock ${JSON.stringify(wanted.name)}`;

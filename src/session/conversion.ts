@@ -1,12 +1,13 @@
 import type { Answer, Mode, RequestBody } from '../commands/index.ts';
 import { type LockError, type LockLostError, NotHeldError } from '../errors.ts';
-import { errorForAnswer } from './answer-errors.ts';
+import { errorForAnswer, shownHold } from './answer-errors.ts';
 import { GrantRequest } from './grant-request.ts';
 import {
   type AbandonReason,
   type NotGranted,
   type PendingCall,
   type SessionTermination,
+  type TerminationCause,
   whenAnswered,
 } from './reply-handler.ts';
 import type { RequestSession } from './session-deps.ts';
@@ -29,9 +30,9 @@ export interface ConvertedGrant {
   readonly name: string;
   readonly token: number;
   mode: Mode;
-  /** An upgrade was granted with this token. */
+  readonly cause: TerminationCause | undefined;
   moveTo(token: number): void;
-  /** See `Grant`. */
+  checkDeadline(): void;
   noteAnswer(answer: Answer): void;
 }
 
@@ -68,7 +69,7 @@ export class Conversions {
       this.#downgrade(params, done);
       return { giveUp: () => undefined };
     }
-    const upgrade = new Upgrade(this.#grant, this.#holder, params, done);
+    const upgrade = new Upgrade(this.#grant, params, unlessLost(this.#holder, done));
     this.#upgrades = [upgrade, ...this.#upgrades];
     this.#queue((next) =>
       upgrade.start(() => {
@@ -99,19 +100,10 @@ export class Conversions {
 
   #downgrade({ to, limitMs }: DowngradeParams, done: Done): void {
     const grant = this.#grant;
-    const { changes } = grant.session.deps;
     // The weaker mode is shown at once: the holder must not rely on the stronger one from here on.
     grant.mode = to;
-    let isReported = false;
-    const report = (outcome: ConversionOutcome): void => {
-      timer.cancel();
-      const { loss } = this.#holder;
-      if (!isReported) changes.tell(() => done(loss === undefined ? outcome : { kind: 'failed', error: loss }));
-      isReported = true;
-    };
-    const timer = changes.after(limitMs, () =>
-      report({ kind: 'given-up', why: { kind: 'timeout' }, outcome: 'unknown' }),
-    );
+    const late = { kind: 'given-up', why: { kind: 'timeout' }, outcome: 'unknown' } as const;
+    const report = grant.session.deps.changes.firstOutcome(unlessLost(this.#holder, done), limitMs, () => late);
     this.#queue((next) => {
       const answered = (answer: Answer): void => {
         grant.noteAnswer(answer);
@@ -138,15 +130,13 @@ export class Conversions {
 /** One upgrade. If it is given up after its grant, the hold is downgraded again under its new token. */
 class Upgrade extends GrantRequest<{ readonly kind: 'granted' }, RequestSession> {
   readonly #grant: ConvertedGrant;
-  readonly #holder: Holder;
   readonly #waits: boolean;
   readonly #done: Done;
   #next: (() => void) | undefined;
 
-  constructor(grant: ConvertedGrant, holder: Holder, { waits, limitMs }: UpgradeParams, done: Done) {
+  constructor(grant: ConvertedGrant, { waits, limitMs }: UpgradeParams, done: Done) {
     super(grant.session.deps.changes, limitMs);
     this.#grant = grant;
-    this.#holder = holder;
     this.#waits = waits;
     this.#done = done;
   }
@@ -167,9 +157,8 @@ class Upgrade extends GrantRequest<{ readonly kind: 'granted' }, RequestSession>
   }
 
   protected claim(): ConversionOutcome {
-    const { loss } = this.#holder;
-    if (loss !== undefined) return { kind: 'failed', error: loss };
-    this.#grant.mode = 'W';
+    this.#grant.checkDeadline();
+    if (this.#grant.cause === undefined) this.#grant.mode = 'W';
     return { kind: 'granted' };
   }
 
@@ -188,9 +177,7 @@ class Upgrade extends GrantRequest<{ readonly kind: 'granted' }, RequestSession>
   }
 
   protected report(outcome: ConversionOutcome): void {
-    const { loss } = this.#holder;
-    const isLost = loss !== undefined && outcome.kind !== 'given-up';
-    this.#grant.session.deps.changes.tell(() => this.#done(isLost ? { kind: 'failed', error: loss } : outcome));
+    this.#done(outcome);
   }
 
   protected override settled(): void {
@@ -200,8 +187,14 @@ class Upgrade extends GrantRequest<{ readonly kind: 'granted' }, RequestSession>
   }
 }
 
-function errorOf({ name, token }: ConvertedGrant, refusal: Answer): LockError {
-  const shown = `lock ${JSON.stringify(name)} (token ${token})`;
+/** Whatever the cluster has answered, the conversion of a lost hold fails with that loss. */
+const unlessLost =
+  (holder: Holder, done: Done): Done =>
+  (outcome) =>
+    done(holder.loss === undefined || outcome.kind === 'given-up' ? outcome : { kind: 'failed', error: holder.loss });
+
+function errorOf(grant: ConvertedGrant, refusal: Answer): LockError {
+  const shown = shownHold(grant);
   if (refusal.kind === 'wrong-mode') return new NotHeldError(`${shown} is held in another mode than this call needs`);
-  return refusal.kind === 'not-held' ? new NotHeldError(`${shown} is not held`) : errorForAnswer({ name }, refusal);
+  return refusal.kind === 'not-held' ? new NotHeldError(`${shown} is not held`) : errorForAnswer(grant, refusal);
 }

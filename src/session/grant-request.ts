@@ -16,14 +16,12 @@ import type { StateChanges } from './state-changes.ts';
 /** How long a call that was given up waits to learn the outcome of its request, in milliseconds. */
 const answerMs = 10;
 
-type Survey = WaitReport | undefined;
-
 type Stage<Session> =
   | { readonly kind: 'unsent' | 'settled' }
   /** `removals`: see `Leftovers`. */
   | { readonly kind: 'sent'; readonly session: Session; readonly sequence: Sequence; readonly removals: number }
-  | { readonly kind: 'cancelling'; readonly session: Session; readonly why: AbandonReason; readonly wait: Survey }
-  /** Both wait for an acknowledged heartbeat: one to hand its grant to the caller, the other to ask again. */
+  | { readonly kind: 'cancelling'; readonly session: Session; readonly why: AbandonReason }
+  /** Both are parked in the session: one to hand its grant to the caller, the other to ask again. */
   | { readonly kind: 'granted' | 'retrying'; readonly session: Session };
 
 const unsent = { kind: 'unsent' } as const;
@@ -33,8 +31,9 @@ const settled = { kind: 'settled' } as const;
  * An acquire or an upgrade, from the call to its outcome:
  *
  *     unsent → sent → granted → settled
- *                ├──→ cancelling → settled    if the caller gives up
- *                └──→ retrying → sent         if the answer rests on a hold that this process has lost
+ *
+ * A request that is given up while it is sent goes through `cancelling`. One whose answer rests on a hold that this
+ * process has lost is sent again, after `retrying` if the cluster may still have that hold.
  *
  * The caller gets a grant only while the session is certainly alive. No grant is left without a holder: one that the
  * caller does not get is put back.
@@ -48,6 +47,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   /** The outcome if nothing is granted from now on. A request in a session that has lapsed may have been granted. */
   #ungranted: LockOutcome = 'not-applied';
   #timer: Timer | undefined;
+  #wait: WaitReport | undefined;
 
   /** `limitMs`: milliseconds until the request is given up; absent: no limit. */
   constructor(changes: StateChanges, limitMs: number | undefined) {
@@ -59,7 +59,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   protected abstract prepare(session: Session): RequestBody;
   /** The cluster has answered for good. A grant must be remembered for `claim` or `putBack`. */
   protected abstract receive(session: Session, answer: Answer): void;
-  /** Takes the grant for the caller. `wait`: not yet. `retry`: it is of no use. */
+  /** Takes the grant for the caller. `wait`: not yet. `retry`: it was of no use, and was put back. */
   protected abstract claim(session: Session): Granted | NotGranted | 'wait' | 'retry';
   /** Undoes a grant that the caller does not get. */
   protected abstract putBack(session: Session): void;
@@ -106,7 +106,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   /** Tells the caller of an error at once, and withdraws the request. */
   fail(error: LockError): void {
     this.#changes.make(() => {
-      if (this.#stage.kind !== 'cancelling') this.#report({ kind: 'failed', error });
+      if (this.#stage.kind !== 'cancelling') this.#settle({ kind: 'failed', error }, this.#stage);
       this.giveUp({ kind: 'abort', reason: error });
     });
   }
@@ -119,9 +119,13 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     if (stage.kind === 'cancelling') {
       if (answer.kind === 'granted') this.putBack(session);
       const outcome = answer.kind === 'granted' ? 'applied' : this.#ungranted;
-      return this.#settle({ kind: 'given-up', why: stage.why, outcome, wait: stage.wait });
+      return this.#settle({ kind: 'given-up', why: stage.why, outcome, wait: this.#wait });
     }
-    if (answer.kind === 'granted') return this.#handOver(session);
+    if (answer.kind === 'granted') {
+      this.#stage = { kind: 'granted', session };
+      session.park(this);
+      return this.resume(false);
+    }
     if (answer.kind === 'busy') return this.#settle({ kind: 'busy' });
     const causes = this.causesOf(answer);
     const { leftovers } = session.deps;
@@ -130,16 +134,25 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     else this.#settle({ kind: 'failed', error: this.errorFor(answer) });
   }
 
-  resume(): void {
-    const stage = this.#stage;
-    if (stage.kind === 'granted') this.#handOver(stage.session);
-    else if (stage.kind === 'retrying') this.#askAgain(stage.session);
+  /** Listeners that are told earlier can still withdraw the request: the grant is claimed only when it is its turn. */
+  resume(isHeartbeat: boolean): void {
+    if (this.#stage.kind === 'retrying' && !isHeartbeat) return;
+    this.#changes.tell(() => {
+      const stage = this.#stage;
+      if ((stage.kind !== 'granted' && stage.kind !== 'retrying') || !stage.session.isSure) return;
+      const claimed = stage.kind === 'granted' ? this.claim(stage.session) : 'ask';
+      if (claimed === 'wait') return;
+      stage.session.unpark(this);
+      if (claimed === 'ask') this.#askAgain(stage.session);
+      else if (claimed === 'retry') this.#retry(stage.session);
+      else if (this.#end(settled)) this.report(claimed);
+    });
   }
 
   over(over: SessionTermination): void {
     const stage = this.#stage;
     if (stage.kind === 'cancelling') {
-      return this.#settle({ kind: 'given-up', why: stage.why, outcome: 'unknown', wait: stage.wait });
+      return this.#settle({ kind: 'given-up', why: stage.why, outcome: 'unknown', wait: this.#wait });
     }
     const mayBeApplied = stage.kind === 'sent' || stage.kind === 'granted';
     this.#settle({ kind: 'failed', error: over.refuse(mayBeApplied ? 'unknown' : this.#ungranted) });
@@ -159,24 +172,12 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   }
 
   #cancel(session: Session, sequence: Sequence, why: AbandonReason): void {
-    const wait = why.kind === 'timeout' ? this.survey?.(session, sequence) : undefined;
-    this.#stage = { kind: 'cancelling', session, why, wait };
+    if (why.kind === 'timeout') this.#wait = this.survey?.(session, sequence);
+    this.#stage = { kind: 'cancelling', session, why };
     this.#timer?.cancel();
-    this.#timer = this.#changes.after(answerMs, () =>
-      this.#report({ kind: 'given-up', why, outcome: 'unknown', wait }),
-    );
+    const undecided = { kind: 'given-up', why, outcome: 'unknown', wait: this.#wait } as const;
+    this.#timer = this.#changes.after(answerMs, () => this.#settle(undecided, this.#stage));
     session.cancel(sequence);
-  }
-
-  #handOver(session: Session): void {
-    const claimed = session.isSure ? this.claim(session) : 'wait';
-    if (claimed === 'wait') {
-      this.#stage = { kind: 'granted', session };
-      session.park(this);
-    } else if (claimed === 'retry') {
-      this.putBack(session);
-      this.#retry(session);
-    } else this.#settle(claimed);
   }
 
   #retry(session: Session): void {
@@ -191,16 +192,18 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     this.begin(session);
   }
 
-  #settle(outcome: Granted | NotGranted): void {
-    this.#stage = settled;
-    this.#report(outcome);
-    this.settled?.();
+  /** `stage`: the present one if the request goes on without its caller. */
+  #settle(outcome: NotGranted, stage: Stage<Session> = settled): void {
+    if (this.#end(stage)) this.#changes.tell(() => this.report(outcome));
   }
 
-  #report(outcome: Granted | NotGranted): void {
-    this.#timer?.cancel();
-    if (this.#isReported) return;
+  /** Returns whether the caller has yet to be told. */
+  #end(stage: Stage<Session>): boolean {
+    const isFirst = !this.#isReported;
     this.#isReported = true;
-    this.report(outcome);
+    this.#stage = stage;
+    this.#timer?.cancel();
+    if (stage === settled) this.settled?.();
+    return isFirst;
   }
 }

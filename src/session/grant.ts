@@ -2,7 +2,7 @@ import { type Answer, abandonLevel, type HoldName, type HoldOptions, type Mode }
 import type { ForcedBy } from '../errors.ts';
 import type { Timer } from '../platform/index.ts';
 import type { Conversions, ConvertedGrant } from './conversion.ts';
-import { type TerminationCause, whenAnswered } from './reply-handler.ts';
+import { type ReplyHandler, type TerminationCause, whenAnswered } from './reply-handler.ts';
 import type { RequestSession } from './session-deps.ts';
 import { maxHoldMargin } from './session-lease.ts';
 import { unknownHold } from './termination-cause.ts';
@@ -18,10 +18,7 @@ export interface GrantWatcher {
 /** One holder of a grant: a handle, a reentrant entry or a local turn. */
 export interface GrantView extends GrantWatcher {
   readonly options: HoldOptions | undefined;
-  /** Ends a view that is held, or whose release is not confirmed yet. */
   lose(cause: TerminationCause, by: EndedBy): void;
-  /** The cluster has answered its release. */
-  released(answer: Answer): void;
   jeopardy(): void;
   recovered(): void;
   revokeRequested(by: ForcedBy): void;
@@ -51,16 +48,14 @@ export class Grant implements ConvertedGrant {
   readonly name: string;
   /** As the holder may use it. */
   mode: Mode = 'X';
-  /** The owner that can enter it again, if there is one. */
-  owner: string | undefined;
   conversions: Conversions | undefined;
   readonly #registry: GrantRegistry;
   #token: number;
+  #owner: string | undefined;
   #entries = 0;
   /** Entries that stay in the cluster without a view. */
   #unused = 0;
   readonly #held = new Set<GrantView>();
-  readonly #releasing = new Set<GrantView>();
   #watchers: Set<GrantWatcher> | undefined;
   #cause: TerminationCause | undefined;
   /** The holder has lost it, and the cluster does not know that yet. */
@@ -70,8 +65,8 @@ export class Grant implements ConvertedGrant {
   #holdMsMax = Number.POSITIVE_INFINITY;
   /** How many held views have asked for a maximum hold time. */
   #bounded = 0;
-  /** Whether the leader counts a maximum hold time; undefined until it has answered `begun`. */
-  #isCounted: boolean | undefined;
+  /** Whether the leader has confirmed that it counts a maximum hold time. */
+  #isCounted = false;
   /** On the monotonic clock. The leader starts to count later, so the holder gives up first. */
   #deadline: number | undefined;
   /** Runs while there is a deadline and a held view. */
@@ -86,6 +81,11 @@ export class Grant implements ConvertedGrant {
 
   get token(): number {
     return this.#token;
+  }
+
+  /** The owner that can enter it again, if there is one. */
+  get owner(): string | undefined {
+    return this.#owner;
   }
 
   /** Why it was lost; undefined if it was not. */
@@ -114,7 +114,9 @@ export class Grant implements ConvertedGrant {
   }
 
   /** The cluster has granted a request with this token. Then comes `add`, `putBack` or `leaveUnused`. */
-  enter(): void {
+  enter(mode: Mode, owner: string | undefined): void {
+    this.mode = mode;
+    this.#owner = mode === 'X' ? owner : undefined;
     this.#entries += 1;
   }
 
@@ -127,9 +129,9 @@ export class Grant implements ConvertedGrant {
     if (this.#cause !== undefined) return this.end(this.#cause, 'cluster');
     const { clock, changes, ttlMs } = this.session.deps;
     if (holdMsMax !== undefined && this.#deadline === undefined) {
-      const limitMs = this.#isCounted === false ? holdMsMax : Math.min(this.#holdMsMax, holdMsMax);
+      const limitMs = Math.min(this.#holdMsMax, holdMsMax);
       this.#deadline = clock.now() + limitMs - maxHoldMargin(limitMs, ttlMs);
-      this.#reportStart();
+      if (Number.isFinite(this.#holdMsMax)) this.#reportStart();
     }
     if (this.#deadline !== undefined)
       this.#timer ??= changes.after(this.remainingMs, () => this.end(overdue, 'holder'));
@@ -145,31 +147,28 @@ export class Grant implements ConvertedGrant {
   }
 
   /** Releases the entry of a view, under the token that the hold has when all upgrades are withdrawn. */
-  release(view: GrantView): void {
+  release(view: GrantView, handler: ReplyHandler): void {
     this.remove(view);
-    this.#releasing.add(view);
-    const answered = (answer?: Answer): void => {
-      if (this.#releasing.delete(view) && answer !== undefined) view.released(answer);
-    };
     this.conversions?.withdraw({ kind: 'abort', reason: 'the lock was released' });
-    this.#afterConversions(() => this.putBack(answered));
+    this.#afterConversions(() => this.putBack(handler));
   }
 
   /** Releases an entry that no view uses. */
-  putBack(then?: (answer?: Answer) => void): void {
-    const handler = whenAnswered((answer) => {
-      if (answer !== undefined) this.noteAnswer(answer);
-      then?.(answer);
+  putBack(handler?: ReplyHandler): void {
+    const answered = (answer: Answer): void => {
+      this.noteAnswer(answer);
+      handler?.answered(answer);
       this.#leave(1);
-    });
-    this.session.ask({ kind: 'release', name: this.name, token: this.#token }, handler);
+    };
+    const over: ReplyHandler['over'] = (termination) => handler?.over(termination);
+    this.session.ask({ kind: 'release', name: this.name, token: this.#token }, { answered, over });
   }
 
   /** Nobody uses a hold that was taken over. It stays, because its ticket is valid, but its maximum hold time starts. */
   leaveUnused(options: HoldOptions | undefined): void {
     if (options?.holdMsMax !== undefined) {
       this.end(overdue, 'holder');
-      this.#awaitLeader(1, () => undefined);
+      this.#awaitLeader(1, options.holdMsMax);
     } else if (this.#cause === undefined) this.#unused += 1;
     else this.#leave(1);
   }
@@ -190,7 +189,7 @@ export class Grant implements ConvertedGrant {
       this.end(this.#cause ?? unknownHold, 'cluster');
   }
 
-  /** All views are lost. Those that are being released are spared if the cluster still has the hold. */
+  /** All views that are held are lost. For one that is being released, the answer to that release decides. */
   end(cause: TerminationCause, by: EndedBy): void {
     this.#cause ??= cause;
     const lost = [...this.#held];
@@ -199,12 +198,11 @@ export class Grant implements ConvertedGrant {
     for (const view of lost) this.remove(view);
     for (const view of lost) view.lose(cause, by);
     if (by === 'holder') return this.#giveUp(entries);
-    for (const view of this.#releasing) view.lose(cause, by);
-    this.#releasing.clear();
     this.#setLeftover(false);
     this.#leave(entries);
   }
 
+  /** An upgrade was granted with this token. */
   moveTo(token: number): void {
     const from = this.#token;
     const isWatched = this.#watchers !== undefined;
@@ -214,7 +212,7 @@ export class Grant implements ConvertedGrant {
     const cause = this.#registry.moved(this, from)?.cause;
     if (cause !== undefined) this.end(cause, 'cluster');
     // The upgrade may have overtaken the report, which then names a token that no longer exists.
-    else if (this.#deadline !== undefined && this.#isCounted !== true) this.#reportStart();
+    else if (this.#deadline !== undefined && !this.#isCounted) this.#reportStart();
   }
 
   /** Tells the watcher when a request waits for the lock, and soon if one waits already. */
@@ -246,7 +244,7 @@ export class Grant implements ConvertedGrant {
   #reportStart(then?: (isCounting: boolean) => void): void {
     const answered = ({ kind }: Answer): void => {
       if (kind === 'begun') this.#isCounted = true;
-      else if (this.owner !== undefined) this.#isCounted ??= false;
+      else if (this.#owner !== undefined && !this.#isCounted) this.#holdMsMax = Number.POSITIVE_INFINITY;
       this.checkDeadline();
       this.#trimDeadline();
       then?.(kind === 'begun');
@@ -256,7 +254,7 @@ export class Grant implements ConvertedGrant {
 
   /** If only later entries have asked for a maximum hold time, the cluster has none, and the deadline goes with them. */
   #trimDeadline(): void {
-    if (this.#isCounted === false && this.#bounded === 0) this.#deadline = undefined;
+    if (this.#bounded === 0 && !Number.isFinite(this.#holdMsMax)) this.#deadline = undefined;
     if (this.#deadline !== undefined && this.#held.size > 0) return;
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -266,37 +264,29 @@ export class Grant implements ConvertedGrant {
   #giveUp(entries: number): void {
     if (entries === 0) return;
     this.#setLeftover(true);
-    const done = (): void => this.#setLeftover(false);
     this.#afterConversions(() => {
-      if (this.#delayMs === 0) return this.#putBackAll(entries, done);
-      if (this.session.deps.gateway.level < abandonLevel) return this.#awaitLeader(entries, done);
-      const handler = whenAnswered(() => {
-        this.end(this.#cause ?? overdue, 'cluster');
-        this.#leave(entries);
-      });
+      const { gateway, ttlMs } = this.session.deps;
+      if (this.#delayMs === 0) return this.#putBackAll(entries);
+      if (gateway.level < abandonLevel) return this.#awaitLeader(entries, ttlMs / 5);
+      const handler = whenAnswered(() => this.#leave(entries));
       this.session.ask({ kind: 'abandon', name: this.name, token: this.#token }, handler);
     });
   }
 
   /**
-   * Asks from time to time whether the leader has ended the hold at its maximum hold time. If it counts none, the lock
-   * delay is waited for here.
+   * Asks at this interval whether the leader has ended the hold at its maximum hold time. If the leader counts none, the
+   * lock delay is waited for here.
    */
-  #awaitLeader(entries: number, done: () => void): void {
-    const { changes, ttlMs } = this.session.deps;
+  #awaitLeader(entries: number, intervalMs: number): void {
+    const { changes } = this.session.deps;
     this.#reportStart((isCounting) => {
-      if (isCounting) changes.after(maxHoldMargin(this.#holdMsMax, ttlMs), () => this.#awaitLeader(entries, done));
-      else changes.after(this.#isCounted === true ? 0 : this.#delayMs, () => this.#putBackAll(entries, done));
+      if (isCounting) changes.after(intervalMs, () => this.#awaitLeader(entries, intervalMs));
+      else changes.after(this.#isCounted ? 0 : this.#delayMs, () => this.#putBackAll(entries));
     });
   }
 
-  #putBackAll(entries: number, done: () => void): void {
-    let open = entries;
-    const answered = (): void => {
-      open -= 1;
-      if (open === 0) done();
-    };
-    for (let entry = 0; entry < entries; entry += 1) this.putBack(answered);
+  #putBackAll(entries: number): void {
+    for (let entry = 0; entry < entries; entry += 1) this.putBack();
   }
 
   #setLeftover(isLeftover: boolean): void {
@@ -307,6 +297,8 @@ export class Grant implements ConvertedGrant {
 
   #leave(entries: number): void {
     this.#entries -= entries;
-    if (this.#entries === 0) this.#registry.emptied(this);
+    if (this.#entries > 0) return;
+    if (this.#isLeftover) this.#setLeftover(false);
+    this.#registry.emptied(this);
   }
 }

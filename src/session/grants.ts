@@ -73,9 +73,7 @@ export class Grants implements GrantRegistry {
   enter(hold: HoldName, { mode, owner, options }: GrantTerms, mayReenter: boolean): Grant {
     const known = this.#byToken.get(hold.token);
     const grant = known ?? this.#create(hold);
-    grant.enter();
-    grant.mode = mode;
-    grant.owner = mode === 'X' ? owner : undefined;
+    grant.enter(mode, owner);
     if (known !== undefined) this.#remembered.delete(grant);
     if (known === undefined || !mayReenter) grant.mayHave(options);
     if (known !== undefined || !mayReenter) return grant;

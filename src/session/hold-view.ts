@@ -1,14 +1,16 @@
 import type { Answer, HoldOptions, Mode } from '../commands/index.ts';
 import { type ForcedBy, LockLostError } from '../errors.ts';
+import { shownHold } from './answer-errors.ts';
 import { type ConversionOutcome, type ConversionParams, Conversions } from './conversion.ts';
 import type { EndedBy, Grant, GrantView } from './grant.ts';
 import type { GrantTerms } from './grants.ts';
 import type { Hold, HoldListener } from './hold.ts';
 import type { PendingRelease } from './pending-releases.ts';
 import { type ProclaimCallback, type ProclaimParams, Proclamations } from './proclamations.ts';
-import type { PendingCall, ReleaseOutcome, TerminationCause } from './reply-handler.ts';
+import type { PendingCall, ReleaseOutcome, ReplyHandler, TerminationCause } from './reply-handler.ts';
 import type { SessionDeps } from './session-deps.ts';
 import { uptimeEveryMsAtGrant } from './session-lease.ts';
+import { unknownHold } from './termination-cause.ts';
 
 /** Passes a grant on among callers of this process. Implemented by `SharedHold`. */
 export interface HoldSharing {
@@ -36,7 +38,7 @@ const unconfirmed: TerminationCause = {
 };
 
 /** One holder's view of a grant. The layers above know it only as a `Hold`. */
-export class HoldView implements Hold, GrantView, PendingRelease {
+export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   readonly grant: Grant;
   readonly permits: number;
   readonly owner: string | undefined;
@@ -64,8 +66,6 @@ export class HoldView implements Hold, GrantView, PendingRelease {
     this.#deps = session.deps;
     this.#acquiredAt = this.#deps.clock.wall();
     grant.add(this);
-    // The caller gets the time to add its listeners.
-    if (session.isInJeopardy) this.#deps.clock.soon(() => void (session.isInJeopardy && this.jeopardy()));
   }
 
   get name(): string {
@@ -119,6 +119,9 @@ export class HoldView implements Hold, GrantView, PendingRelease {
 
   listen(listener: HoldListener): void {
     this.#listener = listener;
+    const { session } = this.grant;
+    // The caller gets the time to add all its listeners.
+    if (session.isInJeopardy) this.#deps.clock.soon(() => void (session.isInJeopardy && this.jeopardy()));
   }
 
   watch(): void {
@@ -146,7 +149,7 @@ export class HoldView implements Hold, GrantView, PendingRelease {
       }
       this.#state = { kind: 'releasing', wasSure: isSure, done };
       releases.add(this, checkedAt);
-      grant.release(this);
+      grant.release(this, this);
       if (sharing !== undefined) changes.tell(() => sharing.ended());
     });
   }
@@ -158,16 +161,15 @@ export class HoldView implements Hold, GrantView, PendingRelease {
   }
 
   proclaim(params: ProclaimParams, done: ProclaimCallback): void {
-    this.#proclamations ??= new Proclamations(this, this.grant);
+    this.#proclamations ??= new Proclamations(this);
     this.#deps.changes.make(() => this.#proclamations?.add(params, done));
   }
 
   lose(cause: TerminationCause, by: EndedBy): void {
     const isSticky = by === 'session' && this.options?.sticky === true;
-    if (this.isGone) return this.#loseRelease(cause, isSticky);
     const advice = isSticky ? '; it is sticky, so it stays held: attachLock(ticket) takes it over' : '';
     const details = { reason: cause.reason, by: cause.by, outcome: 'not-applied' } as const;
-    const error = new LockLostError(`${this.#shown} is lost: ${cause.text}${advice}`, details);
+    const error = new LockLostError(`${shownHold(this)} is lost: ${cause.text}${advice}`, details);
     this.#state = { kind: 'lost', error };
     const { changes, metrics } = this.#deps;
     const listener = this.#listener;
@@ -181,18 +183,28 @@ export class HoldView implements Hold, GrantView, PendingRelease {
     this.grant.conversions?.lose(error);
   }
 
-  released(answer: Answer): void {
-    if (answer.kind === 'released') this.#settleRelease(released);
+  /** The answer to its release. The grant has learned from it before. */
+  answered({ kind }: Answer): void {
+    if (kind === 'released') this.#settleRelease(released);
+    else if (kind === 'not-held' || kind === 'session-expired') this.#loseRelease(this.grant.cause ?? unknownHold);
     else this.timedOut();
   }
 
+  over(termination: TerminationCause): void {
+    const advice = '; it is sticky, so it may still be held: attach it and release it';
+    if (this.#revocation !== undefined) this.#loseRelease(this.#revocation);
+    else this.#loseRelease(termination, this.options?.sticky === true ? advice : '');
+  }
+
   timedOut(): void {
-    if (this.#state.kind === 'releasing' && !this.#state.wasSure) this.#loseRelease(unconfirmed, false);
-    else this.#settleRelease({ kind: 'unknown' });
+    const wasSure = this.#state.kind === 'releasing' && this.#state.wasSure;
+    const cause = this.#revocation ?? (wasSure ? undefined : unconfirmed);
+    if (cause === undefined) this.#settleRelease({ kind: 'unknown' });
+    else this.#loseRelease(cause);
   }
 
   jeopardy(): void {
-    if (this.#isInJeopardy || this.isGone) return;
+    if (this.#isInJeopardy || this.isGone || this.#listener === undefined) return;
     this.#isInJeopardy = true;
     this.#tell((listener) => listener.jeopardy(this.grant.session.remainingMs));
   }
@@ -224,9 +236,8 @@ export class HoldView implements Hold, GrantView, PendingRelease {
     this.#deps.changes.tell(() => void ((!this.isGone || this.loss !== undefined) && call(listener)));
   }
 
-  #loseRelease({ reason, text, by }: TerminationCause, isSticky: boolean): void {
-    const advice = isSticky ? '; it is sticky, so it may still be held: attach it and release it' : '';
-    const message = `${this.#shown} was lost before its release: ${text}${advice}`;
+  #loseRelease({ reason, text, by }: TerminationCause, advice = ''): void {
+    const message = `${shownHold(this)} was lost before its release: ${text}${advice}`;
     this.#settleRelease({ kind: 'lost', error: new LockLostError(message, { reason, by, outcome: 'unknown' }) });
   }
 
@@ -241,7 +252,9 @@ export class HoldView implements Hold, GrantView, PendingRelease {
     });
   }
 
-  get #shown(): string {
-    return `lock ${JSON.stringify(this.name)} (token ${this.token})`;
+  /** Who has ended the grant, if anybody. That may have been before the release. */
+  get #revocation(): TerminationCause | undefined {
+    const { cause } = this.grant;
+    return cause?.reason === 'forced' || cause?.reason === 'handed-over' ? cause : undefined;
   }
 }

@@ -54,7 +54,7 @@ export interface Hold {
   unwatch(): void;
   /**
    * Releases the lock, and withdraws its upgrades. `done` is called once, at the latest one session TTL later. The outcome
-   * is `lost` unless the clocks or the cluster show that the lock was held until this call. Only the first call counts.
+   * `unknown` means that the clocks showed the lock as held until this call. Only the first call counts.
    */
   release(done: (outcome: ReleaseOutcome) => void): void;
   /** Changes the mode; `done` is called once. Call it only while the lock is held. See `Conversions`. */

@@ -1,10 +1,8 @@
 import type { Answer, OperatorRequest, RequestBody } from '../commands/index.ts';
 import type { LockError, LockOutcome } from '../errors.ts';
-import { type OutageSource, timeoutError } from '../gateway/index.ts';
-import type { Timer } from '../platform/index.ts';
+import { timeoutError } from '../gateway/index.ts';
 import type { ReplyHandler, SessionTermination } from './reply-handler.ts';
-import type { RequestSession } from './session-deps.ts';
-import type { StateChanges } from './state-changes.ts';
+import type { RequestSession, SessionDeps } from './session-deps.ts';
 
 /** The parameters of a request that never waits in a queue. */
 export interface ImmediateRequestParams {
@@ -35,45 +33,34 @@ export type ImmediateOutcome =
  * outcome is unknown.
  */
 export class ImmediateRequest implements ReplyHandler {
-  readonly #params: ImmediateRequestParams;
-  readonly #done: (outcome: ImmediateOutcome) => void;
-  readonly #left: () => void;
-  readonly #timer: Timer;
+  readonly #body: RequestBody;
+  readonly #settle: (outcome: ImmediateOutcome) => void;
+  readonly #left: (request: ImmediateRequest) => void;
   #isAsked = false;
-  #isDone = false;
 
-  /** `done` is called once. `left` is called if no answer came within `ttlMs`. */
+  /** `done` is called once, at the latest after one session TTL. `left`: the request waits for a session no longer. */
   constructor(
-    params: ImmediateRequestParams,
-    deps: {
-      readonly changes: StateChanges;
-      readonly ttlMs: number;
-      readonly pool: OutageSource;
-      readonly left: (request: ImmediateRequest) => void;
-    },
+    { body, undone }: ImmediateRequestParams,
+    { changes, ttlMs, outage }: SessionDeps,
+    left: (request: ImmediateRequest) => void,
     done: (outcome: ImmediateOutcome) => void,
   ) {
-    this.#params = params;
-    this.#done = (outcome) => deps.changes.tell(() => done(outcome));
-    this.#left = () => deps.left(this);
-    this.#timer = deps.changes.after(deps.ttlMs, () => {
-      this.#left();
-      const outcome = this.#isAsked ? 'unknown' : 'not-applied';
-      this.refuse(() => timeoutError(`${params.undone} within ${deps.ttlMs} ms`, outcome, deps.pool.outage));
-    });
+    this.#body = body;
+    this.#left = left;
+    this.#settle = changes.firstOutcome(done, ttlMs, () => ({
+      ok: false,
+      error: timeoutError(`${undone} within ${ttlMs} ms`, this.withdraw(), outage?.()),
+    }));
   }
 
   begin(session: RequestSession): void {
-    if (this.#isDone) return;
     this.#isAsked = true;
-    session.ask(this.#params.body, this);
+    session.ask(this.#body, this);
   }
 
-  /** Drops the request if it still waits for a session. One that was sent goes on. `done` is not called after that. */
+  /** Drops the request if it still waits for a session. One that was sent goes on. */
   withdraw(): 'not-applied' | 'unknown' {
-    this.#isDone = true;
-    this.#timer.cancel();
-    this.#left();
+    this.#left(this);
     return this.#isAsked ? 'unknown' : 'not-applied';
   }
 
@@ -87,12 +74,5 @@ export class ImmediateRequest implements ReplyHandler {
 
   over(over: SessionTermination): void {
     this.refuse(() => over.refuse('unknown'));
-  }
-
-  #settle(outcome: ImmediateOutcome): void {
-    this.#timer.cancel();
-    if (this.#isDone) return;
-    this.#isDone = true;
-    this.#done(outcome);
   }
 }

@@ -1,13 +1,11 @@
 import { OverloadedError } from '../errors.ts';
 import type { LockMetrics } from '../metrics/index.ts';
-import type { Clock } from '../platform/index.ts';
 import { type AcquireRequest, nameOf } from './acquire-request.ts';
 import type { AcquireOutcome, AcquireParams } from './acquisition.ts';
 import { LocalQueue, type LocalQueueDeps } from './local-queue.ts';
 import { LocalWaiter } from './local-waiter.ts';
 
-export interface LocalQueuesDeps extends Pick<LocalQueueDeps, 'acquire'> {
-  readonly clock: Clock;
+export interface LocalQueuesDeps extends Pick<LocalQueueDeps, 'acquire' | 'clock'> {
   readonly metrics: LockMetrics;
   /** The most callers that wait in all queues together. */
   readonly waitersMax: number;

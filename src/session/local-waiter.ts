@@ -1,12 +1,10 @@
-import type { LockMetrics } from '../metrics/index.ts';
-import type { Clock, Timer } from '../platform/index.ts';
+import type { Timer } from '../platform/index.ts';
 import { type AcquireOutcome, type AcquireParams, measure } from './acquisition.ts';
 import type { HoldView } from './hold-view.ts';
 import type { AbandonReason, AskPosition } from './reply-handler.ts';
+import type { SessionDeps } from './session-deps.ts';
 
-export interface LocalWaiterDeps {
-  readonly clock: Clock;
-  readonly metrics: LockMetrics;
+export interface LocalWaiterDeps extends Pick<SessionDeps, 'clock' | 'metrics'> {
   /** When the caller asked for the lock, on the monotonic clock. */
   readonly startedAt: number;
   /** Called once. */

@@ -1,8 +1,8 @@
 import type { Answer } from '../commands/index.ts';
 import { type LockError, type LockLostError, type LockOutcome, NotHeldError, TimeoutError } from '../errors.ts';
-import { errorForAnswer } from './answer-errors.ts';
+import { errorForAnswer, shownHold } from './answer-errors.ts';
+import type { Grant } from './grant.ts';
 import type { ReplyHandler, SessionTermination } from './reply-handler.ts';
-import type { RequestSession } from './session-deps.ts';
 
 /** The outcome of `proclaim`: undefined once the cluster has confirmed the value, or an error. */
 export type ProclaimCallback = (error: LockError | RangeError | undefined) => void;
@@ -13,15 +13,8 @@ export interface ProclaimParams {
   readonly limitMs: number;
 }
 
-interface ProclaimingGrant {
-  readonly session: RequestSession;
-  /** See `Grant`. */
-  noteAnswer(answer: Answer): void;
-}
-
 interface ProclaimingHold {
-  readonly name: string;
-  readonly token: number;
+  readonly grant: Grant;
   readonly loss: LockLostError | undefined;
   readonly isGone: boolean;
 }
@@ -44,28 +37,18 @@ interface Caller {
  */
 export class Proclamations implements ReplyHandler {
   readonly #hold: ProclaimingHold;
-  readonly #grant: ProclaimingGrant;
   #underWay: ProclaimBatch | undefined;
   #next: ProclaimBatch | undefined;
 
-  constructor(hold: ProclaimingHold, grant: ProclaimingGrant) {
+  constructor(hold: ProclaimingHold) {
     this.#hold = hold;
-    this.#grant = grant;
   }
 
   add({ value, limitMs }: ProclaimParams, done: ProclaimCallback): void {
-    const { changes } = this.#grant.session.deps;
-    const timer = changes.after(limitMs, () => {
-      const text = `the value of ${this.#shown} was not confirmed within ${limitMs} ms`;
-      caller.settle(new TimeoutError(text, { outcome: caller.isSent ? 'unknown' : 'not-applied' }));
+    const settle = this.#hold.grant.session.deps.changes.firstOutcome(done, limitMs, () => {
+      const text = `the value of ${shownHold(this.#hold.grant)} was not confirmed within ${limitMs} ms`;
+      return new TimeoutError(text, { outcome: caller.isSent ? 'unknown' : 'not-applied' });
     });
-    let isDone = false;
-    const settle: ProclaimCallback = (error) => {
-      timer.cancel();
-      if (isDone) return;
-      isDone = true;
-      changes.tell(() => done(error));
-    };
     const caller: Caller = { settle, isSent: false };
     this.#next ??= { value, callers: [] };
     this.#next.value = value;
@@ -74,7 +57,7 @@ export class Proclamations implements ReplyHandler {
   }
 
   answered(answer: Answer): void {
-    this.#grant.noteAnswer(answer);
+    this.#hold.grant.noteAnswer(answer);
     this.#settle(answer.kind === 'proclaimed' ? undefined : this.#errorOf(answer));
     this.#begin();
   }
@@ -92,11 +75,11 @@ export class Proclamations implements ReplyHandler {
     if (this.#underWay !== undefined || round === undefined) return;
     this.#underWay = round;
     this.#next = undefined;
-    const { name, token, isGone } = this.#hold;
+    const { name, token, session } = this.#hold.grant;
     // The hold has ended since the call, so there is nothing to update.
-    if (isGone) return this.#settle(this.#gone);
+    if (this.#hold.isGone) return this.#settle(this.#gone);
     for (const caller of round.callers) caller.isSent = true;
-    this.#grant.session.ask({ kind: 'proclaim', name, token, metadata: round.value }, this);
+    session.ask({ kind: 'proclaim', name, token, metadata: round.value }, this);
   }
 
   #settle(error: LockError | RangeError | undefined): void {
@@ -107,14 +90,12 @@ export class Proclamations implements ReplyHandler {
 
   #errorOf(answer: Answer): LockError | RangeError {
     if (answer.kind === 'not-held' || answer.kind === 'session-expired') return this.#gone;
-    return errorForAnswer({ name: this.#hold.name }, answer);
+    return errorForAnswer({ name: this.#hold.grant.name }, answer);
   }
 
   get #gone(): LockError {
-    return this.#hold.loss ?? new NotHeldError(`${this.#shown} was released, so its value cannot be set`);
-  }
-
-  get #shown(): string {
-    return `lock ${JSON.stringify(this.#hold.name)} (token ${this.#hold.token})`;
+    return (
+      this.#hold.loss ?? new NotHeldError(`${shownHold(this.#hold.grant)} was released, so its value cannot be set`)
+    );
   }
 }

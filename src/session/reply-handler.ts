@@ -42,8 +42,8 @@ export const whenAnswered = (run: (answer?: Answer) => void): ReplyHandler => ({
 
 /** A request that cannot use its grant yet, or has to ask again. */
 export interface ParkedRequest extends SessionWait {
-  /** The session is certainly alive. This is the last call. */
-  resume(): void;
+  /** It may be able to go on, but asks again only after a heartbeat. It stays parked until it unparks itself. */
+  resume(isHeartbeat: boolean): void;
 }
 
 /** What a node knew of a request when it was refused or given up. It answers without a quorum, and perhaps too late. */
@@ -83,9 +83,7 @@ export type ReleaseOutcome =
   | { readonly kind: 'unknown' };
 
 /** Asks the cluster for the queue position of one request. */
-export type AskPosition = (done: PositionListener) => void;
-
-export type PositionListener = (outcome: QueryOutcome) => void;
+export type AskPosition = (done: (outcome: QueryOutcome) => void) => void;
 
 /** A call that waits for a grant. */
 export interface PendingCall {

@@ -49,7 +49,7 @@ export interface RequestSession {
   ask(body: RequestBody, handler?: ReplyHandler): Sequence;
   /** Withdraws a request. Its handler still gets a final answer, which can be a grant. */
   cancel(sequence: Sequence): void;
-  /** Tells the request of the next acknowledged heartbeat, or of the end of the session. */
+  /** Tells the request of each acknowledged heartbeat, and of the end of the session. */
   park(request: ParkedRequest): void;
   unpark(request: ParkedRequest): void;
 }

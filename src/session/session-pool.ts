@@ -6,9 +6,9 @@ import {
   SessionExpiredError,
   ShuttingDownError,
 } from '../errors.ts';
-import { errorFor, type Failure, type Gateway, lapsingNonce, type OutageSource } from '../gateway/index.ts';
+import { errorFor, type Failure, lapsingNonce, type OutageSource } from '../gateway/index.ts';
 import { LockMetrics } from '../metrics/index.ts';
-import type { Clock, Logger, Random } from '../platform/index.ts';
+import type { Logger, Random } from '../platform/index.ts';
 import { nameOf } from './acquire-request.ts';
 import { type AcquireOutcome, type AcquireParams, Acquisition, type AcquisitionDeps } from './acquisition.ts';
 import type { HoldView } from './hold-view.ts';
@@ -23,21 +23,14 @@ import type { SessionDeps } from './session-deps.ts';
 import { StateChanges } from './state-changes.ts';
 import { surveyHolders } from './wait-survey.ts';
 
-export interface SessionPoolOptions {
-  readonly gateway: Gateway;
-  readonly clock: Clock;
+export interface SessionPoolOptions extends Pick<SessionDeps, 'gateway' | 'clock' | 'ttlMs' | 'outage' | 'stoppedBy'> {
   readonly random: Random;
-  readonly ttlMs: number;
   /** Node id or client label; shown to people. */
   readonly label: string;
   /** Whether this is the session of a node's own process. */
   readonly isHome: boolean;
-  /** Why the cluster cannot be reached; undefined if it can. */
-  readonly outage?: (() => Failure | undefined) | undefined;
   /** Logs that requests wait for an unreachable cluster. Without it nothing is logged. */
   readonly logger?: Logger | undefined;
-  /** See `SessionDeps`. */
-  readonly stoppedBy?: (() => Failure | undefined) | undefined;
 }
 
 /** A request that waits for a session. Exactly one of its methods is called, unless it has been given up. */
@@ -85,6 +78,7 @@ export class SessionPool implements OutageSource {
   readonly #outage: OutageWatch | undefined;
   readonly #local: LocalQueues;
   readonly #deps: SessionDeps;
+  readonly #left = (leaver: SessionWaiter): void => void this.#waiting.delete(leaver);
   readonly #acquiring: AcquisitionDeps;
   /** The cluster in which a request was sent before its session lapsed. */
   readonly #askedIn = new WeakMap<SessionWaiter, string | undefined>();
@@ -97,12 +91,11 @@ export class SessionPool implements OutageSource {
     const releases = new PendingReleases(clock, ttlMs);
     this.metrics = metrics;
     this.#deps = { gateway, clock, ttlMs, metrics, changes, releases, leftovers: new Leftovers(), outage, stoppedBy };
-    const left = (leaver: SessionWaiter): void => void this.#waiting.delete(leaver);
     const again = (acquisition: Acquisition): void => {
       this.#askedIn.set(acquisition, gateway.clusterId);
       this.#admit(acquisition);
     };
-    this.#acquiring = { clock, gateway, changes, metrics, left, again };
+    this.#acquiring = { clock, gateway, changes, metrics, left: this.#left, again };
     const unmeasured = { ...this.#acquiring, metrics: undefined };
     this.#local = new LocalQueues({
       ...{ clock, metrics, waitersMax: openRequestsMax },
@@ -153,7 +146,7 @@ export class SessionPool implements OutageSource {
   }
 
   /**
-   * Starts an acquire. `done` is called once; within this call only if the request is refused. `startedAt`: when the
+   * Starts an acquire. `done` is called once; if the request is refused, possibly within this call. `startedAt`: when the
    * caller asked for the lock, on the monotonic clock.
    */
   acquire(
@@ -194,10 +187,8 @@ export class SessionPool implements OutageSource {
 
   /** Sends a request that never waits in a queue. `done` is called once, at the latest one session TTL later. */
   run(params: ImmediateRequestParams, done: (outcome: ImmediateOutcome) => void): Pick<ImmediateRequest, 'withdraw'> {
-    const { changes, ttlMs } = this.#deps;
-    const left = (leaver: SessionWaiter): void => void this.#waiting.delete(leaver);
-    const request = new ImmediateRequest(params, { changes, ttlMs, pool: this, left }, done);
-    changes.make(() => this.#admit(request));
+    const request = new ImmediateRequest(params, this.#deps, this.#left, done);
+    this.#deps.changes.make(() => this.#admit(request));
     return request;
   }
 
@@ -261,7 +252,7 @@ export class SessionPool implements OutageSource {
   }
 
   /**
-   * Ends all holds and waits synchronously. `done` is called when the cluster has ended all sessions, which may never
+   * Ends all holds and waits at once. `done` is called when the cluster has ended all sessions, which may never
    * happen.
    */
   close(done: () => void): void {
@@ -272,7 +263,7 @@ export class SessionPool implements OutageSource {
     this.#notifyIfGone();
   }
 
-  /** The node has stopped. Ends all holds and waits synchronously, and refuses all later requests. */
+  /** The node has stopped. Ends all holds and waits at once, and refuses all later requests. */
   fail(failure: Failure): void {
     const refuse = (outcome: LockOutcome): LockError | RangeError => errorFor(failure, { outcome });
     this.#stop('failed', failure.text, refuse);

@@ -166,18 +166,13 @@ export class Session implements AcquiringSession {
 
   unpark(request: ParkedRequest): void {
     this.#parked.delete(request);
-    this.deps.changes.tell(() => this.deps.changes.make(() => this.#leaveIfRetired()));
+    if (this.#isRetired) this.deps.changes.tell(() => this.#leaveIfRetired());
   }
 
-  resumeParked(): void {
+  resumeParked(isHeartbeat = false): void {
     if (this.#parked.size === 0) return;
-    this.deps.changes.make(() => {
-      this.check();
-      if (!this.isSure) return;
-      const parked = [...this.#parked];
-      this.#parked.clear();
-      for (const each of parked) each.resume();
-    });
+    this.check();
+    for (const each of [...this.#parked]) each.resume(isHeartbeat);
   }
 
   check(uptimeAgeMsMax?: number): void {
@@ -234,7 +229,7 @@ export class Session implements AcquiringSession {
     if (!this.isSure) return;
     this.#armDeadline();
     this.#setJeopardy(false);
-    this.resumeParked();
+    this.resumeParked(true);
   }
 
   #ended(end: SessionEnd, by: OperatorAction | undefined): void {
@@ -263,7 +258,7 @@ export class Session implements AcquiringSession {
     this.#lifecycle.over();
     // Requests end after the losses were told: one whose `signal` is that of a lost hold is cancelled by it.
     const { changes } = this.deps;
-    for (const each of waiting) changes.tell(() => changes.make(() => each.over(termination)));
+    for (const each of waiting) changes.tell(() => each.over(termination));
   }
 
   #leaveIfRetired(): void {

@@ -1,9 +1,10 @@
 import type { Clock, Timer } from '../platform/index.ts';
 
 /**
- * Keeps the code of callers out of changes of state. Whatever enters this folder (a call, a message, a timer) runs as one
- * change. What the change has to tell is collected, and told in order when it is complete, before control returns to the
- * event loop. So a listener sees all holds of a lost session as lost, and can call anything.
+ * Keeps the code of callers out of changes of state. A call, message or timer that can end a grant or a session runs as
+ * one change. What the change has to tell is collected, and told in order when it is complete, before control returns to
+ * the event loop. So a listener sees all holds of a lost session as lost, and can call anything. What it causes is told
+ * when it has returned.
  */
 export class StateChanges {
   readonly #clock: Clock;
@@ -36,14 +37,32 @@ export class StateChanges {
     this.#tellAll();
   }
 
+  /** Returns a function that tells `done` the first outcome of a call. After `limitMs`, that is the one of `late`. */
+  firstOutcome<T>(done: (outcome: T) => void, limitMs: number, late: () => NoInfer<T>): (outcome: T) => void {
+    let isTold = false;
+    const settle = (outcome: T): void => {
+      if (isTold) return;
+      isTold = true;
+      timer.cancel();
+      this.tell(() => done(outcome));
+    };
+    const timer = this.after(limitMs, () => settle(late()));
+    return settle;
+  }
+
   #tellAll(): void {
     if (this.#depth > 0 || this.#untold.length === 0) return;
     this.#depth += 1;
-    try {
-      for (const call of this.#untold) call();
-    } finally {
-      this.#untold.length = 0;
-      this.#depth -= 1;
+    const errors: unknown[] = [];
+    for (const call of this.#untold) {
+      try {
+        call();
+      } catch (error) {
+        errors.push(error);
+      }
     }
+    this.#untold.length = 0;
+    this.#depth -= 1;
+    if (errors.length > 0) throw errors[0];
   }
 }

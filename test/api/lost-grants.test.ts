@@ -156,7 +156,7 @@ describe('upgrades that wait', () => {
 
     await cluster.settle(handle.release(), 100);
 
-    expect(await ends).toEqual(['CANCELLED', 'CANCELLED']);
+    expect(await cluster.settle(ends)).toEqual(['CANCELLED', 'CANCELLED']);
     expect(await cluster.settle(other.tryAcquireReadLock('rates'))).not.toBeNull();
   });
 
@@ -192,4 +192,34 @@ it('localHandOff grants nothing during the grace period of close', async () => {
 
   expect(await cluster.settle(Promise.all([waiting, endOf(ask())]), 100)).toEqual(['SHUTTING_DOWN', 'SHUTTING_DOWN']);
   await cluster.settle(Promise.all([handle.release(), closing]), 1_000);
+});
+
+describe('when the leader has long ended an overdue hold with a lock delay', () => {
+  async function ended() {
+    const { cluster, app, other } = await setUp();
+    const handle = await cluster.settle(app.acquireLock('job', { owner: 'order', maxHold: 200_000, lockDelay: 100 }));
+    await cluster.advance(205_000);
+    expect(handle.signal.aborted).toBe(true);
+    expect((await cluster.settle(other.inspect('job'))).holders).toEqual([]);
+    return { cluster, app, other };
+  }
+
+  it('close() frees the other locks at once', async () => {
+    const { cluster, app, other } = await ended();
+    await cluster.settle(app.acquireLock('unrelated'));
+
+    void app.close();
+    await cluster.advance(1_000);
+
+    expect((await cluster.settle(other.inspect('unrelated'))).holders.length).toBe(0);
+  });
+
+  it('a true deadlock is refused at once', async () => {
+    const { cluster, app } = await ended();
+    await cluster.settle(app.acquireLock('job', { owner: 'order' }));
+
+    const end = endOf(app.acquireLock('job', { owner: 'order', timeout: 5_000 }));
+
+    expect(await cluster.settle(end)).toBe('DEADLOCK');
+  });
 });

@@ -81,8 +81,8 @@ const readerWriter: readonly Mutant[] = [
     id: 'release-under-old-token',
     guard: 'a release waits for the token of an upgrade that is under way',
     in: 'Grant',
-    find: 'this.#afterConversions(() => this.putBack(answered));',
-    plant: 'this.putBack(answered);',
+    find: 'this.#afterConversions(() => this.putBack(handler));',
+    plant: 'this.putBack(handler);',
     killer: { tests: ['test/api/conversion.test.ts'] },
   },
 ];

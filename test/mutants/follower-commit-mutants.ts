@@ -122,7 +122,7 @@ export const followerCommitMutants: readonly Mutant[] = [
     id: 'refused-release-keeps-other-entries',
     guard: 'a refused release ends the other entries of a reentrant lock',
     in: 'Grant',
-    find: '      if (answer !== undefined) this.noteAnswer(answer);\n',
+    find: '      this.noteAnswer(answer);\n',
     plant: '',
     killer: missed,
   },

@@ -66,8 +66,8 @@ export const grantMutants: readonly Mutant[] = [
     id: 'grant-start-under-old-token',
     guard: 'the start of a bounded hold is reported again after an upgrade',
     in: 'Grant',
-    find: 'this.#isCounted !== true) this.#reportStart();',
-    plant: 'this.#isCounted === true) this.#reportStart();',
+    find: '!this.#isCounted) this.#reportStart();',
+    plant: 'this.#isCounted) this.#reportStart();',
     killer: lost,
   },
   {
@@ -93,6 +93,14 @@ export const grantMutants: readonly Mutant[] = [
     find: '      changes.tell(() => this.#local.close());\n',
     plant: '',
     killer: lost,
+  },
+  {
+    id: 'grant-retry-without-rest',
+    guard: 'a request asks again only after a heartbeat',
+    in: 'GrantRequest',
+    find: "    if (this.#stage.kind === 'retrying' && !isHeartbeat) return;\n",
+    plant: '',
+    killer: changes,
   },
   {
     id: 'grant-limit-of-open-request',

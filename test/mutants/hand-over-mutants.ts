@@ -163,7 +163,7 @@ export const handOverMutants: readonly Mutant[] = [
     id: 'hand-over-too-late-has-no-bound',
     guard: 'a bounded hold that was taken over too late ends with its time',
     in: 'Grant',
-    find: '      this.#awaitLeader(1, () => undefined);\n',
+    find: '      this.#awaitLeader(1, options.holdMsMax);\n',
     plant: '',
     killer: pool,
   },

@@ -113,9 +113,9 @@ export const operatorMutants: readonly Mutant[] = [
   {
     id: 'operator-late-release-is-fine',
     guard: 'a pending release of a revoked hold reports the loss and its actor',
-    in: 'Grant',
-    find: '    for (const view of this.#releasing) view.lose(cause, by);\n',
-    plant: '',
+    in: 'HoldView',
+    find: 'this.grant.cause ?? unknownHold',
+    plant: 'unknownHold',
     killer: pool,
   },
   {

@@ -225,6 +225,23 @@ it('reports one loss for a hold that is revoked while a downgrade waits behind a
   expect(losses).toEqual(['forced']);
 });
 
+it('tells who has ended a hold with a waiting upgrade, when its node catches up by a snapshot', () => {
+  const { cluster, leader, followers } = readyCluster({ limits: { checkpointEntries: 1, keptEntries: 0 } });
+  const [hold] = holdsOf(cluster, poolAt(cluster, followers[0]), [inMode('U')]);
+  holdsOf(cluster, poolAt(cluster, leader), [inMode('R')]);
+  hold?.convert({ to: 'W', waits: true, limitMs: undefined }, () => {});
+  cluster.time.advance(200);
+  cluster.isolate(followers[0]);
+  forceRelease(cluster, leader, [{ name: 'x', token: undefined }]);
+  holdsOf(cluster, poolAt(cluster, leader), [plain('y')]);
+  cluster.time.advance(1_000);
+
+  cluster.heal();
+  cluster.time.advance(ttlMs / 2);
+
+  expect(hold?.loss).toMatchObject({ reason: 'forced', by: { actor: 'ops' } });
+});
+
 it('does not take a refused forced release for a revocation, when the leader restarts', () => {
   const { cluster, leader, followers } = readyCluster({ limits: { checkpointEntries: 1 } });
   const pool = poolAt(cluster, followers[0]);
