@@ -9,12 +9,19 @@ interface Hold {
   readonly to: number;
 }
 
+/** A delay of the event loop of a process. If it had little processor time meanwhile, the machine was overloaded. */
+interface Stall {
+  readonly ms: number;
+  readonly processorMs: number;
+}
+
 /** What programs/joining.mjs prints. */
 export type FleetLine =
   | ({ readonly kind: 'hold' } & Hold)
   | { readonly kind: 'served'; readonly at: number }
   | { readonly kind: 'role'; readonly role: string }
   | { readonly kind: 'cluster'; readonly clusterId: string }
+  | ({ readonly kind: 'stall' } & Stall)
   | { readonly kind: 'closed'; readonly ms: number }
   | { readonly kind: 'log' | 'lost' | 'error'; readonly text: string };
 
@@ -22,6 +29,8 @@ export type FleetLine =
 export interface Outage {
   readonly ms: number;
   readonly text: string;
+  /** Its end, by `monotonicNow`. */
+  readonly to: number;
 }
 
 interface Succession {
@@ -29,9 +38,15 @@ interface Succession {
   readonly next: Hold;
 }
 
-const noOutage: Outage = { ms: 0, text: 'none' };
+const noOutage: Outage = { ms: 0, text: 'none', to: 0 };
 
 const shownLines = 200;
+
+/** How much of the log is shown before and after an outage or a loss. A session ends ten seconds after the cause. */
+const shownMs = { before: 15_000, after: 3_000 };
+
+const printed = (lines: readonly { readonly text: string }[]): string =>
+  `\n${lines.map(({ text }) => text).join('\n')}\n`;
 
 /** What the processes of a fleet have reported. */
 export class FleetRecord {
@@ -46,10 +61,13 @@ export class FleetRecord {
   readonly roles: Map<string, string> = new Map();
   /** The longest time in which an open session did not get a free lock. It counts from the first grant of its process. */
   longestOutage: Outage = noOutage;
+  longestStall: Stall & { readonly name: string } = { name: 'none', ms: 0, processorMs: 0 };
   /** For each running process, the time at which it last got a free lock. */
   readonly #servedAt: Map<string, number | undefined> = new Map();
-  readonly #log: string[] = [];
+  readonly #log: { readonly at: number; readonly text: string }[] = [];
   readonly #startedAt: number = monotonicNow();
+  /** When a handle was lost or a call failed for the first time. */
+  #firstHarmAt: number | undefined;
 
   started(name: string): void {
     this.#servedAt.set(name, undefined);
@@ -76,10 +94,15 @@ export class FleetRecord {
       case 'closed':
         this.closings.push({ name, ms: line.ms });
         return this.note(name, `has closed in ${line.ms} ms`);
+      case 'stall':
+        if (line.ms > this.longestStall.ms) this.longestStall = { ...line, name };
+        return this.note(name, `was ${line.ms} ms late, and had ${line.processorMs} ms of processor time meanwhile`);
       case 'lost':
+        this.#firstHarmAt ??= monotonicNow();
         this.lostHandles.push(`${name}: ${line.text}`);
         return this.note(name, `lost ${line.text}`);
       case 'error':
+        this.#firstHarmAt ??= monotonicNow();
         this.errors.push(`${name}: ${line.text}`);
         return this.note(name, line.text);
       case 'log':
@@ -96,17 +119,28 @@ export class FleetRecord {
 
   /** Adds a line to the log, unless the process only repeats itself. */
   note(name: string, text: string): void {
-    if (this.#log.at(-1)?.endsWith(` ${name} ${text}`)) return;
-    this.#log.push(`${this.#seconds(monotonicNow())} ${name} ${text}`);
+    if (this.#log.at(-1)?.text.endsWith(` ${name} ${text}`)) return;
+    const at = monotonicNow();
+    this.#log.push({ at, text: `${this.#seconds(at)} ${name} ${text}` });
   }
 
   linesWith(words: string): readonly string[] {
-    return this.#log.filter((line) => line.includes(words));
+    return this.#log.map(({ text }) => text).filter((text) => text.includes(words));
   }
 
   /** The last log lines of all processes, for the message of a failure. */
   get log(): string {
-    return `\n${this.#log.slice(-shownLines).join('\n')}\n`;
+    return printed(this.#log.slice(-shownLines));
+  }
+
+  /** The log lines around the first lost handle or failed call. The last lines if there was none. */
+  get logOfFirstHarm(): string {
+    return this.#firstHarmAt === undefined ? this.log : this.logAround({ ms: 0, to: this.#firstHarmAt });
+  }
+
+  /** The log lines from shortly before an outage until shortly after it. */
+  logAround({ ms, to }: Pick<Outage, 'ms' | 'to'>): string {
+    return printed(this.#log.filter(({ at }) => at >= to - ms - shownMs.before && at <= to + shownMs.after));
   }
 
   /** The time from the start of the fleet to its first grant, in milliseconds. */
@@ -155,7 +189,7 @@ export class FleetRecord {
 
   #longer(longest: Outage, what: string, from: number, to: number): Outage {
     if (to - from <= longest.ms) return longest;
-    return { ms: Math.round(to - from), text: `${what} from ${this.#seconds(from)} to ${this.#seconds(to)}` };
+    return { ms: Math.round(to - from), text: `${what} from ${this.#seconds(from)} to ${this.#seconds(to)}`, to };
   }
 
   #seconds(time: number): string {

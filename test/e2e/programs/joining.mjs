@@ -14,6 +14,17 @@ const logger = { debug: () => {}, info: log, warn: log, error: log };
 // The process ends when the test is killed.
 process.stdin.on('end', () => process.exit(1)).resume();
 
+// Reports delays of the event loop, which tell an overloaded machine from a fault.
+const tickMs = 100;
+const stallMsMin = 300;
+let lastTick = { at: now(), usage: process.cpuUsage() };
+setInterval(() => {
+  const ms = Math.round(now() - lastTick.at - tickMs);
+  const { user, system } = process.cpuUsage(lastTick.usage);
+  if (ms >= stallMsMin) say({ kind: 'stall', ms, processorMs: Math.round((user + system) / 1_000) });
+  lastTick = { at: now(), usage: process.cpuUsage() };
+}, tickMs);
+
 const settings = { ...options, logger, readyTimeout: 600_000 };
 const opening = 'endpoints' in options ? Holdfast.connect(settings) : Holdfast.open({ ...settings, join: 'auto' });
 

@@ -42,7 +42,7 @@ async function untilAllCallersGranted(fleet: Fleet): Promise<void> {
 
 function expectNoHarm({ record, names }: Fleet, title: string): void {
   const { holds, overlaps, fallingTokens, clusterIds, lostHandles, errors, log } = record;
-  const { longestOutage, longestIdleLock, firstGrantMs } = record;
+  const { longestOutage, longestIdleLock, longestStall, firstGrantMs } = record;
   const longestClose = (some: readonly string[]): number =>
     Math.max(0, ...record.closings.filter(({ name }) => some.includes(name)).map(({ ms }) => ms));
   if (printsFigures) {
@@ -51,6 +51,7 @@ function expectNoHarm({ record, names }: Fleet, title: string): void {
       `${overlaps.length} overlaps`,
       `longest outage of open sessions ${longestOutage.ms} ms`,
       `longest time without a holder ${longestIdleLock.ms} ms`,
+      `longest delay of an event loop ${longestStall.ms} ms (${longestStall.name}, ${longestStall.processorMs} ms of processor time)`,
       `cluster ids ${[...clusterIds].join(' and ')}`,
       `${lostHandles.length} lost handles`,
       `${errors.length} failed calls`,
@@ -61,10 +62,16 @@ function expectNoHarm({ record, names }: Fleet, title: string): void {
     console.log(`${title}: ${figures.join(', ')}`);
   }
   const harm = { overlaps, fallingTokens, lostHandles, errors, clusters: clusterIds.size };
-  expect(harm, log).toEqual({ overlaps: [], fallingTokens: [], lostHandles: [], errors: [], clusters: 1 });
+  expect(harm, record.logOfFirstHarm).toEqual({
+    overlaps: [],
+    fallingTokens: [],
+    lostHandles: [],
+    errors: [],
+    clusters: 1,
+  });
   // Only a run that was started to measure has the machine to itself. The fleet simulator checks this limit in every run.
-  for (const { ms, text } of printsFigures ? [longestOutage, longestIdleLock] : []) {
-    expect(ms, `${text}${log}`).toBeLessThanOrEqual(outageMsMax);
+  for (const outage of printsFigures ? [longestOutage, longestIdleLock] : []) {
+    expect(outage.ms, `${outage.text}${record.logAround(outage)}`).toBeLessThanOrEqual(outageMsMax);
   }
   expect(record.linesWith('may still be a member'), log).toEqual([]);
   expect(firstGrantMs).toBeGreaterThanOrEqual(foundingWaitMs);
