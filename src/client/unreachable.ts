@@ -7,7 +7,7 @@ export function unreachable(failures: ReadonlyMap<string, LinkFailure>, dialled:
     text.startsWith(endpoint) ? text : `${endpoint}: ${text}`,
   );
   for (const endpoint of dialled) if (!failures.has(endpoint)) tried.push(`${endpoint}: no answer yet`);
-  const text = `no node that serves could be reached (${tried.join('; ')})`;
+  const text = `no node that serves could be reached (${tried.join('; ') || 'none was tried yet'})`;
   return { code: codeOf([...failures.values()]), text };
 }
 

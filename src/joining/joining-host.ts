@@ -11,7 +11,7 @@ import {
   messageOf,
   systemRandom as random,
 } from '../platform/index.ts';
-import type { Health } from '../server/index.ts';
+import type { CheckedNode, Health } from '../server/index.ts';
 import { connectClient } from '../transport/index.ts';
 import { ClusterSearch } from './cluster-search.ts';
 import { discovererOf } from './discovery.ts';
@@ -61,7 +61,7 @@ export class JoiningHost {
     });
     this.#health = healthOf(
       own,
-      () => this.#joining.checked,
+      () => this.#checked(),
       (format) => this.metrics(format),
     );
   }
@@ -103,6 +103,17 @@ export class JoiningHost {
     access.close();
     await this.#health?.close();
     this.#release();
+  }
+
+  /** A process that has never found a cluster may listen on no other port, so its health checks say what it waits for. */
+  #checked(): CheckedNode {
+    const { checked, lastSearch } = this.#joining;
+    const { node, gateway, outage } = this.connection;
+    if (node !== undefined || gateway.clusterId !== undefined || lastSearch === undefined) return checked;
+    return {
+      ...checked,
+      status: () => ({ ...checked.status(), reason: whyNot(this.#settings, this.#joining, outage) }),
+    };
   }
 
   #served(): Promise<Error | undefined> {

@@ -91,3 +91,19 @@ it('with the option founded, a founder that finds no cluster says what to do', a
     message: expect.stringContaining('the option founded (--founded) forbids a new one: start its members'),
   });
 });
+
+it('/readyz of such a founder says the same', async () => {
+  await using directory = await temporaryDirectory();
+  const [a = '', b = '', c = '', healthListen = ''] = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
+  const options = { ...valid, nodeId: 'a', listen: a, founders: { a, b, c }, dataDir: directory.path, healthListen };
+  const waiting = new AbortController();
+  const opening = Holdfast.open({ ...options, founded: true, signal: waiting.signal });
+  const readiness = async (): Promise<string> => (await fetch(`http://${healthListen}/readyz`)).text();
+
+  try {
+    await expect.poll(readiness, { timeout: 20_000 }).toContain('the option founded (--founded) forbids a new one');
+  } finally {
+    waiting.abort();
+    await opening.catch(() => undefined);
+  }
+});
