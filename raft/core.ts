@@ -49,13 +49,16 @@ export class Core {
     }
   }
 
-  /** Returns the pending work once, or undefined if there is none. Call it once after all inputs of a turn. */
-  take(): Effects | undefined {
+  /**
+   * Returns the pending work once, or undefined if there is none. Call it once after all inputs of a turn. Committed entries
+   * beyond the first `applyMax` are left for later calls.
+   */
+  take(applyMax: number = Number.POSITIVE_INFINITY): Effects | undefined {
     this.#enter();
     try {
       if (this.#role === undefined) return undefined;
       this.#become(this.#role.flush());
-      return this.#gather();
+      return this.#gather(applyMax);
     } catch (error) {
       throw this.#fail(error);
     }
@@ -356,10 +359,10 @@ export class Core {
     else state.post(reply, match);
   }
 
-  #gather(): Effects | undefined {
+  #gather(applyMax: number): Effects | undefined {
     const state = this.#state;
     const taken = state.takeWrite();
-    const apply = state.takeCommitted();
+    const apply = state.takeCommitted(applyMax);
     if (taken === undefined && apply.length === 0 && state.outbox.isEmpty) return undefined;
     const { send, thenSend, proposals, reads, snapshots } = state.outbox.take();
     invariant(taken !== undefined || thenSend.length === 0, 'a message waits for a write, but there is no write');

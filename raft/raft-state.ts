@@ -220,11 +220,11 @@ export class RaftState {
     this.#applied = index;
   }
 
-  /** The next committed entries to apply. Each entry is returned once. */
-  takeCommitted(): readonly Entry[] {
+  /** The next committed entries to apply, at most `max`. Each entry is returned once. */
+  takeCommitted(max: number): readonly Entry[] {
     if (this.#installing !== undefined) return [];
     const from = this.#handed + 1;
-    const to = Math.min(this.#commit, this.#applied + applyingMax);
+    const to = Math.min(this.#commit, this.#applied + applyingMax, this.#handed + max);
     if (to < from) return [];
     this.#handed = to;
     return this.log.slice(from, to);

@@ -59,6 +59,12 @@ const ticksPerHeartbeat = { min: 1, max: 5 };
 const idleTicksPerElection = 4;
 
 /**
+ * The most entries that a follower applies in one turn. A node that catches up has thousands, and its process has sessions
+ * whose heartbeats must go on meanwhile. A leader applies all at once, because it decides by its table.
+ */
+const appliedPerTurnMax = 128;
+
+/**
  * The event loop of a node. Each turn feeds all waiting inputs to the core, and then carries out what the core asks
  * for: write, send and apply. A turn is synchronous. An exception in it is a violated invariant, which stops the driver
  * for good.
@@ -188,10 +194,13 @@ export class Driver {
     // Last: a process that was paused must handle the messages of its peers before it concludes from silence that they
     // are gone.
     if (this.#isTickDue || this.#savesWakeUp(now)) this.#tick(now);
-    for (let effects = core.take(); effects !== undefined; effects = core.take()) {
+    let applyMax = core.role === 'leader' ? Number.POSITIVE_INFINITY : appliedPerTurnMax;
+    for (let effects = core.take(applyMax); effects !== undefined; effects = core.take(applyMax)) {
       this.#perform(effects, now);
       if (this.#isStopped) return;
+      applyMax -= effects.apply.length;
     }
+    if (applyMax === 0) this.wake();
     this.#commitNotices.turnEnded(waiting.take());
     handlers.turnEnded(now);
     this.#armTicker();

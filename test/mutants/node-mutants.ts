@@ -25,6 +25,14 @@ export const nodeMutants: readonly Mutant[] = [
     killer: { tests: ['test/node/late-loop.test.ts'] },
   },
   {
+    id: 'catch-up-in-one-turn',
+    guard: 'a follower that catches up leaves time for the heartbeats of its process',
+    in: 'Driver',
+    find: 'applyMax -= effects.apply.length;',
+    plant: 'applyMax -= 0;',
+    killer: { tests: ['test/node/late-loop.test.ts'] },
+  },
+  {
     id: 'void-acknowledgement',
     guard: 'what a later term overwrote in the same write is not acknowledged (S32)',
     in: 'stillTrue',

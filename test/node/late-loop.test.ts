@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { readyCluster, three } from './client.ts';
+import { grantedTo, openOn, readyCluster, three } from './client.ts';
+import { digestOf } from './lagging-follower.ts';
 
 type Cluster = ReturnType<typeof readyCluster>['cluster'];
 
@@ -50,4 +51,30 @@ it('a leader whose event loop is only occasionally late keeps leading', () => {
   block(cluster, leader, { blockedMs: 450, freeMs: 2_000, times: 50 });
 
   expect(cluster.leader()).toBe(leader);
+});
+
+it('a follower that catches up applies its entries in short turns that follow each other at once', () => {
+  const { cluster, leader, followers } = readyCluster();
+  const [lagging] = followers;
+  const client = openOn(cluster, leader, 1, { isHome: false, ttlMs: 3_600_000 });
+  for (let n = 0; n < 600; n += 1) grantedTo(cluster, client, `lock-${n}`);
+  cluster.time.advance(500);
+  const { appliedIndex: last } = cluster.runtime(leader).status();
+  cluster.kill(lagging);
+  cluster.start(lagging);
+  const turns: { readonly entries: number; readonly at: number }[] = [];
+  let applied = 0;
+  const hasCaughtUp = (): boolean => {
+    const { appliedIndex } = cluster.runtime(lagging).status();
+    if (appliedIndex > applied) turns.push({ entries: appliedIndex - applied, at: cluster.time.now });
+    applied = appliedIndex;
+    return applied >= last;
+  };
+
+  cluster.time.until(hasCaughtUp, 10_000, `${lagging} has caught up`);
+
+  expect(Math.max(...turns.map(({ entries }) => entries))).toBe(128);
+  expect(new Set(turns.map(({ at }) => at)).size).toBe(1);
+  cluster.time.advance(1_000);
+  expect(digestOf(cluster, lagging)).toBe(digestOf(cluster, leader));
 });
