@@ -44,6 +44,17 @@ const cases: Readonly<Record<string, Case>> = {
     give(() => cluster.node('b').acquireLock('x', { onQueued })).catch(() => undefined);
   },
   lead: (cluster, give, lead) => give(() => cluster.node('a').createElection('x').run({ lead, again: false })),
+  'lead in a later term': async (cluster, give, callback) => {
+    const enough = new AbortController();
+    let terms = 0;
+    const lead = (): void => {
+      terms += 1;
+      if (terms < 2) return;
+      callback();
+      enough.abort();
+    };
+    await give(() => cluster.node('a').createElection('x').run({ lead, signal: enough.signal }));
+  },
   'a listener of the signal of a term': async (cluster, give, callback) => {
     const enough = new AbortController();
     const lead = (_: unknown, stop: AbortSignal): void => {

@@ -26,7 +26,7 @@ describe('a listener for lost', () => {
     await takeAway(cluster, 'x');
     const lost = vi.fn();
     handle.on('lost', lost);
-    expect(await once(handle, 'lost')).toEqual([handle.signal.reason]);
+    expect(await cluster.settle(once(handle, 'lost'), 100)).toEqual([handle.signal.reason]);
     await cluster.advance(20_000);
     expect(lost.mock.calls).toEqual([[expect.objectContaining({ code: 'LOCK_LOST', reason: 'forced' })]]);
   });
