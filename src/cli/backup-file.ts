@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { createReadStream, fsync } from 'node:fs';
-import { open, realpath, rename, stat, unlink } from 'node:fs/promises';
+import { type FileHandle, open, realpath, rename, stat, unlink } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { lineCharsMax } from '../backup/index.ts';
@@ -69,7 +69,7 @@ async function writeNew(path: string, lines: readonly string[]): Promise<void> {
       block = '';
     }
     await file.appendFile(block);
-    await sync(file.fd);
+    await sync(file);
   } finally {
     await file.close();
   }
@@ -77,8 +77,9 @@ async function writeNew(path: string, lines: readonly string[]): Promise<void> {
 
 const blockChars = 1024 * 1024;
 
-/** By descriptor, because under Yarn's Plug'n'Play a `FileHandle` cannot sync. */
-const sync = promisify(fsync);
+/** Under Yarn's Plug'n'Play a `FileHandle` cannot sync, and under the permission model of Node.js nothing else can. */
+const sync = (file: FileHandle): Promise<void> =>
+  typeof file.sync === 'function' ? file.sync() : promisify(fsync)(file.fd);
 
 /** Follows links, so that a link to the newest backup stays one. A device must not be replaced by a file. */
 async function targetOf(path: string): Promise<string> {
@@ -91,7 +92,7 @@ async function targetOf(path: string): Promise<string> {
 async function syncDirectory(path: string): Promise<void> {
   const directory = await open(path, 'r');
   try {
-    await sync(directory.fd);
+    await sync(directory);
   } finally {
     await directory.close();
   }

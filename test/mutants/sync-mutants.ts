@@ -102,6 +102,14 @@ export const syncMutants: readonly Mutant[] = [
     killer: randomCrashes,
   },
   {
+    id: 'failed-sync-repeated',
+    guard: 'a sync that has failed is not tried again',
+    in: 'ifDisabled',
+    find: "codeOf(error) === 'ERR_ACCESS_DENIED' ? syncByHandle()",
+    plant: 'codeOf(error) !== undefined ? syncByHandle()',
+    killer: { tests: ['test/storage/platforms.test.ts'] },
+  },
+  {
     id: 'no-sync-watermark',
     guard: 'the watermark keeps an acknowledged term and vote',
     in: 'WatermarkFile',

@@ -1,5 +1,7 @@
 import { fstatSync } from 'node:fs';
-import { afterEach, describe, expect, test } from 'vitest';
+import { open } from 'node:fs/promises';
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import { syncContent, syncFile } from '../../storage/descriptor-sync.ts';
 import { systemError, wrapSyncs } from './file-calls.ts';
 import { LevelMachine } from './level-machine.ts';
 import { asked, checkpoint, entriesAfter, genesis, positionOf, start, write } from './samples.ts';
@@ -84,4 +86,20 @@ test('on macOS the drive cache is flushed before a write or a checkpoint counts 
 
   expect(await flushesOf(() => write(store, { entries: entriesAfter(entries[1] ?? start, 1) }))).toBeGreaterThan(0);
   expect(await flushesOf(() => checkpoint(store, positionOf(first ?? start), { a: '1' }))).toBeGreaterThan(0);
+});
+
+test.each([
+  ['sync', syncFile],
+  ['datasync', syncContent],
+] as const)('under the permission model of Node.js, and only there, the handle does the %s', async (method, sync) => {
+  await using handle = await open(import.meta.filename, 'r');
+  const ofHandle = vi.spyOn(handle, method).mockResolvedValue();
+  let code = 'EIO';
+  using _ = wrapSyncs(() => Promise.reject(systemError(code)));
+
+  await expect(sync(handle)).rejects.toMatchObject({ code: 'EIO' });
+  code = 'ERR_ACCESS_DENIED';
+  await sync(handle);
+
+  expect(ofHandle).toHaveBeenCalledOnce();
 });
