@@ -1,7 +1,7 @@
 import { AsyncResource } from 'node:async_hooks';
 
 /** The values that all `AsyncLocalStorage` objects have at this moment, among them the owner of `withOwner`. */
-export const currentContext = (): AsyncResource => new AsyncResource('Holdfast', { requireManualDestroy: true });
+export const currentContext = (): AsyncResource => new AsyncResource('Holdfast');
 
 /** The context in which the package was loaded. It has no owner. */
 const neutral = currentContext();

@@ -1,10 +1,12 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
+import { AsyncLocalStorage, createHook } from 'node:async_hooks';
 import { getEventListeners } from 'node:events';
-import { describe, expect, it } from 'vitest';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { Mutex } from '../../src/facades/mutex.ts';
 import { WebLocks } from '../../src/facades/web-locks.ts';
 import { checkJoiningOptions } from '../../src/joining/joining-settings.ts';
-import { BoundAbortController, systemClock } from '../../src/platform/index.ts';
+import { BoundAbortController, bindContext, systemClock } from '../../src/platform/index.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
 import { start } from '../testing/start.ts';
 
@@ -160,4 +162,24 @@ it('keeps the owners of two providers apart', async () => {
   const { holders } = await cluster.settle(one.inspect('x'));
   const owners = Object.fromEntries(holders.map(({ label, owner }) => [label, owner]));
   expect(owners).toEqual({ 'client-1': 'ann', 'client-2': 'bob', 'client-3': null });
+});
+
+it('tells async hooks when the context of a callback is gone, so that tracers can forget it', async () => {
+  setFlagsFromString('--expose-gc');
+  const collect: () => void = runInNewContext('gc');
+  const known = new Set<number>();
+  const hook = createHook({
+    init: (id, type) => void (type === 'Holdfast' && known.add(id)),
+    destroy: (id) => void known.delete(id),
+  }).enable();
+  onTestFinished(() => void hook.disable());
+
+  bindContext(() => undefined);
+
+  expect(known.size).toBe(1);
+  const knownAfterCollection = (): number => {
+    collect();
+    return known.size;
+  };
+  await expect.poll(knownAfterCollection).toBe(0);
 });
