@@ -17,6 +17,9 @@ export class WatchedAnswer {
   /** Of the socket, which may have served earlier requests. */
   readonly #bytesBefore: number | undefined;
   #isSending = false;
+  /** Whether the handler has written or piped to `reply.raw`. After a disconnect, `headersSent` does not show that. */
+  #hasUsedRaw = false;
+  #isOutlivingClient = false;
   #silence: NodeJS.Timeout | undefined;
   #ended: Promise<void> | undefined;
 
@@ -31,7 +34,9 @@ export class WatchedAnswer {
       return [sent];
     });
     raw.end = intercepted(raw.end, () => this.#noteSending());
-    raw.write = intercepted(raw.write, () => void this.#silence?.refresh());
+    raw.write = intercepted(raw.write, () => this.#noteRawUse());
+    raw.writeHead = intercepted(raw.writeHead, () => this.#noteRawUse());
+    raw.on('pipe', () => this.#noteRawUse());
     // biome-ignore lint/suspicious/noThenProperty: after a disconnect, Fastify's own resolves at once or never, by version.
     reply.then = (fulfilled, rejected) => void this.#end().then(fulfilled, rejected);
   }
@@ -77,6 +82,20 @@ export class WatchedAnswer {
     this.#sending.open();
   }
 
+  #noteRawUse(): undefined {
+    this.#hasUsedRaw = true;
+    if (this.#isOutlivingClient) this.#restartSilence();
+  }
+
+  #restartSilence(): void {
+    const giveUp = (): void => {
+      this.#reply.log.warn('the client has left and reply.raw.end() was not called: releasing the lock');
+      this.#sending.open();
+    };
+    clearTimeout(this.#silence);
+    this.#silence = setTimeout(giveUp, silenceMs).unref();
+  }
+
   #end(): Promise<void> {
     this.#ended ??= this.#awaitEnd();
     return this.#ended;
@@ -99,16 +118,12 @@ export class WatchedAnswer {
    * with `pipe`. Without a limit, every client could then keep the lock for ever.
    */
   async #outliveClient(): Promise<void> {
-    const { raw, log } = this.#reply;
-    const giveUp = (): void => {
-      log.warn('the client has left and reply.raw.end() was not called: releasing the lock');
-      this.#sending.open();
-    };
-    const hasWritten = raw.headersSent || (this.#reply.sent && this.#bytes !== this.#bytesBefore);
-    if (hasWritten) this.#silence = setTimeout(giveUp, silenceMs).unref();
+    const { raw, sent } = this.#reply;
+    this.#isOutlivingClient = true;
+    if (this.#hasUsedRaw || raw.headersSent || (sent && this.#bytes !== this.#bytesBefore)) this.#restartSilence();
     await this.#sending.opened;
+    this.#isOutlivingClient = false;
     clearTimeout(this.#silence);
-    this.#silence = undefined;
   }
 }
 

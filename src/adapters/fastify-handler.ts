@@ -20,10 +20,10 @@ export async function runHandler(handler: () => unknown, handle: LockHandle, rep
   };
   const asError = (error: unknown): unknown => {
     const loss = lossOf(handle);
-    if (loss === undefined || isReported) return neutralized(error);
+    if (loss === undefined || isReported) return neutralized(error, chosenStatus(error, reply));
     if (error === loss) return asAnswer(loss);
     isReported = fieldOf(error, 'cause') === loss;
-    return neutralized(error);
+    return neutralized(error, chosenStatus(error, reply));
   };
   const answer: WatchedAnswer = new WatchedAnswer(reply, (payload) => {
     if (types.isNativeError(payload)) return asError(payload);
@@ -45,6 +45,12 @@ export async function runHandler(handler: () => unknown, handle: LockHandle, rep
   if (failure !== undefined) throw failure.error;
   return outcome.status === 'fulfilled' ? outcome.value : undefined;
 }
+
+/** The status that the application has set for an error, as Fastify finds it. */
+const chosenStatus = (error: unknown, reply: FastifyReply): number | undefined =>
+  [fieldOf(error, 'statusCode'), fieldOf(error, 'status'), reply.statusCode].find(
+    (status): status is number => typeof status === 'number' && status >= 400 && status <= 599,
+  );
 
 /** Reading `isHeld` compares the clocks, and so notices a deadline that has passed while the event loop was blocked. */
 function lossOf(handle: LockHandle): LockLostError | undefined {

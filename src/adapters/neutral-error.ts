@@ -22,4 +22,5 @@ export function neutralError(error: LockError, statusCode = 500): Error {
 }
 
 /** Makes errors of Holdfast neutral, and returns anything else as it is. */
-export const neutralized = (value: unknown): unknown => (value instanceof LockError ? neutralError(value) : value);
+export const neutralized = (value: unknown, statusCode?: number): unknown =>
+  value instanceof LockError ? neutralError(value, statusCode) : value;

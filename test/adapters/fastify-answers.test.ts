@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
-import { Readable } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import Fastify, { type FastifyReply, type FastifyRequest } from 'fastify';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -122,6 +122,32 @@ describe('a hijacked reply', () => {
     await expect.poll(isHeld).toBe(false);
     expect(log).toEqual([expect.stringContaining('reply.raw.end() was not called')]);
   });
+
+  it.each<[string, 'before' | 'after', (reply: FastifyReply) => unknown]>([
+    ['pipes a silent stream', 'before', ({ raw }) => new PassThrough().pipe(raw)],
+    ['pipes a stream', 'after', ({ raw }) => Readable.from(['a', 'b']).pipe(raw)],
+    ['writes', 'after', ({ raw }) => raw.write('a')],
+  ])('loses its lock after 10 s of silence if it %s %s its client has left', async (_what, when, answer) => {
+    const begun = latch();
+    const replies: FastifyReply[] = [];
+    const { app, isHeld } = await serving(async (_request, reply) => {
+      replies.push(reply.hijack());
+      if (when === 'before') answer(reply);
+      begun.open();
+    });
+    const url = await app.listen(loopback);
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    await leave(url, begun.opened, replies);
+    await isHeld();
+    if (when === 'after') {
+      await vi.advanceTimersByTimeAsync(20_000);
+      replies.forEach(answer);
+    }
+
+    expect(await isHeld()).toBe(true);
+    await vi.advanceTimersByTimeAsync(10_000);
+    await expect.poll(isHeld).toBe(false);
+  });
 });
 
 describe('a lock that is lost during a request', () => {
@@ -176,6 +202,17 @@ describe('an error of Holdfast', () => {
     const { app } = await serving(() => cluster.node('a').acquireLock(held.name, { timeout: 0 }));
 
     expect((await app.inject('/')).json()).toMatchObject({ statusCode: 500, message: 'Internal Server Error' });
+  });
+
+  it.each<[string, (error: Error, reply: FastifyReply) => unknown]>([
+    ['the reply', (error, reply) => reply.code(409).send(error)],
+    ['the error', (error) => Promise.reject(Object.assign(error, { statusCode: 409 }))],
+  ])('keeps a status that the handler has set on %s', async (_where, fail) => {
+    await using held = await cluster.node('b').acquireLock(freshName());
+    const acquire = () => cluster.node('a').acquireLock(held.name, { timeout: 0 });
+    const { app } = await serving((_request, reply) => acquire().catch((error: Error) => fail(error, reply)));
+
+    expect((await app.inject('/')).json()).toMatchObject({ statusCode: 409, message: 'Conflict' });
   });
 });
 
