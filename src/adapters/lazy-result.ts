@@ -10,6 +10,8 @@ export interface LazyResult {
   /** Resolves when the work has ended, in whatever way. */
   readonly ended: Promise<void>;
   hasReader(): boolean;
+  /** Whether the reader would miss the error of `stop`, as one that only calls `pipe` does. */
+  ignoresErrors?(): boolean;
   /** Asks the work to end. The reader gets the error. */
   stop(error?: Error): void;
 }
@@ -54,10 +56,12 @@ function followNodeStream(stream: Readable): LazyResult {
   const { opened: ended, open: end } = latch();
   const isOfNode: boolean = stream instanceof Readable;
   finished(stream, { writable: false }).then(end, end);
+  const listenersBeforeReader = stream.listenerCount('error');
   return {
     value: stream,
     ended,
     hasReader: () => stream.readableFlowing === true || ['data', 'readable'].some((to) => stream.listenerCount(to) > 0),
+    ignoresErrors: () => stream.listenerCount('error') <= listenersBeforeReader,
     stop: (error) => {
       if (stream.readableEnded) return;
       if (hasMethods(stream, 'destroy')) stream.destroy(error);

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { Readable } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { Controller, Get, StreamableFile } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
@@ -123,6 +123,22 @@ describe.each(results)('%s as the result of a method', (_kind, resultOf) => {
     expect(log).toEqual([expect.stringContaining('nobody reads the result')]);
     if (!isObservable(result)) await expect(read(result)).rejects.toThrow('no longer has its lock');
   });
+});
+
+it('logs the loss under a stream whose reader does not listen for errors', async () => {
+  const work = pausingWork();
+  let handle: LockHandle | undefined;
+  const { orders, log } = await serving(() => {
+    handle = currentLock();
+    return Readable.from(work.chunks());
+  });
+  const stream = await orders.call();
+  if (stream instanceof Readable) stream.pipe(new PassThrough());
+  await work.paused;
+  await lose(handle);
+  work.resume();
+
+  await expect.poll(() => log).toEqual([expect.stringContaining('operator-ann')]);
 });
 
 describe('an Observable', () => {

@@ -65,7 +65,7 @@ async function holdFor(lazy: LazyResult, handle: LockHandle, { logger }: Holdfas
   let isTold = false;
   const forget = whenAborted(handle.signal, () => {
     const { reason } = handle.signal;
-    isTold = lazy.hasReader();
+    isTold = lazy.hasReader() && lazy.ignoresErrors?.() !== true;
     // Nest can send the message of an error in a stream to the HTTP caller.
     lazy.stop(reason instanceof LockLostError ? neutralError(reason) : undefined);
   });
