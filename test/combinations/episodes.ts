@@ -14,7 +14,7 @@ export function stepsOf(theme: Theme, ttlMs: number): Steps {
     fc.oneof(...theme.favours.map((name) => episodes[name])),
   );
   const opening = theme.opening.map((step) =>
-    sequence(parts.request(step), weighted([5, wait(20)], [1, parts.lostReport])),
+    sequence('kind' in step ? fixed(step) : parts.request(step), weighted([5, wait(20)], [1, parts.lostReport])),
   );
   return sequence(...opening, repeated(sequence(episode, parts.burst(0, 2), wait(0, 10, 30, 30, 250)), 2, 6));
 }
@@ -29,7 +29,7 @@ function episodesOf(parts: ReturnType<typeof partsOf>): Readonly<Record<Episode,
     race: sequence(
       sometimes(20, deadline),
       holdBack(host, 'to', 'to', 'to', 'from', 'entries to'),
-      repeated(sequence(burst(1, 1), sometimes(20, sequence(deliver('one'), gap))), 2, 4),
+      repeated(sequence(fc.oneof(burst(1, 1), special), sometimes(20, sequence(deliver('one'), gap))), 2, 4),
       sometimes(20, sequence(long, burst(0, 1))),
       sometimes(15, jump),
       deliver('all', 'all', 'lose'),
@@ -37,7 +37,7 @@ function episodesOf(parts: ReturnType<typeof partsOf>): Readonly<Record<Episode,
     // A client gives up its stream, and gets the answers and notices that it has missed in another order.
     reconnection: sequence(holdBack(first, 'to'), burst(0, 1), special, burst(0, 2), wait(900), deliver('all', 'lose')),
     deadline: sequence(sometimes(50, rival), deadline, burst(2, 3), sometimes(50, long)),
-    'clock jump': sequence(sometimes(50, request({ role: 0 })), jump, sometimes(40, release(0)), burst(1, 2)),
+    'clock jump': sequence(sometimes(60, request({ role: 0 })), jump, fc.oneof(release(0), wait(8)), burst(0, 2)),
     'lost report': sequence(release(0), wait(10), request({ role: 0 }), lostReport),
     // After a pause, the process handles an answer before the timers that are due.
     'late answer': sequence(
@@ -67,9 +67,7 @@ function episodesOf(parts: ReturnType<typeof partsOf>): Readonly<Record<Episode,
     closing: sequence(
       sometimes(30, deadline),
       burst(0, 1),
-      close,
-      burst(1, 3),
-      long,
+      close, burst(0, 2), long,
       sometimes(40, beyondTtl),
       restart,
     ),

@@ -24,8 +24,8 @@ export interface Theme {
   readonly extras: readonly (keyof Extras)[];
   /** What processes do besides requesting, releasing and aborting. */
   readonly actions: readonly Exclude<Action['kind'], 'request'>[];
-  /** The first requests, which set the scene. They are random in all else. */
-  readonly opening: readonly Partial<Request>[];
+  /** The first steps, which set the scene. Requests are random in all else. */
+  readonly opening: readonly (Partial<Omit<Request, 'kind'>> | Action)[];
   /** These make up half of the episodes. */
   readonly favours: readonly Episode[];
 }
@@ -46,11 +46,10 @@ const readerWriter = {
 } as const;
 
 const twoEntries = [...exclusive.opening, ...exclusive.opening];
-const besideReader = [{ role: 1, target: 'read' }, ...readerWriter.opening] as const;
 
 const themes: readonly Theme[] = [
-  { ...exclusive, extras: ['owner', 'reentrant', 'maxHold'], favours: ['race', 'deadline', 'clock jump'] },
-  { ...exclusive, extras: ['owner', 'reentrant', 'maxHold', 'lockDelay'], favours: ['deadline', 'closing'] },
+  { ...exclusive, extras: ['owner', 'reentrant', 'maxHold', 'endsWithHold'], favours: ['deadline', 'clock jump'] },
+  { ...exclusive, extras: ['owner', 'reentrant', 'maxHold', 'lockDelay'], favours: ['race', 'deadline', 'closing'] },
   {
     ...{ ...exclusive, extras: ['owner', 'reentrant'], actions: ['force release', 'force release', 'steal'] },
     ...{ opening: twoEntries, favours: ['reconnection', 'reconnection', 'lagging follower'] },
@@ -71,7 +70,10 @@ const themes: readonly Theme[] = [
   { ...exclusive, extras: ['localHandOff'], actions: ['release'], opening: twoEntries, favours: ['race', 'closing'] },
   { ...readerWriter, favours: ['race', 'late answer', 'late answer'] },
   { ...readerWriter, extras: ['maxHold', 'lockDelay'], favours: ['lost report', 'deadline'] },
-  { ...readerWriter, actions: [...readerWriter.actions, 'force release'], opening: besideReader, favours: ['race'] },
+  {
+...{ ...readerWriter, actions: ['upgrade', 'downgrade', 'force release'], favours: ['race'] },
+opening: [{ role: 1, target: 'read' }, ...readerWriter.opening, { kind: 'upgrade', role: 0, pick: 0 }],
+},
   { ...readerWriter, ways: ['acquire', 'web lock'], actions: ['force release', 'steal'], favours: ['blocked loop'] },
   {
     ...{ ...exclusive, ways: ['lead', 'lead', 'campaign', 'acquire'], extras: ['owner'], actions: ['close session'] },
