@@ -101,6 +101,7 @@ function convert(world: World, hold: Hold, kind: 'upgrade' | 'try upgrade' | 'do
       if (kind !== 'downgrade' && hold.mode === 'write') checkGrant(world, hold, ended);
     },
   });
+  call.converted = hold;
   if (kind !== 'downgrade') hold.upgrades.push(call);
   if (hold.signal.aborted) call.dueIn(slackMs, 'late-loss');
 }
@@ -134,7 +135,9 @@ function closeSession(world: World, process: Process, victim: Process): void {
 }
 
 function raiseLevel(world: World, process: Process): void {
-  if (world.scenario.level > 1) return;
+  // A client makes one request of an administrator at a time.
+  if (world.scenario.level > 1 || world.calls.some(({ kind, isPending }) => kind === 'raise level' && isPending))
+    return;
   makeCall(world, process, {
     ...{ kind: 'raise level', names: [], text: 'raises the feature level' },
     start: () => process.provider.raiseLevel(),

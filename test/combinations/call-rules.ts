@@ -90,7 +90,9 @@ export function checkFailure(world: World, call: Call, failure: Failure, isTimeU
 }
 
 function hasReason(world: World, call: Call, code: string, isTimeUp: boolean): boolean {
-  const converts = ['upgrade', 'try upgrade', 'downgrade'].includes(call.kind);
+  const converts = call.converted !== undefined;
+  // The end of the session is a loss, unless the caller has released the hold.
+  const needsLoss = call.converted?.isEnding === false;
   const hasHold = converts || call.kind === 'release' || call.hasWorked;
   switch (code) {
     case 'CANCELLED':
@@ -98,9 +100,9 @@ function hasReason(world: World, call: Call, code: string, isTimeUp: boolean): b
     case 'TIMEOUT':
       return isTimeUp || (call.kind === 'tick' && world.wasDisturbed);
     case 'SHUTTING_DOWN':
-      return call.process.closingSince !== undefined && !converts;
+      return call.process.closingSince !== undefined && !needsLoss;
     case 'SESSION_EXPIRED':
-      return world.wasDisturbed && !converts;
+      return world.wasDisturbed && !needsLoss;
     case 'CONNECTION':
     case 'NOT_READY':
     case 'UPGRADE_PENDING':

@@ -42,6 +42,8 @@ export class Call {
   hasWorked = false;
   /** Whether a release or downgrade has withdrawn this upgrade. */
   isWithdrawn = false;
+  /** The hold that it upgrades or downgrades. */
+  converted: { readonly isEnding: boolean } | undefined;
   readonly #journal: Journal;
   readonly #abort = new AbortController();
   #due: { readonly atMs: number; readonly rule: Rule } | undefined;

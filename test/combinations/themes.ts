@@ -71,9 +71,9 @@ const themes: readonly Theme[] = [
   { ...readerWriter, favours: ['race', 'late answer', 'late answer'] },
   { ...readerWriter, extras: ['maxHold', 'lockDelay'], favours: ['lost report', 'deadline'] },
   {
-...{ ...readerWriter, actions: ['upgrade', 'downgrade', 'force release'], favours: ['race'] },
-opening: [{ role: 1, target: 'read' }, ...readerWriter.opening, { kind: 'upgrade', role: 0, pick: 0 }],
-},
+    ...{ ...readerWriter, actions: ['upgrade', 'downgrade', 'force release'], favours: ['race'] },
+    opening: [{ role: 1, target: 'read' }, ...readerWriter.opening, { kind: 'upgrade', role: 0, pick: 0 }],
+  },
   { ...readerWriter, ways: ['acquire', 'web lock'], actions: ['force release', 'steal'], favours: ['blocked loop'] },
   {
     ...{ ...exclusive, ways: ['lead', 'lead', 'campaign', 'acquire'], extras: ['owner'], actions: ['close session'] },
