@@ -53,6 +53,8 @@ function disturbHost(world: World, step: Extract<Fault, { readonly host: Host }>
     case 'hold back':
       return void world.messages.holdBack(host, step.direction);
     case 'jump clock':
+      if (world.holds.some((hold) => hold.process === process && hold.isInUse))
+        journal.count('clock jumps under a hold');
       return void cluster.jumpClock(host, step.ms);
     case 'isolate':
       world.isPartitioned = true;

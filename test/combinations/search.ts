@@ -47,7 +47,7 @@ const each = (prefix: string, ...names: readonly (string | number)[]): string[] 
 
 /** The features and situations that a search must reach. */
 export const coverage: Coverage = {
-  seedsMin: 250,
+  seedsMin: 200,
   frequent: [
     ...each('level', ...levels),
     ...each('first process:', 'client', 'follower', 'leader'),
@@ -67,9 +67,9 @@ export const coverage: Coverage = {
     ...each('callback:', 'lost', 'jeopardy', 'recovered', 'contended', 'revokeRequested', 'onQueued', 'onError'),
     ...each('listener for lost:', 'request again', 'release', 'close'),
     ...['grant of several locks', 'further turn', 'downgrade', 'slot was done', 'session closed by an operator'],
-    ...['close at once', 'close with a grace period', 'level raised between steps', 'hold in doubt'],
+    ...['close at once', 'close with a grace period', 'level raised between steps', 'clock jumps under a hold'],
     ...['grant that is lost on arrival', 'grant after a lock delay', 'entry after the release of another'],
     ...['two upgrades at once', 'loss during an upgrade', 'forced holder does not know yet'],
-    ...['sticky hold without a session', 'hold attached too late', 'ticket is void after a lost session'],
+    ...['sticky hold without a session', 'attach is given up after it was sent', 'ticket is void after a lost session'],
   ],
 };

@@ -42,7 +42,8 @@ export function attach(
         journal.violate('answer-not-final', `${request.name} has left a hold`);
       keep(world, ended, handle);
     },
-    rejected: ({ code }) => {
+    rejected: ({ code, outcome }) => {
+      if (outcome !== 'not-applied') journal.count('attach is given up after it was sent');
       if (!isFinal || code !== 'NOT_HELD') return;
       journal.count('ticket is void after a lost session');
       ticket.void = journal.moment();
