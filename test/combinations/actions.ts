@@ -85,8 +85,9 @@ const picked = <T>(list: readonly T[], pick: number): T | undefined => list.at(-
 function convert(world: World, hold: Hold, kind: 'upgrade' | 'try upgrade' | 'downgrade', timeout?: number): void {
   const { handle, process } = hold;
   if (!(handle instanceof ReaderWriterHandle)) return;
-  if (kind === 'downgrade') withdrawUpgrades(hold);
-  else if (hold.upgrades.some(({ isPending }) => isPending)) world.journal.count('two upgrades at once');
+  const { mode } = hold;
+  if (kind !== 'downgrade' && hold.upgrades.some(({ isPending }) => isPending))
+    world.journal.count('two upgrades at once');
   const call = makeCall(world, process, {
     ...{ kind, names: [hold.lock], terms: timeout === undefined ? {} : { timeout } },
     text: `${kind} ${hold.name}${timeout === undefined ? '' : ` with timeout ${timeout}`}`,
@@ -102,6 +103,8 @@ function convert(world: World, hold: Hold, kind: 'upgrade' | 'try upgrade' | 'do
     },
   });
   call.converted = hold;
+  // A downgrade changes the mode at once, unless it is refused.
+  if (hold.mode !== mode) withdrawUpgrades(hold);
   if (kind !== 'downgrade') hold.upgrades.push(call);
   if (hold.signal.aborted) call.dueIn(slackMs, 'late-loss');
 }
