@@ -169,12 +169,20 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
   close(options: GraceOptions = {}): Promise<void> {
     this.#warnOfIgnored(options);
     if (this.allowsGrace(options)) {
-      this.#retiring ??= this.#retire(options.gracePeriod).then(() => this.close());
+      if (this.#retiring === undefined) {
+        const { promise, follow } = earlyPromise();
+        this.#retiring = promise;
+        follow(this.#retire(options.gracePeriod).then(() => this.close()));
+      }
       const { signal } = options;
       if (isAbortSignal(signal)) void this.#retiring.then(whenAborted(signal, () => this.#endGrace()));
       return this.#retiring;
     }
-    this.#closing ??= this.#close();
+    if (this.#closing === undefined) {
+      const { promise, follow } = earlyPromise();
+      this.#closing = promise;
+      follow(this.#close());
+    }
     this.#endGrace();
     return this.#closing;
   }
@@ -355,6 +363,18 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
     await shutDown(Math.max(0, until - clock.now()));
     for (const reject of [...this.#administering]) reject(closed('unknown'));
   }
+}
+
+/**
+ * A promise that can be stored before its work begins. The first steps of `close` call listeners, and one that calls `close`
+ * again must get the same promise.
+ */
+function earlyPromise(): { readonly promise: Promise<void>; readonly follow: (work: Promise<void>) => void } {
+  let follow: (work: Promise<void>) => void = () => undefined;
+  const promise = new Promise<void>((resolve) => {
+    follow = resolve;
+  });
+  return { promise, follow };
 }
 
 const closed = (outcome: LockOutcome): ShuttingDownError =>
