@@ -325,24 +325,20 @@ export class Leader implements RoleState {
     if (isJoint(configuration)) {
       this.#setConfiguration(afterJoint(configuration, options.demotedIn?.(configuration) ?? []));
     } else if (this.#transfer === undefined) {
-      const joint = jointOfReplacement(configuration, (id) => this.#hasCaughtUp(id));
+      const joint = jointOfReplacement(configuration, (id) => this.#mayVote(id));
       if (joint !== undefined) this.#setConfiguration(joint);
     }
   }
 
-  /** A member that does not know of its admission could conclude that it is no member, so it needs that entry too. */
-  #mayVote(id: MemberId): boolean {
-    const match = this.#replication.peers.get(id)?.match ?? 0;
-    return this.#hasCaughtUp(id) && match >= this.#state.membership.effective.index;
-  }
-
   /**
-   * Whether the learner can vote without delaying commits: recent contact, replicating, and at most one append behind.
+   * Whether the learner can vote without delaying commits: recent contact, replicating, and at most one append behind. It
+   * also needs the newest configuration, because without its admission it could conclude that it is no member.
    */
-  #hasCaughtUp(id: MemberId): boolean {
-    const { now, options, commit } = this.#state;
+  #mayVote(id: MemberId): boolean {
+    const { now, options, commit, membership } = this.#state;
     const progress = this.#replication.peers.get(id);
     if (progress === undefined || progress.mode !== 'replicate' || progress.reverted) return false;
+    if (progress.match < membership.effective.index) return false;
     return (
       now - progress.contactAt < options.electionTimeout && progress.match + options.limits.appendEntriesMax >= commit
     );

@@ -66,7 +66,9 @@ export class Admission implements PeerHandlers {
     // A refused hello cannot let this node join a cluster, but it may complete what a set of blank nodes needs to form
     // one.
     this.#consider(refused === undefined ? hello : undefined, weDialled);
-    return refused;
+    const status = this.#deps.replica()?.status;
+    const isFromLeader = refused !== undefined && hello.clusterId !== undefined && status?.leads === true;
+    return isFromLeader ? { ...refused, leaderTerm: status.term } : refused;
   }
 
   receive(from: MemberId, packet: Packet): void {
@@ -97,10 +99,11 @@ export class Admission implements PeerHandlers {
     const { code, text, by, leader } = rejection;
     if (by === 'peer' && leader !== undefined && this.#deps.members.referredTo(leader)) this.#deps.moved();
     this.#blankWait.attemptFailed(nodeId, rejection);
-    if (code === 'UNKNOWN_MEMBER' && by === 'peer' && this.#isRemoved(nodeId)) return this.#deps.removed(text);
+    if (code === 'UNKNOWN_MEMBER' && by === 'peer' && this.#isRemoved(nodeId, rejection))
+      return this.#deps.removed(text);
     // In a fleet, no administrator has replaced this disk, so none knows that its node must start anew.
     const isReplaced = code === 'OTHER_INCARNATION' && this.#deps.lostCluster !== undefined;
-    if (isReplaced && by === 'peer' && this.#isRemoved(nodeId)) return this.#deps.removed(text);
+    if (isReplaced && by === 'peer' && this.#isRemoved(nodeId, rejection)) return this.#deps.removed(text);
     if (code === 'WRONG_CLUSTER') this.#deps.lostCluster?.isElsewhere(nodeId);
     // If this node refused the peer as an old copy, that says nothing about this node's own data.
     if (code === 'OLD_RUN' && by === 'peer') return this.#deps.outlived(`node ${nodeId} refuses it: ${text}`);
@@ -115,8 +118,8 @@ export class Admission implements PeerHandlers {
    * Whether a peer that does not know this member is right. It is wrong if it does not know yet that this node was
    * admitted, or if it has a removal that will be lost with a change of leader. Both pass soon.
    */
-  #isRemoved(peer: string): boolean {
-    if (this.#awaitsAdmission) {
+  #isRemoved(peer: string, rejection: Rejection): boolean {
+    if (!this.#believes(rejection)) {
       this.#unknownSince.delete(peer);
       return false;
     }
@@ -128,13 +131,18 @@ export class Admission implements PeerHandlers {
   }
 
   /**
-   * Whether refusals are expected, because this node has not seen its admission yet. An administrator can repeat an
-   * admission that was lost or undone. In a fleet nobody does, so the node waits only while it has a leader.
+   * Whether a refusal counts. A node that has not seen its admission is refused by every peer that lags, for any length of
+   * time. So it believes only a leader, and none of a term before its own: it has its term from a node that knew of the
+   * admission, so such a leader has every admission that can still be committed. Outside a fleet it believes nobody,
+   * because an administrator can repeat the admission.
    */
-  get #awaitsAdmission(): boolean {
+  #believes({ leaderTerm }: Rejection): boolean {
     const replica = this.#deps.replica();
-    if (replica === undefined) return true;
-    return !replica.wasMember && (this.#deps.lostCluster === undefined || replica.status.leader !== undefined);
+    if (replica === undefined) return false;
+    if (replica.wasMember) return true;
+    if (this.#deps.lostCluster === undefined || leaderTerm === undefined) return false;
+    const { term } = replica.status;
+    return term > 0 && leaderTerm >= term;
   }
 
   /** Forms the cluster if this node is its only first member. */

@@ -154,8 +154,8 @@ export class PeerNetwork {
     if (refusedThere !== undefined) {
       const isPeerThere = this.#dialled.get(peer)?.has(process.nodeId) === true;
       if (isPeerThere) peer.handlers.refused(process.nodeId, { ...refusedThere, by: 'us' });
-      const { code, text, leader } = refusedThere;
-      process.handlers.refused(nodeId, { code, text, leader, by: 'peer' });
+      const { code, text, leader, leaderTerm } = refusedThere;
+      process.handlers.refused(nodeId, { code, text, leader, leaderTerm, by: 'peer' });
       return 'refused';
     }
     const hello = peer.handlers.hello();

@@ -4,7 +4,7 @@ import { announceBulk } from './bulk/protocol.ts';
 import { decodeFrame, type Route, type StreamClass } from './frame-codec.ts';
 import { hostOf, type IncomingCall } from './grpc.ts';
 import { encodePeerHello, encodeRefusal } from './handshake.ts';
-import { headersNaming } from './leader-header.ts';
+import { headersBefore } from './leader-header.ts';
 import { headersWith, levelsIn } from './levels-header.ts';
 import { Outbox } from './outbox.ts';
 import { greetPeer } from './peer-greeting.ts';
@@ -63,7 +63,8 @@ export class InboundStream implements PeerStream {
 
   refuse(refused: Refused): void {
     if (this.#isClosed) return;
-    if (refused.leader !== undefined) this.#call.sendMetadata(headersNaming(refused.leader));
+    const headers = headersBefore(refused);
+    if (headers !== undefined) this.#call.sendMetadata(headers);
     this.#call.write(encodeRefusal(refused));
     this.#call.end();
     this.#closed();

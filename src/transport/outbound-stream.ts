@@ -6,12 +6,12 @@ import { isBulkAnnounced } from './bulk/protocol.ts';
 import { decodeFrame, type Route, type StreamClass } from './frame-codec.ts';
 import { cancelSoon, type OutgoingCall, openPeerStream } from './grpc.ts';
 import { decodePeerHello, encodePeerHello } from './handshake.ts';
-import { leaderIn } from './leader-header.ts';
+import { leaderIn, leaderTermIn } from './leader-header.ts';
 import { headersWith, levelsIn } from './levels-header.ts';
 import { Outbox } from './outbox.ts';
 import { addressingError } from './sender-check.ts';
 import type { StreamContext } from './stream-context.ts';
-import type { Hello, NamedLeader, Refused, Rejection } from './transport.ts';
+import type { Hello, Refused, Rejection } from './transport.ts';
 
 export interface OutboundStreamEvents {
   /** The peer has introduced itself. Returning a refusal ends the stream. */
@@ -33,7 +33,7 @@ export class OutboundStream {
   #peer: MemberId | undefined;
   /** The levels of the peer. Its headers arrive before its introduction. */
   #levels: LevelRange | undefined;
-  #leader: NamedLeader | undefined;
+  #leadership: Pick<Refused, 'leader' | 'leaderTerm'> = {};
   #acceptsBulk = false;
   #isClosed = false;
 
@@ -48,7 +48,7 @@ export class OutboundStream {
     this.#limit = context.clock.after(timing.hello, () => this.cancel());
     this.#call.on('metadata', (headers: Metadata) => {
       this.#levels = levelsIn(headers);
-      this.#leader = leaderIn(headers);
+      this.#leadership = { leader: leaderIn(headers), leaderTerm: leaderTermIn(headers) };
       this.#acceptsBulk = isBulkAnnounced(headers);
     });
     this.#call.on('data', (bytes: Buffer) => this.#read(bytes));
@@ -89,7 +89,7 @@ export class OutboundStream {
     const greeting = decodePeerHello(bytes);
     if (greeting.kind === 'bad') return this.#fail(greeting.bad);
     if (greeting.kind === 'refused') {
-      return this.#close({ ...greeting.refused, leader: this.#leader, by: greeting.byUs ? 'us' : 'peer' });
+      return this.#close({ ...greeting.refused, ...this.#leadership, by: greeting.byUs ? 'us' : 'peer' });
     }
     const refused = this.#events.greeted({ ...greeting.hello, levels: this.#levels });
     if (refused !== undefined) return this.#close({ ...refused, by: 'us' });

@@ -60,6 +60,8 @@ export interface Refused {
   readonly text: string;
   /** Where a node that asks to join must ask, if another member leads. Sent as a header, and not by earlier releases. */
   readonly leader?: NamedLeader | undefined;
+  /** The term in which the side that refuses leads, if it does. Sent as a header, and not by earlier releases. */
+  readonly leaderTerm?: number | undefined;
   /** The refusal is part of normal operation, and no reason for a warning. Only the side that refuses knows that. */
   readonly isExpected?: boolean | undefined;
 }

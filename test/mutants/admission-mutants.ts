@@ -14,8 +14,8 @@ export const admissionMutants: readonly Mutant[] = [
     id: 'leader-not-sent',
     guard: 'a refusal carries the leader that it names',
     in: 'OutboundStream',
-    find: 'leader: this.#leader,',
-    plant: 'leader: this.#leader && undefined,',
+    find: 'leader: leaderIn(headers),',
+    plant: 'leader: leaderIn(headers) && undefined,',
     killer: { tests: ['test/transport/refusal-contract.test.ts'] },
   },
   {

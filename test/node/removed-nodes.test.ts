@@ -66,6 +66,15 @@ describe('a new member that has data, but not yet its admission,', () => {
     expect([codesOf(cluster, 'd'), membersOf(cluster)]).toEqual([[], '(d) a b c']);
   });
 
+  it('goes on in a fleet while it has no leader, although a voter that lags refuses it', () => {
+    const cluster = catchingUpInFleet((each) => each.isolate(each.followers()[0] ?? ''));
+
+    cluster.cut(cluster.leader() ?? '', 'd');
+    cluster.time.advance(10_000);
+
+    expect([codesOf(cluster, 'd'), membersOf(cluster)]).toEqual([[], '(d) a b c']);
+  });
+
   it('can be added again after an administrator has removed it', () => {
     const cluster = clusterWith(three, ['d'], { limits });
     withholdAdmission(cluster, 'd');
@@ -79,5 +88,48 @@ describe('a new member that has data, but not yet its admission,', () => {
     cluster.time.advance(8_000);
 
     expect([ask(cluster, standby('d')), codesOf(cluster, 'd')]).toEqual([{ ok: true }, []]);
+  });
+});
+
+describe('a voter with a new disk that has data, but not yet its admission,', () => {
+  /** Of five voters, one lags and knows only the former disk. `crashing` are the leader and a voter that is current. */
+  function beingReplaced(): { cluster: SimulatedCluster; replaced: string; crashing: readonly string[] } {
+    const five = ['a', 'b', 'c', 'd', 'e'];
+    const cluster = recorded(five, (each) => {
+      for (const id of five) each.limitsOf.set(id, limits);
+    });
+    const leader = cluster.leader() ?? '';
+    const [replaced = '', lagging = '', crashing = '', survivor = ''] = cluster.followers();
+    withholdAdmission(cluster, replaced);
+    for (const id of [leader, crashing, survivor]) cluster.cut(id, lagging);
+    cluster.kill(replaced);
+    cluster.disks.get(replaced)?.wipe();
+    cluster.join(replaced);
+    cluster.time.until(() => membersOf(cluster).includes(`(${replaced})`), 10_000, 'the replacement begins');
+    cluster.time.until(() => cluster.runtime(replaced).status().members.length === 5, 5_000, 'it has a snapshot');
+    return { cluster, replaced, crashing: [leader, crashing] };
+  }
+
+  it('gets its vote only when the admission has arrived', () => {
+    const { cluster, replaced } = beingReplaced();
+
+    cluster.time.advance(10_000);
+    expect(membersOf(cluster)).toContain(`(${replaced})`);
+
+    cluster.arrivals = () => [1];
+    cluster.time.until(() => membersOf(cluster) === 'a b c d e', 10_000, 'the new disk votes');
+  });
+
+  it('goes on while there is no leader, although a voter that lags refuses it', () => {
+    const { cluster, replaced, crashing } = beingReplaced();
+
+    for (const id of crashing) cluster.kill(id);
+    cluster.arrivals = () => [1];
+    cluster.time.advance(8_000);
+    cluster.heal();
+    for (const id of crashing) cluster.start(id);
+    cluster.time.advance(8_000);
+
+    expect([codesOf(cluster, replaced), membersOf(cluster)]).toEqual([[], 'a b c d e']);
   });
 });

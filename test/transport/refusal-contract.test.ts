@@ -75,6 +75,16 @@ describe.each(networks)('%s', (_, open) => {
     expect(rejectionsAt(a)[0]).toEqual({ ...refused, by: 'peer' });
   });
 
+  it('passes on the term of a leader that refuses', async () => {
+    const { a, b, until } = await dialling();
+    const refused: Refused = { code: 'UNKNOWN_MEMBER', text: 'who?', leaderTerm: 17 };
+    b.node.judging = () => refused;
+
+    await until(() => a.node.refusals.length > 0);
+
+    expect(rejectionsAt(a)[0]).toEqual({ ...refused, by: 'peer' });
+  });
+
   it('does not report the refusal of a caller that is no peer', async () => {
     const { a, b, until } = await dialling();
     b.node.judging = () => ({ code: 'UNKNOWN_MEMBER', text: 'who?' });
