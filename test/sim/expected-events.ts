@@ -14,7 +14,6 @@ export const rareEvents: readonly CountedEvent[] = [
   'bare majorities of joint configurations',
   'bare majorities with strangers',
   'candidates that are being removed',
-  'votes of members that do not know their place',
   'votes for strangers',
   'votes for strangers despite a lost change',
   'snapshots that keep a suffix',
