@@ -71,7 +71,7 @@ const waiting: ReadonlySet<UnguardedCommand['kind']> = new Set(['acquire', 'acqu
  * Repeated requests whose answers can show that a hold is over, so they must not depend on a new entry. A repeated acquire
  * goes through the log, so that a revocation of its grant arrives first.
  */
-const answeredLocally: ReadonlySet<UnguardedCommand['kind']> = new Set(['release', 'upgrade'] as const);
+const answeredLocally: ReadonlySet<UnguardedCommand['kind']> = new Set(['release', 'abandon', 'upgrade'] as const);
 
 /** How long to wait before an unknown session is looked up again, in milliseconds. */
 const barrierRetryMs = 200;
