@@ -268,7 +268,7 @@ function throwIfLost({ loss }: Releasable): void {
 
 function givenUpError(
   { shown, pool, ends }: Required<Pick<AwaitContext, 'shown' | 'pool'>> & { readonly ends: OutcomeTexts },
-  { why, outcome, wait, isUnsent = false, isUngranted = false }: Extract<NotGranted, { readonly kind: 'given-up' }>,
+  { why, outcome, wait, isUnsent, isUngranted, isUnanswered }: Extract<NotGranted, { readonly kind: 'given-up' }>,
   waitedMs: number,
 ): TimeoutError | CancelledError | ShuttingDownError {
   if (why.kind === 'closing') return new ShuttingDownError('this node or client is closing', { outcome });
@@ -278,7 +278,7 @@ function givenUpError(
   if (why.kind === 'timeout') {
     const { text, ...account } = accountOf(outcome === 'applied' ? undefined : wait);
     // Without a cause, the error would say that the lock was busy.
-    const cause = outage ?? (isUnsent ? noSession : undefined);
+    const cause = outage ?? (isUnsent ? noSession : isUnanswered ? unanswered : undefined);
     return timeoutError(`${shown()} was not acquired in time, given up ${waited}${text}`, outcome, cause, account);
   }
   const text = withOutage(`acquiring ${shown()} was aborted by its signal ${waited}`, outage);
@@ -288,6 +288,8 @@ function givenUpError(
 const unsentText = 'the cluster has not been asked yet';
 
 const noSession: Failure = { code: 'CONNECTION', text: 'the cluster has not opened a session for this process yet' };
+
+const unanswered: Failure = { code: 'CONNECTION', text: 'the cluster has not answered the request in time' };
 
 const outcomeText: OutcomeTexts = {
   'not-applied': 'the request is out of the queue',

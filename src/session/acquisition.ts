@@ -53,7 +53,6 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   readonly #deps: AcquisitionDeps;
   readonly #startedAt: number;
   readonly #done: (outcome: AcquireOutcome<HoldView>) => void;
-  #wasQueued = false;
   /** Those of the last grant, one for each lock. */
   #entries: readonly Entry[] = none;
 
@@ -81,13 +80,12 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     return this.request.kind === 'take-over';
   }
 
-  queued(): void {
+  override queued(): void {
     const { sent } = this;
-    if (sent === undefined) return;
-    if (!this.#wasQueued) this.#deps.metrics?.queued();
-    this.#wasQueued = true;
     const { onQueued } = this.#params;
-    if (onQueued === undefined) return;
+    if (sent !== undefined && !this.wasQueued) this.#deps.metrics?.queued();
+    super.queued();
+    if (sent === undefined || onQueued === undefined) return;
     this.#deps.changes.tell(() => onQueued(this.#askPosition(sent.session, sent.sequence, 'linearizable')));
   }
 
@@ -102,7 +100,6 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
 
   protected prepare({ grants }: AcquiringSession): RequestBody {
     const { guard, request } = this.#params;
-    this.#wasQueued = false;
     grants.setOpen(this, true);
     return guard === undefined ? request : { kind: 'guarded', guard, request };
   }
@@ -189,7 +186,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
 
   /** A request that has waited in the queue starts a hold of its own. */
   get #mayReenter(): boolean {
-    return this.request.kind === 'acquire-all' && this.request.reenters && !this.#wasQueued;
+    return this.request.kind === 'acquire-all' && this.request.reenters && !this.wasQueued;
   }
 
   #askPosition({ id }: AcquiringSession, sequence: Sequence, consistency: 'linearizable' | 'local'): AskPosition {

@@ -41,6 +41,8 @@ const settled = { kind: 'settled' } as const;
 export abstract class GrantRequest<Granted, Session extends RequestSession>
   implements PendingCall, ReplyHandler, ParkedRequest
 {
+  /** Whether the cluster has said that the request waits, since it was last sent. */
+  protected wasQueued = false;
   readonly #changes: StateChanges;
   #stage: Stage<Session> = unsent;
   #isReported = false;
@@ -78,6 +80,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   /** Sends the request, unless it was given up. Returns whether it did. */
   begin(session: Session): boolean {
     if (this.#stage.kind !== 'unsent') return false;
+    this.wasQueued = false;
     const sequence = session.ask(this.prepare(session), this);
     if (session.isOpen) this.#stage = { kind: 'sent', session, sequence, removals: session.deps.leftovers.removals };
     return true;
@@ -111,6 +114,10 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     });
   }
 
+  queued(): void {
+    this.wasQueued = true;
+  }
+
   answered(answer: Answer): void {
     const stage = this.#stage;
     if (stage.kind !== 'sent' && stage.kind !== 'cancelling') return;
@@ -119,7 +126,8 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     if (stage.kind === 'cancelling') {
       if (answer.kind === 'granted') this.putBack(session);
       const outcome = answer.kind === 'granted' ? 'applied' : this.#ungranted;
-      return this.#settle({ kind: 'given-up', why: stage.why, outcome, wait: this.#wait });
+      const given = { kind: 'given-up', why: stage.why, outcome, wait: this.#wait } as const;
+      return this.#settle(answer.kind === 'cancelled' && !this.wasQueued ? { ...given, isUnanswered: true } : given);
     }
     if (answer.kind === 'granted') {
       this.#stage = { kind: 'granted', session };

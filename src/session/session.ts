@@ -196,6 +196,9 @@ export class Session implements AcquiringSession {
    * background. `refuse` makes the error for open requests; by default it is a `SessionExpiredError`.
    */
   finish(reason: LossReason, text: string, refuse: Refuse = sessionExpiredError({ reason, text })): void {
+    // A hold whose deadline has passed unnoticed is lost, and keeps its lock delay.
+    if (this.grants.areHeld) this.check();
+    for (const grant of this.grants.all) grant.checkDeadline();
     if (this.#termination === undefined) this.#close({ reason, text, refuse, hasLapsed: false });
   }
 

@@ -13,7 +13,7 @@ export const unknownHold: TerminationCause = { reason: 'session', text: 'the clu
 
 /** Why a session ended that the cluster has ended. `by`: the administrator who closed it, if any. */
 export const sessionEndCause = (end: SessionEnd, by: OperatorAction | undefined): TerminationCause =>
-  by === undefined ? { reason: 'session', text: textOf(end) } : byForce(by, 'closed its session');
+  by === undefined ? { reason: 'session', text: endTexts[end] } : byForce(by, 'closed its session');
 
 /** Makes the error for requests that waited in a session that has ended. */
 export const sessionExpiredError =
@@ -27,17 +27,9 @@ const byForce = ({ actor, reason }: OperatorAction, what: string): TerminationCa
   by: { actor, reason },
 });
 
-const textOf = (end: SessionEnd): string => {
-  switch (end) {
-    case 'expired':
-      return 'the cluster heard no heartbeat for the session TTL';
-    case 'closed':
-      return 'the session was closed';
-    case 'superseded':
-      return 'a newer run of this node took over';
-    case 'unknown':
-      return 'the cluster does not know the session';
-    default:
-      return end satisfies never;
-  }
+const endTexts: Readonly<Record<SessionEnd, string>> = {
+  expired: 'the cluster heard no heartbeat for the session TTL',
+  closed: 'the session was closed',
+  superseded: 'a newer run of this node took over',
+  unknown: 'the cluster does not know the session',
 };

@@ -19,3 +19,23 @@ it('a grant that is reported only by the answer to its cancel passes to the next
   expect(waiting.summary).toBe('given-up:timeout:applied');
   expect(asked.summary).toBe('granted');
 });
+
+it.each([
+  { isBusy: true, isUnanswered: undefined },
+  { isBusy: false, isUnanswered: true },
+])('a timeout blames the lock only if the request was queued: $isBusy', ({ isBusy, isUnanswered }) => {
+  const { clock, process } = simulatedProcesses();
+  const waiter = process();
+  if (isBusy) process().acquire('x');
+  waiter.acquire('warm');
+  clock.pass(10);
+
+  // A slow request is overtaken by its cancel.
+  waiter.gateway.latencyMs = isBusy ? 1 : 100;
+  const asked = waiter.acquire('x', { limitMs: 20 });
+  waiter.gateway.latencyMs = 1;
+  clock.pass(200);
+
+  expect(asked.summary).toBe('given-up:timeout:not-applied');
+  expect(asked.outcome?.kind === 'given-up' && asked.outcome.isUnanswered).toBe(isUnanswered);
+});

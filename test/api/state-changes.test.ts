@@ -191,3 +191,19 @@ it('a take-over that waits for the end of a lost hold asks once for each heartbe
   expect(asked.hold.loss?.reason).toBe('overdue');
   expect(a.gateway.submitted.filter(({ kind }) => kind === 'take-over')).toHaveLength(2);
 });
+
+it.each(['release', 'close'])('%s keeps the lock delay of a hold that became overdue during a block', (call) => {
+  const { clock, process } = simulatedProcesses();
+  const [a, b] = [process(), process()];
+  const asked = new PendingAcquire(a, { ...entry, options: { holdMsMax: 3_000, delayMs: 30_000 } });
+  clock.pass(10);
+  const next = b.acquire('x');
+  clock.pass(10);
+
+  clock.block(2_500);
+  if (call === 'release') asked.hold.release(() => {});
+  else a.pool.close(() => {});
+  clock.pass(1_000);
+
+  expect([asked.hold.loss?.reason, next.summary]).toEqual(['overdue', 'open']);
+});

@@ -39,6 +39,14 @@ export const grantMutants: readonly Mutant[] = [
     killer: lost,
   },
   {
+    id: 'grant-close-trusts-timers',
+    guard: 'closing a session compares the clocks, so that an overdue hold keeps its delay',
+    in: 'Session',
+    find: '    for (const grant of this.grants.all) grant.checkDeadline();\n',
+    plant: '',
+    killer: changes,
+  },
+  {
     id: 'grant-never-abandoned',
     guard: 'from level 4 on, the cluster is told that a hold is lost',
     in: 'Grant',
