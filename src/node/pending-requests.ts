@@ -3,7 +3,6 @@ import {
   abandonLevel,
   abandons,
   type Command,
-  lossesKeptMax,
   type OpenSession,
   type OperatorAction,
   type Sequence,
@@ -40,8 +39,6 @@ interface Attachment {
   readonly open: Map<Sequence, PendingRequest>;
   /** The command that closes the session, once that was requested. */
   closeRequest: PendingRequest | undefined;
-  /** See `PendingRequests.countMissed`. */
-  missed: number;
 }
 
 interface SessionOpener {
@@ -104,30 +101,12 @@ export class PendingRequests {
   attach(session: SessionId, nonce: string, listener: SessionListener): void {
     const known = this.#attached.get(session);
     if (known === undefined) {
-      this.#attached.set(session, { nonce, listener, open: new Map(), closeRequest: undefined, missed: 0 });
+      this.#attached.set(session, { nonce, listener, open: new Map(), closeRequest: undefined });
       return;
     }
     const former = known.listener;
     known.listener = listener;
-    known.missed = 0;
     if (former !== listener) former.ended('unknown');
-  }
-
-  /**
-   * Counts revocations that a returning session has missed, and ends it when they are as many as the table keeps, because
-   * the table may have dropped another one. It is not enough to count the stored ones:
-   *
-   *   1. The session hears nothing. It gets more revocations than are kept, so the table drops one.
-   *   2. Its release of another revoked hold still arrives, and removes that revocation.
-   *
-   * So each refused release whose answer the session has missed counts too.
-   */
-  countMissed(session: SessionId, revocations: number): void {
-    const attachment = this.#attached.get(session);
-    if (attachment === undefined) return;
-    attachment.missed += revocations;
-    // A client would take `unknown` for a node that stops, and attach again.
-    if (attachment.missed >= lossesKeptMax) this.#ended(session, 'closed');
   }
 
   /** Has no effect if another listener was attached since: a stream that closes late must not detach its successor. */
@@ -264,14 +243,12 @@ export class PendingRequests {
       if (opened !== undefined) this.#opened(nonce, opened.session);
     }
     for (const [session, attachment] of [...this.#attached]) {
-      const taken = table.views.takenFrom(session);
-      const refused = [...attachment.open.keys()].filter((sequence) => table.views.isRefusedRelease(session, sequence));
-      if (table.views.session(session) === undefined || taken.length + refused.length >= lossesKeptMax) {
+      if (table.views.session(session) === undefined || table.views.mayLackRevocations(session)) {
         this.#ended(session, 'unknown');
         continue;
       }
       // Revocations come first, as they do in the log: an answer `not-held` does not tell who ended the hold.
-      for (const revoked of taken) attachment.listener.holdRevoked(revoked);
+      for (const revoked of table.views.takenFrom(session)) attachment.listener.holdRevoked(revoked);
       for (const sequence of [...attachment.open.keys()]) {
         const answer = table.views.answerOf(session, sequence);
         if (answer !== undefined) this.#answered(session, sequence, answer);

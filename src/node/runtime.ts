@@ -6,7 +6,6 @@ import {
   type HoldName,
   knownLevels,
   type LevelRange,
-  lossesKeptMax,
   type RevokedHold,
   type Sequence,
   type SessionEnd,
@@ -299,13 +298,11 @@ export class Runtime implements Gateway {
    * The same goes for a session that may have missed a revocation.
    */
   attach(session: SessionId, nonce: string, listener: SessionListener): SessionEnd | undefined {
-    const missed = this.takenFrom(session).length;
-    if (this.#replica?.applier.table.views.session(session)?.nonce !== nonce || missed >= lossesKeptMax)
-      return 'unknown';
+    const views = this.#replica?.applier.table.views;
+    if (views?.session(session)?.nonce !== nonce || views.mayLackRevocations(session)) return 'unknown';
     // The client registers its watches again on the new stream.
     this.#watches.dropAll(session);
     this.#pendingRequests.attach(session, nonce, listener);
-    this.#pendingRequests.countMissed(session, missed);
     return undefined;
   }
 
@@ -330,12 +327,9 @@ export class Runtime implements Gateway {
     return this.#replica?.applier.table.views.answerOf(session, sequence) !== undefined;
   }
 
-  /** The final answer to a repeated request, if this node's table has it. The session has missed it, and may end. */
+  /** The final answer to a repeated request, if this node's table has it. */
   finalAnswerTo(request: SessionRequest): Answer | undefined {
-    const views = this.#replica?.applier.table.views;
-    const { session, sequence } = request;
-    if (views?.isRefusedRelease(session, sequence) === true) this.#pendingRequests.countMissed(session, 1);
-    return views?.finalAnswerTo(request);
+    return this.#replica?.applier.table.views.finalAnswerTo(request);
   }
 
   #readEvents(query: EventsQuery, done: (outcome: QueryOutcome) => void): void {

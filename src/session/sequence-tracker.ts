@@ -9,6 +9,9 @@ export class SequenceTracker {
   #mark: Sequence = 0;
   /** Requests with a final outcome above the mark, because an older one is still open. */
   readonly #settledAbove = new Set<Sequence>();
+  /** How many requests were answered `not-held` since the mark last passed all of them, and the newest of those. */
+  #refusals = 0;
+  #lastRefused: Sequence = 0;
 
   /** All requests up to this number have a final outcome. Never falls. */
   get mark(): Sequence {
@@ -25,9 +28,12 @@ export class SequenceTracker {
     return this.#last - this.#mark - this.#settledAbove.size;
   }
 
-  /** How many answers the cluster has to keep: those to all requests from the oldest open one on. */
+  /**
+   * How many answers the cluster has to keep: those to all requests from the oldest open one on. A refusal counts 16
+   * times, because a session with 1,000 of them cannot reconnect (decision 31).
+   */
   get span(): number {
-    return this.#last - this.#mark;
+    return this.#last - this.#mark + 15 * this.#refusals;
   }
 
   next(): Sequence {
@@ -36,9 +42,11 @@ export class SequenceTracker {
   }
 
   /** The request has its final outcome. Repeated calls have no effect. */
-  settle(sequence: Sequence): void {
+  settle(sequence: Sequence, isRefused = false): void {
     if (sequence <= this.#mark || sequence > this.#last) return;
     this.#settledAbove.add(sequence);
     while (this.#settledAbove.delete(this.#mark + 1)) this.#mark += 1;
+    if (isRefused) this.#lastRefused = Math.max(this.#lastRefused, sequence);
+    this.#refusals = this.#lastRefused > this.#mark ? this.#refusals + Number(isRefused) : 0;
   }
 }

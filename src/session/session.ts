@@ -220,7 +220,7 @@ export class Session implements AcquiringSession {
     const handler = this.#handlers.get(sequence);
     if (handler === undefined) return;
     this.#handlers.delete(sequence);
-    this.#sequences.settle(sequence);
+    this.#sequences.settle(sequence, answer.kind === 'not-held');
     handler.answered(answer);
   }
 

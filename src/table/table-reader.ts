@@ -8,6 +8,7 @@ import {
   type LockView,
   levelHold,
   listMax,
+  lossesKeptMax,
   type QueuedRequest,
   type RegisterView,
   type RevokedHold,
@@ -143,21 +144,14 @@ export class TableReader {
     for (const { lock, token, ms } of this.#state.delayed) yield { name: lock.name, token, delayMs: ms };
   }
 
-  /** Whether the session may not know of a revocation: it is recorded, or the answer to a refused release is still kept. */
+  /** Whether the session may not know of a revocation. */
   mayBeUnaware(id: SessionId): boolean {
-    const session = this.#state.sessions.get(id);
-    if (session === undefined) return false;
-    return (
-      session.losses.size > 0 || [...session.requests.keys()].some((sequence) => this.isRefusedRelease(id, sequence))
-    );
+    return unconfirmedRevocations(this.#state.sessions.get(id)) > 0;
   }
 
-  /** Whether this request was a release of a hold that the session did not have. It may have removed a revocation. */
-  isRefusedRelease(id: SessionId, sequence: Sequence): boolean {
-    const request = this.#state.sessions.get(id)?.requests.get(sequence);
-    if (request?.answer.kind !== 'not-held') return false;
-    const { kind } = request.asked.kind === 'guarded' ? request.asked.request : request.asked;
-    return kind === 'release' || kind === 'abandon';
+  /** Whether the table may have dropped a revocation that the session has missed, so that `takenFrom` is incomplete. */
+  mayLackRevocations(id: SessionId): boolean {
+    return unconfirmedRevocations(this.#state.sessions.get(id)) >= lossesKeptMax;
   }
 
   /** Revoked holds that the session has not released yet, by ascending token. Empty for an unknown session. */
@@ -268,6 +262,24 @@ export class TableReader {
     const { holds, waiters } = totals;
     return { locks: locks.size, holds, waiters, sessions: sessions.size, tokens: counters.tokens };
   }
+}
+
+/**
+ * The revocations that a session may not have heard of, at most. It is not enough to count the stored ones:
+ *
+ *   1. The session hears nothing. It gets more revocations than are kept, so the table drops one.
+ *   2. Its release of another revoked hold still arrives, and removes that revocation.
+ *
+ * Such a release is answered with `not-held`, and the answer is stored until the session confirms it. So it counts too.
+ */
+function unconfirmedRevocations(session: Session | undefined): number {
+  if (session === undefined) return 0;
+  let count = session.losses.size;
+  for (const { asked, answer } of session.requests.values()) {
+    const { kind } = asked.kind === 'guarded' ? asked.request : asked;
+    if (answer.kind === 'not-held' && (kind === 'release' || kind === 'abandon')) count += 1;
+  }
+  return count;
 }
 
 const pageSize = (limit: number): number => (limit >= 1 ? Math.min(Math.floor(limit), listMax) : 1);

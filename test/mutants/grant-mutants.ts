@@ -47,6 +47,14 @@ export const grantMutants: readonly Mutant[] = [
     killer: changes,
   },
   {
+    id: 'grant-refusals-pile-up',
+    guard: 'a process changes its session before the cluster takes its refused releases for missed revocations',
+    in: 'SequenceTracker',
+    find: ' + 15 * this.#refusals',
+    plant: '',
+    killer: { tests: ['test/node/uncounted-revocations.test.ts'] },
+  },
+  {
     id: 'grant-never-abandoned',
     guard: 'from level 4 on, the cluster is told that a hold is lost',
     in: 'Grant',

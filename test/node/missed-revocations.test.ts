@@ -137,13 +137,11 @@ describe('a holder that misses more revocations than the table keeps', () => {
   });
 });
 
-it('keeps a session that has heard of more revocations than the table keeps, and has a long wait', () => {
-  const { cluster, leader, followers } = readyCluster();
+it('keeps a session that has confirmed more revocations than the table keeps, when it connects again', () => {
+  const { cluster, leader } = readyCluster();
   const pool = poolAt(cluster, 'client');
-  holdsOf(cluster, poolAt(cluster, followers[0]), [plain('election')]);
-  ask(pool, [plain('election')]);
-  const kept = holdsOf(cluster, pool, [plain('y')]);
   forceRelease(cluster, leader, holdsOf(cluster, pool, tooMany));
+  const kept = holdsOf(cluster, pool, [plain('y')]);
 
   cluster.kill(leader);
   cluster.time.advance(2 * ttlMs);
