@@ -59,10 +59,11 @@ const ticksPerHeartbeat = { min: 1, max: 5 };
 const idleTicksPerElection = 4;
 
 /**
- * The most entries that a follower applies in one turn. A node that catches up has thousands, and its process has sessions
- * whose heartbeats must go on meanwhile. A leader applies all at once, because it decides by its table.
+ * How many entries a follower applies in one turn. A node that catches up has thousands, and its process has sessions
+ * whose heartbeats must go on meanwhile. The limit grows by `step` while it is reached, so that a follower with slow turns
+ * keeps up. A leader applies all at once, because it decides by its table.
  */
-const appliedPerTurnMax = 128;
+const appliedPerTurn = { first: 128, step: 32 };
 
 /**
  * The event loop of a node. Each turn feeds all waiting inputs to the core, and then carries out what the core asks
@@ -77,6 +78,7 @@ export class Driver {
   #mailbox: Input[] = [];
   #isScheduled = false;
   #isTickDue = false;
+  #applyMax = appliedPerTurn.first;
   #isStalled = false;
   #isStopped = false;
   #ticker: Timer | undefined;
@@ -194,12 +196,13 @@ export class Driver {
     // Last: a process that was paused must handle the messages of its peers before it concludes from silence that they
     // are gone.
     if (this.#isTickDue || this.#savesWakeUp(now)) this.#tick(now);
-    let applyMax = core.role === 'leader' ? Number.POSITIVE_INFINITY : appliedPerTurnMax;
+    let applyMax = core.role === 'leader' ? Number.POSITIVE_INFINITY : this.#applyMax;
     for (let effects = core.take(applyMax); effects !== undefined; effects = core.take(applyMax)) {
       this.#perform(effects, now);
       if (this.#isStopped) return;
       applyMax -= effects.apply.length;
     }
+    this.#applyMax = applyMax === 0 ? this.#applyMax + appliedPerTurn.step : appliedPerTurn.first;
     if (applyMax === 0) this.wake();
     this.#commitNotices.turnEnded(waiting.take());
     handlers.turnEnded(now);

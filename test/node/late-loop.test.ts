@@ -73,8 +73,27 @@ it('a follower that catches up applies its entries in short turns that follow ea
 
   cluster.time.until(hasCaughtUp, 10_000, `${lagging} has caught up`);
 
-  expect(Math.max(...turns.map(({ entries }) => entries))).toBe(128);
+  expect(Math.max(...turns.map(({ entries }) => entries))).toBeLessThan(256);
   expect(new Set(turns.map(({ at }) => at)).size).toBe(1);
   cluster.time.advance(1_000);
   expect(digestOf(cluster, lagging)).toBe(digestOf(cluster, leader));
+});
+
+it('a follower whose event loop takes 100 ms per round keeps up with 2,000 entries per second', () => {
+  const { cluster, leader, followers } = readyCluster();
+  const [busy] = followers;
+  openOn(cluster, busy, 2);
+  const clock = cluster.clock(busy);
+  clock.soon = (run) => void clock.after(100, run);
+  const load = openOn(cluster, leader, 1, { ttlMs: 3_600_000 });
+  const lags: number[] = [];
+
+  for (let step = 1; step <= 6_000; step += 1) {
+    load.release('none', 1);
+    cluster.time.advance(0.5);
+    const { commitIndex, appliedIndex } = cluster.runtime(busy).status();
+    if (step % 2_000 === 0) lags.push(commitIndex - appliedIndex);
+  }
+
+  expect(Math.max(...lags)).toBeLessThan(500);
 });
