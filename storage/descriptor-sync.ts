@@ -1,6 +1,6 @@
 /**
  * Syncs a file by its descriptor. The methods of a `FileHandle` would do the same, but Yarn's Plug'n'Play replaces that
- * class by one without them. The file must stay open until the promise has settled.
+ * class by one in which they throw. The file must stay open until the promise has settled.
  */
 
 import { fdatasync, fsync } from 'node:fs';

@@ -79,7 +79,9 @@ const blockChars = 1024 * 1024;
 
 /** Under Yarn's Plug'n'Play a `FileHandle` cannot sync, and under the permission model of Node.js nothing else can. */
 const sync = (file: FileHandle): Promise<void> =>
-  typeof file.sync === 'function' ? file.sync() : promisify(fsync)(file.fd);
+  promisify(fsync)(file.fd).catch((error) =>
+    codeOf(error) === 'ERR_ACCESS_DENIED' ? file.sync() : Promise.reject(error),
+  );
 
 /** Follows links, so that a link to the newest backup stays one. A device must not be replaced by a file. */
 async function targetOf(path: string): Promise<string> {
