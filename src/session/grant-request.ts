@@ -126,8 +126,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     if (stage.kind === 'cancelling') {
       if (answer.kind === 'granted') this.putBack(session);
       const outcome = answer.kind === 'granted' ? 'applied' : this.#ungranted;
-      const given = { kind: 'given-up', why: stage.why, outcome, wait: this.#wait } as const;
-      return this.#settle(answer.kind === 'cancelled' && !this.wasQueued ? { ...given, isUnanswered: true } : given);
+      return this.#settle(this.#givenUp(stage.why, outcome, answer.kind !== 'cancelled'));
     }
     if (answer.kind === 'granted') {
       this.#stage = { kind: 'granted', session };
@@ -159,9 +158,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
 
   over(over: SessionTermination): void {
     const stage = this.#stage;
-    if (stage.kind === 'cancelling') {
-      return this.#settle({ kind: 'given-up', why: stage.why, outcome: 'unknown', wait: this.#wait });
-    }
+    if (stage.kind === 'cancelling') return this.#settle(this.#givenUp(stage.why, 'unknown'));
     const mayBeApplied = stage.kind === 'sent' || stage.kind === 'granted';
     this.#settle({ kind: 'failed', error: over.refuse(mayBeApplied ? 'unknown' : this.#ungranted) });
   }
@@ -183,9 +180,18 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     if (why.kind === 'timeout') this.#wait = this.survey?.(session, sequence);
     this.#stage = { kind: 'cancelling', session, why };
     this.#timer?.cancel();
-    const undecided = { kind: 'given-up', why, outcome: 'unknown', wait: this.#wait } as const;
-    this.#timer = this.#changes.after(answerMs, () => this.#settle(undecided, this.#stage));
+    this.#timer = this.#changes.after(answerMs, () => this.#settle(this.#givenUp(why, 'unknown'), this.#stage));
     session.cancel(sequence);
+  }
+
+  #givenUp(why: AbandonReason, outcome: LockOutcome, isAnswered = false): NotGranted {
+    return {
+      kind: 'given-up',
+      why,
+      outcome,
+      wait: this.#wait,
+      isUnanswered: isAnswered || this.wasQueued ? undefined : true,
+    };
   }
 
   #retry(session: Session): void {

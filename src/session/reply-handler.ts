@@ -65,8 +65,8 @@ export type NotGranted =
       readonly wait?: WaitReport | undefined;
       /** The request was never sent, because there was no session yet. */
       readonly isUnsent?: boolean;
-      /** The request was cancelled before the cluster had said that it waits, so the lock may have been free. */
-      readonly isUnanswered?: boolean;
+      /** The request was given up before the cluster had said that it waits, so the lock may have been free. */
+      readonly isUnanswered?: true | undefined;
       /** The caller was to share a hold, and the cluster has not granted it yet. */
       readonly isUngranted?: boolean;
     }
