@@ -31,11 +31,7 @@ interface ClusterRequest {
 export class LocalQueue implements TurnQueue {
   readonly #request: AcquireRequest;
   readonly #deps: LocalQueueDeps;
-  /** Numbered in the order of their calls. */
-  readonly #waiters = new Map<LocalWaiter, number>();
-  #joined = 0;
-  /** Whether a waiter has given up since they were numbered. */
-  #hasGaps = false;
+  readonly #waiters = new Set<LocalWaiter>();
   #asked: ClusterRequest | undefined;
   #shared: SharedHold | undefined;
 
@@ -49,8 +45,7 @@ export class LocalQueue implements TurnQueue {
   }
 
   join(waiter: LocalWaiter): void {
-    this.#joined += 1;
-    this.#waiters.set(waiter, this.#joined);
+    this.#waiters.add(waiter);
     const isFirst = this.#waiters.size === 1;
     if (this.#shared === undefined && this.#asked === undefined) return this.#ask();
     // Until the cluster has answered, it is unknown whether the other callers will wait long.
@@ -60,13 +55,12 @@ export class LocalQueue implements TurnQueue {
 
   /** The process is granted no more locks. */
   close(): void {
-    for (const waiter of [...this.#waiters.keys()]) waiter.giveUp({ kind: 'closing' });
+    for (const waiter of [...this.#waiters]) waiter.giveUp({ kind: 'closing' });
   }
 
   /** Called by a waiter that gives up. */
   leave(waiter: LocalWaiter, why: AbandonReason): void {
     this.#waiters.delete(waiter);
-    this.#hasGaps = true;
     const asked = this.#asked;
     if (asked === undefined || this.#waiters.size > 0) {
       waiter.settle({ kind: 'given-up', why, outcome: 'not-applied', isUngranted: asked !== undefined });
@@ -97,7 +91,7 @@ export class LocalQueue implements TurnQueue {
     this.#asked = asked;
     const onQueued = (askPosition: AskPosition): void => {
       asked.askPosition = askPosition;
-      this.#notifyQueued(this.#waiters.keys());
+      this.#notifyQueued(this.#waiters);
     };
     const params = { request: this.#request, onQueued, limitMs: undefined };
     asked.acquisition = this.#deps.acquire(params, (outcome) => this.#answered(asked, outcome));
@@ -113,9 +107,9 @@ export class LocalQueue implements TurnQueue {
       const wasQueued = asked.askPosition !== undefined;
       this.#shared = new SharedHold(hold, this, wasQueued);
       this.#grant(hold);
-      return this.#notifyQueued(this.#waiters.keys());
+      return this.#notifyQueued(this.#waiters);
     }
-    const refused = [...this.#waiters.keys()];
+    const refused = [...this.#waiters];
     this.#waiters.clear();
     this.#closeIfIdle();
     for (const waiter of refused) waiter.settle(outcome);
@@ -123,7 +117,7 @@ export class LocalQueue implements TurnQueue {
 
   /** Gives the turn to the first caller that still waits. Without one, the hold goes back to the cluster. */
   #grant(hold: HoldView): void {
-    const [next] = this.#waiters.keys();
+    const [next] = this.#waiters;
     if (next === undefined || !hold.isHeld) return hold.release(() => undefined);
     this.#waiters.delete(next);
     next.settle({ kind: 'granted', hold, others: [] });
@@ -135,22 +129,12 @@ export class LocalQueue implements TurnQueue {
 
   /** Callers that are ahead in this process count, and requests that are ahead in the cluster. */
   #askPosition(waiter: LocalWaiter, done: Parameters<AskPosition>[0]): void {
-    if (this.#hasGaps) this.#renumber();
-    const [first = 0] = this.#waiters.values();
-    const ahead = (this.#waiters.get(waiter) ?? first - 1) - first;
+    const ahead = [...this.#waiters].indexOf(waiter);
     const answer = (position: number | null): void => done({ ok: true, value: position, appliedIndex: 0 });
     if (ahead < 0) return answer(null);
     const ask = this.#asked?.askPosition;
     if (ask === undefined) return answer(ahead + 1);
     ask((outcome) => (outcome.ok ? answer(ahead + Number(outcome.value ?? 1)) : done(outcome)));
-  }
-
-  #renumber(): void {
-    this.#hasGaps = false;
-    for (const waiter of this.#waiters.keys()) {
-      this.#joined += 1;
-      this.#waiters.set(waiter, this.#joined);
-    }
   }
 
   #closeIfIdle(): void {

@@ -9,7 +9,7 @@ export class SequenceTracker {
   #mark: Sequence = 0;
   /** Requests with a final outcome above the mark, because an older one is still open. */
   readonly #settledAbove = new Set<Sequence>();
-  /** How many requests were answered `not-held` since the mark last passed all of them, and the newest of those. */
+  /** How many requests were answered `not-held` since a request confirmed all such answers, and the newest of those. */
   #refusals = 0;
   #lastRefused: Sequence = 0;
 
@@ -21,6 +21,11 @@ export class SequenceTracker {
   /** The number of the newest request. */
   get last(): Sequence {
     return this.#last;
+  }
+
+  /** Whether the cluster keeps many refusals only because no request has carried the mark since. */
+  get isMarkDue(): boolean {
+    return this.#refusals >= 100 && this.#lastRefused <= this.#mark;
   }
 
   /** How many requests have no final outcome yet. */
@@ -37,6 +42,7 @@ export class SequenceTracker {
   }
 
   next(): Sequence {
+    if (this.#lastRefused <= this.#mark) this.#refusals = 0;
     this.#last += 1;
     return this.#last;
   }
@@ -46,7 +52,8 @@ export class SequenceTracker {
     if (sequence <= this.#mark || sequence > this.#last) return;
     this.#settledAbove.add(sequence);
     while (this.#settledAbove.delete(this.#mark + 1)) this.#mark += 1;
-    if (isRefused) this.#lastRefused = Math.max(this.#lastRefused, sequence);
-    this.#refusals = this.#lastRefused > this.#mark ? this.#refusals + Number(isRefused) : 0;
+    if (!isRefused) return;
+    this.#lastRefused = Math.max(this.#lastRefused, sequence);
+    this.#refusals += 1;
   }
 }

@@ -221,6 +221,8 @@ export class Session implements AcquiringSession {
     if (handler === undefined) return;
     this.#handlers.delete(sequence);
     this.#sequences.settle(sequence, answer.kind === 'not-held');
+    // This request has no effect but to carry the mark.
+    if (this.#sequences.isMarkDue) this.ask({ kind: 'cancel', target: sequence });
     handler.answered(answer);
   }
 

@@ -92,3 +92,16 @@ it('keeps the locks of a process that has heard of all its transfers, although i
 
   expect(kept?.loss?.message).toBeUndefined();
 });
+
+it('keeps the locks of a process that has heard of 1,005 revocations at once, and sends nothing after them', () => {
+  const { cluster, leader } = readyCluster();
+  const [kept, ...holds] = holdsOf(cluster, poolAt(cluster, 'client'), [plain('y'), ...tooMany]);
+  const operator = openOn(cluster, leader, 1);
+  for (const { name, token } of holds) operator.order({ kind: 'force-release', name, token, actor: 'ops', reason: '' });
+  cluster.time.advance(1_000);
+
+  cluster.kill(leader);
+  cluster.time.advance(2 * ttlMs);
+
+  expect([namesHeld(holds), kept?.isHeld]).toEqual([[], true]);
+});
