@@ -42,7 +42,7 @@ export interface ProviderDeps {
 export interface GraceOptions {
   /**
    * Milliseconds for work that holds locks. Meanwhile the locks stay held, new acquires and those that wait reject with
-   * `SHUTTING_DOWN`, and elections resign. The rest happens as soon as all locks are released. Default 0.
+   * `SHUTTING_DOWN`, and each `election.run` resigns. The rest happens as soon as all locks are released. Default 0.
    */
   readonly gracePeriod?: number | undefined;
   /** Aborting it ends the grace period early. The provider closes in any case, and `close` does not reject. */
@@ -264,7 +264,8 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
   protected fail(failure: Failure): void {
     this.#failure ??= failure;
     this.#deps.pool.fail(failure);
-    for (const end of [...this.#reads]) end({ ok: false, failure });
+    // The gateway may end its reads itself, with an error of its own.
+    queueMicrotask(() => [...this.#reads].forEach((end) => void end({ ok: false, failure })));
   }
 
   /**
