@@ -47,12 +47,12 @@ const pollMs = 1_000;
  */
 class SlotRecord {
   readonly #name: string;
-  readonly #done: readonly number[];
+  readonly done: readonly number[];
 
   /** `text`: the value of the register, which has the slots in base 36. */
   constructor(name: string, text: string | undefined) {
     this.#name = name;
-    this.#done = text === undefined ? [] : text.split(',').map((slot) => Number.parseInt(slot, 36));
+    this.done = text === undefined ? [] : text.split(',').map((slot) => Number.parseInt(slot, 36));
     if (text === undefined || text.split(',').some((slot) => /^[0-9a-z]{8,11}$/.test(slot))) return;
     const found = `oncePerTick keeps its slots in the register ${JSON.stringify(name)}, which has another value`;
     throw outOfRange(`${found}: give the job another name, or delete the register`);
@@ -60,17 +60,17 @@ class SlotRecord {
 
   /** Throws for a slot before all that are remembered, because either answer could be wrong. */
   has(slot: number): boolean {
-    if (this.#done.length >= slotsMax && slot < Math.min(...this.#done)) {
+    if (this.done.length >= slotsMax && slot < Math.min(...this.done)) {
       throw outOfRange(
         `slot ${new Date(slot).toISOString()} is before the newest ${slotsMax} that job ${JSON.stringify(this.#name)} ` +
           'remembers, so it may or may not have run: check whether this process was paused or its clock is behind',
       );
     }
-    return this.#done.includes(slot);
+    return this.done.includes(slot);
   }
 
   with(slot: number): string {
-    const newest = [...this.#done, slot].sort((a, b) => b - a).slice(0, slotsMax);
+    const newest = [...this.done, slot].sort((a, b) => b - a).slice(0, slotsMax);
     return newest.map((each) => each.toString(36)).join(',');
   }
 }
@@ -91,7 +91,9 @@ export async function oncePerTick<T>(
   const { at, timeout = Number.POSITIVE_INFINITY, signal, overlap } = checkTickOptions(options);
   if (typeof work !== 'function') throw wrongType('oncePerTick(name, slot, work): work must be a function');
   const wait = new TickWait(parts, parts.lock.name, timeout, signal);
-  const turn = await awaitTurn({ ...parts, due, signal, skips: overlap === 'skip', wait }).finally(() => wait.end());
+  const turn = await awaitTurn({ ...parts, due, at, signal, skips: overlap === 'skip', wait }).finally(() =>
+    wait.end(),
+  );
   if (turn === undefined) return { ran: false };
   const { handle, record } = turn;
   const markDone = (): Promise<void> => writeRecord(parts.register, record.with(due), handle);
@@ -118,6 +120,7 @@ export function checkTickOptions(options: TickOptions | undefined): TickOptions 
 /** One call of `oncePerTick`. */
 interface Tick extends TickParts {
   readonly due: number;
+  readonly at: TickOptions['at'];
   readonly signal: AbortSignal | undefined;
   readonly skips: boolean;
   readonly wait: TickWait;
@@ -179,10 +182,16 @@ async function confirmTurn(tick: Tick, handle: LockHandle): Promise<Turn | undef
   }
 }
 
-/** A holder for the same slot is no reason to skip it: if that one fails, this call must be there to repeat the work. */
+/**
+ * A holder for the same slot is no reason to skip it: if that one fails, this call must be there to repeat the work. Nor is a
+ * holder for a slot whose work has ended, such as a waiter that has died.
+ */
 async function isNeedless(tick: Tick, consistency: Consistency): Promise<boolean> {
-  if ((await readRecord(tick, consistency)).has(tick.due)) return true;
-  return tick.skips && (await tick.inspectLock()).holders.some(({ metadata }) => metadata !== metadataOf(tick.due));
+  const record = await readRecord(tick, consistency);
+  if (record.has(tick.due)) return true;
+  if (!tick.skips) return false;
+  const harmless = [tick.due, ...(tick.at === 'end' ? record.done : [])].map(metadataOf);
+  return (await tick.inspectLock()).holders.some(({ metadata }) => !harmless.some((text) => text === metadata));
 }
 
 const metadataOf = (slot: number): string => `slot ${slot}`;

@@ -33,8 +33,8 @@ export const tickMutants: readonly Mutant[] = [
     id: 'tick-forgotten-runs',
     guard: 'a slot that is no longer remembered does not run again',
     in: 'SlotRecord',
-    find: 'this.#done.length >= slotsMax',
-    plant: 'this.#done.length > slotsMax',
+    find: 'this.done.length >= slotsMax',
+    plant: 'this.done.length > slotsMax',
     killer: ticks,
   },
   {
@@ -49,8 +49,8 @@ export const tickMutants: readonly Mutant[] = [
     id: 'tick-skips-own-slot',
     guard: 'a call that skips overlaps still waits for a holder of its own slot',
     in: 'SlotRecord',
-    find: 'metadata !== metadataOf(tick.due)',
-    plant: "metadata !== ''",
+    find: '[tick.due, ...(',
+    plant: '[0, ...(',
     killer: ticks,
   },
   {

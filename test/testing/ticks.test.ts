@@ -207,6 +207,19 @@ describe("a job with overlap: 'skip'", () => {
     expect(await cluster.settle(next())).toEqual({ ran: true, value: 'next' });
   });
 
+  it('does not skip because of a waiter that has died, and got the lock for a slot that is done', async () => {
+    const { cluster, work, first } = await running();
+    void codeOf(cluster.client('dying').oncePerTick('report', midnight, () => 'again', options));
+    await cluster.advance(500);
+    cluster.pause('dying');
+    work.emit('end');
+    await cluster.settle(first);
+
+    const next = cluster.node('b').oncePerTick('report', midnight + day, () => 'next', options);
+
+    expect(await cluster.settle(next)).toEqual({ ran: true, value: 'next' });
+  });
+
   it('still repeats a slot whose run has failed in another process', async () => {
     const { cluster, work } = await running();
     const second = cluster.node('b').oncePerTick('report', midnight, () => 'again', options);
