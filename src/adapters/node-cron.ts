@@ -24,7 +24,7 @@ export function oncePerTick<T>(
 /**
  * Returns a `RunCoordinator` of node-cron, for `cron.setRunCoordinator` or the option `runCoordinator`. It elects one process
  * for each scheduled time of a task with `distributed: true`, so the task runs at most once. The task holds no lock. The
- * election waits for the cluster for the task's `distributedLease` at most; then node-cron logs the error and skips the run.
+ * election waits for its turn for the task's `distributedLease` at most; then node-cron logs the error and skips the run.
  */
 export function runCoordinator(provider: Pick<HoldfastNode, 'oncePerTick'>): {
   shouldRun(key: string, ttlMs: number): Promise<boolean>;
