@@ -46,6 +46,9 @@ async function compareWithCluster(world: World): Promise<void> {
   for (const hold of inUse()) {
     const { lock: name, token } = hold;
     const isCurrent = await ask(world, ({ provider }) => provider.verify({ name, token }));
+    // The cluster may have executed an upgrade whose answer, with the new token, is still on its way.
+    const mayBeUpgraded = isCurrent === false && world.calls.some(({ converted }) => converted === hold);
+    if (mayBeUpgraded) await until(world, () => token !== hold.token || !hold.isInUse, ttlMs);
     if (isCurrent === false && token === hold.token) {
       hold.forcedAtMs ??= cluster.now;
       if (poll(world, hold) && !mayBeForced(world, hold))
