@@ -145,6 +145,11 @@ export class InvariantChecker {
     return this.#committed.length;
   }
 
+  /** The term of the newest committed entry. */
+  get committedTerm(): Term {
+    return this.#committed.at(-1)?.inTerm ?? 0;
+  }
+
   committedChain(index: LogIndex): Chain | undefined {
     return index === 0 ? 0 : this.#committed[index - 1]?.chain;
   }

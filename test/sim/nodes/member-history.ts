@@ -6,11 +6,13 @@ import {
   type Entry,
   type LogIndex,
   type MemberId,
+  type Term,
 } from '../../../raft/index.ts';
 import type { MemberSettings } from '../../../src/commands/index.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
 
 interface StoredConfiguration extends ConfigurationAt {
+  readonly term: Term;
   readonly chain: Chain;
 }
 
@@ -40,9 +42,14 @@ export class MemberHistory {
     return this.committed.at(-1);
   }
 
-  /** The committed configuration, and all that can follow it without another proposal. */
+  /**
+   * The committed configuration, and all that can follow it without another proposal. Terms never fall within a log, so an
+   * entry cannot follow a committed one of a later term. An idle cluster may never reach the index of such an entry.
+   */
   get possible(): readonly Configuration[] {
-    return [...this.committed.slice(-1), ...this.#open.map(({ configuration }) => configuration)];
+    const { committedIndex, committedTerm } = this.#checker;
+    const open = this.#open.filter(({ index, term }) => index <= committedIndex || term >= committedTerm);
+    return [...this.committed.slice(-1), ...open.map(({ configuration }) => configuration)];
   }
 
   /** A node has loaded or formed this configuration. */
@@ -55,7 +62,7 @@ export class MemberHistory {
   proposed({ index, term, chain, payload }: Entry): boolean {
     if (this.#seen.has(`${index}/${term}`)) return false;
     this.#seen.add(`${index}/${term}`);
-    this.#open.push({ index, chain, configuration: decodeConfiguration(payload) });
+    this.#open.push({ index, term, chain, configuration: decodeConfiguration(payload) });
     this.#open.sort((one, other) => one.index - other.index);
     return true;
   }
