@@ -86,6 +86,32 @@ describe('a member of an earlier cluster', () => {
     expect(grantsAgain(fleet), fleet.table.join('\n')).toBe(true);
     expect(fleet.oracle.clusterIds).toHaveLength(2);
   });
+
+  it('delays the next founding by two more minutes if the current cluster is lost as well', () => {
+    const fleet = started(5);
+    const restartEmpty = (names: readonly string[]): void => {
+      for (const name of names) fleet.kill(name);
+      for (const name of names) fleet.wipe(name);
+      for (const name of names) fleet.start(name);
+    };
+    fleet.discover = () => fleet.names.map((name) => `${name}:7400`);
+    const image = fleet.cluster.disks.get('p3')?.image;
+    restartEmpty(fleet.names);
+    fleet.run(30_000);
+    fleet.oracle.hasOldDisks = true;
+    fleet.kill('p3');
+    if (image !== undefined) fleet.cluster.disks.get('p3')?.restore(image);
+    fleet.start('p3');
+    fleet.run(10_000);
+
+    restartEmpty(founders);
+    fleet.run(5_000);
+    const { grants } = fleet.oracle;
+
+    expect(fleet.run(235_000, () => fleet.oracle.grants > grants, 1_000)).toBe(false);
+    expect(grantsAgain(fleet), fleet.table.join('\n')).toBe(true);
+    expect(fleet.oracle.clusterIds).toHaveLength(3);
+  });
 });
 
 describe('a cluster', () => {
