@@ -15,6 +15,7 @@ const recoveryMs = 900_000;
  */
 const defectMs = { usual: 240_000, tooFewVoters: 660_000 } as const;
 
+const noLeader = 'there is no leader';
 const tooFewVoters = 'too few voters run';
 
 /** How long it may then take until everybody has got a lock, in virtual milliseconds. */
@@ -35,6 +36,7 @@ export function recover(fleet: FleetSimulation, clients: RemoteClients): void {
   fleet.cluster.heal();
   for (const name of fleet.names) repair(fleet, name);
   const operator = new Operator(fleet);
+  const leaderlessMs = defectMs.usual + furtherWaitsMs(fleet);
   const grantsBefore = fleet.oracle.grants;
   // A new cluster that has granted nothing still gives way to a member of the former one.
   const defect = (): string | undefined =>
@@ -45,13 +47,20 @@ export function recover(fleet: FleetSimulation, clients: RemoteClients): void {
     const text = defect();
     if (text === undefined) return true;
     if (text !== last.text) last = { text, since: fleet.now };
-    const limitMs = text.startsWith(tooFewVoters) ? defectMs.tooFewVoters : defectMs.usual;
+    const usualMs = text === noLeader ? leaderlessMs : defectMs.usual;
+    const limitMs = text.startsWith(tooFewVoters) ? defectMs.tooFewVoters : usualMs;
     assertRule(fleet.now - last.since < limitMs, 'F7', () => `for ${limitMs / 1_000} s, ${text}`);
     return false;
   };
   assertRule(fleet.run(recoveryMs, isWhole, 1_000), 'F7', () => `the fleet does not heal: ${defect()}`);
   fleet.journal.note('the fleet is whole');
   requireService(fleet, clients);
+}
+
+/** Members of several lost clusters wait their two minutes one after the other: see "Lost disks" in docs/members.md. */
+function furtherWaitsMs(fleet: FleetSimulation): number {
+  const clusters = fleet.mountedClusters;
+  return clusters.some((cluster) => fleet.isViable(cluster)) ? 0 : 120_000 * Math.max(0, clusters.length - 1);
 }
 
 /** A client that is refused for good is started again, and the new one must be served. */
@@ -75,7 +84,7 @@ function requireService(fleet: FleetSimulation, clients: RemoteClients): void {
 function defectOf(fleet: FleetSimulation): string | undefined {
   const leader = fleet.leader();
   const cluster = leader === undefined ? undefined : fleet.historyOf(leader);
-  if (leader === undefined || cluster === undefined) return 'there is no leader';
+  if (leader === undefined || cluster === undefined) return noLeader;
   const members = describe(cluster.committed);
   if (!cluster.isSettled) return `a change of members is not complete: ${members}`;
   const stray = fleet.names.find((name) => (fleet.historyOf(name) ?? cluster) !== cluster);

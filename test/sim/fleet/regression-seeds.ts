@@ -8,4 +8,5 @@ export interface FleetRegression {
 export const fleetRegressions: readonly FleetRegression[] = [
   { seed: 13, found: 'a standby that stayed on a quarantined blank directory' },
   { seed: 39, found: 'a founder that stayed on a quarantined blank directory' },
+  { seed: 400009, found: 'a limit that allowed for the wait of only one lost cluster' },
 ];
