@@ -99,6 +99,8 @@ export async function oncePerTick<T>(
   const markDone = (): Promise<void> => writeRecord(parts.register, record.with(due), handle);
   const run = async (): Promise<TickResult<T>> => {
     if (at === 'start') await markDone();
+    // The loss can arrive together with the confirmation of the record.
+    if (!handle.isHeld) handle.signal.throwIfAborted();
     const value = await work(handle);
     if (at === 'end') await markDone();
     return { ran: true, value };
