@@ -54,8 +54,9 @@ export class MemberHistory {
 
   /** A node has loaded or formed this configuration. */
   began({ index, configuration }: ConfigurationAt): void {
-    if (this.committed.length === 0 && index === 0 && configuration.voters.length > 0)
-      this.committed.push(configuration);
+    // A first member can form the cluster and lose its disk before the others have. They then agree on another one.
+    const isOpen = this.committed.length === 0 || this.#checker.committedIndex === 0;
+    if (isOpen && index === 0 && configuration.voters.length > 0) this.committed[0] = configuration;
   }
 
   /** A node has added a configuration to its log. Returns false if it is not the first one. */
