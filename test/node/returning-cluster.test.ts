@@ -161,6 +161,17 @@ describe('a restart of all nodes of a fleet', () => {
     expect(hold.isHeld).toBe(true);
   });
 
+  it('keeps the holds of an open session while it ends the session of a client of 0.2.0', () => {
+    const cluster = foundedCluster();
+    const oldHold = new FleetClient(cluster, 'old', '0.2.0').acquire('account');
+    const hold = new FleetClient(cluster, 'client').acquire('kept');
+
+    restartAll(cluster, 1_000);
+    cluster.time.advance(3 * ttlMax);
+
+    expect([hold.isHeld, oldHold.isHeld]).toEqual([true, false]);
+  });
+
   it('lets a client of 0.2.0 lose its hold before another one gets the lock', () => {
     const cluster = foundedCluster();
     const hold = new FleetClient(cluster, 'old', '0.2.0').acquire('account');
