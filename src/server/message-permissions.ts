@@ -39,7 +39,7 @@ export function needsOf(message: ClientMessage): readonly Need[] {
   }
 }
 
-/** Whoever can lock or change the semaphore `levelHold` decides whether the feature level is held. */
+/** The semaphore `levelHold` keeps the feature level from rising, so only an administrator may lock or change it. */
 const withLevelHold = (need: Need): Need =>
   need.name === levelHold.name ? { permission: 'admin', name: undefined } : need;
 

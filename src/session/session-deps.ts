@@ -45,7 +45,7 @@ export interface RequestSession {
    * of state. `uptimeAgeMsMax`: see `SessionLease.observe`.
    */
   check(uptimeAgeMsMax?: number): void;
-  /** Sends a request and returns its sequence number. If the session has ended, the handler is told that at once. */
+  /** Sends a request and returns its sequence number. After the end of the session, the request fails at once. */
   ask(body: RequestBody, handler?: ReplyHandler): Sequence;
   /** Withdraws a request. Its handler still gets a final answer, which can be a grant. */
   cancel(sequence: Sequence): void;

@@ -98,7 +98,9 @@ export class SessionPool implements OutageSource {
     this.#acquiring = { clock, gateway, changes, metrics, left: this.#left, again };
     const unmeasured = { ...this.#acquiring, metrics: undefined };
     this.#local = new LocalQueues({
-      ...{ clock, metrics, waitersMax: openRequestsMax },
+      clock,
+      metrics,
+      waitersMax: openRequestsMax,
       acquire: (params, done) => this.#start(params, unmeasured, 0, done),
     });
     if (logger === undefined || outage === undefined) return;

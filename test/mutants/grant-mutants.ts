@@ -56,7 +56,7 @@ export const grantMutants: readonly Mutant[] = [
   },
   {
     id: 'grant-never-abandoned',
-    guard: 'from level 4 on, the cluster is told that a hold is lost',
+    guard: 'from level 4 on, a session reports a lost hold to the cluster',
     in: 'Grant',
     find: 'gateway.level < abandonLevel',
     plant: 'gateway.level <= abandonLevel',
