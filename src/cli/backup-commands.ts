@@ -55,7 +55,7 @@ Sessions and their locks are not in it: they end with the cluster.`;
 
 const restoreHelp = `
 If the disks of a majority are lost:
-  1. stop all nodes, and run holdfast backup FILE --data-dir <its data directory> for one that is left
+  1. stop all nodes; for one that is left, run holdfast backup FILE --data-dir <its data directory>
   2. holdfast wipe <data directory> --yes for each
   3. start the first members again with --sealed and without --join
   4. holdfast restore FILE

@@ -9,6 +9,7 @@ export type End = (exitCode: number) => void;
 
 export function addClientFlags(command: Command, connectTimeoutMs: number = connectTimeoutDefaultMs): void {
   command
+    .optionsGroup('Connection:')
     .option('--endpoints <host:port,...>', `addresses of nodes (HOLDFAST_ENDPOINTS); default ${endpointsDefault}`)
     .option('--insecure', 'allow unencrypted connections beyond loopback (HOLDFAST_INSECURE)')
     .option('--tls-dir <path>', 'directory with ca.crt, and tls.crt and tls.key without a token (HOLDFAST_TLS_DIR)')
@@ -18,7 +19,8 @@ export function addClientFlags(command: Command, connectTimeoutMs: number = conn
     .option('--token-file <file>', 'file with the token of this client (HOLDFAST_TOKEN_FILE, HOLDFAST_TOKEN)')
     .addOption(
       durationOption('--connect-timeout', 'how long to search for a node that knows a leader', connectTimeoutMs),
-    );
+    )
+    .optionsGroup('Options:');
 }
 
 export const durationOption = (flag: string, description: string, defaultMs: number): Option =>

@@ -52,21 +52,23 @@ export function addLock(root: Command, end: End): void {
 }
 
 const lockHelp = `
-Without --shared, --write or --semaphore, the lock is exclusive. All processes must use a name for the same kind of lock:
-if some use --shared, the others use --write. With several names, all locks are of the same kind.
+Without --shared, --write or --semaphore, the lock is exclusive. All processes must use a name for
+the same kind of lock: if some use --shared, the others use --write. With several names, all locks
+are of the same kind.
 
 The command finds in its environment
   HOLDFAST_LOCK_NAME         the name of the lock; of several, the first
   HOLDFAST_LOCK_TOKEN        its fencing token; pass it to the protected resource
   HOLDFAST_LOCKS             all of them, as JSON: [{"name":"a","token":7},{"name":"b","token":8}]
-  HOLDFAST_LOCK_DEADLINE_MS  until when the lock is held if no further heartbeat succeeds, in milliseconds since 1970
-                             by the clock of this host; each successful heartbeat extends it
+  HOLDFAST_LOCK_DEADLINE_MS  until when the lock is held if no further heartbeat succeeds, in
+                             milliseconds since 1970 by the clock of this host
 
-The command runs in its own process group. A watchdog process ends the group if heartbeats fail (SIGTERM, and SIGKILL at
-the deadline), if the lock is lost, or if holdfast is killed or stopped. Processes that the command leaves in its group are
-ended before the lock is released. If perl is installed, the command can use the terminal, as ssh and sudo need.
-The watchdog cannot end processes that leave the group, and cannot act if it is killed or the host is suspended. Fencing
-tokens protect against these cases.`;
+The command runs in its own process group. A watchdog process ends the group if heartbeats fail
+(SIGTERM, and SIGKILL at the deadline), if the lock is lost, or if holdfast is killed or stopped.
+Processes that the command leaves in its group are ended before the lock is released. If perl is
+installed, the command can use the terminal, as ssh and sudo need. The watchdog cannot end processes
+that leave the group, and cannot act if it is killed or the host is suspended. Fencing tokens
+protect against these cases.`;
 
 export function addElect(root: Command, end: End): void {
   const command = root
@@ -99,12 +101,14 @@ export function addElect(root: Command, end: End): void {
 }
 
 const electHelp = `
-The command finds HOLDFAST_LOCK_NAME, HOLDFAST_LOCK_TOKEN, HOLDFAST_LOCK_DEADLINE_MS and HOLDFAST_ELECTION_VALUE in its
-environment, and is supervised as under holdfast lock: it is ended before another process can lead. When it has ended,
-holdfast resigns, and campaigns again after --retry-delay, or later if the command failed.
+The command finds HOLDFAST_LOCK_NAME, HOLDFAST_LOCK_TOKEN, HOLDFAST_LOCK_DEADLINE_MS and
+HOLDFAST_ELECTION_VALUE in its environment, and is supervised as under holdfast lock: it is ended
+before another process can lead. When it has ended, holdfast resigns, and campaigns again after
+--retry-delay, or later if the command failed.
 
-A signal ends the campaign. If the command is running, it gets the signal, and holdfast resigns when the command has ended,
-and exits with its code. With --once, exit code 76 means that the leadership was lost and the command was killed.`;
+A signal ends the campaign. If the command is running, it gets the signal, and holdfast resigns when
+the command has ended, and exits with its code. With --once, exit code 76 means that the leadership
+was lost and the command was killed.`;
 
 export function addSessions(root: Command, end: End): void {
   const command = root

@@ -5,6 +5,7 @@ import { type Shell, shells } from './completion/shells.ts';
 import type { DemoFlags } from './demo-command.ts';
 import { addClientFlags, addJson, count, durationOption, type End } from './flags.ts';
 import type { HealthFlags } from './health-command.ts';
+import { addExamples } from './help-examples.ts';
 import type { LevelFlags, TokensFlags } from './level-command.ts';
 import { addElect, addLock, addRelease, addSessions } from './lock-commands.ts';
 import type { LocksFlags } from './locks-command.ts';
@@ -19,6 +20,7 @@ import type { WatchFlags } from './watch-command.ts';
 // Each command loads its modules only when it is used. A health check that runs every few seconds must not load the
 // whole library.
 
+const helpColumnsMax = 100;
 const demoSecondsDefault = 12;
 const replaceTimeoutMs = 20_000;
 const healthTimeoutMs = 2_000;
@@ -31,6 +33,11 @@ export function program(end: End): Command {
     .description('Locks for many processes, agreed on by a Raft cluster that lives inside them.')
     .version(packageVersion())
     .exitOverride()
+    .configureOutput({
+      getOutHelpWidth: () => helpWidth(process.stdout),
+      getErrHelpWidth: () => helpWidth(process.stderr),
+    })
+    .configureHelp({ minWidthToWrap: 30 })
     // Flags after a command belong to it.
     .enablePositionalOptions()
     .showHelpAfterError('(holdfast --help, or holdfast COMMAND --help)')
@@ -59,8 +66,11 @@ export function program(end: End): Command {
   ]) {
     add(root, end);
   }
+  addExamples(root);
   return root;
 }
+
+const helpWidth = (stream: NodeJS.WriteStream): number => Math.min(stream.columns || helpColumnsMax, helpColumnsMax);
 
 const exitCodeHelp = `
 Exit codes:
@@ -120,9 +130,9 @@ function addWatch(root: Command): void {
 }
 
 const watchHelp = `
-Each line begins with the position of the event, which is the same at every node. To continue without loss or repetition,
-pass the last position to --after. Nodes keep only the newest events: if some are missing, the command ends with exit code
-69 and names the first position that is available.`;
+Each line begins with the position of the event, which is the same at every node. To continue
+without loss or repetition, pass the last position to --after. Nodes keep only the newest events: if
+some are missing, the command ends with exit code 69 and names the first position that is available.`;
 
 function addUi(root: Command): void {
   const command = root

@@ -3,7 +3,7 @@ import { type Address, addressIn, addressText } from './address.ts';
 import { type ConfigFile, configFileAt } from './config-file.ts';
 import { durationMs } from './duration.ts';
 import { usageFailure } from './exit-codes.ts';
-import { flagName, variableName } from './setting-names.ts';
+import { flagName, logLevels, type SettingKey, settingKeys, variableName } from './setting-names.ts';
 import { type NodeFiles, nodeFiles } from './tls-settings.ts';
 import type { NameOf } from './typed-names.ts';
 
@@ -59,49 +59,8 @@ export interface UiSettings {
 
 export type LogLevel = (typeof logLevels)[number];
 
-/** The name of a setting in a configuration file. */
-export type SettingKey = (typeof settingKeys)[number];
-
 /** Flags as the command line gives them: text, or true for a switch. */
 export type ServeFlags = { readonly [key in SettingKey | 'config' | 'json']?: string | boolean };
-
-const settingKeys = [
-  'nodeId',
-  'listen',
-  'advertise',
-  'dataDir',
-  'dataDirTimeout',
-  'members',
-  'join',
-  'founders',
-  'discover',
-  'founded',
-  'sealed',
-  'leaveOnStop',
-  'drain',
-  'insecure',
-  'tlsDir',
-  'tlsCert',
-  'tlsKey',
-  'tlsCa',
-  'tlsNodeNames',
-  'auth',
-  'sessionTtl',
-  'heartbeatInterval',
-  'electionTimeout',
-  'closeTimeout',
-  'healthListen',
-  'ui',
-  'uiTokenFile',
-  'uiOperate',
-  'logLevel',
-  'journal',
-  'checkpointEntries',
-  'keptEntries',
-  'keptEvents',
-] as const;
-
-const logLevels = ['fatal', 'error', 'warn', 'info', 'debug', 'silent'] as const;
 
 const drainMsMax = 3_600_000;
 

@@ -1,5 +1,6 @@
-import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { allOf, treeOf } from '../../src/cli/completion/command-tree.ts';
+import { program } from '../../src/cli/program.ts';
 import { blocksOf, type Document, document, documents, spansOf, textAt } from './markdown.ts';
 
 /** What documents tell people to type: lines of shell blocks, and inline code. */
@@ -25,28 +26,12 @@ const flagsIn = (line: string): readonly string[] =>
     .map((match) => match[1] ?? '')
     .filter((flag) => flag !== '--rm');
 
-/** The texts that say which commands there are, one declaration each: the program itself only runs where it was built. */
-const declarations = readdirSync('src/cli')
-  .filter((name) => /^(program|.*flags|.*-commands)\.ts$/.test(name))
-  .flatMap((name) => textAt(`src/cli/${name}`).split(/^(?=(?:export )?(?:function|const) )/m));
-
-const optionsIn = (declaration: string): readonly string[] =>
-  [...declaration.matchAll(/(?:option|Option)\(\s*'(--[a-z-]+)/g)].map((match) => match[1] ?? '');
-
-const sharedBy = (declaration: string): readonly string[] =>
-  ['addClientFlags', 'addClusterFlags', 'addJson', 'addOperatorFlags']
-    .filter((helper) => declaration.includes(`${helper}(`))
-    .flatMap((helper) =>
-      declarations.filter((each) => new RegExp(`^(?:export )?(?:function|const) ${helper}\\b`).test(each)),
-    )
-    .flatMap(optionsIn);
-
+/** The flags of each command, with those of its subcommands. */
 const commands: ReadonlyMap<string, ReadonlySet<string>> = new Map(
-  declarations.flatMap((declaration) => {
-    const name = /\.command\('(\w+)'\)/.exec(declaration)?.[1];
-    if (name === undefined) return [];
-    return [[name, new Set(['--help', ...optionsIn(declaration), ...sharedBy(declaration)])] as const];
-  }),
+  treeOf(program(() => undefined)).subcommands.map((command) => [
+    command.path.replace('holdfast ', ''),
+    new Set(allOf(command).flatMap(({ flags }) => flags.map(({ name }) => name))),
+  ]),
 );
 
 describe('the documents mention', () => {

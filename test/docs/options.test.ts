@@ -1,16 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { flagName, variableName } from '../../src/cli/setting-names.ts';
+import { flagName, settingKeys, variableName } from '../../src/cli/setting-names.ts';
 import { defaultNodeLimits } from '../../src/node/options.ts';
 import { checkClientOptions, checkNodeOptions } from '../../src/settings.ts';
 import { membersOf } from './declarations.ts';
-import { document, rowsOf, sectionOf, textAt } from './markdown.ts';
-
-/** Keys of the configuration file, as the program has them. */
-const settingKeys = [
-  ...(/^const settingKeys = \[([\s\S]*?)^\]/m.exec(textAt('src/cli/serve-settings.ts'))?.[1] ?? '').matchAll(
-    /'(\w+)'/g,
-  ),
-].map((match) => match[1] ?? '');
+import { document, rowsOf, sectionOf } from './markdown.ts';
 
 const plain = (cell: string | undefined): string => (cell ?? '').replaceAll('`', '');
 
