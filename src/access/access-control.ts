@@ -1,7 +1,5 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { FileError, jsonIn } from '../files/index.ts';
+import { bytesAt, FileError, jsonBytesMax, jsonIn, readBytes } from '../files/index.ts';
 import { type Clock, type Logger, messageOf, type Timer } from '../platform/index.ts';
 import { type AccessRules, Permissions, parseAccessRules } from './access-rules.ts';
 
@@ -38,7 +36,7 @@ export class AccessControl {
   /** `source`: the path of a file with `AccessRules` as JSON, or the rules. Throws an Error if they are wrong. */
   constructor(source: string | AccessRules | undefined) {
     this.#path = typeof source === 'string' ? source : undefined;
-    if (typeof source === 'string') this.#take(bytesAt(source), source);
+    if (typeof source === 'string') this.#take(firstBytesAt(source), source);
     else if (source !== undefined)
       this.#rules = checked(source, (path) => `auth${path.map((key) => `.${key}`).join('')}`);
   }
@@ -99,7 +97,8 @@ export class AccessControl {
   async reload({ logger }: { readonly logger: Logger }): Promise<void> {
     if (this.#path === undefined) return;
     try {
-      if (this.#take(await readFile(this.#path), this.#path)) logger.info({}, 'other permissions are in force');
+      const bytes = await readBytes(this.#path, jsonBytesMax);
+      if (this.#take(bytes, this.#path)) logger.info({}, 'other permissions are in force');
       this.#lastError = '';
     } catch (error) {
       const text = messageOf(error);
@@ -131,11 +130,11 @@ const isNamed = (who: string | readonly string[], identity: string | undefined):
   return names.includes('*') || (identity !== undefined && names.includes(identity));
 };
 
-function bytesAt(path: string): Buffer {
+function firstBytesAt(path: string): Buffer {
   try {
-    return readFileSync(path);
+    return bytesAt(path, jsonBytesMax);
   } catch (error) {
-    throw new FileError(`${path}: ${messageOf(error)}`);
+    throw error instanceof FileError ? error : new FileError(`${path}: ${messageOf(error)}`);
   }
 }
 

@@ -1,4 +1,8 @@
-/** Files that people write: text in any Unicode encoding, and JSON with comments. Errors name the position. */
+/**
+ * Files that people write: text in any Unicode encoding, and JSON with comments, of limited size. Errors name the
+ * position.
+ */
 
-export { type JsonFile, jsonFileAt, jsonIn } from './json-file.ts';
-export { decodedChunks, FileError, textFileAt, textIn } from './text-file.ts';
+export { bytesAt, FileError, readBytes } from './file-bytes.ts';
+export { type JsonFile, jsonBytesMax, jsonFileAt, jsonIn } from './json-file.ts';
+export { decodedChunks, textFileAt, textIn } from './text-file.ts';

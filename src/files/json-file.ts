@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import {
   findNodeAtLocation,
   getNodeValue,
@@ -6,8 +5,19 @@ import {
   type ParseError,
   parseTree,
   printParseErrorCode,
+  visit,
 } from 'jsonc-parser';
-import { FileError, placeIn, placeText, textIn } from './text-file.ts';
+import { bytesAt, FileError, mebibyte } from './file-bytes.ts';
+import { placeIn, placeText, textIn } from './text-file.ts';
+
+/** The size of a JSON file. Tokens and rules for 20,000 clients fit in. */
+export const jsonBytesMax: number = 8 * mebibyte;
+
+/** The parser calls itself for each level. No valid file has more than four. */
+const depthMax = 32;
+
+/** A value of two bytes takes hundreds in memory while it is checked, so the size alone does not protect the heap. */
+const valuesMax = 250_000;
 
 /** A JSON object from a file, with the positions of its values. */
 export interface JsonFile {
@@ -23,7 +33,7 @@ export interface JsonFile {
  * `FileError`, or the error of the system if the file cannot be read.
  */
 export function jsonFileAt(path: string, what: string): JsonFile {
-  return jsonIn(readFileSync(path), path, what);
+  return jsonIn(bytesAt(path, jsonBytesMax), path, what);
 }
 
 /** The same for bytes that were read already. `isStrict`: refuses names that are repeated in an object. */
@@ -34,11 +44,8 @@ export function jsonIn(
   { isStrict = false }: { readonly isStrict?: boolean } = {},
 ): JsonFile {
   const text = textIn(bytes, path);
-  const errors: ParseError[] = [];
-  const tree = parseTree(text, errors, { allowTrailingComma: true });
-  const [error] = errors;
-  if (error !== undefined)
-    throw new FileError(`${path}: cannot be read as a JSON ${what}: ${describeProblem(text, error)}`);
+  checkSyntax(text, `${path}: cannot be read as a JSON ${what}`);
+  const tree = parseTree(text, [], syntax);
   const value: unknown = tree === undefined ? undefined : getNodeValue(tree);
   if (tree?.type !== 'object' || !isRecord(value)) throw new FileError(`${path}: expected a JSON object of settings`);
   const repeated = repeatedName(tree);
@@ -53,14 +60,52 @@ export function jsonIn(
   };
 }
 
+const syntax = { allowTrailingComma: true };
+
+/** Throws at the first mistake or exceeded limit, before anything is built in memory. `lead` begins the message. */
+function checkSyntax(text: string, lead: string): void {
+  let depth = 0;
+  let values = 0;
+  const refuse = (offset: number, problem: string): never => {
+    throw new FileError(`${lead}: ${placeText(placeIn(text, offset))}: ${problem}`);
+  };
+  const count = (offset: number): void => {
+    values += 1;
+    if (values > valuesMax) refuse(offset, `expected at most ${valuesMax} values, got more`);
+  };
+  const enter = (offset: number): void => {
+    count(offset);
+    depth += 1;
+    if (depth > depthMax) refuse(offset, `expected at most ${depthMax} levels of brackets and braces, got more`);
+  };
+  const leave = (): void => {
+    depth -= 1;
+  };
+  visit(
+    text,
+    {
+      onObjectBegin: enter,
+      onArrayBegin: enter,
+      onObjectEnd: leave,
+      onArrayEnd: leave,
+      onLiteralValue: (_value, offset) => count(offset),
+      onError: (error, offset, length) => refuse(offset, describeProblem(text, { error, offset, length })),
+    },
+    syntax,
+  );
+}
+
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null;
 
 /** The first name that appears twice in one object. A parser would take the last one silently. */
 function repeatedName({ type, children = [] }: Node): Node | undefined {
   const names = type === 'object' ? children.flatMap(({ children: [name] = [] }) => name ?? []) : [];
-  const repeated = names.find((name, at) => names.findIndex((other) => other.value === name.value) < at);
-  if (repeated !== undefined) return repeated;
+  const seen = new Set<unknown>();
+  for (const name of names) {
+    if (seen.has(name.value)) return name;
+    seen.add(name.value);
+  }
   for (const child of children) {
     const found = repeatedName(child);
     if (found !== undefined) return found;
@@ -72,7 +117,7 @@ function describeProblem(text: string, { error, offset, length }: ParseError): s
   const name = printParseErrorCode(error);
   const found = text.slice(offset, offset + Math.min(length, 20));
   const got = found === '' ? 'the end of the file' : JSON.stringify(found);
-  return `${placeText(placeIn(text, offset))}: expected ${expectations.get(name) ?? 'JSON'}, got ${got}`;
+  return `expected ${expectations.get(name) ?? 'JSON'}, got ${got}`;
 }
 
 /** What the parser expected, by the name of its error. */

@@ -1,11 +1,6 @@
 import { isUtf8 } from 'node:buffer';
-import { readFileSync } from 'node:fs';
 import { TextDecoder } from 'node:util';
-
-/** A file that people write cannot be read. The message names the file, the position and what was expected. */
-export class FileError extends Error {
-  override readonly name = 'FileError';
-}
+import { bytesAt, FileError, mebibyte } from './file-bytes.ts';
 
 /** A position in a text. Line and column start at 1. */
 export interface Place {
@@ -24,8 +19,8 @@ export function placeIn(text: string, offset: number): Place {
  * Reads a text file in UTF-8 or UTF-16, with or without a byte-order mark; some editors and PowerShell write UTF-16.
  * Other encodings are refused, because they cannot be distinguished, and a wrong guess could change a name.
  */
-export function textFileAt(path: string): string {
-  return textIn(readFileSync(path), path);
+export function textFileAt(path: string, bytesMax: number = mebibyte): string {
+  return textIn(bytesAt(path, bytesMax), path);
 }
 
 /** The same for bytes that were read already. */
