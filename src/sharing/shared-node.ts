@@ -113,11 +113,14 @@ export class SharedNode {
   }
 
   async #refuseNetwork(): Promise<void> {
-    const { dataDir, allowNetworkFileSystem } = this.#settings;
+    const { dataDir, allowNetworkFileSystem, logger } = this.#settings;
     const network = allowNetworkFileSystem ? undefined : await networkFileSystem(dataDir);
     if (network === undefined) return;
     const why = `${dataDir} is on ${network}, whose locks may let in two processes at once`;
-    throw wrongType(`dataDir: ${why}: use a local disk, or set allowNetworkFileSystem if they are reliable`);
+    const text = `${why}: use a local disk, or set allowNetworkFileSystem if they are reliable`;
+    if (network === 'NFS' || network === 'SMB') throw wrongType(`dataDir: ${text}`);
+    // Release 0.2.0 accepted the others, and its programs must keep working.
+    logger.warn({ dataDir }, text);
   }
 
   /** Looks for a host, or becomes it, until a node serves this process. */
