@@ -54,7 +54,7 @@ export async function lockDirectory(layout: Layout): Promise<DirectoryLock> {
   let claim: Descriptor | undefined;
   try {
     claim = await claimInProcess(layout);
-    await refuseIfInUse(layout, claim);
+    await refuseIfInUse(layout, await textOf(claim));
     const held = { database: await openLock(layout.lock), claim };
     await recordOwner(held);
     return { close: () => release(held).finally(() => opened.delete(key)) };
@@ -106,9 +106,8 @@ async function claimInProcess(layout: Layout): Promise<Descriptor> {
  * next process usually has the same one, and another container has its own numbers. If nothing is proven, the file lock
  * decides.
  */
-async function refuseIfInUse(layout: Layout, claim: Descriptor): Promise<void> {
-  const { bytesRead, buffer } = await readFrom(claim, Buffer.alloc(ownerBytesMax), 0, ownerBytesMax, 0);
-  const [, text] = /^(\d+)\n$/.exec(buffer.toString('latin1', 0, bytesRead)) ?? [];
+export async function refuseIfInUse(layout: Layout, claimText: string): Promise<void> {
+  const [, text] = /^(\d+)\n$/.exec(claimText) ?? [];
   const owner = Number(text);
   // This process has been examined already.
   if (text === undefined || owner === process.pid || !(await isOpenIn(owner, layout.claim))) return;
@@ -116,6 +115,11 @@ async function refuseIfInUse(layout: Layout, claim: Descriptor): Promise<void> {
   if (existsSync(`/proc/self/task/${owner}`)) return;
   const message = `${layout.root} is in use by another process (process ${owner})`;
   throw new StorageError('DATA_DIR_IN_USE', `${message}: stop that one, or ${ownDirectories}`);
+}
+
+async function textOf(claim: Descriptor): Promise<string> {
+  const { bytesRead, buffer } = await readFrom(claim, Buffer.alloc(ownerBytesMax), 0, ownerBytesMax, 0);
+  return buffer.toString('latin1', 0, bytesRead);
 }
 
 /** Names this process in the claim file. This needs no sync, because the name is useless after a crash of the system. */

@@ -11,6 +11,7 @@ import {
   tableNumbers,
 } from './data-directory.ts';
 import { lockDirectory } from './directory-lock.ts';
+import { onBehalfOfOwner } from './directory-owner.ts';
 import { StorageError } from './errors.ts';
 import type { Callback } from './store.ts';
 import { toStorageError } from './translated.ts';
@@ -99,6 +100,10 @@ export function resetDataDir(dataDir: string, done: Callback): void {
 async function reset(layout: Layout): Promise<void> {
   await assertNodeDirectory(layout);
   await prepareDirectory(layout);
+  await onBehalfOfOwner(layout, () => moveDataAside(layout));
+}
+
+async function moveDataAside(layout: Layout): Promise<void> {
   const lock = await lockDirectory(layout);
   try {
     const tables = (await tableNumbers(layout)).map((number) => layout.table(number));

@@ -1,0 +1,87 @@
+import { chownSync, linkSync, lstatSync, promises, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { join } from 'node:path';
+import { afterEach, describe, expect, it } from 'vitest';
+import { backupOfStoppedNode } from '../../src/host/stopped-node.ts';
+import { Holdfast, resetDataDir } from '../../src/index.ts';
+import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+
+const service = 54_321;
+
+const pathsIn = (root: string): readonly string[] => [
+  root,
+  ...readdirSync(root, { recursive: true, encoding: 'utf8' }).map((name) => join(root, name)),
+];
+
+/** The data directory of a stopped node with one register, which belongs to the service user. */
+async function stoppedNode(parent: string): Promise<string> {
+  const dataDir = join(parent, 'data');
+  const node = await Holdfast.open({ ...quick, dataDir });
+  await node.createRegister('r').set('v', { guard: await node.acquireLock('x') });
+  await node.close();
+  for (const path of pathsIn(dataDir)) chownSync(path, service, service);
+  return dataDir;
+}
+
+describe.skipIf(process.geteuid?.() !== 0)('in the data directory of another user', () => {
+  const { copyFile } = promises;
+  afterEach(() => {
+    Object.assign(promises, { copyFile });
+    syncBuiltinESMExports();
+  });
+
+  it.each([
+    ['a reset', (dataDir: string) => resetDataDir(dataDir)],
+    ['a backup', (dataDir: string) => backupOfStoppedNode(dataDir, `${dataDir}.jsonl`)],
+  ])('%s by root leaves no files of root', async (_name, work) => {
+    await using directory = await temporaryDirectory();
+    const dataDir = await stoppedNode(directory.path);
+
+    await work(dataDir);
+
+    expect(pathsIn(dataDir).filter((path) => lstatSync(path).uid !== service)).toEqual([]);
+  });
+
+  it('root does not give away files that links lead to', async () => {
+    await using directory = await temporaryDirectory();
+    const dataDir = await stoppedNode(directory.path);
+    const outside = join(directory.path, 'outside');
+    writeFileSync(outside, '');
+    linkSync(outside, join(dataDir, 'lock', 'hard'));
+    symlinkSync(outside, join(dataDir, 'lock', 'soft'));
+
+    await resetDataDir(dataDir);
+
+    expect(lstatSync(outside).uid).toBe(0);
+  });
+
+  it('a user who can only read the files gets a backup', async () => {
+    await using directory = await temporaryDirectory();
+    const dataDir = await stoppedNode(directory.path);
+    await promises.chmod(directory.path, 0o777);
+    for (const path of pathsIn(dataDir)) await promises.chmod(path, 0o555);
+
+    process.seteuid?.(service);
+    const { page } = await backupOfStoppedNode(dataDir, `${dataDir}.jsonl`).finally(() => process.seteuid?.(0));
+
+    expect(page.facts.map((fact) => JSON.parse(fact))).toContainEqual(
+      expect.objectContaining({ name: 'r', value: 'v' }),
+    );
+  });
+
+  it('a backup is refused if a file changes while it is copied', async () => {
+    await using directory = await temporaryDirectory();
+    const dataDir = await stoppedNode(directory.path);
+    const copyAndChange = async (from: string, to: string): Promise<void> => {
+      await copyFile(from, to);
+      if (from.endsWith('identity.json')) await promises.appendFile(from, '\n');
+    };
+    Object.assign(promises, { copyFile: copyAndChange });
+    syncBuiltinESMExports();
+
+    await expect(backupOfStoppedNode(dataDir, `${dataDir}.jsonl`)).rejects.toMatchObject({
+      code: 'DATA_DIR_IN_USE',
+      message: expect.stringContaining('has changed while it was read'),
+    });
+  });
+});
