@@ -177,7 +177,7 @@ export class RaiseRequests {
   #ownStep(request: Exclude<LevelledRequest, { readonly kind: 'level' }>): Step {
     const table = this.#deps.table();
     if (request.kind === 'settings') return settingsCommand(request.settings, table);
-    if (request.kind === 'tokens') return tokensCommand(request.above, table);
+    if (request.kind === 'tokens') return tokensCommand(request.above, table, this.#deps.firstToken);
     if (request.kind === 'founders') return foundersCommand(request.founders, table, this.#deps.firstToken);
     return sealStep(request, table, this.#deps.firstToken);
   }
@@ -192,8 +192,12 @@ export class RaiseRequests {
   }
 }
 
-const tokensCommand = (above: number, { lastToken }: Table): Command | undefined =>
-  lastToken >= above ? undefined : { kind: 'raise-tokens', above };
+/** The first raise of a new cluster decides its first token, whoever has asked for it. */
+function tokensCommand(above: number, table: Table, firstToken: () => number): Command | undefined {
+  if (table.lastToken >= above) return undefined;
+  const isFirst = table.lastToken === 0 && !table.hasHadSessions;
+  return { kind: 'raise-tokens', above: isFirst ? Math.max(above, firstToken()) : above };
+}
 
 /** A cluster that exists already keeps its small tokens. */
 function foundersCommand(founders: Founders, table: Table, firstToken: () => number): Command | undefined {

@@ -251,6 +251,14 @@ export const founderMutants: readonly Mutant[] = [
     killer: { tests: ['test/node/first-tokens.test.ts'] },
   },
   {
+    id: 'first-token-from-a-small-raise',
+    guard: 'a raise to a small token does not replace the first token of a new cluster',
+    in: 'tokensCommand',
+    find: 'isFirst ? Math.max(above, firstToken()) : above',
+    plant: 'above',
+    killer: { tests: ['test/node/first-tokens.test.ts'] },
+  },
+  {
     id: 'session-lapses-at-once',
     guard: 'a session whose opening has waited for long is replaced before it gets requests',
     in: 'SessionPool',

@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { tokenFloor } from '../../src/commands/index.ts';
+import { FirstTokens } from '../../src/node/first-tokens.ts';
 import { SimulatedCluster } from '../../src/testing/index.ts';
 import { grantedTo, openOn, three } from './client.ts';
 
@@ -42,6 +43,22 @@ describe('the first token of a new cluster', () => {
 
     for (const id of three) cluster.kill(id);
     cluster.startAll();
+
+    expect(firstToken(cluster)).toBeGreaterThan(before);
+  });
+
+  it('follows from the time also if an operator asks for a small one before the leader has chosen it', () => {
+    // A leader with a slow disk can be refused its own raise, and then tries again only after a heartbeat interval.
+    const ownRaise = vi.spyOn(FirstTokens.prototype, 'lead').mockReturnValue();
+    onTestFinished(() => ownRaise.mockRestore());
+    const cluster = clusterOf(['a']);
+    const before = tokenFloor(cluster.clock('a').wall());
+    const answered = vi.fn();
+    cluster.runtime(cluster.untilReady()).administer({ kind: 'tokens', above: 323 }, answered);
+    cluster.time.advance(500);
+    expect(answered).toHaveBeenCalledWith({ ok: true });
+
+    ownRaise.mockRestore();
 
     expect(firstToken(cluster)).toBeGreaterThan(before);
   });
