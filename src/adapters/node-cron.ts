@@ -3,7 +3,13 @@
 import type { TaskContext } from 'node-cron';
 import { wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
-import type { LockHandle, TickOptions, TickResult } from '../locks/index.ts';
+import {
+  type AdapterTickOptions,
+  type LockHandle,
+  onRecorded,
+  type TickOptions,
+  type TickResult,
+} from '../locks/index.ts';
 import { checkJob } from './job-arguments.ts';
 
 /**
@@ -39,9 +45,10 @@ export function runCoordinator(provider: Pick<HoldfastNode, 'oncePerTick'>): {
       const elect = (): void => {
         isElected = true;
       };
+      const options: AdapterTickOptions = { at: 'start', timeout: ttlMs, [onRecorded]: elect };
       try {
         // With a prefix, so that the task can use a lock or register of its own name.
-        await provider.oncePerTick(`node-cron/${task}`, new Date(time), elect, { at: 'start', timeout: ttlMs });
+        await provider.oncePerTick(`node-cron/${task}`, new Date(time), elect, options);
       } catch (error) {
         // Once the slot is recorded, no other process will run it, whatever happens to the lock.
         if (!isElected) throw error;

@@ -25,8 +25,10 @@ export class LeaderTerm {
     if (signal.aborted) lost();
     else signal.addEventListener('abort', lost, { once: true });
     // The work is not started if the term was lost or stopped in the meantime.
-    const work = async (): Promise<unknown> =>
-      this.#stop.signal.aborted ? undefined : this.#lead(this.#leadership, this.#stop.signal);
+    const work = async (): Promise<unknown> => {
+      const isOver = this.#leadership.loss !== undefined || this.#stop.signal.aborted;
+      return isOver ? undefined : this.#lead(this.#leadership, this.#stop.signal);
+    };
     Promise.resolve()
       .then(work)
       .then(

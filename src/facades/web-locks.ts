@@ -125,9 +125,9 @@ export class WebLocks {
     const handle = await this.#tracked((onQueued) => this.#ask(this.#prefix + name, resolved, onQueued));
     if (handle === null) return await callback(null);
     return await holding(handle, async () => {
-      const { fencingToken, signal } = handle;
+      const { fencingToken, signal, loss } = handle;
       // A grant and its loss can arrive together.
-      signal.throwIfAborted();
+      if (loss !== undefined) throw loss;
       return await callback({ name, mode: resolved.mode, fencingToken, signal });
     });
   }

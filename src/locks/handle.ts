@@ -124,11 +124,11 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   /**
-   * Why the lock was lost before it was released, if that is known.
+   * Why the lock was lost before it was released, if that is known. Compares the clocks, like `isHeld`.
    * @internal
    */
   get loss(): LockLostError | undefined {
-    return this.#hold.loss ?? this.#lossAtRelease;
+    return this.#hold.isHeld ? undefined : (this.#hold.loss ?? this.#lossAtRelease);
   }
 
   /** @internal */

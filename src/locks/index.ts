@@ -34,7 +34,14 @@ export {
 export { checkHold, type HoldReference, passedOnError } from './hold-reference.ts';
 export { DistributedLock } from './lock.ts';
 export type { LockRequest } from './lock-requests.ts';
-export { checkTickOptions, oncePerTick, type TickOptions, type TickResult } from './once-per-tick.ts';
+export {
+  type AdapterTickOptions,
+  checkTickOptions,
+  oncePerTick,
+  onRecorded,
+  type TickOptions,
+  type TickResult,
+} from './once-per-tick.ts';
 export {
   closeSession,
   forceRelease,

@@ -26,6 +26,14 @@ export interface TickOptions extends Pick<AcquireOptions, 'timeout' | 'signal'> 
   readonly overlap?: 'wait' | 'skip' | undefined;
 }
 
+/** The key of an option that only the adapters give: a function to call when the slot is recorded as done. */
+export const onRecorded: unique symbol = Symbol('onRecorded');
+
+/** The options that the adapters can give. */
+export interface AdapterTickOptions extends TickOptions {
+  readonly [onRecorded]?: () => void;
+}
+
 /** `ran`: false if the slot was done already, or was skipped. `value` is what the work has returned. */
 export type TickResult<T> = { readonly ran: true; readonly value: T } | { readonly ran: false };
 
@@ -85,7 +93,7 @@ export async function oncePerTick<T>(
   parts: TickParts,
   slot: Date | number,
   work: (handle: LockHandle) => T | Promise<T>,
-  options: TickOptions,
+  options: AdapterTickOptions,
 ): Promise<TickResult<T>> {
   const due = checkSlot(slot);
   const { at, timeout = Number.POSITIVE_INFINITY, signal, overlap } = checkTickOptions(options);
@@ -96,11 +104,10 @@ export async function oncePerTick<T>(
   );
   if (turn === undefined) return { ran: false };
   const { handle, record } = turn;
-  const markDone = (): Promise<void> => writeRecord(parts.register, record.with(due), handle);
+  const markDone = (): Promise<void> => writeRecord(parts.register, record.with(due), handle).then(options[onRecorded]);
   const run = async (): Promise<TickResult<T>> => {
     if (at === 'start') await markDone();
-    // The loss can arrive together with the confirmation of the record.
-    if (!handle.isHeld) handle.signal.throwIfAborted();
+    while (!handle.isHeld) await outlastDoubt(handle);
     const value = await work(handle);
     if (at === 'end') await markDone();
     return { ran: true, value };
@@ -175,13 +182,21 @@ async function confirmTurn(tick: Tick, handle: LockHandle): Promise<Turn | undef
       await wait.limit(() => release).catch(() => undefined);
       return undefined;
     }
-    if (!handle.isHeld) handle.signal.throwIfAborted();
+    while (!handle.isHeld) await wait.limit(() => outlastDoubt(handle));
     return { handle, record };
   } catch (error) {
     // Not awaited, because without a leader that would take a session TTL.
     void handle[Symbol.asyncDispose]();
     throw error;
   }
+}
+
+/**
+ * For a lock that is not certainly held, as after a suspend of the machine: an answer that is read then may be older than
+ * the grant to another process. Resolves when a heartbeat has confirmed the lock, and rejects if it is lost.
+ */
+function outlastDoubt(handle: LockHandle): Promise<unknown> {
+  return new Promise((resolve, reject) => handle.once('recovered', resolve).once('lost', reject));
 }
 
 /**

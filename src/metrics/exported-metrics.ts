@@ -54,7 +54,7 @@ function observeGauge(metric: NumberMetric, source: MetricsSource, meter: Meter)
     for (const { labels, value } of samples) result.observe(value, labels);
     if (endsAtZero) former = samples;
     // Not at once, because the SDK is iterating over its callbacks, and would skip the next one.
-    if (isEnded) queueMicrotask(() => gauge.removeCallback(read));
+    if (isEnded) void Promise.resolve().then(() => gauge.removeCallback(read));
   };
   gauge.addCallback(read);
   return () => {

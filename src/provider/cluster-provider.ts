@@ -265,7 +265,7 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
     this.#failure ??= failure;
     this.#deps.pool.fail(failure);
     // The gateway may end its reads itself, with an error of its own.
-    queueMicrotask(() => [...this.#reads].forEach((end) => void end({ ok: false, failure })));
+    void Promise.resolve().then(() => [...this.#reads].forEach((end) => void end({ ok: false, failure })));
   }
 
   /**

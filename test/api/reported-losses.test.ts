@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { Mutex } from '../../src/facades/mutex.ts';
 import { WebLocks } from '../../src/facades/web-locks.ts';
@@ -98,6 +99,35 @@ it('a web lock whose grant and loss arrive together rejects, and its callback do
   expect(callback).not.toHaveBeenCalled();
 });
 
+function providerOnManualClock() {
+  const { clock, process, holders } = simulatedProcesses();
+  const { gateway, pool } = process();
+  const shutDown = async (): Promise<void> => undefined;
+  const provider = new Provider({ gateway, pool, clock, logger: silentLogger, closeTimeout: 0, shutDown });
+  return { clock, holders, provider };
+}
+
+it.each<[string, (provider: Provider, work: () => void) => Promise<unknown>]>([
+  ['use', (provider, work) => provider.createLock('x').use(work)],
+  ['useAll', (provider, work) => provider.useAll([{ lock: 'x' }, { lock: 'y' }], work)],
+  ['a web lock', (provider, work) => new WebLocks(provider).request('x', work)],
+  ['a leader', (provider, lead) => provider.createElection('x').run({ lead, again: false })],
+])('the work of %s does not begin if the event loop was blocked from the grant past the deadline', async (_, scope) => {
+  const { clock, holders, provider } = providerOnManualClock();
+  const work = vi.fn();
+  const end = scope(provider, work).catch((error: Error) => error.cause ?? error);
+  await setImmediate();
+  clock.pass(100);
+  expect(holders('x')).toHaveLength(1);
+
+  clock.block(60_000);
+  await setImmediate();
+  clock.pass(100);
+
+  expect(await end).toMatchObject({ code: 'LOCK_LOST' });
+  expect(work).not.toHaveBeenCalled();
+});
+
 it('query of web locks includes the earlier requests of the caller', async () => {
   const cluster = await virtual();
   const locks = new WebLocks(cluster.client());
@@ -129,13 +159,8 @@ it.each([
 
 describe('release of a mutex', () => {
   it('releases a lock that is in doubt because the clocks have jumped', async () => {
-    const { clock, process, holders } = simulatedProcesses();
-    const { gateway, pool } = process();
-    const shutDown = async (): Promise<void> => undefined;
-    const mutex = new Mutex(
-      new Provider({ gateway, pool, clock, logger: silentLogger, closeTimeout: 0, shutDown }),
-      'x',
-    );
+    const { clock, holders, provider } = providerOnManualClock();
+    const mutex = new Mutex(provider, 'x');
     const acquired = mutex.acquire();
     clock.pass(100);
     const { handle } = await acquired;

@@ -2,6 +2,7 @@ import { forceRelease } from './actions.ts';
 import type { Call } from './call.ts';
 import { abortCall } from './call-rules.ts';
 import { recover } from './faults.ts';
+import type { Hold } from './hold.ts';
 import { mayBeForced, poll } from './hold-rules.ts';
 import { listenForLoss } from './holder.ts';
 import type { Process } from './process.ts';
@@ -46,9 +47,9 @@ async function compareWithCluster(world: World): Promise<void> {
   for (const hold of inUse()) {
     const { lock: name, token } = hold;
     const isCurrent = await ask(world, ({ provider }) => provider.verify({ name, token }));
-    // The cluster may have executed an upgrade whose answer, with the new token, is still on its way.
-    const mayBeUpgraded = isCurrent === false && world.calls.some(({ converted }) => converted === hold);
-    if (mayBeUpgraded) await until(world, () => token !== hold.token || !hold.isInUse, ttlMs);
+    if (isCurrent === false && (await isUpgraded(world, hold, token))) {
+      await until(world, () => token !== hold.token || !hold.isInUse, ttlMs);
+    }
     if (isCurrent === false && token === hold.token) {
       hold.forcedAtMs ??= cluster.now;
       if (poll(world, hold) && !mayBeForced(world, hold))
@@ -58,6 +59,13 @@ async function compareWithCluster(world: World): Promise<void> {
     if (poll(world, hold) || (await until(world, () => !hold.isInUse || poll(world, hold), ttlMs + 1))) continue;
     journal.violate('endless-doubt', `${hold.name} is neither held nor lost`);
   }
+}
+
+/** Whether the cluster has executed an upgrade whose answer, with the new token, is still on its way. */
+async function isUpgraded(world: World, { lock, upgrades, process }: Hold, token: number): Promise<boolean> {
+  if (upgrades.length === 0) return false;
+  const holders = (await ask(world, ({ provider }) => provider.inspect(lock)))?.holders ?? [];
+  return holders.some((holder) => holder.label === process.host && holder.token > token);
 }
 
 async function drain(world: World): Promise<void> {

@@ -22,23 +22,6 @@ describe('a scheduled job', () => {
     expect(ran).toEqual([midnight - day, midnight]);
   });
 
-  it('does not begin its work if the lock is lost while the slot is being recorded', async () => {
-    const cluster = await start({ networkDelay: 1 });
-    const app = cluster.client('app');
-    const leader = cluster.node(cluster.leader ?? '');
-    let runs = 0;
-    const end = codeOf(app.oncePerTick('report', midnight, () => (runs += 1), { at: 'start' }));
-    const record = () => leader.createRegister('report').get({ consistency: 'local' });
-    while ((await cluster.settle(record())) == null) await cluster.advance(0.25);
-
-    cluster.pause('app');
-    await cluster.settle(leader.forceRelease('report', { actor: 'ops', reason: '' }));
-    await cluster.advance(100);
-    cluster.resume('app');
-
-    expect([await cluster.settle(end), runs]).toEqual(['LOCK_LOST', 0]);
-  });
-
   it('waits for a quorum, for as long as its caller allows', async () => {
     const cluster = await start();
     const [first = '', second = '', third = ''] = cluster.nodeIds;
