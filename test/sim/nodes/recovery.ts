@@ -66,7 +66,27 @@ export class Recovery {
   #awaitLeader(): void {
     const { cluster, conditions } = this.#simulation;
     const ms = 5_000 + 10 * conditions.timings.electionTimeout;
-    this.#awaitMs('L1', ms, 'nobody leads', () => cluster.leader() !== undefined);
+    const hasLeader = (): boolean => cluster.leader() !== undefined;
+    if (this.#simulation.run(ms, hasLeader)) return;
+    const isRestarted = this.#restartAsAdvised();
+    this.#simulation.checker.assert(isRestarted, 'L1', () => `nobody leads within ${ms.toFixed(0)} ms`);
+    this.#awaitMs('L1', ms, 'nobody leads after the advised restarts', hasLeader);
+  }
+
+  /**
+   * A blank node that has met two disks of another first member cannot know that the first is gone. Its status asks the
+   * operator for a restart. Returns false if no node asks for one.
+   */
+  #restartAsAdvised(): boolean {
+    const { cluster, nodeIds } = this.#simulation;
+    const reasons = nodeIds.filter((id) => cluster.isAlive(id)).map((id) => cluster.runtime(id).status().reason);
+    const advised = nodeIds.filter((id) => reasons.some((reason) => reason?.includes(`is gone, restart ${id}`)));
+    for (const nodeId of advised) {
+      this.#simulation.count('advised restarts');
+      this.#simulation.kill(nodeId);
+      this.#nemesis.revive(nodeId);
+    }
+    return advised.length > 0;
   }
 
   #recoverFirstMembers(): void {
