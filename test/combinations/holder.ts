@@ -50,6 +50,8 @@ export class Work {
     call.beginWork();
     if (given.signal.aborted)
       world.journal.violate('work-without-lock', `the work of ${call.name} begins after its loss`);
+    if (call.kind === 'tick' && 'isHeld' in given && !given.isHeld)
+      world.journal.violate('work-without-lock', `the work of ${call.name} begins while its lock is in doubt`);
     const holds = receive(world, call, given, this.#onLost);
     if (call.kind === 'web lock') {
       given.signal.addEventListener('abort', () => call.dueIn(slackMs, 'late-loss', { evenAtWork: true }));
