@@ -48,6 +48,13 @@ export function isAddress(text: string): boolean {
 export const formatAddress = ({ host, port }: Address): string =>
   isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`;
 
+/**
+ * The name that a TLS connection to `host` asks for (SNI), by which proxies route it. Undefined for an IP address, which
+ * TLS does not allow there, just as the dot at the end of a name.
+ */
+export const serverNameOf = (host: string): string | undefined =>
+  isIP(literalOf(host)) === 0 ? host.replace(/\.$/, '') : undefined;
+
 /** All loopback addresses in any notation. IPv4-mapped IPv6 addresses match their IPv4 address. */
 const loopback = new BlockList();
 loopback.addSubnet('127.0.0.0', 8, 'ipv4');

@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import type { Client, Metadata } from '@grpc/grpc-js';
 import type { LevelRange } from '../commands/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
@@ -27,8 +27,12 @@ export interface ConnectOptions {
   readonly tls?: TlsSecurity | undefined;
   /** Proves to the node who this client is. It is sent only over encrypted connections and on loopback. */
   readonly token?: string | undefined;
-  /** Maximum time until the node accepts the stream, in milliseconds. Default: 2,000. */
+  /** Maximum time for each step until the node accepts the stream, in milliseconds. Default: 2,000. */
   readonly dialTimeout?: number | undefined;
+  /** A step has succeeded, such as a TCP connect or a TLS handshake, and the time for the next one begins. */
+  readonly progressed?: (() => void) | undefined;
+  /** Counts the attempts at this endpoint. If its name has several addresses, each attempt begins with another one. */
+  readonly attempt?: number | undefined;
   /** Interval of pings to a silent node, and the maximum time for each reply, in milliseconds. Default: 5,000. */
   readonly keepalive?: number | undefined;
   readonly limits?: Partial<TransportLimits> | undefined;
@@ -57,7 +61,10 @@ class Connecting {
   readonly #options: ConnectOptions;
   readonly #limits: TransportLimits;
   readonly #dialTimeout: number;
-  readonly #limit: Timer;
+  #limit: Timer | undefined;
+  /** The connection of gRPC, until the node has answered on it. */
+  #unanswered: Socket | undefined;
+  #isOver = false;
   #client: Client | undefined;
   #call: OutgoingCall | undefined;
   /** The levels of the node. Its headers arrive before its introduction. */
@@ -81,13 +88,13 @@ class Connecting {
       drained: () => options.handlers.drained(),
       closed: (reason) => this.#closed(reason),
     });
-    this.#limit = clock.after(this.#dialTimeout, () => this.#fail(`no answer within ${this.#dialTimeout} ms`));
     if (typeof target === 'string') this.#reachLocally(target);
     else this.#reach(target);
   }
 
   /** The node may be gone, and finding that out with gRPC takes much longer. */
   #reachLocally(path: string): void {
+    this.#limitStep();
     const probe = connect({ path });
     this.#cancelProbe = () => probe.destroy();
     probe.on('error', (error) => this.#fail(error.message));
@@ -103,6 +110,7 @@ class Connecting {
       clock: options.clock,
       limitMs: this.#dialTimeout,
       handshakeMs: this.#dialTimeout,
+      attempt: options.attempt,
       security: { insecure: options.insecure, tls: options.tls },
       distrust: (certificate: X509Certificate) =>
         isValidFor(certificate, address.host)
@@ -121,7 +129,28 @@ class Connecting {
   #dial(reached: ReachedAddress): void {
     const { token } = this.#options;
     const isSafe = reached.tls !== undefined || isLoopback(reached.address.host);
-    this.#open(dial(reached, this.#limits, this.#timing), isSafe ? token : undefined);
+    this.#progressed();
+    const client = dial(reached, this.#limits, this.#timing, {
+      connected: (socket) => {
+        this.#unanswered = socket;
+        if (this.#isOver) this.#abandonSocket();
+        else this.#progressed();
+      },
+      secured: () => this.#progressed(),
+    });
+    this.#open(client, isSafe ? token : undefined);
+  }
+
+  #progressed(): void {
+    if (this.#isOver) return;
+    this.#limitStep();
+    this.#options.progressed?.();
+  }
+
+  #limitStep(): void {
+    const limitMs = this.#dialTimeout;
+    this.#limit?.cancel();
+    this.#limit = this.#options.clock.after(limitMs, () => this.#fail(`no answer within ${limitMs} ms`));
   }
 
   /** The file system protects the socket, so no token is needed. */
@@ -149,10 +178,11 @@ class Connecting {
   }
 
   #greet(call: OutgoingCall, bytes: Buffer): void {
+    this.#unanswered = undefined;
     const greeting = decodeServerHello(bytes);
     if (greeting.kind === 'bad') return this.#fail(greeting.bad);
     if (greeting.kind === 'refused') return this.#fail(greeting.refused.text, greeting.refused);
-    this.#limit.cancel();
+    this.#limit?.cancel();
     call.on('data', (more: Buffer) => this.channel.receive(more));
     this.#options.opened?.({ ...greeting.hello, levels: this.#levels });
     this.channel.open(call);
@@ -174,11 +204,25 @@ class Connecting {
 
   /** Ends the probe and the connection. Can be called repeatedly. */
   #hangUp(): void {
-    this.#limit.cancel();
+    this.#isOver = true;
+    this.#limit?.cancel();
     this.#cancelProbe();
+    this.#abandonSocket();
     if (this.#call !== undefined) cancelSoon(this.#call, this.#options.clock);
     this.#call = undefined;
     this.#client?.close();
     this.#client = undefined;
+  }
+
+  /**
+   * A node that hangs would keep this connection open, and the process with it. A healthy one gets the time to finish its
+   * TLS handshake, or it would report that as failed.
+   */
+  #abandonSocket(): void {
+    const socket = this.#unanswered;
+    if (socket === undefined) return;
+    this.#unanswered = undefined;
+    socket.unref();
+    this.#options.clock.after(this.#dialTimeout, () => socket.destroy());
   }
 }

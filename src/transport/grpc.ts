@@ -9,6 +9,7 @@ import {
 import type { Clock } from '../platform/index.ts';
 import { type Address, formatAddress } from './address.ts';
 import { type StreamClass, streamClasses } from './frame-codec.ts';
+import { type SocketEvents, watchSockets } from './grpc-sockets.ts';
 import type { TransportLimits, TransportTiming } from './limits.ts';
 import type { ReachedAddress } from './reach.ts';
 import { channelCredentials } from './security.ts';
@@ -77,20 +78,27 @@ interface DialTiming {
 }
 
 /** Creates a client with one connection to an IP address that has just been reached. */
-export const dial = ({ address, tls }: ReachedAddress, limits: TransportLimits, timing: DialTiming): Client =>
-  clientOf(targetOf(address), { tls, limits, timing });
+export function dial(
+  { address, serverName, tls }: ReachedAddress,
+  limits: TransportLimits,
+  timing: DialTiming,
+  events?: SocketEvents,
+): Client {
+  const credentials = channelCredentials(tls);
+  if (events !== undefined) watchSockets(credentials, events);
+  const options = clientOptions(limits, timing);
+  // Proxies route by these names. By default gRPC sends the IP address, which TLS does not allow.
+  if (tls !== undefined) options['grpc.ssl_target_name_override'] = serverName ?? 'holdfast';
+  if (serverName !== undefined) options['grpc.default_authority'] = `${serverName}:${address.port}`;
+  return new Client(targetOf(address), credentials, options);
+}
 
 /** Creates a client with one connection to a Unix domain socket. */
 export const dialLocally = (path: string, limits: TransportLimits, timing: DialTiming): Client =>
-  clientOf(`unix:${path}`, { tls: undefined, limits, timing });
+  new Client(`unix:${path}`, channelCredentials(undefined), clientOptions(limits, timing));
 
-function clientOf(
-  target: string,
-  { tls, limits, timing }: Pick<ReachedAddress, 'tls'> & { limits: TransportLimits; timing: DialTiming },
-): Client {
-  return new Client(target, channelCredentials(tls), {
-    // Only for the server. By default gRPC sends the IP address, which TLS does not allow.
-    ...(tls === undefined ? {} : { 'grpc.ssl_target_name_override': 'holdfast' }),
+function clientOptions(limits: TransportLimits, timing: DialTiming): ChannelOptions {
+  return {
     ...messageOptions(limits),
     'grpc.keepalive_time_ms': timing.keepalive,
     'grpc.keepalive_timeout_ms': timing.keepalive,
@@ -105,7 +113,7 @@ function clientOf(
     'grpc.service_config_disable_resolution': 1,
     // An `http_proxy` variable for web traffic must not affect the cluster.
     'grpc.enable_http_proxy': 0,
-  });
+  };
 }
 
 /**

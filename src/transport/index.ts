@@ -6,6 +6,7 @@
 export { type Address, formatAddress, isAddress, isLoopback, parseAddress } from './address.ts';
 export { type ConnectOptions, connectClient } from './connect-client.ts';
 export { TransportError } from './errors.ts';
+export { GrowingLimit } from './growing-limit.ts';
 export { GrpcTransport } from './grpc-transport.ts';
 export { LocalServer } from './local-server.ts';
 export type { TlsSecurity } from './security.ts';

@@ -13,6 +13,8 @@ import type { StreamContext } from './stream-context.ts';
 import type { Hello, Refused, Rejection } from './transport.ts';
 
 export interface ConnectionEvents {
+  /** The peer has accepted the control stream. */
+  answered(): void;
   /** Messages and log entries can be sent. */
   up(member: MemberId, hello: Hello): void;
   /**
@@ -147,6 +149,7 @@ export class PeerConnection {
    */
   #opened(streamClass: StreamClass): void {
     if (streamClass === 'control' && this.#hello !== undefined) {
+      this.#events.answered();
       if (this.#streams.get(streamClass)?.acceptsBulk === true) this.#bulk.open(this.#hello);
       else this.#openBulkStreams();
     }

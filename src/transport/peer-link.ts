@@ -5,6 +5,7 @@ import { type Address, parseAddress } from './address.ts';
 import { BulkRetries } from './bulk/retries.ts';
 import { TransportError } from './errors.ts';
 import type { StreamClass } from './frame-codec.ts';
+import { LinkTiming } from './link-timing.ts';
 import type { Outbox } from './outbox.ts';
 import { PeerConnection } from './peer-connection.ts';
 import type { Probe } from './probe.ts';
@@ -24,6 +25,7 @@ export class PeerLink {
   readonly peer: PeerAddress;
   readonly #context: StreamContext;
   readonly #bulkRetries: BulkRetries;
+  readonly #timing: LinkTiming;
   #phase: Phase;
   /** The last member that introduced itself on this link. */
   #member: MemberId | undefined;
@@ -43,6 +45,7 @@ export class PeerLink {
     this.peer = peer;
     this.#context = context;
     this.#bulkRetries = new BulkRetries(context.timing);
+    this.#timing = new LinkTiming(context.timing);
     this.#home = peer.address;
     this.#dialled = peer.address;
     this.#waitMs = context.timing.redialMin;
@@ -118,7 +121,8 @@ export class PeerLink {
       return;
     }
     this.#dialledAt = this.#context.clock.now();
-    const { clock, timing, security } = this.#context;
+    const { clock, security } = this.#context;
+    const timing = this.#timing.current;
     const claim = { nodeId: this.peer.nodeId, hosts: [address.host] };
     const options = {
       clock,
@@ -154,20 +158,35 @@ export class PeerLink {
   }
 
   #probed(outcome: ReachOutcome): void {
-    if (outcome.kind === 'reached') return this.#connect(outcome);
+    const elapsedMs = this.#context.clock.now() - this.#dialledAt;
+    if (outcome.kind === 'reached') {
+      this.#timing.reached(elapsedMs);
+      return this.#connect(outcome);
+    }
     if (outcome.kind === 'distrusted') {
       this.#goOn();
       return this.report({ code: 'UNAUTHENTICATED', text: outcome.text, by: 'us' });
     }
+    this.#timing.unreached(elapsedMs);
     const isGone = outcome.kind === 'refused' && this.#dialled === this.#home;
     this.#goOn();
     this.#context.handlers.linkDown(this.peer.nodeId, this.#member, isGone);
   }
 
   #connect(address: ReachedAddress): void {
-    const connection = new PeerConnection(this.peer.nodeId, address, this.#context, this.#bulkRetries, {
+    const context = { ...this.#context, timing: this.#timing.current };
+    const startedAt = context.clock.now();
+    let isAnswered = false;
+    const connection = new PeerConnection(this.peer.nodeId, address, context, this.#bulkRetries, {
+      answered: () => {
+        isAnswered = true;
+        this.#timing.answered(context.clock.now() - startedAt);
+      },
       up: (member, hello) => this.#up(member, hello),
-      down: (rejection) => this.#down(rejection),
+      down: (rejection) => {
+        if (!isAnswered && rejection === undefined) this.#timing.unanswered(context.clock.now() - startedAt);
+        this.#down(rejection);
+      },
     });
     this.#phase = { kind: 'connected', connection, isUp: false };
   }

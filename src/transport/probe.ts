@@ -24,6 +24,13 @@ export interface ProbeOptions {
   readonly limitMs: number;
   /** The system's resolver by default. */
   readonly names?: Names | undefined;
+  /**
+   * Selects the address of the name that is tried first. A caller that counts its attempts gets to all of them, although
+   * the first accepts connections. Default 0.
+   */
+  readonly attempt?: number | undefined;
+  /** Takes over the connection that has answered, just before `done`. By default it is closed. */
+  readonly keep?: ((socket: Socket) => void) | undefined;
 }
 
 /** After this time without an answer, the next address is tried in parallel. Milliseconds. */
@@ -65,7 +72,8 @@ class Race {
   #isOver = false;
 
   constructor(hosts: readonly string[], port: number, options: ProbeOptions, done: (outcome: ProbeOutcome) => void) {
-    this.#left = [...hosts];
+    const first = (options.attempt ?? 0) % hosts.length;
+    this.#left = [...hosts.slice(first), ...hosts.slice(0, first)];
     this.#port = port;
     this.#options = options;
     this.#done = done;
@@ -89,8 +97,7 @@ class Race {
     const socket = connect({ host, port: this.#port, noDelay: true });
     const limit = clock.after(limitMs, () => this.#failed(socket, `no answer from ${host} in ${limitMs} ms`));
     this.#attempts.set(socket, limit);
-    // Reports the address that was dialled, because only it contains the zone of a link-local address.
-    socket.once('connect', () => this.#finish({ kind: 'reached', address: { host, port: this.#port } }));
+    socket.once('connect', () => this.#connected(socket, host));
     // The listener stays for the life of the socket. Without it, a later error would end the process.
     socket.on('error', (error) => this.#failed(socket, isRefusal(error) ? undefined : error.message));
     if (this.#left.length > 0) this.#headStart = clock.after(headStartMs, () => this.#next());
@@ -98,6 +105,16 @@ class Race {
 
   get #failure(): ProbeOutcome {
     return this.#outage === undefined ? { kind: 'refused' } : { kind: 'unreachable', text: this.#outage };
+  }
+
+  #connected(socket: Socket, host: string): void {
+    const { keep } = this.#options;
+    if (keep !== undefined) {
+      this.#forget(socket);
+      keep(socket);
+    }
+    // Reports the address that was dialled, because only it contains the zone of a link-local address.
+    this.#finish({ kind: 'reached', address: { host, port: this.#port } });
   }
 
   #failed(socket: Socket, outage: string | undefined): void {
@@ -114,9 +131,13 @@ class Race {
   }
 
   #drop(socket: Socket): void {
+    this.#forget(socket);
+    socket.destroy();
+  }
+
+  #forget(socket: Socket): void {
     this.#attempts.get(socket)?.cancel();
     this.#attempts.delete(socket);
-    socket.destroy();
   }
 }
 

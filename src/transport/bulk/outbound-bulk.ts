@@ -67,7 +67,7 @@ export class OutboundBulk {
     this.#socket.destroy();
   }
 
-  #dial({ address: { host, port }, tls }: ReachedAddress): Socket {
+  #dial({ address: { host, port }, serverName, tls }: ReachedAddress): Socket {
     if (tls === undefined) {
       // Without a buffer of its own, a socket allocates one for each read.
       const buffer = Buffer.allocUnsafeSlow(readBytesMax);
@@ -81,7 +81,11 @@ export class OutboundBulk {
     // The files may have been renewed since the peer was reached.
     const { context } = this.#context.security.tls?.certificates() ?? tls.certificates;
     const socket = connectTls({
-      ...{ host, port, secureContext: context, ALPNProtocols: [bulkProtocol] },
+      host,
+      port,
+      servername: serverName,
+      secureContext: context,
+      ALPNProtocols: [bulkProtocol],
       // The default depends on NODE_TLS_REJECT_UNAUTHORIZED, which an application may set for other connections.
       rejectUnauthorized: true,
       // The names are checked below, with rules that depend on who is expected there.

@@ -1,8 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
-import { isIP } from 'node:net';
+import type { Socket } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import type { Clock } from '../../platform/index.ts';
-import type { Address } from '../address.ts';
+import { type Address, serverNameOf } from '../address.ts';
 import type { Probe } from '../probe.ts';
 import { probeProtocol } from './acceptor.ts';
 import type { Certificates } from './certificates.ts';
@@ -11,8 +11,10 @@ export type TlsOutcome =
   /** The certificate was issued by a trusted authority. Its names are not checked yet. */
   | { readonly kind: 'trusted'; readonly certificate: X509Certificate }
   | { readonly kind: 'untrusted'; readonly text: string }
-  /** The other side ended the handshake, as a node without TLS does. */
-  | { readonly kind: 'plaintext'; readonly text: string };
+  /** The other side has answered with something else than TLS, as a node without TLS does. */
+  | { readonly kind: 'plaintext'; readonly text: string }
+  /** The handshake was reset, ended or not answered in time. That says nothing about the other side. */
+  | { readonly kind: 'interrupted'; readonly text: string };
 
 export interface TlsProbeOptions {
   readonly certificates: Certificates;
@@ -20,6 +22,8 @@ export interface TlsProbeOptions {
   readonly limitMs: number;
   /** The host as it was configured, which a certificate names. */
   readonly host: string;
+  /** A connection to the address on which nothing has been sent. By default a new one is made. */
+  readonly socket?: Socket | undefined;
 }
 
 /**
@@ -42,14 +46,16 @@ export function probeTls(address: Address, options: TlsProbeOptions, done: (outc
   const socket: TLSSocket = connect({
     host: address.host,
     port: address.port,
+    socket: options.socket,
     secureContext: certificates.context,
     ALPNProtocols: [probeProtocol],
-    // TLS does not allow an IP address as the name of a server.
-    ...(isIP(host) === 0 ? { servername: host } : {}),
+    servername: serverNameOf(host),
     rejectUnauthorized: true,
     checkServerIdentity: () => undefined,
   });
-  const timer = clock.after(limitMs, () => fail({ kind: 'plaintext', text: `no TLS handshake within ${limitMs} ms` }));
+  const timer = clock.after(limitMs, () =>
+    fail({ kind: 'interrupted', text: `no TLS handshake within ${limitMs} ms` }),
+  );
   socket.once('secureConnect', () => {
     // The other side has not received all of the handshake yet, and would report that it failed.
     socket.unref().end();
@@ -61,11 +67,8 @@ export function probeTls(address: Address, options: TlsProbeOptions, done: (outc
     );
   });
   // The listener stays for the life of the socket. Without it, a later error would end the process.
-  socket.on('error', (error) => {
-    const text = isVerdict(socket) ? verdictText(error) : `TLS: ${error.message}`;
-    fail({ kind: isVerdict(socket) ? 'untrusted' : 'plaintext', text });
-  });
-  socket.once('close', () => fail({ kind: 'plaintext', text: 'TLS: the connection was closed during the handshake' }));
+  socket.on('error', (error) => fail(outcomeOf(error, socket)));
+  socket.once('close', () => fail({ kind: 'interrupted', text: closedText }));
   // For the same reason, a cancelled handshake goes on to its end. It does not keep the process running.
   const cancel = (): void => {
     isOver = true;
@@ -74,8 +77,19 @@ export function probeTls(address: Address, options: TlsProbeOptions, done: (outc
   return { cancel };
 }
 
-/** Whether the handshake failed because of the certificate. */
-const isVerdict = (socket: TLSSocket): boolean => Boolean(socket.authorizationError);
+const closedText = 'the connection was closed during the TLS handshake';
+
+/** How OpenSSL reports that the first bytes of an answer are no TLS record. It depends on its version. */
+const notTlsCodes: readonly unknown[] = ['ERR_SSL_WRONG_VERSION_NUMBER', 'ERR_SSL_PACKET_LENGTH_TOO_LONG'];
+
+function outcomeOf(error: Error, socket: TLSSocket): TlsOutcome {
+  if (socket.authorizationError) return { kind: 'untrusted', text: verdictText(error) };
+  const code = 'code' in error ? error.code : undefined;
+  if (notTlsCodes.includes(code)) {
+    return { kind: 'plaintext', text: 'it answers without TLS: set the option tls at that node, or check the port' };
+  }
+  return { kind: 'interrupted', text: code === 'ECONNRESET' ? closedText : `TLS: ${error.message}` };
+}
 
 /** What is wrong with the certificate of the other side, and what to do. */
 function verdictText(error: Error): string {
