@@ -3,8 +3,9 @@ import type { Failure } from '../gateway/index.ts';
 import type { Clock, Logger, Random, Timer } from '../platform/index.ts';
 import type { ClientMessage, ClusterView, ServerMessage } from '../protocol/index.ts';
 import type { TlsSecurity } from '../transport/index.ts';
+import { Attempts, type AttemptTerms } from './attempts.ts';
 import { Endpoints, type Targets } from './endpoints.ts';
-import { type Dial, Link, type LinkFailure, type LinkOptions } from './link.ts';
+import { type Dial, Link, type LinkEvents, type LinkFailure, type LinkOptions } from './link.ts';
 import { Succession } from './succession.ts';
 import { unreachable } from './unreachable.ts';
 
@@ -52,8 +53,6 @@ export interface ServingNode {
 /** How long a node without a leader may take to find one before another node is tried, in milliseconds. */
 const leaderWaitMs = 1_000;
 
-const dialTimeoutMs = 2_000;
-
 /**
  * How long to wait for an answer before another endpoint is dialled as well, in milliseconds. A hung node accepts and
  * never answers.
@@ -77,11 +76,11 @@ export class Connection {
   #outdated: Link | undefined;
   /** The cluster of each node that has accepted this client. */
   readonly #clusters = new WeakMap<Link, string>();
-  /** Links that have been dialled and do not serve yet. */
-  readonly #candidates = new Set<Link>();
+  readonly #attempts: Attempts;
   readonly #leaderTimers = new Map<Link, Timer>();
-  /** Runs until the next attempt to connect. */
+  /** Runs between two rounds of attempts. */
   #pause: Timer | undefined;
+  /** Runs until the search goes on, unless an attempt fails before. */
   #headStart: Timer | undefined;
   #level = firstLevel;
   #isStarted = false;
@@ -93,11 +92,13 @@ export class Connection {
     this.#events = events;
     this.#clusterId = options.clusterId;
     this.#endpoints = new Endpoints(options, options.clock, options.random);
+    this.#attempts = new Attempts(options.clock);
     this.succession = new Succession({
       clock: options.clock,
       endpoints: options.endpoints,
       isPinned: options.clusterId !== undefined,
-      linkOptions: (endpoint) => this.#linkOptions(endpoint, undefined, false),
+      clusterId: () => this.#clusterId,
+      linkOptions: (endpoint) => this.#linkOptions(endpoint, undefined, false, this.#attempts.patientTermsAt(endpoint)),
       dismissed: (failure) => events.dismissed(failure),
     });
   }
@@ -113,12 +114,11 @@ export class Connection {
     const { clock, random } = this.#options;
     this.#expectedClusterId = targets.clusterId;
     this.#endpoints = new Endpoints(targets, clock, random);
-    if (this.view !== undefined) this.#endpoints.learn(this.view);
+    if (this.#link?.view !== undefined) this.#endpoints.learn(this.#link.view, this.#link.endpoint);
     const isStillTarget = this.#link !== undefined && this.#endpoints.includes(this.#link.endpoint);
     this.#outdated = isStillTarget ? undefined : this.#link;
-    this.#pause?.cancel();
-    this.#pause = undefined;
-    for (const candidate of [...this.#candidates]) {
+    this.#stopSearching();
+    for (const candidate of this.#attempts.links) {
       if (!this.#endpoints.includes(candidate.endpoint)) this.#closeCandidate(candidate);
     }
     if (!this.#isServed) this.#search();
@@ -175,93 +175,100 @@ export class Connection {
     this.#isClosed = true;
     this.succession.reset();
     for (const timer of this.#leaderTimers.values()) timer.cancel();
-    this.#pause?.cancel();
-    this.#headStart?.cancel();
-    for (const candidate of this.#candidates) candidate.close();
+    this.#stopSearching();
+    for (const candidate of this.#attempts.links) this.#closeCandidate(candidate);
     this.#link?.close();
-    this.#candidates.clear();
     this.#link = undefined;
   }
 
   /** Why no node serves this client, with the reason for each endpoint. */
   get failure(): Failure {
-    const dialled = [...this.#candidates].map(({ endpoint }) => endpoint);
+    const dialled = [...new Set(this.#attempts.links.map(({ endpoint }) => endpoint))];
     return this.succession.dismissal ?? unreachable(this.#endpoints.failures, dialled);
   }
 
-  /**
-   * Dials the next endpoint, unless a dialled node has answered already, or all endpoints of this round are being
-   * dialled.
-   */
+  /** Dials the next endpoint, unless a dialled node has answered already, and is given time to find a leader. */
   #search(): void {
     if (!this.#isStarted || this.#isClosed || this.#pause !== undefined || this.#endpoints.isEmpty) return;
-    const isDialling = this.#candidates.size > 0;
-    const hasAnswer = [...this.#candidates].some((candidate) => candidate.view !== undefined);
-    if (hasAnswer || (isDialling && !this.#endpoints.isMidRound)) return;
+    if (this.#attempts.links.some((candidate) => candidate.view !== undefined)) return;
+    if (!this.#endpoints.some((endpoint) => this.#mayDial(endpoint))) return this.#searchLater();
     const { endpoint, pauseMs } = this.#endpoints.next();
     if (pauseMs === 0) return this.#try(endpoint);
     this.#pause = this.#options.clock.after(pauseMs, () => {
       this.#pause = undefined;
-      if (this.#candidates.size === 0 && !this.#isServed) this.#try(endpoint);
+      this.#try(endpoint);
     });
   }
 
   #try(endpoint: string): void {
-    if (this.#isClosed) return;
-    const isTaken = [this.#link, ...this.#candidates].some((link) => link?.endpoint === endpoint);
-    if (isTaken && this.#endpoints.isMidRound) return this.#search();
-    if (isTaken) return this.#later();
+    if (!this.#mayDial(endpoint)) return this.#search();
     this.#dial(endpoint);
+    this.#searchLater();
+  }
+
+  /** The endpoint of the link in use is dialled as well, if it may lead to other nodes. */
+  #mayDial(endpoint: string): boolean {
+    const isInUse = this.#link?.endpoint === endpoint && this.#endpoints.leadsOnlyTo(endpoint, this.#link.view);
+    return !isInUse && this.#attempts.hasRoomAt(endpoint);
+  }
+
+  #searchLater(): void {
     this.#headStart?.cancel();
-    this.#headStart = this.#options.clock.after(headStartMs, () => {
-      if (!this.#isServed) this.#search();
-    });
+    this.#headStart = this.#options.clock.after(headStartMs, () => this.#search());
+  }
+
+  #stopSearching(): void {
+    this.#pause?.cancel();
+    this.#pause = undefined;
+    this.#headStart?.cancel();
   }
 
   #dial(endpoint: string): void {
     if (this.#isClosed) return;
     const expected = this.succession.successorAt(endpoint) ?? this.#expectedClusterId ?? this.#clusterId;
-    const candidate = new Link(this.#linkOptions(endpoint, expected, this.#options.requireLeader), {
-      accepted: (link, clusterId) => {
-        // From here on only this cluster is accepted: another one may be started at the same addresses. A node accepts a
-        // client of another cluster only if its own one succeeds that cluster.
-        this.#clusterId ??= clusterId;
-        if (clusterId !== undefined) this.#clusters.set(link, clusterId);
-      },
+    const events: LinkEvents = {
+      accepted: (link, clusterId) => this.#accepted(link, clusterId),
       viewed: (link, view) => this.#viewed(link, view),
       described: () => this.succession.learn(this.#link?.facts),
       received: (link, message) => {
         if (link === this.#link) this.#events.received(message);
       },
       closed: (link, failure) => this.#closed(link, failure),
-    });
-    this.#candidates.add(candidate);
-    this.#expect(candidate, dialTimeoutMs + leaderWaitMs);
+    };
+    const { requireLeader } = this.#options;
+    this.#attempts.keepOnly((each) => this.#endpoints.includes(each));
+    this.#attempts.begin(
+      endpoint,
+      (terms) => new Link(this.#linkOptions(endpoint, expected, requireLeader, terms), events),
+    );
   }
 
-  #linkOptions(endpoint: string, clusterId: string | undefined, requireLeader: boolean): LinkOptions {
+  #linkOptions(
+    endpoint: string,
+    clusterId: string | undefined,
+    requireLeader: boolean,
+    terms: AttemptTerms,
+  ): LinkOptions {
     const { clock, insecure, tls, token, label, pingIntervalMs, dial } = this.#options;
     const hello = { clusterId, label, requireLeader, levels: knownLevels };
-    return { endpoint, hello, clock, insecure, tls, token, pingIntervalMs, dialTimeoutMs, dial };
+    return { ...terms, endpoint, hello, clock, insecure, tls, token, pingIntervalMs, dial };
   }
 
-  /**
-   * Only nodes that are connected already are left to try. Waits before the next round, to give them time to find a
-   * leader.
-   */
-  #later(): void {
-    if (this.#candidates.size > 0) return;
-    this.#pause = this.#options.clock.after(leaderWaitMs, () => {
-      this.#pause = undefined;
-      if (!this.#isServed) this.#search();
-    });
+  #accepted(link: Link, clusterId: string | undefined): void {
+    // From here on only this cluster is accepted: another one may be started at the same addresses. A node accepts a
+    // client of another cluster only if its own one succeeds that cluster.
+    this.#clusterId ??= clusterId;
+    if (clusterId !== undefined) this.#clusters.set(link, clusterId);
+    if (this.#attempts.has(link)) this.#expect(link, this.#attempts.limitOf(link));
   }
 
   #viewed(link: Link, view: ClusterView): void {
     if (this.#isClosed) return;
-    this.#endpoints.learn(view);
-    if (this.#candidates.has(link)) {
+    this.#endpoints.learn(view, link.endpoint);
+    if (this.#attempts.has(link)) {
       if (this.#canServe(view)) return this.#adopt(link, view);
+      // A balancer has chosen the node that this client is waiting for already.
+      if (view.nodeId === this.view?.nodeId && this.#link !== this.#outdated) return this.#giveUp(link);
       this.#expect(link, leaderWaitMs);
     } else if (link === this.#link) {
       if (this.#canServe(view)) this.#settle(view);
@@ -280,9 +287,7 @@ export class Connection {
   #adopt(link: Link, view: ClusterView): void {
     const former = this.#link;
     this.#link = link;
-    this.#candidates.delete(link);
-    this.#headStart?.cancel();
-    this.#endpoints.succeeded(link.endpoint);
+    this.#attempts.succeeded(link);
     this.#options.logger.debug({ endpoint: link.endpoint, node: view.nodeId }, 'a node serves this client');
     this.#hasBeenServed = true;
     this.succession.learn(link.facts);
@@ -312,17 +317,21 @@ export class Connection {
    */
   #settle(view: ClusterView): void {
     this.#level = Math.max(this.#level, view.level ?? firstLevel);
-    if (this.#link !== undefined) this.#stopExpecting(this.#link);
-    if (!this.#isServed) return;
+    const link = this.#link;
+    if (link !== undefined) this.#stopExpecting(link);
+    if (link === undefined || !this.#isServed) return;
+    this.#stopSearching();
+    this.#endpoints.succeeded(link.endpoint);
     this.succession.reset();
     const leader = this.#options.requireLeader ? this.#endpoints.leaderOf(view) : undefined;
-    for (const candidate of [...this.#candidates]) if (candidate.endpoint !== leader) this.#closeCandidate(candidate);
-    if (leader !== undefined && this.#candidates.size === 0 && leader !== this.#link?.endpoint) this.#dial(leader);
+    const better = leader === link.endpoint ? undefined : leader;
+    for (const candidate of this.#attempts.links) if (candidate.endpoint !== better) this.#closeCandidate(candidate);
+    if (better !== undefined && this.#attempts.links.length === 0) this.#dial(better);
   }
 
   #closeCandidate(candidate: Link): void {
     this.#stopExpecting(candidate);
-    this.#candidates.delete(candidate);
+    this.#attempts.delete(candidate);
     candidate.close();
   }
 
@@ -335,16 +344,19 @@ export class Connection {
     const timer = this.#options.clock.after(ms, () => {
       this.#leaderTimers.delete(link);
       if (this.#isClosed || this.#canServe(link.view)) return;
-      if (this.#candidates.has(link)) {
-        const text = link.view === undefined ? 'it does not respond' : 'it knows no leader';
-        this.#closed(link, { text, code: 'NOT_READY' });
-        link.close();
-      } else if (link === this.#link) {
+      if (this.#attempts.has(link)) this.#giveUp(link);
+      else if (link === this.#link) {
         this.#search();
         this.#expect(link, leaderWaitMs);
       }
     });
     this.#leaderTimers.set(link, timer);
+  }
+
+  #giveUp(candidate: Link): void {
+    const text = candidate.view === undefined ? 'it does not respond' : 'it knows no leader';
+    this.#closed(candidate, { text, code: 'NOT_READY' });
+    candidate.close();
   }
 
   #stopExpecting(link: Link): void {
@@ -354,11 +366,12 @@ export class Connection {
 
   #closed(link: Link, failure: LinkFailure): void {
     this.#stopExpecting(link);
-    if (this.#isClosed || (!this.#candidates.has(link) && link !== this.#link)) return;
+    if (this.#isClosed || (!this.#attempts.has(link) && link !== this.#link)) return;
     this.#endpoints.failed(link.endpoint, failure);
     this.#options.logger.debug({ endpoint: link.endpoint, text: failure.text }, 'a link to a node ended');
-    if (!this.#hasBeenServed && this.#endpoints.allRefuse('UNAUTHENTICATED')) this.#options.denied?.();
-    if (!this.#candidates.delete(link)) {
+    if (!this.#hasBeenServed && this.#endpoints.areAllDenying) this.#options.denied?.();
+    if (link !== this.#link) this.#attempts.failed(link);
+    else {
       this.#link = undefined;
       this.#options.lost?.();
     }

@@ -29,9 +29,18 @@ const avoidMs = 10_000;
  */
 const learnedMax = 18;
 
+/** How many reported addresses a client behind a balancer tries before it returns to the given ones. */
+const reportedInARowMax = 3;
+
+/** A refusal comes from one node, and an endpoint can lead to several. So only this many in a row are final. */
+export const refusalsForVerdict = 5;
+
 /**
- * The addresses of nodes: those that were given, and those that nodes have reported. A cluster can move node by node,
- * so former addresses are kept, and tried after the current ones.
+ * The addresses that a client dials: those that were given, and those that nodes have reported. A cluster can move node
+ * by node, so former addresses are kept, and tried after the current ones.
+ *
+ * A given endpoint may be a balancer, a tunnel or a published port. Each connection to it can then lead to another node,
+ * and the reported addresses may be out of reach.
  */
 export class Endpoints {
   readonly #given: readonly string[];
@@ -46,6 +55,10 @@ export class Endpoints {
   #currentCount = 0;
   #round: string[] = [];
   #rounds = 0;
+  /** Whether the latest report came through an endpoint that no member advertises. */
+  #isIndirect = false;
+  /** How often the given endpoints have refused the certificate or token since they did anything else. */
+  #denials = 0;
 
   constructor({ endpoints, isFixed = false }: Targets, clock: Clock, random: Random) {
     this.#given = endpoints;
@@ -62,6 +75,18 @@ export class Endpoints {
   /** Whether this client may use the node at `endpoint`. */
   includes(endpoint: string): boolean {
     return this.#given.includes(endpoint) || this.#learned.includes(endpoint);
+  }
+
+  /** Whether `isWanted` holds for any endpoint. */
+  some(isWanted: (endpoint: string) => boolean): boolean {
+    return this.#given.some(isWanted) || this.#learned.some(isWanted);
+  }
+
+  /** Whether another connection to `endpoint` would lead to the node that has sent `view` through it. */
+  leadsOnlyTo(endpoint: string, view: ClusterView | undefined): boolean {
+    return (
+      this.#isFixed || view?.members.some(({ id, address }) => id === view.nodeId && address === endpoint) === true
+    );
   }
 
   /** Whether a round has endpoints left. They are tried without a pause. */
@@ -86,6 +111,7 @@ export class Endpoints {
   succeeded(endpoint: string): void {
     this.#rounds = 0;
     this.#round = [];
+    this.#denials = 0;
     this.#failures.delete(endpoint);
     this.#avoidUntil.delete(endpoint);
   }
@@ -93,13 +119,16 @@ export class Endpoints {
   failed(endpoint: string, failure: LinkFailure): void {
     this.#failures.set(endpoint, failure);
     this.#avoidUntil.set(endpoint, this.#clock.now() + avoidMs);
+    if (this.#given.includes(endpoint)) this.#denials = failure.code === 'UNAUTHENTICATED' ? this.#denials + 1 : 0;
   }
 
-  learn(view: ClusterView): void {
+  /** A node has reported the members, on a connection to `through`. */
+  learn(view: ClusterView, through: string): void {
     if (this.#isFixed) return;
     // A reported address may be invalid, and dialling an invalid address throws.
     const current = new Set(view.members.map((member) => member.address).filter(isAddress));
     if (current.size === 0) return;
+    this.#isIndirect = this.#given.includes(through) && !current.has(through);
     this.#learned = [...current, ...this.#learned.filter((address) => !current.has(address))].slice(0, learnedMax);
     this.#currentCount = Math.min(current.size, learnedMax);
     for (const endpoint of [...this.#failures.keys()]) {
@@ -123,9 +152,10 @@ export class Endpoints {
     return this.#failures;
   }
 
-  /** Whether each of the given endpoints has refused this client for this reason. */
-  allRefuse(code: LinkFailure['code']): boolean {
-    return this.#given.every((each) => this.#failures.get(each)?.code === code);
+  /** Whether all given endpoints refuse the certificate or token of this client, whichever node answers there. */
+  get areAllDenying(): boolean {
+    const isDenying = (endpoint: string): boolean => this.#failures.get(endpoint)?.code === 'UNAUTHENTICATED';
+    return this.#denials >= refusalsForVerdict && this.#given.every(isDenying);
   }
 
   /** Current members first, then all others, and at the end those that failed recently. */
@@ -133,7 +163,16 @@ export class Endpoints {
     const current = this.#learned.slice(0, this.#currentCount);
     const others = [...this.#given, ...this.#learned.slice(this.#currentCount)];
     const all = [...new Set([...this.#shuffled(current), ...this.#shuffled(others)])];
-    return [...all.filter((one) => !this.#isAvoided(one)), ...all.filter((one) => this.#isAvoided(one))];
+    const ordered = [...all.filter((one) => !this.#isAvoided(one)), ...all.filter((one) => this.#isAvoided(one))];
+    return this.#isIndirect ? this.#givenFirst(ordered) : ordered;
+  }
+
+  /** Each address that is out of reach costs time, so the given endpoints come first, and again after every few others. */
+  #givenFirst(ordered: readonly string[]): string[] {
+    const given = ordered.filter((one) => this.#given.includes(one));
+    const reported = ordered.filter((one) => !this.#given.includes(one));
+    const isTurnOfGiven = (at: number): boolean => at > 0 && at % reportedInARowMax === 0;
+    return [...given, ...reported.flatMap((one, at) => (isTurnOfGiven(at) ? [...given, one] : [one]))];
   }
 
   #isAvoided(endpoint: string): boolean {

@@ -55,8 +55,10 @@ export interface LinkOptions {
    * next one.
    */
   readonly pingIntervalMs: number;
-  /** How long the node may take to accept the connection, in milliseconds. */
+  /** How long each step of the connection may take, in milliseconds. */
   readonly dialTimeoutMs: number;
+  /** See `ConnectOptions`. */
+  readonly attempt: number;
   readonly dial: Dial;
 }
 
@@ -107,6 +109,7 @@ export class Link {
       tls: options.tls,
       token: options.token,
       dialTimeout: options.dialTimeoutMs,
+      attempt: options.attempt,
       opened: ({ clusterId, levels }) => {
         this.#levels = levels;
         this.#schedulePing();

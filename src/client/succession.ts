@@ -1,6 +1,7 @@
 import type { Failure } from '../gateway/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import type { ClusterFacts, FleetFacts } from './cluster-facts.ts';
+import { refusalsForVerdict } from './endpoints.ts';
 import { Link, type LinkFailure, type LinkOptions } from './link.ts';
 
 interface SuccessionDeps {
@@ -9,6 +10,8 @@ interface SuccessionDeps {
   readonly endpoints: readonly string[];
   /** Whether the user has named the cluster. */
   readonly isPinned: boolean;
+  /** The cluster that this client uses. */
+  readonly clusterId: () => string | undefined;
   /** The options of a link that a node of any cluster accepts. */
   readonly linkOptions: (endpoint: string) => LinkOptions;
   /** `dismissal` has been set. */
@@ -46,6 +49,8 @@ export class Succession {
   /** By endpoint: links that ask a node about its cluster. */
   readonly #inquiries = new Map<string, Link>();
   #refusedSince: number | undefined;
+  /** The number of refusals since `#refusedSince`. */
+  #refusals = 0;
   #timer: Timer | undefined;
   #dismissal: Failure | undefined;
 
@@ -110,7 +115,8 @@ export class Succession {
   }
 
   #verdictOn({ clusterId, mayAwaitRestore, fleet }: ClusterFacts, endpoint: string): Verdict {
-    if (mayAwaitRestore) return { kind: 'undecided' };
+    // Behind a balancer, another node may answer the inquiry than the one that has refused.
+    if (mayAwaitRestore || clusterId === this.#deps.clusterId()) return { kind: 'undecided' };
     const found = `no node serves the cluster of this client, and ${endpoint} belongs to cluster ${clusterId}`;
     if (this.#deps.isPinned) return otherCluster(`${found}: to use that one, connect again with its clusterId`);
     const remedy = 'to use that one, close this client and connect again';
@@ -123,6 +129,7 @@ export class Succession {
   #record(endpoint: string, verdict: Verdict | undefined): void {
     if (verdict === undefined) this.#verdicts.delete(endpoint);
     else this.#verdicts.set(endpoint, verdict);
+    if (verdict?.kind === 'refused') this.#refusals += 1;
     this.#review();
   }
 
@@ -133,13 +140,14 @@ export class Succession {
     const [failure] = failures;
     if (failure === undefined || failures.length < this.#verdicts.size) {
       this.#refusedSince = undefined;
+      this.#refusals = 0;
       this.#dismissal = undefined;
       return;
     }
     if (this.#dismissal !== undefined) return;
     this.#refusedSince ??= clock.now();
     const limitMs = endpoints.every((each) => this.#verdicts.has(each)) ? patienceMs.all : patienceMs.some;
-    if (clock.now() - this.#refusedSince < limitMs) {
+    if (clock.now() - this.#refusedSince < limitMs || this.#refusals < refusalsForVerdict) {
       this.#timer = clock.after(pollMs, () => this.#review());
       return;
     }

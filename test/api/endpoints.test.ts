@@ -34,9 +34,9 @@ it('an endpoint that failed a moment ago comes after all others', () => {
 
 it('addresses that a cluster reported earlier are kept behind the latest ones', () => {
   const { endpoints, round } = setUp('a:1', 'b:1');
-  endpoints.learn(viewOf('a:0', 'b:1'));
-  endpoints.learn(viewOf('a:2', 'b:1'));
-  endpoints.learn(viewOf('a:2', 'b:2'));
+  endpoints.learn(viewOf('a:0', 'b:1'), 'b:1');
+  endpoints.learn(viewOf('a:2', 'b:1'), 'b:1');
+  endpoints.learn(viewOf('a:2', 'b:2'), 'b:2');
 
   const tried = round();
 
