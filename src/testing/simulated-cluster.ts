@@ -37,6 +37,16 @@ export interface SimulatedClient {
   readonly clock: NodeClock;
 }
 
+/** How a client gets to the nodes. */
+export interface ClientRoute {
+  /** Default: the addresses of all first members. */
+  readonly endpoints?: readonly string[] | undefined;
+  /** Puts something between the client and the network, such as a balancer. */
+  readonly through?: (dial: Dial, clock: NodeClock) => Dial;
+  /** Default 200. */
+  readonly pingIntervalMs?: number;
+}
+
 /** Complete nodes and clients with in-memory disks and a simulated network, in virtual time. */
 export class SimulatedCluster {
   readonly time: VirtualTime;
@@ -177,11 +187,12 @@ export class SimulatedCluster {
     return runtime;
   }
 
-  /** Starts a client on a host called `name`. It knows the addresses of all nodes, and its clock runs at `rate`. */
-  connect(name: string, rate = 1): SimulatedClient {
+  /** Starts a client on a host called `name`. Its clock runs at `rate`. */
+  connect(name: string, rate = 1, route: ClientRoute = {}): SimulatedClient {
     const clock = new NodeClock(this.time, rate);
+    const dial = this.dialFrom(name, clock);
     const gateway = new RemoteGateway({
-      endpoints: Object.values(this.members),
+      endpoints: route.endpoints ?? Object.values(this.members),
       clock,
       random: this.random,
       logger: this.#loggerOf(name),
@@ -189,8 +200,8 @@ export class SimulatedCluster {
       insecure: true,
       clusterId: undefined,
       requireLeader: true,
-      pingIntervalMs: 200,
-      dial: this.dialFrom(name, clock),
+      pingIntervalMs: route.pingIntervalMs ?? 200,
+      dial: route.through?.(dial, clock) ?? dial,
     });
     gateway.start(() => {});
     return { gateway, clock };

@@ -3,7 +3,7 @@ import type { Gateway } from '../../src/gateway/index.ts';
 import type { AcquireOutcome, AcquireParams } from '../../src/session/acquisition.ts';
 import type { Hold } from '../../src/session/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
-import { type SimulatedClient, SimulatedCluster } from '../../src/testing/index.ts';
+import { type ClientRoute, type SimulatedClient, SimulatedCluster } from '../../src/testing/index.ts';
 import { acquireParams } from '../acquire-params.ts';
 import { bound, three } from './client.ts';
 
@@ -20,9 +20,9 @@ export class FleetClient {
   losesBeats = false;
   readonly #cluster: SimulatedCluster;
 
-  constructor(cluster: SimulatedCluster, label: string, release: Release = 'this release') {
+  constructor(cluster: SimulatedCluster, label: string, release: Release = 'this release', route: ClientRoute = {}) {
     this.#cluster = cluster;
-    this.remote = cluster.connect(label);
+    this.remote = cluster.connect(label, 1, route);
     const { gateway: remote, clock } = this.remote;
     const beat: Gateway['beat'] = (session, counter) => void (this.losesBeats || remote.beat(session, counter));
     const open: Gateway['open'] = (request, listener, done) =>

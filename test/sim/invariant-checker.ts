@@ -1,9 +1,14 @@
 import type { Chain, Configuration, CoreStatus, Entry, LogIndex, MemberId, Term } from '../../raft/index.ts';
+import type { BalancerEvent } from './balancer.ts';
 import type { LogImage } from './log-image.ts';
 import { assertRule } from './violation.ts';
 
 /** Events that are counted during a run, to show that it has tested something. */
 export type CountedEvent =
+  | BalancerEvent
+  | 'distant connections'
+  | 'timeouts of connection steps'
+  | 'connections with grown limits'
   | 'elections'
   | 'commits'
   | 'commits by followers'

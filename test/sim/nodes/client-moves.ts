@@ -10,7 +10,7 @@ const movesChance = 0.3;
  * function ends it.
  */
 export function moveClients(simulation: NodeSimulation): () => void {
-  const { conditions, cluster, gateways } = simulation;
+  const { conditions, cluster, directGateways: gateways } = simulation;
   const stream = new RandomStream(conditions.seed, 'moves of clients');
   const everyMs = conditions.timings.electionTimeout * stream.logUniform(1, 8);
   const everywhere = { endpoints: Object.values(cluster.members) };

@@ -43,6 +43,12 @@ export const expectedEvents: readonly CountedEvent[] = [
   ] as const),
   ...(['register writes', 'fenced writes', 'verifications'] as const),
   ...(['metadata', 'positions', 'full queues', 'bounded holds', 'delays'] as const),
+  'balanced connections',
+  'connections to nodes that are not ready',
+  'connections that a balancer closed',
+  'dials of addresses out of reach',
+  'distant connections',
+  'timeouts of connection steps',
   'added voters',
   'added standbys',
   'policies',
@@ -54,6 +60,8 @@ export const expectedEvents: readonly CountedEvent[] = [
 
 /** Events that must occur at least once in a search of 1,000 seeds. */
 export const rareEvents: readonly CountedEvent[] = [
+  'refusals by one node behind a balancer',
+  'connections with grown limits',
   'added observers',
   'resizes',
   'departures',

@@ -23,6 +23,8 @@ const separateFaults = [
   'disasters',
   'connections',
   'slow-replies',
+  'balancers',
+  'distance',
   ...memberFaults,
 ] as const;
 

@@ -6,6 +6,7 @@ import type { Hello, Packet } from '../../../src/transport/index.ts';
 import { type CountedEvent, InvariantChecker } from '../invariant-checker.ts';
 import { Trace } from '../trace.ts';
 import { AddressChanges } from './address-changes.ts';
+import { ClientRoutes } from './client-routes.ts';
 import { DiskDamage } from './disk-damage.ts';
 import { ElectionChecker } from './election-checker.ts';
 import { EventChecker } from './event-checker.ts';
@@ -58,6 +59,8 @@ export class NodeSimulation {
   readonly oldCopies: OldCopies;
   /** The gateways of the remote clients. */
   readonly gateways: RemoteGateway[] = [];
+  /** Those of them that can reach the advertised addresses. */
+  readonly directGateways: RemoteGateway[] = [];
   /** Tickets for holds that any worker can take over. */
   readonly tickets: Ticket[] = [];
   /** True when the workers must stop. */
@@ -68,6 +71,7 @@ export class NodeSimulation {
   readonly hanging: Set<string> = new Set();
   readonly versionChanges: VersionChanges;
   readonly #addressChanges: AddressChanges;
+  readonly #routes: ClientRoutes;
   readonly #trace = new Trace();
   readonly #tableChecker: TableChecker;
   readonly #eventChecker: EventChecker;
@@ -122,6 +126,7 @@ export class NodeSimulation {
     this.versionChanges = new VersionChanges(this.cluster, this.checker, {
       ...{ seed, areOn: conditions.faults.includes('versions'), everyMs: timings.electionTimeout * 2 },
     });
+    this.#routes = new ClientRoutes(this);
     this.#wire();
     this.#startAll();
   }
@@ -302,8 +307,10 @@ export class NodeSimulation {
   }
 
   #connect(name: string, rate: number): void {
-    const { gateway, clock } = this.cluster.connect(name, rate);
+    const route = this.#routes.draw(name);
+    const { gateway, clock } = this.cluster.connect(name, rate, route);
     this.gateways.push(gateway);
+    if (route.endpoints === undefined) this.directGateways.push(gateway);
     const worker = new Worker(this, { name, gateway, clock, isHome: false, isAlive: () => true });
     this.workers.set(name, worker);
     worker.start();
@@ -312,7 +319,7 @@ export class NodeSimulation {
   #wire(): void {
     const { cluster } = this;
     cluster.arrivals = (from, to, packet) => this.links.arrivalsOf(from, to, packet);
-    cluster.linkMs = () => this.links.clientDelay();
+    cluster.linkMs = (from, to) => this.links.clientDelay() + this.#routes.delayMs(from, to);
     cluster.logged = (_, text) => this.#firstTokens.logged(text);
     cluster.writeMs = (nodeId) => {
       this.diskDamage.copyIfBlank(nodeId);
