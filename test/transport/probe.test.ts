@@ -6,6 +6,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../src/platform/index.ts';
 import { Names } from '../../src/transport/names.ts';
 import { type ProbeOutcome, probe } from '../../src/transport/probe.ts';
+import { VirtualClock } from '../api/virtual-clock.ts';
 import { linked, TestNode } from './node.ts';
 
 const closing: (() => unknown)[] = [];
@@ -65,6 +66,22 @@ describe('a probe', () => {
 
     expect(alone).toEqual({ kind: 'unreachable', text: 'no answer from 127.0.0.2 in 400 ms' });
     expect(both).toEqual({ kind: 'reached', address: { host: '127.0.0.1', port } });
+  });
+
+  it.runIf(process.platform === 'linux')('begins with another address of the name at each attempt', async () => {
+    const port = await listening('127.0.0.1');
+    const second = createServer((socket) => socket.on('error', () => undefined)).listen(port, '127.0.0.2');
+    closing.push(() => second.close());
+    await once(second, 'listening');
+    const names = new Names((_name, done) => void setImmediate(done, { ok: true, hosts: ['127.0.0.1', '127.0.0.2'] }));
+    // Its timers never fire, so the second address of an attempt is never tried.
+    const clock = new VirtualClock();
+    const reachedAt = (attempt: number): Promise<ProbeOutcome> =>
+      new Promise((done) => void probe({ host: `${attempt}.test`, port }, { clock, limitMs: 400, names, attempt }, done));
+
+    const outcomes = [await reachedAt(0), await reachedAt(1), await reachedAt(2)];
+
+    expect(outcomes).toMatchObject(['127.0.0.1', '127.0.0.2', '127.0.0.1'].map((host) => ({ address: { host } })));
   });
 
   it('counts as refused only if all addresses refuse', async () => {

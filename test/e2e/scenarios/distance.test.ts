@@ -1,0 +1,56 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { Holdfast, type HoldfastClient } from 'holdfast';
+import { describe, expect, it } from 'vitest';
+import { RoutedCluster, voters } from '../routed-cluster.ts';
+import { until } from '../waiting.ts';
+
+/** Longer than the default TTL of a session, so that a lock is kept only if heartbeats get through. */
+const holdSeconds = 12;
+
+const roundTripMs = (from: string, to: string): number => (from !== to && [from, to].includes('far') ? 600 : 0);
+
+/** A client on the machine of this node. It cannot reach the others. */
+const clientAt = (cluster: RoutedCluster, nodeId: string): Promise<HoldfastClient> =>
+  Holdfast.connect({ endpoints: [`127.0.0.1:${cluster.portsOf(nodeId).listen}`], tls: cluster.clientTls });
+
+const msSince = (startedAt: number): number => Math.round(performance.now() - startedAt);
+
+describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('over TLS with a round trip of 600 ms', () => {
+  it('a client with default settings connects, and keeps a lock', async () => {
+    await using cluster = new RoutedCluster({ hasTls: true, clients: ['far'], roundTripMs });
+    await cluster.open();
+    await using witness = await clientAt(cluster, 'a');
+    const endpoints = voters.map((nodeId) => cluster.advertisedBy(nodeId)).join(',');
+    const flags = ['--endpoints', endpoints, '--tls-dir', cluster.clientTls ?? ''];
+    const startedAt = performance.now();
+
+    await using holder = cluster.command('far', ['lock', 'job', ...flags, '--', 'sleep', String(holdSeconds)]);
+    await until('the lock', async () => (await witness.list()).locks.length > 0 || holder.child.exitCode !== null);
+    console.log(`the command has its lock ${msSince(startedAt)} ms after its start`);
+
+    expect(await holder.end(), holder.stderr).toBe(0);
+    expect((await witness.list()).locks).toEqual([]);
+  });
+
+  it('an observer joins, stays connected, and serves a client that keeps a lock', async () => {
+    await using cluster = new RoutedCluster({ hasTls: true, joining: ['far'], roundTripMs });
+    await cluster.open();
+    await using admin = await clientAt(cluster, 'a');
+    const startedAt = performance.now();
+
+    cluster.start('far');
+    const isAdded = () => admin.addMember('far', { observer: true }).then(() => true);
+    await until('the observer to be added', () => isAdded().catch(() => false), 60_000);
+    await cluster.untilReady(['far']);
+    console.log(`the observer is ready ${msSince(startedAt)} ms after its start`);
+    await using client = await clientAt(cluster, 'far');
+    const lock = await client.acquireLock('job', { timeout: 20_000 });
+    await pause(holdSeconds * 1_000);
+
+    expect(lock.isHeld, cluster.node('far').stderr).toBe(true);
+    expect(await admin.verify(lock)).toBe(true);
+    expect(await client.status({ consistency: 'local' })).toMatchObject({ nodeId: 'far', leader: expect.any(String) });
+    await lock.release();
+    if (process.env['EPDEBUG']) console.log(cluster.node('far').stderr, cluster.node('far').out, cluster.node('a').stderr);
+  });
+});

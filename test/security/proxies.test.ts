@@ -1,0 +1,169 @@
+import { once } from 'node:events';
+import { connect, createServer, type Socket } from 'node:net';
+import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { systemClock } from '../../src/platform/index.ts';
+import {
+  CertificateStore,
+  type ClientAcceptor,
+  type ConnectOptions,
+  connectClient,
+  sourcesIn,
+  type TlsSecurity,
+} from '../../src/transport/index.ts';
+import { VirtualClock } from '../api/virtual-clock.ts';
+import { TestNode, Waitable } from '../transport/node.ts';
+import { Authority } from './authority.ts';
+
+const authority = new Authority();
+const closing: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const close of closing.splice(0).reverse()) await close();
+});
+afterAll(() => authority.remove());
+
+function tlsOf(nodeId: string): TlsSecurity {
+  const { directory } = authority.issue(nodeId, { names: [`URI:holdfast:node:${nodeId}`, 'DNS:localhost', 'IP:127.0.0.1'] });
+  const store = new CertificateStore(sourcesIn(directory), { kind: 'node', refusal: () => undefined });
+  return { certificates: () => store.current };
+}
+
+const [tlsOfA, tlsOfB] = [tlsOf('a'), tlsOf('b')];
+const ignore = (): void => undefined;
+const clients: ClientAcceptor = {
+  accept: () => ({ hello: { clusterId: 'c', nodeId: 'a' }, handlers: { receive: ignore, drained: ignore, closed: ignore } }),
+};
+
+async function start(nodeId: string, tls: TlsSecurity | undefined): Promise<TestNode> {
+  const node = await new TestNode(nodeId, { tls, clients }).start();
+  closing.push(() => node.transport.close());
+  return node;
+}
+
+type Treatment = (socket: Socket, first: Buffer, nth: number) => void;
+
+/** A proxy at `localhost` that decides about each connection at its first bytes. */
+async function proxy(treat: Treatment) {
+  const firsts: Buffer[] = [];
+  const server = createServer((socket) => {
+    closing.push(() => socket.destroy());
+    socket.on('error', ignore).once('data', (first: Buffer) => treat(socket, first, firsts.push(first)));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  closing.push(() => server.close());
+  const bound = server.address();
+  return { endpoint: `localhost:${typeof bound === 'object' ? bound?.port : 0}`, firsts };
+}
+
+const passTo =
+  ({ port }: TestNode): Treatment =>
+  (socket, first) => {
+    const far = connect(port, '127.0.0.1').on('error', ignore);
+    far.write(first);
+    socket.pipe(far).pipe(socket);
+  };
+
+/** Resolves to 'opened', or to the reason why the stream has not opened. */
+const dial = (endpoint: string, options: Partial<ConnectOptions> = {}): Promise<unknown> =>
+  new Promise((resolve) => {
+    const channel = connectClient({
+      endpoint,
+      hello: { clusterId: undefined, label: 'client', requireLeader: true },
+      handlers: { receive: ignore, drained: ignore, closed: resolve },
+      opened: () => resolve('opened'),
+      clock: systemClock,
+      insecure: false,
+      tls: tlsOfB,
+      dialTimeout: 30_000,
+      ...options,
+    });
+    closing.push(() => channel.close());
+  });
+
+const isTls = (first: Buffer): boolean => first[0] === 0x16;
+
+describe('a TLS handshake', () => {
+  describe.each<[string, Treatment]>([
+    ['is reset', (socket) => socket.resetAndDestroy()],
+    ['is ended', (socket) => socket.end()],
+    ['gets no answer', ignore],
+  ])('that %s', (how, treat) => {
+    it.each([false, true])('is no refusal, and leads to no plaintext with insecure: %s', async (insecure) => {
+      const { endpoint, firsts } = await proxy(treat);
+
+      const outcome = await dial(endpoint, { insecure, dialTimeout: how === 'gets no answer' ? 200 : 30_000 });
+
+      expect(outcome).toMatchObject({ refused: undefined });
+      expect(firsts.filter((first) => !isTls(first))).toEqual([]);
+    });
+  });
+
+  it('that is reset shows as a peer that is down, not as one that is refused', async () => {
+    const { endpoint } = await proxy((socket) => socket.resetAndDestroy());
+    const b = await start('b', tlsOfB);
+
+    b.transport.setPeers([{ nodeId: 'a', address: endpoint }]);
+    await b.until(() => b.downs.length + b.refusals.length > 0);
+
+    expect(b.refusals).toEqual([]);
+  });
+
+  it('that a node answers without TLS is a refusal, or leads to plaintext with insecure', async () => {
+    const { address } = await start('a', undefined);
+
+    expect(await dial(address)).toMatchObject({
+      refused: { code: 'UNAUTHENTICATED', text: expect.stringContaining('answers without TLS') },
+    });
+    expect(await dial(address, { insecure: true })).toBe('opened');
+  });
+});
+
+describe('each TLS connection names the host that was dialled', () => {
+  it('from a client, which makes two', async () => {
+    const { endpoint, firsts } = await proxy(passTo(await start('a', tlsOfA)));
+
+    expect(await dial(endpoint)).toBe('opened');
+
+    expect(firsts.map((first) => first.includes('localhost'))).toEqual([true, true]);
+  });
+
+  it('from a peer, also that for log entries', async () => {
+    const { endpoint, firsts } = await proxy(passTo(await start('a', tlsOfA)));
+    const b = await start('b', tlsOfB);
+
+    b.transport.setPeers([{ nodeId: 'a', address: endpoint }]);
+    await b.until(() => b.ups.length > 0);
+
+    expect(firsts.length).toBeGreaterThanOrEqual(3);
+    expect(firsts.filter((first) => !first.includes('localhost'))).toEqual([]);
+  });
+});
+
+describe('a client', () => {
+  it('gets its time limit anew after each step', async () => {
+    const { port } = await start('a', tlsOfA);
+    let steps = 0;
+
+    await dial(`localhost:${port}`, { progressed: () => void (steps += 1) });
+
+    expect(steps).toBe(3);
+  });
+
+  it('closes a connection that a balancer has passed to a node that hangs', async () => {
+    const pass = passTo(await start('a', tlsOfA));
+    const hung = new Waitable();
+    let second: Socket | undefined;
+    const { endpoint } = await proxy((socket, first, nth) => {
+      if (nth === 1) return pass(socket, first, nth);
+      second = socket;
+      hung.happened();
+    });
+    const clock = new VirtualClock();
+    const outcome = dial(endpoint.replace('localhost', '127.0.0.1'), { clock });
+    const closed = once(await hung.until(() => second), 'close');
+
+    clock.pass(60_000);
+
+    expect(await outcome).toMatchObject({ text: expect.stringContaining('no answer') });
+    await closed;
+  });
+});
