@@ -181,7 +181,10 @@ export class Endpoints {
 
   /** A random time from half of the pause to all of it. */
   #pauseMs({ min, max }: typeof roundPauseMs): number {
-    const bounded = Math.min(min * 2 ** Math.min(this.#rounds - 1, 8), max);
+    // Somebody with a wrong token should not wait long for the verdict.
+    const isVerdictDue = this.#denials > 0 && this.#denials < refusalsForVerdict;
+    const doublings = isVerdictDue ? 0 : Math.min(this.#rounds - 1, 8);
+    const bounded = Math.min(min * 2 ** doublings, max);
     return bounded / 2 + (this.#random.u32() / 2 ** 32) * (bounded / 2);
   }
 

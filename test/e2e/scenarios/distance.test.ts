@@ -49,7 +49,7 @@ describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('over TLS wi
 
     expect(lock.isHeld, cluster.node('far').stderr).toBe(true);
     expect(await admin.verify(lock)).toBe(true);
-    expect(await client.status({ consistency: 'local' })).toMatchObject({ nodeId: 'far', leader: expect.any(String) });
+    expect(await client.status()).toMatchObject({ nodeId: 'far', leader: expect.any(String) });
     await lock.release();
     if (process.env['EPDEBUG']) console.log(cluster.node('far').stderr, cluster.node('far').out, cluster.node('a').stderr);
   });

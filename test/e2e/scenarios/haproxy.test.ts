@@ -9,6 +9,8 @@ import { freePorts } from '../../../src/cli/demo/free-ports.ts';
 import { RoutedCluster, voters } from '../routed-cluster.ts';
 import { until } from '../waiting.ts';
 
+const shipped = readFileSync(new URL('../../../deploy/haproxy/haproxy.cfg', import.meta.url), 'utf8');
+
 const clientCount = 20;
 
 /** Longer than the default TTL of a session, so that a client that does not find another node loses its lock. */
@@ -37,7 +39,6 @@ const faults: Readonly<Record<string, Fault>> = {
 /** Runs HAProxy with the configuration that we ship, in which only the addresses are replaced. */
 async function startHaproxy(cluster: RoutedCluster): Promise<AsyncDisposable & { readonly endpoint: string }> {
   const endpoint = `127.0.0.1:${(await freePorts(1))[0]}`;
-  const shipped = readFileSync(new URL('../../../deploy/haproxy/haproxy.cfg', import.meta.url), 'utf8');
   const local = shipped.replace('bind :7400', `bind ${endpoint}`).replace(/^ {2}server (\w+) .*$/gm, (line, nodeId) => {
     const { listen, health } = cluster.portsOf(nodeId);
     return line.replace('port 8400', `port ${health}`).replace(/\S+:7400/, `127.0.0.1:${listen}`);
@@ -57,7 +58,7 @@ async function startHaproxy(cluster: RoutedCluster): Promise<AsyncDisposable & {
 /** The node that serves a client, once it knows a leader. */
 const placeOf = (client: HoldfastClient) =>
   until('a node with a leader', async () => {
-    const status = await client.status({ consistency: 'local' }).catch(() => undefined);
+    const status = await client.status().catch(() => undefined);
     return status?.leader !== undefined && status;
   });
 
@@ -69,6 +70,12 @@ async function busiest(role: string, clients: readonly HoldfastClient[]) {
   const [nodeId = ''] = voters.toSorted((one, other) => clientsAt(other).length - clientsAt(one).length);
   return { nodeId, served: clientsAt(nodeId) };
 }
+
+it('the manual shows the configuration of HAProxy that we ship', () => {
+  const manual = readFileSync(new URL('../../../docs/balancers.md', import.meta.url), 'utf8');
+
+  expect(manual).toContain(shipped.slice(shipped.indexOf('global')));
+});
 
 describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('with HAProxy as the only endpoint', () => {
   it.each([
