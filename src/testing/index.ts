@@ -4,7 +4,8 @@ export { NodeClock } from './node-clock.ts';
 export { RandomStream } from './random-stream.ts';
 export { seededRandom } from './seeded-random.ts';
 export {
-  type ClientRoute, type SimulatedClient,
+  type ClientRoute,
+  type SimulatedClient,
   SimulatedCluster,
   type SimulatedClusterOptions,
   simulatedTimings,

@@ -102,9 +102,15 @@ export class RoutedCluster implements AsyncDisposable {
   command(host: string, args: readonly string[]): Cli {
     const routes = this.#routes
       .filter(({ from }) => from === host)
-      .map(({ to, link }) => [this.portsOf(to).advertised, { port: link.port, connectMs: this.#roundTripMs(host, to) }]);
+      .map(({ to, link }) => [
+        this.portsOf(to).advertised,
+        { port: link.port, connectMs: this.#roundTripMs(host, to) },
+      ]);
     const preload = new URL('programs/routes.mjs', import.meta.url).href;
-    return new Cli(args, { NODE_OPTIONS: `--import=${preload}`, TEST_ROUTES: JSON.stringify(Object.fromEntries(routes)) });
+    return new Cli(args, {
+      NODE_OPTIONS: `--import=${preload}`,
+      TEST_ROUTES: JSON.stringify(Object.fromEntries(routes)),
+    });
   }
 
   async untilReady(nodeIds: readonly string[]): Promise<void> {

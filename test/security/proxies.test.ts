@@ -22,7 +22,9 @@ afterEach(async () => {
 afterAll(() => authority.remove());
 
 function tlsOf(nodeId: string): TlsSecurity {
-  const { directory } = authority.issue(nodeId, { names: [`URI:holdfast:node:${nodeId}`, 'DNS:localhost', 'IP:127.0.0.1'] });
+  const { directory } = authority.issue(nodeId, {
+    names: [`URI:holdfast:node:${nodeId}`, 'DNS:localhost', 'IP:127.0.0.1'],
+  });
   const store = new CertificateStore(sourcesIn(directory), { kind: 'node', refusal: () => undefined });
   return { certificates: () => store.current };
 }
@@ -30,7 +32,10 @@ function tlsOf(nodeId: string): TlsSecurity {
 const [tlsOfA, tlsOfB] = [tlsOf('a'), tlsOf('b')];
 const ignore = (): void => undefined;
 const clients: ClientAcceptor = {
-  accept: () => ({ hello: { clusterId: 'c', nodeId: 'a' }, handlers: { receive: ignore, drained: ignore, closed: ignore } }),
+  accept: () => ({
+    hello: { clusterId: 'c', nodeId: 'a' },
+    handlers: { receive: ignore, drained: ignore, closed: ignore },
+  }),
 };
 
 async function start(nodeId: string, tls: TlsSecurity | undefined): Promise<TestNode> {
@@ -141,11 +146,11 @@ describe('each TLS connection names the host that was dialled', () => {
 describe('a client', () => {
   it('gets its time limit anew after each step', async () => {
     const { port } = await start('a', tlsOfA);
-    let steps = 0;
+    const steps: unknown[] = [];
 
-    await dial(`localhost:${port}`, { progressed: () => void (steps += 1) });
+    await dial(`localhost:${port}`, { progressed: () => void steps.push(true) });
 
-    expect(steps).toBe(3);
+    expect(steps).toHaveLength(3);
   });
 
   it('closes a connection that a balancer has passed to a node that hangs', async () => {

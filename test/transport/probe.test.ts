@@ -77,7 +77,9 @@ describe('a probe', () => {
     // Its timers never fire, so the second address of an attempt is never tried.
     const clock = new VirtualClock();
     const reachedAt = (attempt: number): Promise<ProbeOutcome> =>
-      new Promise((done) => void probe({ host: `${attempt}.test`, port }, { clock, limitMs: 400, names, attempt }, done));
+      new Promise(
+        (done) => void probe({ host: `${attempt}.test`, port }, { clock, limitMs: 400, names, attempt }, done),
+      );
 
     const outcomes = [await reachedAt(0), await reachedAt(1), await reachedAt(2)];
 

@@ -105,7 +105,9 @@ describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('with HAProx
         fault.end(cluster, nodeId);
         await cluster.untilReady(voters);
 
-        console.log(`${title}: the ${role} ${what}; its ${served.length} clients have another node after ${movedMs} ms`);
+        console.log(
+          `${title}: the ${role} ${what}; its ${served.length} clients have another node after ${movedMs} ms`,
+        );
         expect(locks.filter(({ isHeld }) => !isHeld).map(({ signal }) => String(signal.reason))).toEqual([]);
       }
     }
