@@ -188,9 +188,11 @@ function refused(error: unknown, settings: ServeSettings, outputs: ServeOutput):
 /** For a node, `BACKEND` means that its own disk has failed. For a client, it means that a remote node has failed. */
 const codeForNode = (error: unknown): number => (codeOf(error) === 'BACKEND' ? exitCodes.dataDir : exitCodeFor(error));
 
-const recoveryHint = ({ nodeId, dataDir }: ServeSettings): string =>
-  `the rest of the cluster goes on without this node. To bring it back: holdfast wipe ${dataDir} --yes, start it again,
-then holdfast replace ${nodeId} --endpoints <a node that serves>`;
+function recoveryHint({ nodeId, dataDir, join }: ServeSettings): string {
+  const steps = `the rest of the cluster goes on without this node. To bring it back: holdfast wipe ${dataDir} --yes, start it again`;
+  // A fleet replaces a blank member by itself.
+  return join === 'auto' ? steps : `${steps},\nthen holdfast replace ${nodeId} --endpoints <a node that serves>`;
+}
 
 /** SIGTERM and SIGINT: the first signal closes the node, the second ends the process immediately. */
 class StopSignals {

@@ -51,3 +51,47 @@ it.each([
   if (advice === undefined) expect(adviceFor(answers)).toBeUndefined();
   else expect(adviceFor(answers)).toMatch(advice);
 });
+
+/** The answer of a node that knows more than `answerOf` says. */
+function withStatus(answer: Answer, more: Partial<NodeStatus>): Answer {
+  return 'status' in answer ? { ...answer, status: { ...answer.status, ...more } } : answer;
+}
+
+/** The members as a node lists them that is connected to all, and has last heard of c this long ago. */
+const connected = (silentMs?: number): Partial<NodeStatus> => ({
+  members: members.map((member) => ({
+    ...member,
+    levels: { min: 1, max: 4 },
+    silentMs: member.id === 'c' ? silentMs : undefined,
+  })),
+});
+
+it.each(['leader', 'follower'] as const)(
+  'through a tunnel to a %s, members that it reaches count as running',
+  (role) => {
+    const asked = withStatus(answerOf('a', role, role === 'leader' ? 'a' : 'b'), connected());
+
+    expect(adviceFor([asked, answerOf('b', 'down'), answerOf('c', 'down')])).toBeUndefined();
+  },
+);
+
+it('a member that the leader does not hear is down, even if connections to it are open', () => {
+  const leader = withStatus(answerOf('a', 'leader', 'a'), connected(60_000));
+  const follower = withStatus(answerOf('b', 'follower', 'a'), connected());
+
+  expect(adviceFor([leader, follower, answerOf('c', 'down')])).toContain('Start c again');
+});
+
+it('a sealed cluster is not said to grant locks', () => {
+  const leader = withStatus(answerOf('a', 'leader', 'a'), { isSealed: true });
+
+  expect(adviceFor([leader, answerOf('b', 'follower', 'a'), answerOf('c', 'down')])).toMatch(
+    /^nothing is granted, because the cluster is sealed.*Start c again/,
+  );
+});
+
+it.each(['blank', 'down'] as const)('a fleet is not told to replace a node that is %s', (state) => {
+  const leader = withStatus(answerOf('a', 'leader', 'a'), { founders: ['a', 'b', 'c'] });
+
+  expect(adviceFor([leader, answerOf('b', 'follower', 'a'), answerOf('c', state)])).not.toContain('holdfast replace');
+});
