@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { checkKeys } from '../arguments/index.ts';
 import { outOfRange, wrongType } from '../errors.ts';
-import { type UiHandler, type UiOptions, uiHandler } from './ui-handler.ts';
+import { pageHandler, type UiHandler, type UiOptions } from './ui-handler.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
 /** Options of `serveUi`. */
@@ -13,7 +13,8 @@ export interface ServeUiOptions extends UiOptions {
   readonly listen: string;
   /**
    * The password of the page, 16 to 256 characters of ASCII. Browsers ask for it; any user name is accepted. Without it,
-   * the host of `listen` must be `localhost`, `127.0.0.1` or `[::1]`.
+   * the host of `listen` must be `localhost`, `127.0.0.1` or `[::1]`. With it, the page opens under any name, unless
+   * `hosts` is given.
    */
   readonly token?: string | undefined;
 }
@@ -42,7 +43,10 @@ export async function serveUi(provider: WatchedProvider, options: ServeUiOptions
     );
   }
   const hosts = [...(options.hosts ?? []), ...(host === '0.0.0.0' || host === '[::]' ? [] : [host])];
-  const page = uiHandler(provider, { operate: options.operate, hosts });
+  // The check of `Host` keeps out foreign pages that let their name resolve to this server. So does a password, because
+  // browsers send it only to the name for which it was entered.
+  const isAnyHost = token !== undefined && options.hosts === undefined;
+  const page = pageHandler(provider, { operate: options.operate, hosts }, { isAnyHost });
   const server = createServer({ requestTimeout: 10_000, headersTimeout: 10_000 }, withToken(page, token));
   limitConnections(server);
   const bound = await listening(server, host.replace(/^\[|\]$/g, ''), port);

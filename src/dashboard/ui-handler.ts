@@ -51,17 +51,26 @@ const securityHeaders = {
  * to nothing while the page is closed. Throws a TypeError for wrong arguments. See docs/dashboard.md.
  */
 export function uiHandler(provider: WatchedProvider, options: UiOptions = {}): UiHandler {
+  return pageHandler(provider, options, { isAnyHost: false });
+}
+
+/** `isAnyHost`: answers under every name, which is safe only behind a password. */
+export function pageHandler(
+  provider: WatchedProvider,
+  options: UiOptions,
+  { isAnyHost }: { readonly isAnyHost: boolean },
+): UiHandler {
   checkProvider(provider, 'uiHandler');
   checkKeys(options, ['operate', 'hosts'], 'uiHandler');
   const { operate: canOperate = false } = options;
   if (typeof canOperate !== 'boolean') throw wrongType('uiHandler({ operate }) must be true or false');
-  const site = new Site(provider, { canOperate, hosts: checkHosts(options.hosts) });
+  const site = new Site(provider, { canOperate, hosts: isAnyHost ? 'any' : checkHosts(options.hosts) });
   return (request, response) => void site.answer(request, response);
 }
 
 interface SiteOptions {
   readonly canOperate: boolean;
-  readonly hosts: ReadonlySet<string>;
+  readonly hosts: ReadonlySet<string> | 'any';
 }
 
 /** Finds the answer to each request. Only the end of a path counts, so the page works under any base path. */
@@ -82,7 +91,7 @@ class Site {
     this.#open += 1;
     try {
       if (this.#open > openMax) throw new RefusedRequest(503, 'too many requests at once; try again in a moment');
-      checkHost(request, this.#options.hosts);
+      if (this.#options.hosts !== 'any') checkHost(request, this.#options.hosts);
       await this.#route(request, response);
     } catch (error) {
       const { status, text } = refusalOf(error);

@@ -38,6 +38,23 @@ describe('with a token', () => {
     expect(refused[0]?.headers['www-authenticate']).toContain('Basic');
     expect((await send(server.url, { headers: basic(token) })).status).toBe(200);
   });
+
+  it.each([
+    ['opens under any name', { token }, 200],
+    ['opens only under the names of hosts, if that is given', { token, hosts: ['ops.example.org'] }, 421],
+  ])('%s', async (_claim, options, status) => {
+    await using server = await serveUi(node, { listen: '127.0.0.1:0', ...options });
+
+    const answer = await send(server.url, { headers: { ...basic(token), host: 'locks.example.org' } });
+
+    expect(answer.status).toBe(status);
+  });
+});
+
+it('without a token, a foreign name is refused', async () => {
+  await using server = await serveUi(node, { listen: '127.0.0.1:0' });
+
+  expect((await send(server.url, { headers: { host: 'locks.example.org' } })).status).toBe(421);
 });
 
 describe('options', () => {

@@ -14,6 +14,14 @@ export const dashboardMutants: readonly Mutant[] = [
     killer: requests,
   },
   {
+    id: 'dashboard-any-host-without-password',
+    guard: 'only a password replaces the check of the host name',
+    in: 'serveUi',
+    find: 'token !== undefined && options.hosts === undefined',
+    plant: 'options.hosts === undefined',
+    killer: servers,
+  },
+  {
     id: 'dashboard-any-origin',
     guard: 'no foreign page changes anything',
     in: 'checkChange',
