@@ -34,6 +34,7 @@ export const unknownView = (problem: string, last: Overview | undefined): HTMLEl
     { class: 'health bad', 'aria-label': 'Health of the cluster' },
     element('p', { class: 'state' }, 'Unknown'),
     element('h1', { 'aria-live': 'polite' }, `${problem}.`),
+    element('p', {}, 'Check the process that serves this page. "holdfast status" asks the nodes themselves.'),
     last === undefined
       ? undefined
       : element('p', {}, `Everything below is as of ${clockTime(last.asOf.now, Date.now())}. The page keeps trying.`),
@@ -169,8 +170,9 @@ export function timelineView({ incidents, watchedSince, isReading, asOf: { now }
 
 export function membersView({ members, node }: Overview): HTMLElement {
   const columns = [{ title: 'Member' }, { title: 'Role' }, { title: 'Contact' }, { title: 'Behind', isNumber: true }];
-  const rows = members.map((member) => ({
-    key: member.id,
+  const rows = members.map((member, at) => ({
+    // A node that is being replaced has two rows.
+    key: `${at} ${member.id}`,
     cells: [
       [element('b', {}, nameText(member.id)), ' ', element('span', { class: 'address' }, nameText(member.address))],
       member.role,

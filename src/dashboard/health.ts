@@ -34,16 +34,39 @@ export function healthOf(status: NodeStatus, leaderlessMs: number): Health {
   const { nodeId, role, reason = '', leader } = status;
   if (role === 'quarantined' || role === 'failed' || role === 'stopped') {
     const state = role === 'quarantined' ? 'is in quarantine' : role === 'failed' ? 'has failed' : 'is closed';
-    return bad(`Node ${nodeId} ${state}, so this page cannot see the cluster.`, reason);
+    const why = reason === '' ? '' : `${reason.replace(/\.$/, '')}. `;
+    return bad(`Node ${nodeId} ${state}, so this page cannot see the cluster.`, `${why}${askAnother}`);
   }
   if (role === 'blank') {
-    return bad(`Node ${nodeId} belongs to no cluster yet.`, 'It waits for the other first members, or to be admitted.');
+    return bad(
+      `Node ${nodeId} belongs to no cluster yet.`,
+      'It waits for the other first members, or to be admitted. "holdfast status" says which.',
+    );
   }
-  const members = membersOf(status);
-  const voters = members.filter((member) => member.role === 'leader' || member.role === 'voter');
+  if (leader !== undefined && status.isSealed === true) {
+    const next = 'Run "holdfast restore" to fill it from a backup, or "holdfast unseal" to begin empty.';
+    return bad('The cluster is sealed: nothing is granted until it is opened.', next);
+  }
+  const members = onePerNode(membersOf(status));
+  const voters = members.filter(isVoter);
   const view = { nodeId, voters, noun: voters.length === members.length ? 'member' : 'voter' };
   return leader === undefined ? withoutLeader(view, leaderlessMs) : withLeader(view, leader);
 }
+
+const isVoter = ({ role }: Member): boolean => role === 'leader' || role === 'voter';
+
+/** While a node is replaced, it is a member with its lost and with its new data. The one that can vote now counts. */
+function onePerNode(members: readonly Member[]): readonly Member[] {
+  const rank = (member: Member): number => (isVoter(member) ? 2 : 0) + (member.contact === 'none' ? 0 : 1);
+  const best = new Map<string, Member>();
+  for (const member of members) {
+    const other = best.get(member.id);
+    if (other === undefined || rank(member) > rank(other)) best.set(member.id, member);
+  }
+  return [...best.values()];
+}
+
+const askAnother = 'Run "holdfast status" with the address of another node: it says what to do.';
 
 interface View {
   readonly nodeId: string;
@@ -66,7 +89,11 @@ function withLeader({ nodeId, voters, noun }: View, leader: string): Health {
     return { level: spare > 0 ? 'good' : 'warning', sentence: `${start}; ${numberWord(spare)} may fail.`, detail: '' };
   }
   const end = spare > 0 ? `${numberWord(spare)} more may fail` : 'no other may fail';
-  return { level: 'warning', sentence: `${start}; ${end}.`, detail: `${namesOf(silent)} ${doNotAnswer(silent)}.` };
+  return {
+    level: 'warning',
+    sentence: `${start}; ${end}.`,
+    detail: `${namesOf(silent)} ${doNotAnswer(silent)}. ${restart(silent)}`,
+  };
 }
 
 function withoutLeader({ nodeId, voters, noun }: View, leaderlessMs: number): Health {
@@ -76,7 +103,7 @@ function withoutLeader({ nodeId, voters, noun }: View, leaderlessMs: number): He
   if (missing > 0) {
     return bad(
       `${namesOf(silent)} ${doNotAnswer(silent)}: nothing is granted until ${backAgain(silent, missing)}.`,
-      cutOff,
+      `${restart(silent)} ${cutOff}`,
     );
   }
   if (leaderlessMs <= electionMsMax) {
@@ -84,10 +111,16 @@ function withoutLeader({ nodeId, voters, noun }: View, leaderlessMs: number): He
   }
   const names = namesOf(voters.map(({ id }) => id));
   const needed = numberWord(majorityOf(voters));
-  return bad(`There is no leader: nothing is granted until ${needed} of ${names} reach each other.`, cutOff);
+  return bad(
+    `There is no leader: nothing is granted until ${needed} of ${names} reach each other.`,
+    `Check the network between them, and their logs. ${cutOff}`,
+  );
 }
 
 const bad = (sentence: string, detail: string): Health => ({ level: 'bad', sentence, detail });
+
+const restart = (silent: readonly string[]): string =>
+  `Start or reconnect ${silent.length === 1 ? 'it' : 'them'}; if a disk is lost, "holdfast status" says what to do.`;
 
 function backAgain(silent: readonly string[], missing: number): string {
   if (silent.length === 1) return 'it is back';

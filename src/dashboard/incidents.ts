@@ -116,13 +116,17 @@ export class Incidents {
   }
 
   #membership({ time, members }: Extract<ClusterEvent, { readonly kind: 'membership' }>): void {
-    const voters = members.filter(({ voter }) => voter).map(({ id }) => id);
-    const others = members.filter(({ voter }) => !voter).map(({ id }) => id);
-    const key = JSON.stringify([voters, others]);
+    const ids = members.map(({ id }) => id);
+    // A node that is being replaced is listed twice: with its lost data, and with its new data.
+    const replaced = ids.filter((id, at) => ids.indexOf(id) !== at);
+    const voters = [...new Set(members.filter(({ voter }) => voter).map(({ id }) => id))];
+    const others = [...new Set(ids.filter((id) => !voters.includes(id)))];
+    const key = JSON.stringify([voters, others, replaced]);
     if (key === this.#members) return;
     this.#members = key;
     const without = others.length === 0 ? [] : [', and without a vote ', { name: others.join(', ') }];
-    this.#add(time, 'plain', ['The voters are ', { name: voters.join(', ') }, ...without, '.']);
+    const replacing = replaced.flatMap((name) => ['; ', { name }, ' is being replaced']);
+    this.#add(time, 'plain', ['The voters are ', { name: voters.join(', ') }, ...without, ...replacing, '.']);
   }
 
   #who(session: number): TextPart {

@@ -75,5 +75,24 @@ it('does not report an election when connections are open but there has long bee
 it('explains why a quarantined node has no data', () => {
   const status = { ...statusOf({}), role: 'quarantined', reason: 'the log is damaged' } as const;
 
-  expect(healthOf(status, 0)).toMatchObject({ level: 'bad', detail: 'the log is damaged' });
+  expect(healthOf(status, 0)).toMatchObject({
+    level: 'bad',
+    detail: expect.stringMatching(/^the log is damaged\. Run/),
+  });
+});
+
+it.each<readonly [string, NodeStatus, string]>([
+  ['a majority is gone', statusOf({ gone: ['a', 'c'] }), 'Start or reconnect them'],
+  ['no leader is elected', statusOf({}), 'Check the network'],
+  ['the node is blank', { ...statusOf({}), role: 'blank' }, 'holdfast status'],
+  ['the cluster is sealed', { ...statusOf({ leader: 'b' }), isSealed: true }, 'holdfast unseal'],
+])('names the next step when nothing is granted because %s', (_why, status, step) => {
+  expect(healthOf(status, 30_000)).toMatchObject({ level: 'bad', detail: expect.stringContaining(step) });
+});
+
+it('counts a node once while it is replaced', () => {
+  const status = statusOf({ leader: 'b', gone: ['c'] });
+  const members = [...status.members, ...statusOf({ leader: 'b', voters: ['c'] }).members];
+
+  expect(healthOf({ ...status, members }, 0).sentence).toBe('3 of 3 members answer, b leads; one may fail.');
 });
