@@ -80,15 +80,23 @@ const claims = (found: Found, history: DemoHistory): readonly (readonly [holds: 
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);
 
+function sectionsText({ grants, increments }: DemoSummary): string {
+  const cutShort = grants - increments;
+  return cutShort > 0 ? `${grants}, of which the kill or a lost lock cut ${cutShort} short` : `${grants}`;
+}
+
 /** Formats the summary as text. */
 export function summaryText(summary: DemoSummary): string {
   const { failoverMs } = summary;
   const rows: readonly (readonly [string, string])[] = [
-    ['critical sections', `${summary.grants}`],
+    ['critical sections', sectionsText(summary)],
     ['overlaps', `${summary.overlaps}`],
     ['tokens rise', summary.tokensMonotonic ? 'yes, from every holder to the next' : 'NO'],
-    ['shared counters', `${summary.counted} after ${summary.increments} increments`],
-    ['late writes refused', `${summary.staleRefused}`],
+    [
+      'shared counters',
+      `${summary.counted} after ${summary.increments} increments; each section that finished made one`,
+    ],
+    ['late writes refused', `${summary.staleRefused}; the workers make them on purpose, with an old token`],
     ['leader killed', `${summary.killedLeader ?? 'none'}, then ${summary.newLeader ?? 'nobody'} led`],
     ['next grant after', failoverMs === undefined ? 'never' : formatDuration(failoverMs)],
     [
