@@ -115,9 +115,15 @@ function repeatedName({ type, children = [] }: Node): Node | undefined {
 
 function describeProblem(text: string, { error, offset, length }: ParseError): string {
   const name = printParseErrorCode(error);
-  const found = text.slice(offset, offset + Math.min(length, 20));
-  const got = found === '' ? 'the end of the file' : JSON.stringify(found);
+  const got = shown(text.slice(offset, offset + length));
   return `expected ${expectations.get(name) ?? 'JSON'}, got ${got}`;
+}
+
+/** Shows one character at most, because the rest may be a token, or a key in a file that was given by mistake. */
+function shown(found: string): string {
+  if (found === '') return 'the end of the file';
+  if (found.startsWith('"')) return 'text in quotes';
+  return found.length === 1 ? JSON.stringify(found) : `a word that begins with ${JSON.stringify(found[0])}`;
 }
 
 /** What the parser expected, by the name of its error. */

@@ -50,9 +50,10 @@ describe('a configuration file', () => {
     [
       'without a colon',
       '{ "nodeId" "a" }',
-      'line 1, column 12: expected a colon between name and value, got "\\"a\\""',
+      'line 1, column 12: expected a colon between name and value, got text in quotes',
     ],
     ['with curly quotes', '{ “nodeId”: "a" }', 'line 1, column 3: expected a name or a value, text in straight double'],
+    ['with a secret in it', '{ "auth": s3cr3t }', /got a word that begins with "s"$/],
     ['with the path of a Windows folder', '{ "dataDir": "C:\\data" }', 'expected a backslash written twice'],
     [
       'with an unknown setting',
