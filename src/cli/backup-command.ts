@@ -1,7 +1,9 @@
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { backupLines, headOf, readBackup } from '../backup/index.ts';
-import { linesOfFile, messageOf, writeBackupFile } from './backup-file.ts';
-import { type ClientFlags, connectWith } from './client.ts';
-import { CommandFailure, exitCodes } from './exit-codes.ts';
+import { isFileError, linesOfFile, messageOf, printBackup, standardStream, writeBackupFile } from './backup-file.ts';
+import { type ClientFlags, connectToRead, connectWith } from './client.ts';
+import { CommandFailure, codeOf, exitCodes, usageFailure } from './exit-codes.ts';
 import { print, printError, printJson } from './output.ts';
 
 export interface BackupFlags extends ClientFlags {
@@ -12,15 +14,20 @@ export interface BackupFlags extends ClientFlags {
   readonly dataDir?: string;
 }
 
-/** Writes a backup of the cluster to a file. */
+/** Writes a backup of the cluster to a file, or to standard output. */
 export async function backUp(path: string, flags: BackupFlags): Promise<void> {
   const { dataDir } = flags;
+  if (path === standardStream && process.stdout.isTTY) {
+    throw usageFailure(
+      'a backup contains secrets, so it is not shown on a terminal: name a file, or redirect the output',
+    );
+  }
   await keep(path, dataDir === undefined ? await linesOfCluster(flags) : await linesOnDisk(dataDir, path), flags);
 }
 
 async function linesOfCluster(flags: BackupFlags): Promise<readonly string[]> {
   const lines: string[] = [];
-  await using client = await connectWith(flags, { requireLeader: flags.local !== true });
+  await using client = await connectToRead(flags);
   for await (const line of client.backup({ consistency: flags.local === true ? 'local' : 'linearizable' })) {
     lines.push(line);
   }
@@ -30,7 +37,13 @@ async function linesOfCluster(flags: BackupFlags): Promise<readonly string[]> {
 /** Only this needs the modules of a node. */
 async function linesOnDisk(dataDir: string, path: string): Promise<readonly string[]> {
   const { backupOfStoppedNode } = await import('../host/index.ts');
-  const { clusterId, page } = await backupOfStoppedNode(dataDir, path);
+  const near = path === standardStream ? join(tmpdir(), 'backup') : path;
+  const { clusterId, page } = await backupOfStoppedNode(dataDir, near).catch((cause: unknown) => {
+    // Errors about the data have a code of the library. Those of the system are about the place for their copy.
+    if (!isFileError(cause)) throw cause;
+    const reason = codeOf(cause) === 'ENOENT' ? 'does not exist' : `cannot be written to (${codeOf(cause)})`;
+    throw new CommandFailure(exitCodes.output, `the backup was not written: the directory ${dirname(near)} ${reason}`);
+  });
   return [...backupLines(headOf(page, { clusterId, writtenMs: Date.now() }), page.facts)];
 }
 
@@ -40,6 +53,7 @@ async function keep(path: string, lines: readonly string[], { json }: { readonly
     const text = `this backup could not be restored, so it was not written: ${messageOf(cause)}`;
     throw new CommandFailure(exitCodes.internal, text, { cause });
   });
+  if (path === standardStream) return await printBackup(lines);
   await writeBackupFile(path, lines);
   const count = (wanted: string): number => facts.filter(({ kind }) => kind === wanted).length;
   const counts = { registers: count('register'), limits: count('limit'), holds: count('hold') };
@@ -61,10 +75,13 @@ export interface RestoreFlags extends ClientFlags {
 
 /** Fills a new cluster from a backup, and unseals it. */
 export async function restore(path: string, flags: RestoreFlags): Promise<void> {
+  if (path === standardStream && process.stdin.isTTY) {
+    throw usageFailure('expected a backup on standard input, got a terminal; a file named - is written ./-');
+  }
   await using client = await connectWith(flags);
   await client.restore(linesOfFile(path), { wait: flags.wait, onWait });
   if (flags.json === true) printJson({ restored: path });
-  else print(`the cluster is restored from ${path}, and open`);
+  else print(`the cluster is restored from ${path === standardStream ? 'standard input' : path}, and open`);
 }
 
 const onWait = (ms: number): void =>

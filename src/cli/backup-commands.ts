@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { BackupFlags, RestoreFlags, UnsealFlags } from './backup-command.ts';
 import { addClientFlags, addJson } from './flags.ts';
+import { homePath } from './home-path.ts';
 
 /** `holdfast backup`, `restore` and `unseal`. */
 export function addBackups(root: Command): void {
@@ -13,9 +14,13 @@ function addBackup(root: Command): void {
   const backup = root
     .command('backup')
     .description('write registers, limits of semaphores, sticky holds and the counters to a file; it contains secrets')
-    .argument('<file>', 'replaced only when the new backup is complete')
+    .argument('<file>', 'replaced only when the new backup is complete; - for standard output', homePath)
     .option('--local', 'take what the connected node has, without asking a quorum')
-    .option('--data-dir <path>', 'read the data of a stopped node instead; they are not changed')
+    .option(
+      '--data-dir <path>',
+      'read the data of a stopped node instead; they are not changed, and may be read-only',
+      homePath,
+    )
     .addHelpText('after', backupHelp)
     .action(async (file: string, flags: BackupFlags) => {
       const { backUp } = await import('./backup-command.ts');
@@ -28,7 +33,7 @@ function addRestore(root: Command): void {
   const restore = root
     .command('restore')
     .description('fill a new cluster from a backup, and open it')
-    .argument('<file>', 'written by holdfast backup')
+    .argument('<file>', 'written by holdfast backup; - for standard input', homePath)
     .option('--no-wait', 'open the cluster at once, because no process of the lost cluster is running')
     .addHelpText('after', restoreHelp)
     .action(async (file: string, flags: RestoreFlags) => {

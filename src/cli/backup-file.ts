@@ -6,6 +6,18 @@ import { promisify } from 'node:util';
 import { lineCharsMax } from '../backup/index.ts';
 import { decodedChunks } from '../files/index.ts';
 import { CommandFailure, codeOf, exitCodes, usageFailure } from './exit-codes.ts';
+import { outputFailure, outputTaken } from './output.ts';
+
+/** In place of a file: standard output for `backup`, and standard input for `restore`. */
+export const standardStream = '-';
+
+/** Writes the lines to standard output. Unlike other output, a backup is useless if its reader stops early. */
+export async function printBackup(lines: readonly string[]): Promise<void> {
+  for (const block of blocksOf(lines)) process.stdout.write(block);
+  if (await outputTaken()) return;
+  const reason = outputFailure()?.message ?? 'its reader has closed the pipe';
+  throw new CommandFailure(exitCodes.output, `the backup was not written completely: ${reason}`);
+}
 
 /**
  * Writes the lines to a file that only its owner can read. They are written beside it and synced first, so a failure or
@@ -44,7 +56,7 @@ export async function* linesOfFile(path: string): AsyncGenerator<string, undefin
 async function* rawLines(path: string): AsyncGenerator<string, undefined> {
   let rest = '';
   try {
-    for await (const chunk of decodedChunks(createReadStream(path))) {
+    for await (const chunk of decodedChunks(path === standardStream ? process.stdin : createReadStream(path))) {
       const parts = `${rest}${chunk}`.split('\n');
       rest = parts.pop() ?? '';
       yield* parts;
@@ -61,14 +73,7 @@ async function* rawLines(path: string): AsyncGenerator<string, undefined> {
 async function writeNew(path: string, lines: readonly string[]): Promise<void> {
   const file = await open(path, 'wx', 0o600);
   try {
-    let block = '';
-    for (const line of lines) {
-      block += `${line}\n`;
-      if (block.length < blockChars) continue;
-      await file.appendFile(block);
-      block = '';
-    }
-    await file.appendFile(block);
+    for (const block of blocksOf(lines)) await file.appendFile(block);
     await sync(file);
   } finally {
     await file.close();
@@ -76,6 +81,22 @@ async function writeNew(path: string, lines: readonly string[]): Promise<void> {
 }
 
 const blockChars = 1024 * 1024;
+
+/**
+ * The text in pieces. The last line break is a piece of its own: if standard output is a file, Node.js ignores that a
+ * write was cut short by a full disk, and only the next write fails.
+ */
+function* blocksOf(lines: readonly string[]): Generator<string, undefined> {
+  let block = '';
+  for (const [at, line] of lines.entries()) {
+    block += at === 0 ? line : `\n${line}`;
+    if (block.length < blockChars) continue;
+    yield block;
+    block = '';
+  }
+  yield block;
+  yield '\n';
+}
 
 /** Under Yarn's Plug'n'Play a `FileHandle` cannot sync, and under the permission model of Node.js nothing else can. */
 const sync = (file: FileHandle): Promise<void> =>
@@ -103,4 +124,5 @@ async function syncDirectory(path: string): Promise<void> {
 /** Only the message, because a stack trace does not help with a full disk. */
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-const isFileError = (error: unknown): error is NodeJS.ErrnoException => error instanceof Error && 'syscall' in error;
+export const isFileError = (error: unknown): error is NodeJS.ErrnoException =>
+  error instanceof Error && 'syscall' in error;

@@ -4,6 +4,7 @@ import { addressIn } from './address.ts';
 import { withoutMajority } from './cluster-outage.ts';
 import { type EndpointFlags, endpointsFrom } from './endpoints.ts';
 import { CommandFailure, codeOf, exitCodeFor, exitCodes, messageFor, usageFailure } from './exit-codes.ts';
+import { homePath } from './home-path.ts';
 import { isReporting, printError, type ReportFlags } from './output.ts';
 import { flagName, variableName } from './setting-names.ts';
 import { clientTls, type TlsSettings, tlsKeys } from './tls-settings.ts';
@@ -55,6 +56,17 @@ export async function connectWith(flags: ClientFlags, params: ConnectOverrides =
   }
 }
 
+/** Connects for a command that only reads. With `--local`, a node without a leader is enough. */
+export async function connectToRead(flags: ClientFlags & { readonly local?: boolean }): Promise<HoldfastClient> {
+  try {
+    return await connectWith(flags, { requireLeader: flags.local !== true });
+  } catch (error) {
+    if (flags.local === true || !(error instanceof CommandFailure) || codeOf(error.cause) !== 'NOT_READY') throw error;
+    const hint = 'With --local, this command reads what one node knows, which may be out of date';
+    throw new CommandFailure(error.exitCode, `${error.message}. ${hint}`, { cause: error.cause });
+  }
+}
+
 /**
  * Whether a client with these flags connects to this address at all. Without encryption it must not leave this machine,
  * unless the user has allowed that.
@@ -100,14 +112,19 @@ function inTermsOfFlags(error: unknown, flags: ClientFlags): unknown {
 const closeTimeoutMs = 3_000;
 
 const tlsSettings = (flags: ClientFlags, environment: NodeJS.ProcessEnv): TlsSettings =>
-  Object.fromEntries(tlsKeys.map((key) => [key, flags[key] ?? environment[variableName(key)]]));
+  Object.fromEntries(
+    tlsKeys.map((key) => {
+      const path = flags[key] ?? environment[variableName(key)];
+      return [key, path && homePath(path)];
+    }),
+  );
 
 /** A token on the command line would be visible to all users of the machine. */
 function tokenFrom({ tokenFile }: ClientFlags, environment: NodeJS.ProcessEnv): string | undefined {
   const path = tokenFile ?? environment['HOLDFAST_TOKEN_FILE'];
   if (path === undefined) return environment['HOLDFAST_TOKEN'];
   const where = tokenFile === undefined ? 'HOLDFAST_TOKEN_FILE' : '--token-file';
-  return tokenIn(path, where);
+  return tokenIn(homePath(path), where);
 }
 
 function isInsecure(flags: ClientFlags, environment: NodeJS.ProcessEnv): boolean {

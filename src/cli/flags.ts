@@ -28,7 +28,8 @@ export const durationOption = (flag: string, description: string, defaultMs: num
     .argParser(durationFlag(flag))
     .default(defaultMs, `${defaultMs / 1_000}s`);
 
-export const addJson = (command: Command): Command => command.option('--json', 'print JSON instead of a table');
+export const addJson = (command: Command): Command =>
+  command.option('--json', 'print JSON instead of text, for scripts');
 
 export const count =
   (flag: string, max: number, min = 1) =>

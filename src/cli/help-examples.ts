@@ -60,6 +60,7 @@ const examples: Readonly<Record<string, readonly Example[]>> = {
   'holdfast wipe': [['Make the stopped node c blank', 'holdfast wipe holdfast-data/c --yes']],
   'holdfast backup': [
     ['Back up a running cluster', 'holdfast backup locks.jsonl'],
+    ['Compress it on the way', 'holdfast backup - | gzip > locks.jsonl.gz'],
     ['Rescue the data of a stopped node', 'holdfast backup locks.jsonl --data-dir holdfast-data/a'],
   ],
   'holdfast restore': [['Fill a cluster that was started with --sealed', 'holdfast restore locks.jsonl']],
@@ -82,7 +83,10 @@ const examples: Readonly<Record<string, readonly Example[]>> = {
     ['Renew it', 'holdfast cert node a --renew'],
   ],
   'holdfast cert client': [['Valid for 90 days', 'holdfast cert client ops --days 90']],
-  'holdfast token': [['Make a token for the client billing', 'holdfast token billing']],
+  'holdfast token': [
+    ['Make a token for the client billing', 'holdfast token billing'],
+    ['Write it to a file for --token-file', 'holdfast token billing --quiet > billing.token'],
+  ],
   'holdfast completion': [
     ['Install it for fish', 'holdfast completion fish > ~/.config/fish/completions/holdfast.fish'],
   ],

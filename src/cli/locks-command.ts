@@ -1,5 +1,5 @@
 import type { HolderView, LockSummary, LockView, SessionView } from '../commands/index.ts';
-import { type ClientFlags, connectWith } from './client.ts';
+import { type ClientFlags, connectToRead } from './client.ts';
 import { columns } from './columns.ts';
 import { holderText } from './holder-text.ts';
 import { print, printError, printJson, printTable } from './output.ts';
@@ -17,16 +17,12 @@ export interface LocksFlags extends ClientFlags {
   readonly limit: number;
 }
 
-/** A node without a leader can still show its own table. */
-const connectFor = (flags: Omit<LocksFlags, 'prefix' | 'limit' | 'after'>): ReturnType<typeof connectWith> =>
-  connectWith(flags, { requireLeader: flags.local !== true });
-
 const consistencyOf = (flags: { readonly local?: boolean }): 'local' | 'linearizable' =>
   flags.local === true ? 'local' : 'linearizable';
 
 /** Prints the held locks by name. With a name, prints that lock and its queue. */
 export async function showLocks(name: string | undefined, flags: LocksFlags): Promise<void> {
-  await using client = await connectFor(flags);
+  await using client = await connectToRead(flags);
   const consistency = consistencyOf(flags);
   if (name !== undefined) {
     const lock = await client.inspect(name, { consistency });
@@ -48,7 +44,7 @@ export async function showLocks(name: string | undefined, flags: LocksFlags): Pr
 
 /** Prints the sessions of the cluster. */
 export async function showSessions(flags: Omit<LocksFlags, 'prefix' | 'limit' | 'after'>): Promise<void> {
-  await using client = await connectFor(flags);
+  await using client = await connectToRead(flags);
   const list = await client.sessions({ consistency: consistencyOf(flags) });
   if (flags.json === true) printJson(list);
   else {

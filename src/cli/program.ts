@@ -6,15 +6,18 @@ import type { DemoFlags } from './demo-command.ts';
 import { addClientFlags, addJson, count, durationOption, type End } from './flags.ts';
 import type { HealthFlags } from './health-command.ts';
 import { addExamples } from './help-examples.ts';
+import { homePath } from './home-path.ts';
 import type { LevelFlags, TokensFlags } from './level-command.ts';
 import { addElect, addLock, addRelease, addSessions } from './lock-commands.ts';
 import type { LocksFlags } from './locks-command.ts';
 import { addMembers } from './member-commands.ts';
+import { print } from './output.ts';
 import { packageVersion } from './own-package.ts';
 import type { ReplaceFlags } from './replace-command.ts';
 import { addCert, addToken } from './security-commands.ts';
 import { addServe } from './serve-flags.ts';
 import type { UiFlags } from './ui-command.ts';
+import { warnOfMisspeltVariables } from './unknown-variables.ts';
 import type { WatchFlags } from './watch-command.ts';
 
 // Each command loads its modules only when it is used. A health check that runs every few seconds must not load the
@@ -36,11 +39,17 @@ export function program(end: End): Command {
     .configureOutput({
       getOutHelpWidth: () => helpWidth(process.stdout),
       getErrHelpWidth: () => helpWidth(process.stderr),
+      // The value of an unknown flag may be a secret, as in `--token=...`.
+      outputError: (text, write) => write(text.replace(/(unknown option '[^=]+)=.*'/s, "$1'")),
     })
     .configureHelp({ minWidthToWrap: 30 })
     // Flags after a command belong to it.
     .enablePositionalOptions()
     .showHelpAfterError('(holdfast --help, or holdfast COMMAND --help)')
+    .hook('preAction', (_root, command) => {
+      // `serve` writes such warnings to its log.
+      if (command.name() !== 'serve') warnOfMisspeltVariables(process.env);
+    })
     .addHelpText('after', exitCodeHelp);
   for (const add of [
     addServe,
@@ -89,7 +98,7 @@ Exit codes:
 function addStatus(root: Command, end: End): void {
   const command = root
     .command('status')
-    .description('show the status of every node; exit code 69 if none knows a leader')
+    .description('show the status of every node; exit code 69 if none knows a leader, 77 if they refuse this client')
     .action(async (flags: ClientFlags & { json?: boolean }) => {
       const { showStatus } = await import('./status-command.ts');
       end(await showStatus(flags));
@@ -173,7 +182,7 @@ function addWipe(root: Command): void {
   const command = root
     .command('wipe')
     .description('move the data of a stopped node aside, so that it starts blank; see holdfast replace --help')
-    .argument('<data-dir>', 'its data directory')
+    .argument('<data-dir>', 'its data directory', homePath)
     .option('--yes', 'required: confirms that the cluster has a quorum without this node')
     .action(async (dataDir: string, flags: { yes?: boolean; json?: boolean }) => {
       const { wipe } = await import('./replace-command.ts');
@@ -228,10 +237,7 @@ function addCompletion(root: Command): void {
     .description('print a script that completes commands, flags and choices in a shell')
     .addArgument(new Argument('<shell>', 'its first lines say how to install it').choices(shells))
     .action(async (shell: Shell) => {
-      const [{ completionScript }, { print }] = await Promise.all([
-        import('./completion/index.ts'),
-        import('./output.ts'),
-      ]);
+      const { completionScript } = await import('./completion/index.ts');
       print(completionScript(root, shell));
     });
 }

@@ -1,6 +1,8 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { CertificateFlags } from './cert-command.ts';
 import { addJson, count } from './flags.ts';
+import { homePath } from './home-path.ts';
+import type { TokenFlags } from './token-command.ts';
 
 const daysDefault = 365;
 
@@ -9,7 +11,7 @@ export function addCert(root: Command): void {
   const cert = root.command('cert').description('make certificates with OpenSSL, and at first an authority for them');
   const withFlags = (command: Command): Command =>
     addJson(command)
-      .option('--dir <path>', 'directory of the authority and of all certificates', 'certs')
+      .option('--dir <path>', 'directory of the authority and of all certificates', homePath, 'certs')
       .option('--days <count>', 'how long the certificate is valid', count('--days', 3_650), daysDefault)
       .option('--renew', 'replace a certificate and its key; running nodes use the new ones after 10 seconds');
   withFlags(
@@ -39,7 +41,10 @@ export function addToken(root: Command): void {
     .command('token')
     .description('make a secret token for a client, and its line for the file of permissions')
     .argument('<name>', 'the name of the client in permissions and events')
-    .action(async (name: string, flags: { readonly json?: boolean }) => {
+    .addOption(
+      new Option('--quiet', 'print only the token; its line for --auth goes to standard error').conflicts('json'),
+    )
+    .action(async (name: string, flags: TokenFlags) => {
       const { makeToken } = await import('./token-command.ts');
       makeToken(name, flags);
     });

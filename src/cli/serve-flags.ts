@@ -1,7 +1,8 @@
 import { type Command, Option } from 'commander';
 import type { End } from './flags.ts';
-import type { ServeFlags } from './serve-settings.ts';
+import type { ServeFlags, ServeSettings } from './serve-settings.ts';
 import { logLevels } from './setting-names.ts';
+import { warnOfMisspeltVariables } from './unknown-variables.ts';
 
 /** `holdfast serve` and its flags. */
 export function addServe(root: Command, end: End): void {
@@ -25,11 +26,21 @@ variables, and these override the file of --config.`;
 async function run(flags: ServeFlags): Promise<number> {
   const { configFileOf, serveSettings, typedNames } = await import('./serve-settings.ts');
   const file = configFileOf(flags, process.env);
-  const settings = serveSettings(flags, process.env, file);
+  const settings = namingMisspeltVariables(() => serveSettings(flags, process.env, file));
   const { serveWarnings } = await import('./serve-warnings.ts');
-  const warnings = serveWarnings(settings, file);
+  const warnings = serveWarnings(settings, file, process.env);
   const { serve } = await import('./serve-command.ts');
   return await serve(settings, { json: flags.json === true, nameOf: typedNames(flags, process.env, file), warnings });
+}
+
+/** A setting may be missing because its variable is misspelt. There is no log yet that could say so. */
+function namingMisspeltVariables(read: () => ServeSettings): ServeSettings {
+  try {
+    return read();
+  } catch (error) {
+    warnOfMisspeltVariables(process.env);
+    throw error;
+  }
 }
 
 function addNodeFlags(serve: Command): void {

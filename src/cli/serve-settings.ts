@@ -3,6 +3,7 @@ import { type Address, addressIn, addressText } from './address.ts';
 import { type ConfigFile, configFileAt } from './config-file.ts';
 import { durationMs } from './duration.ts';
 import { usageFailure } from './exit-codes.ts';
+import { homePath } from './home-path.ts';
 import { flagName, logLevels, type SettingKey, settingKeys, variableName } from './setting-names.ts';
 import { type NodeFiles, nodeFiles } from './tls-settings.ts';
 import type { NameOf } from './typed-names.ts';
@@ -89,26 +90,23 @@ const flag = z.union([z.boolean(), z.enum(['true', 'false', '1', '0'])], 'expect
 
 const isOn = (given: boolean | string): boolean => given === true || given === 'true' || given === '1';
 
-const members = z
-  .union([z.record(z.string(), z.string()), z.string()], 'expected a=host:port,b=host:port or an object of them')
-  .transform((given, context) => {
-    const pairs = typeof given === 'string' ? given.split(',').map(pairIn) : Object.entries(given);
-    const wrong = pairs.find(([id, at]) => id === '' || addressIn(at) === undefined);
-    if (wrong !== undefined) context.addIssue(`expected a=host:port,b=host:port, got "${wrong.join('=')}"`);
-    const ids = pairs.map(([id]) => id);
-    const twice = ids.find((id, at) => ids.indexOf(id) !== at);
-    if (twice !== undefined) context.addIssue(`the member "${twice}" is listed twice`);
-    return Object.fromEntries(pairs);
-  });
+const memberList = z.union(
+  [z.record(z.string(), z.string()), z.string()],
+  'expected a=host:port,b=host:port or an object of them',
+);
 
-/** Such as `holdfast-{0..2}.holdfast:7400`. The library expands it. */
-const template = z.string().regex(/\{/);
+const members = memberList.transform(membersIn);
 
-const path = z.string('expected a path').min(1, 'expected a path, got nothing');
+/** A template such as `holdfast-{0..2}.holdfast:7400` is expanded by the library. */
+const founders = memberList.transform((given, context) =>
+  typeof given === 'string' && given.includes('{') ? given : membersIn(given, context),
+);
+
+const path = z.string('expected a path').min(1, 'expected a path, got nothing').transform(homePath);
 
 const names = z
   .union([z.array(z.string()), z.string()], 'expected names')
-  .transform((given) => (typeof given === 'string' ? given.split(',').map((name) => name.trim()) : given));
+  .transform((given) => (typeof given === 'string' ? entriesIn(given) : given));
 
 const schema = z.object({
   nodeId: z.string('expected a node id').min(1, 'expected a node id, got nothing').optional(),
@@ -121,7 +119,7 @@ const schema = z.object({
     .union([z.literal('auto'), flag], 'expected true, false or auto')
     .transform((given) => (given === 'auto' ? given : isOn(given)))
     .optional(),
-  founders: z.union([template, members]).optional(),
+  founders: founders.optional(),
   discover: z.string('expected dns:name:port').optional(),
   founded: flag.transform(isOn).optional(),
   sealed: flag.transform(isOn).optional(),
@@ -170,7 +168,7 @@ export function serveSettings(
 /** Reads the configuration file, if one is named. It may be a pipe, which can be read only once. */
 export function configFileOf(flags: ServeFlags, environment: NodeJS.ProcessEnv): ConfigFile | undefined {
   const path = flags.config ?? environment['HOLDFAST_CONFIG'];
-  return typeof path === 'string' ? fileAt(path) : undefined;
+  return typeof path === 'string' ? fileAt(homePath(path)) : undefined;
 }
 
 interface Layer {
@@ -261,7 +259,7 @@ function completed(given: Checked): ServeSettings {
 
 function uiSettings({ ui, uiTokenFile, uiOperate }: Checked, listen: Address): UiSettings | undefined {
   if (ui === undefined || ui === false) {
-    if (uiTokenFile === undefined && uiOperate === undefined) return undefined;
+    if (uiTokenFile === undefined && uiOperate !== true) return undefined;
     throw usageFailure('--ui-token-file, --ui-operate: expected --ui as well');
   }
   const port = listen.port === 0 ? 0 : listen.port + 2_000;
@@ -286,6 +284,26 @@ function healthAddress(given: Checked['healthListen'], listen: Address): string 
     throw usageFailure(`--health-listen: expected an address, as ${listen.port} + 1000 is not a valid port`);
   return addressText({ host: listen.host, port });
 }
+
+function membersIn(given: z.output<typeof memberList>, context: z.RefinementCtx): Record<string, string> {
+  const pairs = typeof given === 'string' ? entriesIn(given).map(pairIn) : Object.entries(given);
+  const wrong = pairs.find(([id, at]) => id === '' || addressIn(at) === undefined);
+  if (wrong !== undefined) {
+    const entry = wrong[1] === '' ? wrong[0] : wrong.join('=');
+    context.addIssue(`expected a=host:port,b=host:port, got ${entry === '' ? 'an empty entry' : `"${entry}"`}`);
+  }
+  const ids = pairs.map(([id]) => id);
+  const twice = ids.find((id, at) => id !== '' && ids.indexOf(id) !== at);
+  if (twice !== undefined) context.addIssue(`the member "${twice}" is listed twice`);
+  return Object.fromEntries(pairs);
+}
+
+/** Splits a list at its commas. One may follow the last entry, as loops in templates leave it. */
+const entriesIn = (list: string): readonly string[] =>
+  list
+    .replace(/,\s*$/, '')
+    .split(',')
+    .map((entry) => entry.trim());
 
 function pairIn(text: string): [string, string] {
   const at = text.indexOf('=');

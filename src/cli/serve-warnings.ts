@@ -1,11 +1,19 @@
 import type { ConfigFile } from './config-file.ts';
+import { tildeFolderWarning } from './home-path.ts';
 import type { ServeSettings } from './serve-settings.ts';
+import { unknownVariables } from './unknown-variables.ts';
 
 /** Describes settings that are valid, but probably not what the user wants. */
-export function serveWarnings(settings: ServeSettings, file: ConfigFile | undefined): readonly string[] {
+export function serveWarnings(
+  settings: ServeSettings,
+  file: ConfigFile | undefined,
+  environment: NodeJS.ProcessEnv,
+): readonly string[] {
   const repetition = file?.repetition;
   return [
     repetition === undefined ? undefined : `${repetition}, and only the last one counts`,
+    ...unknownVariables(environment).map(({ warning }) => warning),
+    tildeFolderWarning(settings.dataDir),
     dashboardWarning(settings),
   ].filter((warning) => warning !== undefined);
 }

@@ -26,7 +26,7 @@ function examplesIn(help: string): readonly (readonly string[])[] {
     .replaceAll('\\\n', ' ')
     .split('\n')
     .filter((line) => /^ +[^# ]/.test(line))
-    .map((line) => line.replace(/ > .*/, ''))
+    .map((line) => line.replace(/ [>|] .*/, ''))
     .map((line) => [...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word));
 }
 

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { text } from 'node:stream/consumers';
@@ -39,6 +40,33 @@ async function bash(line: string): Promise<{ readonly out: string; readonly stde
   const [out, stderr] = await Promise.all([text(shell.stdout), text(shell.stderr)]);
   return { out: out.trim(), stderr };
 }
+
+it('a backup can be piped into the restore of a new cluster', async () => {
+  await using sealed = await Serving.of(['a'], ['--sealed']);
+  await using guard = await client.acquireLock('guard');
+  await client.createRegister('piped').set('v', { guard });
+
+  const { out } = await bash(`holdfast backup - | holdfast restore - --no-wait --endpoints ${sealed.addressOf('a')}`);
+
+  expect(out).toBe('the cluster is restored from standard input, and open');
+  await using restored = await sealed.connect();
+  expect(await restored.createRegister('piped').get()).toMatchObject({ value: 'v' });
+});
+
+it('a backup fails if its reader has closed the pipe', async () => {
+  // The writer starts only after `printf` has found that nobody reads.
+  const writer = '{ trap "" PIPE; while printf x 2>/dev/null; do :; done; holdfast backup -; }';
+
+  const { out, stderr } = await bash(`${writer} | true; ${codeOfFirst}`);
+
+  expect([out, stderr]).toEqual(['74', expect.stringContaining('the backup was not written completely')]);
+});
+
+it('token --quiet prints only the token, and its hash on standard error', async () => {
+  const { out, stderr } = await bash('holdfast token billing --quiet');
+
+  expect(stderr).toContain(`"billing": "sha256:${createHash('sha256').update(out).digest('hex')}"`);
+});
 
 describe('output to a pipe', () => {
   it('arrives complete when its reader is slow to start', async () => {

@@ -74,7 +74,7 @@ describe('the configuration of serve', () => {
     ['an address without a port', { listen: 'localhost' }, {}, '--listen: expected host:port'],
     ['a port that is none', {}, { HOLDFAST_LISTEN: 'a:65536' }, 'HOLDFAST_LISTEN: expected host:port'],
     ['no health port beside the last one', { listen: 'a:65535' }, {}, '--health-listen'],
-    ['a member without address', { members: 'a' }, {}, '--members: expected a=host:port,b=host:port, got "a="'],
+    ['a member without address', { members: 'a' }, {}, '--members: expected a=host:port,b=host:port, got "a"'],
     ['a member twice', { members: 'a=h:1,a=h:2' }, {}, '--members: the member "a" is listed twice'],
     ['no choice among several members', { members: 'a=h:1,b=h:2' }, {}, '--node-id: expected which of a, b'],
     ['a duration without a unit', {}, { HOLDFAST_SESSION_TTL: '10' }, 'HOLDFAST_SESSION_TTL: expected a duration'],

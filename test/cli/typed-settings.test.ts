@@ -1,0 +1,44 @@
+import { expect, it } from 'vitest';
+import { endpointsFrom } from '../../src/cli/endpoints.ts';
+import { serveSettings } from '../../src/cli/serve-settings.ts';
+import { refusal } from '../e2e/refusal.ts';
+
+it('a list may end with a comma', () => {
+  const settings = serveSettings({ members: 'a=h:1, ', founders: 'a=h:1,', tlsDir: 'x', tlsNodeNames: 'n,' }, {});
+
+  expect(settings).toMatchObject({ members: { a: 'h:1' }, founders: { a: 'h:1' }, tls: { nodeNames: ['n'] } });
+});
+
+it.each([
+  [{ founders: 'a=h:1,b=h' }, '--founders: expected a=host:port,b=host:port, got "b=h"'],
+  [{ founders: 'a=h:1,a=h:2' }, '--founders: the member "a" is listed twice'],
+  [{ members: 'a=h:1,,b=h:2' }, '--members: expected a=host:port,b=host:port, got an empty entry'],
+  [{ members: ',' }, '--members: expected a=host:port,b=host:port, got an empty entry'],
+])('the wrong entry of a list is named: %j', (flags, message) => {
+  expect(() => serveSettings(flags, {})).toThrow(message);
+});
+
+it('switching off the operations of the dashboard needs no dashboard', () => {
+  expect(serveSettings({}, { HOLDFAST_UI_OPERATE: 'false' }).ui).toBeUndefined();
+});
+
+it('an IPv6 address may have a zone', () => {
+  expect(serveSettings({ listen: '[fe80::1%eth0]:7400' }, {}).healthListen).toBe('[fe80::1%eth0]:8400');
+  expect(endpointsFrom({ endpoints: '[::1%lo]:7400' }, {})).toEqual(['[::1%lo]:7400']);
+});
+
+it('the value of an unknown flag is not shown', async () => {
+  const { code, stderr } = await refusal(['status', '--token=s3cr3t']);
+
+  expect([code, stderr.split('\n')[0]]).toEqual([64, "error: unknown option '--token'"]);
+});
+
+it.each([
+  [['serve', '--members', 'a=h:1,b=h:2'], 'HOLDFAST_NODEID', 'HOLDFAST_NODE_ID'],
+  [['status', '--endpoints', 'no-port'], 'HOLDFAST_TOKENFILE', 'HOLDFAST_TOKEN_FILE'],
+])('%j names the misspelt variable %s beside its error, but no unrelated one', async (words, typed, meant) => {
+  const { stderr } = await refusal(words, { [typed]: 'a', HOLDFAST_CHART_VERSION: '1' });
+
+  expect(stderr).toContain(`${typed} is not a setting, and is ignored: did you mean ${meant}?`);
+  expect(stderr).not.toContain('CHART');
+});
