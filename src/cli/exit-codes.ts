@@ -83,8 +83,10 @@ export function exitCodeFor(error: unknown): number {
 export function messageFor(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (exitCodeFor(error) === exitCodes.internal) return error.stack ?? error.message;
-  const cause = error.cause instanceof Error && !error.message.includes(error.cause.message) ? error.cause : undefined;
-  return inPlainWords(cause === undefined ? error.message : `${error.message} (${cause.message})`);
+  const text = inPlainWords(error.message);
+  const cause = error.cause instanceof Error ? error.cause.message : '';
+  const isIncluded = error.message.includes(cause) || text.includes(inPlainWords(cause));
+  return isIncluded ? text : `${text} (${inPlainWords(cause)})`;
 }
 
 const fileErrors: ReadonlyMap<string, string> = new Map([

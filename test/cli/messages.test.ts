@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { CommandFailure, messageFor } from '../../src/cli/exit-codes.ts';
+import { CommandFailure, inPlainWords, messageFor } from '../../src/cli/exit-codes.ts';
 
 it.each([
   ["auth: no.json: ENOENT: no such file or directory, open 'no.json'", 'auth: no.json does not exist'],
@@ -18,5 +18,13 @@ it.each([
 it('advice to encrypt names the flag, not the option of the library', () => {
   expect(messageFor(new CommandFailure(77, 'only encrypted connections: set the option tls'))).toBe(
     'only encrypted connections: use --tls-dir',
+  );
+});
+
+it('a cause that the message has already is not repeated, even if it was reworded', () => {
+  const cause = new Error('only encrypted connections: set the option tls');
+
+  expect(messageFor(new CommandFailure(69, `${inPlainWords(cause.message)}; try again`, { cause }))).toBe(
+    'only encrypted connections: use --tls-dir; try again',
   );
 });

@@ -8,7 +8,7 @@ it('the timeline names a node once while it is replaced', () => {
   const old = ['a', 'b', 'c'].map((id) => member(id));
 
   for (const [index, members] of [[...old, member('c', false)], [...old, member('c')], old].entries()) {
-    incidents.take({ kind: 'membership', index, seq: 0, time: index, members });
+    incidents.take({ kind: 'membership', index, place: 0, time: index, members });
   }
 
   const sentences = incidents
