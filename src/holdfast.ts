@@ -55,7 +55,7 @@ export class HoldfastNode extends Provider {
       await host.shutDown(Math.max(0, until - clock.now()));
       remove();
     };
-    super({ gateway: runtime, pool, clock, logger, closeTimeout, shutDown });
+    super({ gateway: runtime, pool, clock, logger, closeTimeout, shutDown, catchingUp: catchingUpOf(runtime) });
     this.#host = host;
     this.#leaving = leaving;
     this.#measured = source;
@@ -131,6 +131,18 @@ export class HoldfastNode extends Provider {
     else this.#host.retire();
     return super.close(options);
   }
+}
+
+/** See `ProviderDeps.catchingUp`. */
+function catchingUpOf(runtime: NodeEnvironment['runtime']): () => Promise<void> | undefined {
+  let isOver = false;
+  const over = new Promise<void>((resolve) => {
+    runtime.whenReady(() => {
+      isOver = true;
+      resolve();
+    });
+  });
+  return () => (isOver ? undefined : over);
 }
 
 /** Clients and tools need neither Raft nor the store, and start in less time and memory without them. */
@@ -214,7 +226,8 @@ export const Holdfast: {
   /**
    * Opens an embedded node. Resolves when the node has joined its cluster and knows a leader. Rejects with a TypeError
    * or RangeError for wrong options, with `NOT_READY` if there is no leader within `readyTimeout`, and with another
-   * `LockError` if the node cannot start. After a rejection nothing stays open.
+   * `LockError` if the node cannot start. After a rejection nothing stays open. With `waitForLeader: false`, this and the
+   * other forms resolve without a leader.
    */
   open(options: HoldfastOptions): Promise<HoldfastNode>;
   /**

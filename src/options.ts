@@ -59,6 +59,12 @@ export interface HoldfastOptions {
   /** How long `open` waits for a leader, 1 to 3,600,000. Default 30,000. */
   readonly readyTimeout?: number | undefined;
   /**
+   * With `false`, `open` resolves as soon as the data directory and the ports are open, so that a service can start while
+   * its cluster has no majority. Calls then wait as in an outage, so give them a `timeout`. If the node fails before it is
+   * ready, `whenFailed` has the reason. Default true.
+   */
+  readonly waitForLeader?: boolean | undefined;
+  /**
    * Aborting it while `open` waits closes everything again, and `open` rejects with a `CancelledError`. It has no effect
    * afterwards.
    */
@@ -77,6 +83,11 @@ export interface HoldfastOptions {
    * cluster that has opened a session, or was unsealed. Default false.
    */
   readonly sealed?: boolean | undefined;
+  /**
+   * Whenever this node becomes the leader, it hands leadership to another voter that can take it. For a node at a small or
+   * distant site, or in a busy process. It still votes, and leads if no other voter can. Default false.
+   */
+  readonly avoidLeadership?: boolean | undefined;
   /**
    * A logger with the methods of pino. Default: no log. Errors thrown by callbacks, and an unreachable cluster while
    * requests wait for it, then become process warnings.

@@ -35,6 +35,8 @@ export interface NodeSettings {
   /** Set for a process with `join: 'auto'`. */
   readonly founders: Founders | undefined;
   readonly sealed: boolean;
+  readonly avoidLeadership: boolean;
+  readonly waitForLeader: boolean;
   readonly sessionTtl: number;
   readonly timings: Timings;
   readonly readyTimeout: number;
@@ -124,6 +126,8 @@ const nodeOptions = z.strictObject({
   founders: onlyForAuto,
   discover: onlyForAuto,
   sealed: z.boolean().default(false),
+  avoidLeadership: z.boolean().default(false),
+  waitForLeader: z.boolean().default(true),
   sessionTtl: ttl,
   heartbeatInterval: whole(10, 60_000).default(100),
   electionTimeout: whole(50, 600_000).default(1_000),

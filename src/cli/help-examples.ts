@@ -56,6 +56,10 @@ const examples: Readonly<Record<string, readonly Example[]>> = {
   'holdfast members policy': [
     ['Let a standby replace a voter after 5 minutes', 'holdfast members policy --replace-dead on --dead-after 5m'],
   ],
+  'holdfast members transfer-leader': [
+    ['Before you stop the leader for maintenance', 'holdfast members transfer-leader'],
+    ['Let node b lead', 'holdfast members transfer-leader b'],
+  ],
   'holdfast replace': [['Node c runs again, with a new disk', 'holdfast replace c --timeout 2m']],
   'holdfast wipe': [['Make the stopped node c blank', 'holdfast wipe holdfast-data/c --yes']],
   'holdfast backup': [

@@ -60,4 +60,13 @@ export function addMembers(root: Command): void {
       await memberPolicy(flags);
     });
   addClientFlags(addJson(policy));
+  const transfer = members
+    .command('transfer-leader')
+    .description('hand leadership to another voter; locks and sessions stay')
+    .argument('[node]', 'its node id; default: any other voter that can lead')
+    .action(async (node: string | undefined, flags: MembersFlags) => {
+      const { transferLeader } = await import('./members-command.ts');
+      await transferLeader(node, flags);
+    });
+  addClientFlags(addJson(transfer));
 }

@@ -1,8 +1,10 @@
+import { evenVotersWarning } from '../gateway/index.ts';
 import type { ClusterMember } from '../provider/index.ts';
+import { reportAdmission } from './admission-report.ts';
 import { type ClientFlags, connectWith } from './client.ts';
 import { columns } from './columns.ts';
 import { usageFailure } from './exit-codes.ts';
-import { print, printJson } from './output.ts';
+import { print, printError, printJson } from './output.ts';
 import { lasting } from './times.ts';
 
 export interface MembersFlags extends ClientFlags {
@@ -29,10 +31,14 @@ export async function showMembers(flags: MembersFlags): Promise<void> {
 
 export async function addMembers(nodeIds: readonly string[], flags: AddFlags): Promise<void> {
   await using client = await connectWith(flags);
-  await client.addMember(nodeIds, { standby: flags.standby, observer: flags.observer });
-  const members = (await client.members()).filter(({ id }) => nodeIds.includes(id));
-  if (flags.json === true) printJson({ added: members.map(({ id, role }) => ({ id, role })) });
-  else print(members.map(({ id, role }) => `${id} is a member now: ${role}`).join('\n'));
+  const adding = new AbortController();
+  if (flags.json !== true) void reportAdmission(client, nodeIds, adding.signal);
+  await client.addMember(nodeIds, { standby: flags.standby, observer: flags.observer }).finally(() => adding.abort());
+  const members = await client.members();
+  const added = members.filter(({ id }) => nodeIds.includes(id));
+  if (flags.json === true) printJson({ added: added.map(({ id, role }) => ({ id, role })) });
+  else print(added.map(({ id, role }) => `${id} is a member now: ${role}`).join('\n'));
+  if (added.some(isVoter)) warnOfEven(members.filter(isVoter).length, flags);
 }
 
 /** Changes the policy if there are flags for it, and prints it. */
@@ -61,9 +67,12 @@ export async function removeMembers(
   flags: MembersFlags & { force?: boolean },
 ): Promise<void> {
   await using client = await connectWith(flags);
+  const voters = (await client.members()).filter(isVoter);
   await client.removeMember(nodeIds, { force: flags.force });
   if (flags.json === true) printJson({ removed: nodeIds });
   else print(`${nodeIds.join(', ')}: no longer a member`);
+  const left = voters.filter(({ id }) => !nodeIds.includes(id)).length;
+  if (left < voters.length) warnOfEven(left, flags);
 }
 
 export async function resizeMembers(voters: number, flags: MembersFlags): Promise<void> {
@@ -71,6 +80,21 @@ export async function resizeMembers(voters: number, flags: MembersFlags): Promis
   await client.resizeMembers(voters);
   if (flags.json === true) printJson({ voters });
   else print(`the cluster has ${voters} voting ${voters === 1 ? 'member' : 'members'}`);
+  warnOfEven(voters, flags);
+}
+
+export async function transferLeader(nodeId: string | undefined, flags: MembersFlags): Promise<void> {
+  await using client = await connectWith(flags);
+  const leader = await client.transferLeader(nodeId);
+  if (flags.json === true) printJson({ leader });
+  else print(`${leader} leads the cluster`);
+}
+
+const isVoter = ({ role }: ClusterMember): boolean => role === 'leader' || role === 'voter';
+
+function warnOfEven(voters: number, { json }: MembersFlags): void {
+  const warning = evenVotersWarning(voters);
+  if (warning !== undefined && json !== true) printError(`warning: ${warning}`);
 }
 
 /** Only the leader knows how far the others are, and when they were last heard. */

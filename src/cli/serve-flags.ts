@@ -69,7 +69,8 @@ function addClusterFlags(serve: Command): void {
     )
     .option('--discover <dns:name:port>', 'with --join auto: where else nodes of the cluster can be found')
     .option('--founded', 'with --join auto: the fleet has its cluster, so never found another')
-    .option('--sealed', 'grant nothing in a new cluster before "holdfast restore" or "holdfast unseal"');
+    .option('--sealed', 'grant nothing in a new cluster before "holdfast restore" or "holdfast unseal"')
+    .option('--avoid-leadership', 'hand leadership on whenever another voter can take it');
 }
 
 function addSecurityFlags(serve: Command): void {

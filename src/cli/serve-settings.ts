@@ -24,6 +24,7 @@ export interface ServeSettings {
   readonly discover: string | undefined;
   readonly founded: boolean;
   readonly sealed: boolean;
+  readonly avoidLeadership: boolean;
   /** The node leaves the cluster when a signal stops it. */
   readonly leaveOnStop: boolean;
   /** How long the node serves on after a stop signal, while `/readyz` answers 503. */
@@ -123,6 +124,7 @@ const schema = z.object({
   discover: z.string('expected dns:name:port').optional(),
   founded: flag.transform(isOn).optional(),
   sealed: flag.transform(isOn).optional(),
+  avoidLeadership: flag.transform(isOn).optional(),
   leaveOnStop: flag.transform(isOn).optional(),
   drain: duration.refine((ms) => ms <= drainMsMax, 'expected at most 1h').optional(),
   insecure: flag.transform(isOn).optional(),
@@ -238,6 +240,7 @@ function completed(given: Checked): ServeSettings {
     discover: given.discover,
     founded: given.founded ?? false,
     sealed: given.sealed ?? false,
+    avoidLeadership: given.avoidLeadership ?? false,
     leaveOnStop: given.leaveOnStop ?? false,
     drain: given.drain,
     insecure: given.insecure ?? false,

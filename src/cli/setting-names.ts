@@ -13,6 +13,7 @@ export const settingKeys = [
   'discover',
   'founded',
   'sealed',
+  'avoidLeadership',
   'leaveOnStop',
   'drain',
   'insecure',

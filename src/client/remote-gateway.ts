@@ -124,6 +124,10 @@ export class RemoteGateway implements Gateway {
     return this.#connection.level;
   }
 
+  get isSealed(): boolean {
+    return this.view?.isSealed === true;
+  }
+
   get fleetTtlMs(): number | undefined {
     return this.#connection.succession.fleet?.ttlMax;
   }

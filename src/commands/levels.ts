@@ -100,7 +100,7 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     clientMessages: ['abandon'],
     forwardedMessages: [],
     snapshotMessages: [],
-    adminRequests: [],
+    adminRequests: ['transfer', 'can-lead'],
     answers: [],
     queries: [],
   },

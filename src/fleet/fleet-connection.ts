@@ -37,6 +37,8 @@ export interface FleetConnectionOptions {
   readonly dial?: Dial | undefined;
   /** The node that served this process is gone. Another one is sought already. */
   readonly lost?: (() => void) | undefined;
+  /** Why no node has been found yet. The gateway cannot say that, because it has not been given any to dial. */
+  readonly whyNeverServed?: (() => Failure | undefined) | undefined;
 }
 
 /** Receives the changes of a connection. */
@@ -59,6 +61,7 @@ const here = 'this process';
 export class FleetConnection {
   readonly gateway: RemoteGateway;
   readonly #dialOthers: Dial;
+  readonly #whyNeverServed: FleetConnectionOptions['whyNeverServed'];
   #watcher: FleetWatcher | undefined;
   #node: HostedNode | undefined;
   #role: FleetRole = 'client';
@@ -67,6 +70,7 @@ export class FleetConnection {
   constructor(options: FleetConnectionOptions) {
     const { dial = connectClient } = options;
     this.#dialOthers = dial;
+    this.#whyNeverServed = options.whyNeverServed;
     this.gateway = new RemoteGateway({
       ...options,
       endpoints: [],
@@ -87,7 +91,7 @@ export class FleetConnection {
 
   /** Why this process cannot reach the cluster; undefined if it can. */
   get outage(): Failure | undefined {
-    return this.#node === undefined ? this.gateway.delay : this.#node.outage;
+    return this.#node === undefined ? (this.#whyNeverServed?.() ?? this.gateway.delay) : this.#node.outage;
   }
 
   set watcher(watcher: FleetWatcher) {

@@ -7,11 +7,34 @@ export const deadAfterMsMax: number = 30 * 24 * 3_600_000;
 /** The most members that a cluster can have. */
 export const membersMax = 9;
 
+/** Undefined for an odd number of voters. */
+export function evenVotersWarning(voters: number): string | undefined {
+  if (voters % 2 === 1) return undefined;
+  const fact = `${voters} voters survive no more failures than ${voters - 1}, and need ${voters / 2 + 1} for a majority`;
+  return `${fact}: add another voter, or remove one`;
+}
+
 /**
  * An administrator's request to the leader. All can be repeated without harm: what is done already stays as it is, and
  * counts as success.
  */
-export type AdminRequest = RaiseRequest | SealRequest | MemberRequest | JoinRequest;
+export type AdminRequest = RaiseRequest | SealRequest | MemberRequest | JoinRequest | TransferRequest | LeadQuestion;
+
+/**
+ * Tells the leader of `term` to hand leadership to the voter `to`, or to any other. Succeeds when that term has no leader
+ * any more. Who leads then is decided by an election.
+ */
+export interface TransferRequest {
+  readonly kind: 'transfer';
+  readonly term: number;
+  readonly to: string | undefined;
+}
+
+/** A leader asks a voter whether it can take over. `mayAvoid`: also if it has the option `avoidLeadership`. */
+export interface LeadQuestion {
+  readonly kind: 'can-lead';
+  readonly mayAvoid: boolean;
+}
 
 /** Asks for a place for a node that is about to join. Refused with `LIMIT_EXCEEDED` if the cluster needs no more members. */
 export interface JoinRequest {
@@ -83,6 +106,10 @@ export const adminCells = (request: AdminRequest): readonly Cell[] => {
     case 'leave':
     case 'join':
       return [request.kind, request.nodeId];
+    case 'transfer':
+      return [request.kind, request.term, request.to ?? null];
+    case 'can-lead':
+      return [request.kind, request.mayAvoid];
     default:
       return request satisfies never;
   }
@@ -121,6 +148,11 @@ export function adminRequestOf(cells: readonly unknown[]): AdminRequest | undefi
     case 'leave':
     case 'join':
       return isNodeId(first) ? { kind, nodeId: first } : undefined;
+    case 'transfer':
+      if (!isWhole(first, Number.MAX_SAFE_INTEGER) || (second !== null && !isNodeId(second))) return undefined;
+      return { kind, term: first, to: second ?? undefined };
+    case 'can-lead':
+      return typeof first === 'boolean' ? { kind, mayAvoid: first } : undefined;
     default:
       return undefined;
   }

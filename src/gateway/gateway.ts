@@ -24,6 +24,8 @@ export interface Gateway {
   readonly clusterId?: string | undefined;
   /** The longest session TTL in milliseconds, if the cluster has founders. Known before any heartbeat is acknowledged. */
   readonly fleetTtlMs?: number | undefined;
+  /** Whether the cluster is known to be sealed. Nodes before release 0.3.0 do not tell their clients. */
+  readonly isSealed?: boolean | undefined;
   /**
    * The feature level that the cluster is known to have reached. The true level may be higher. It falls only if a client
    * moves to another cluster, which ends all its sessions. Submit an `abandon` only from `abandonLevel` on.

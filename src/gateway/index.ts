@@ -9,11 +9,14 @@ export {
   adminRequestOf,
   deadAfterMsMax,
   deadAfterMsMin,
+  evenVotersWarning,
+  type LeadQuestion,
   type MemberRequest,
   type MemberRole,
   membersMax,
   type RaiseRequest,
   type SealRequest,
+  type TransferRequest,
 } from './admin-request.ts';
 export { type BackupPage, backupPageOf } from './backup-page.ts';
 export {
@@ -46,6 +49,7 @@ export { leaveCluster } from './leave-cluster.ts';
 export {
   failureWithOutage,
   type OutageSource,
+  sealedCluster,
   timeoutError,
   withOutage,
 } from './outage.ts';

@@ -7,6 +7,12 @@ export interface OutageSource {
   readonly outage: Failure | undefined;
 }
 
+/** Why a cluster that can be reached opens no session and answers no query. */
+export const sealedCluster: Failure = {
+  code: 'CONNECTION',
+  text: 'this cluster is sealed, and its data may be incomplete: run "holdfast restore", or "holdfast unseal"',
+};
+
 /** The error for a call that was not confirmed in time, with the reason if it is known. */
 export const timeoutError = (
   text: string,

@@ -117,6 +117,7 @@ export class NodeHost implements NodeEnvironment {
       joins: join,
       hasTimedTokens: true,
       isSealed: settings.sealed,
+      avoidsLeadership: settings.avoidLeadership,
       founders: settings.founders,
       accessRules: () => settings.access.digest,
       // No peer can know an address that the system has just chosen.
@@ -138,13 +139,13 @@ export class NodeHost implements NodeEnvironment {
   }
 
   /**
-   * Opens all resources and waits until the node can serve. After a failure everything is closed again. The directory is
-   * locked first, so that a node that waits for it disturbs no other process.
+   * Opens all resources and, with `waitForLeader`, waits until the node can serve. After a failure everything is closed
+   * again. The directory is locked first, so that a node that waits for it disturbs no other process.
    */
   static async open(settings: NodeSettings): Promise<NodeHost> {
     const host = await NodeHost.start(settings, await lockFor(settings, settings.signal));
     try {
-      await host.#ready();
+      await (settings.waitForLeader ? host.#ready() : host.#notFailed());
     } catch (error) {
       await host.shutDown(0);
       throw error;
@@ -301,6 +302,14 @@ export class NodeHost implements NodeEnvironment {
         if (outcome.ok) resolve();
         else reject(errorFor(outcome.failure));
       });
+    });
+  }
+
+  /** Rejects if the node has ended already, for example because it found its data damaged. */
+  #notFailed(): Promise<void> {
+    return settled((done) => {
+      this.runtime.whenReady(done);
+      done({ ok: true });
     });
   }
 

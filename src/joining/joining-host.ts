@@ -30,6 +30,7 @@ export class JoiningHost {
   readonly #joining: JoiningProcess;
   readonly #release = keepProcessAlive();
   readonly #health: Health | undefined;
+  #closing: Promise<void> | undefined;
   /** Makes the text of `/metrics`. */
   metrics: (format: MetricsFormat) => string = () => '';
 
@@ -41,7 +42,11 @@ export class JoiningHost {
     certificates?.watch({ clock, logger }, () => undefined);
     const dialling = { clock, random, logger, label: nodeId, insecure, tls };
     this.#settings = settings;
-    this.connection = new FleetConnection({ ...dialling, pingIntervalMs: Math.min(1_000, sessionTtl / 10) });
+    this.connection = new FleetConnection({
+      ...dialling,
+      pingIntervalMs: Math.min(1_000, sessionTtl / 10),
+      whyNeverServed: () => this.#whyNeverServed,
+    });
     const search = new ClusterSearch({
       ...{ founders, random, discover: discovererOf(settings.discover, { clock, logger }) },
       probe: (address, done) => probe(address, { ...dialling, dial: connectClient }, done),
@@ -66,12 +71,16 @@ export class JoiningHost {
     );
   }
 
-  /** Resolves when a node serves this process. After a failure everything is closed again. */
+  /**
+   * Resolves when a node serves this process, or with `waitForLeader: false`, when the search for one has begun. After a
+   * failure everything is closed again.
+   */
   async open(): Promise<void> {
     try {
       await this.#health?.listen().catch((cause: unknown) => {
         throw new ConnectionError(`healthListen: ${messageOf(cause)}`, { cause });
       });
+      if (!this.#settings.own.waitForLeader) return this.#searchInBackground();
       const failure = await this.#served();
       if (failure !== undefined) throw failure;
     } catch (error) {
@@ -95,7 +104,12 @@ export class JoiningHost {
   }
 
   /** Stops the node of this process, if it has one, and closes everything. Never rejects. */
-  async close(leftMs: number): Promise<void> {
+  close(leftMs: number): Promise<void> {
+    this.#closing ??= this.#close(leftMs);
+    return this.#closing;
+  }
+
+  async #close(leftMs: number): Promise<void> {
     const { tls, access } = this.#settings.own;
     await new Promise<void>((resolve) => this.#joining.close(leftMs, resolve));
     this.connection.gateway.close();
@@ -107,19 +121,41 @@ export class JoiningHost {
 
   /** A process that has never found a cluster may listen on no other port, so its health checks say what it waits for. */
   #checked(): CheckedNode {
-    const { checked, lastSearch } = this.#joining;
-    const { node, gateway, outage } = this.connection;
-    if (node !== undefined || gateway.clusterId !== undefined || lastSearch === undefined) return checked;
-    return {
-      ...checked,
-      status: () => ({ ...checked.status(), reason: whyNot(this.#settings, this.#joining, outage) }),
-    };
+    const { checked } = this.#joining;
+    const reason = this.#whyNeverServed?.text;
+    return reason === undefined ? checked : { ...checked, status: () => ({ ...checked.status(), reason }) };
+  }
+
+  /** Undefined before the first search has ended, and once a cluster was found. */
+  get #whyNeverServed(): Failure | undefined {
+    const { node, gateway } = this.connection;
+    if (node !== undefined || gateway.clusterId !== undefined || this.#joining.lastSearch === undefined)
+      return undefined;
+    return { code: 'NOT_READY', text: whyNot(this.#settings, this.#joining, gateway.delay) };
+  }
+
+  /** What would have made `open` reject, such as a port that is in use, ends the provider instead. */
+  #searchInBackground(): void {
+    let isOpening = true;
+    this.connection.gateway.start(() => {
+      isOpening = false;
+    });
+    this.#joining.start((failure) => {
+      if (!isOpening) return;
+      isOpening = false;
+      this.#settings.own.logger.error({ code: failure.code }, `this process cannot join: ${failure.text}`);
+      this.connection.fail(failure);
+      // Not within this call, because the search goes on after it.
+      clock.soon(() => void this.close(0));
+    });
   }
 
   #served(): Promise<Error | undefined> {
     const { readyTimeout, signal, logger, nodeId: label } = this.#settings.own;
     const reason = (ms: number): LockError =>
-      new NotReadyError(`no cluster after ${ms} ms: ${whyNot(this.#settings, this.#joining, this.connection.outage)}`);
+      new NotReadyError(
+        `no cluster after ${ms} ms: ${whyNot(this.#settings, this.#joining, this.connection.gateway.delay)}`,
+      );
     return new Promise((resolve) => {
       const timer = limitOpening({ clock, logger, readyTimeout, signal, label, reason, warnAfterMs }, resolve);
       const finish = (failure?: Failure): void => {

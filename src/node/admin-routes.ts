@@ -23,8 +23,8 @@ export interface AdminRoutesDeps {
 
 const noLeader: Failure = { code: 'CONNECTION', text: 'no leader is known' };
 
-/** Requests after which nobody reads the status of this node. One that has left could not even catch up. */
-const unread: ReadonlySet<AdminRequest['kind']> = new Set(['join', 'leave', 'restore']);
+/** Requests after which nobody reads the table of this node. One that has left could not even catch up. */
+const unread: ReadonlySet<AdminRequest['kind']> = new Set(['join', 'leave', 'restore', 'transfer']);
 
 /**
  * Takes the requests of administrators to the leader. A follower reports a success only when it has caught up, so that its

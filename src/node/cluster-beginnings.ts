@@ -87,6 +87,16 @@ export class ClusterBeginnings {
     return this.#seal?.isPending === true || this.#founders?.isAwaited === true || this.#return?.isPending === true;
   }
 
+  /** Whether this process has formed a cluster whose first members all have `sealed`, and the seal is not applied yet. */
+  get awaitsSeal(): boolean {
+    return this.#deps.isFounder && this.#seal?.isPending === true;
+  }
+
+  /** Whether this node would let sessions wait if it became the leader now, although the present one may not. */
+  hasJustReturned(now: number): boolean {
+    return this.#return?.wouldWait(now) === true;
+  }
+
   /** The commands that wait at the leader for a later turn; undefined if none does. */
   get delayed(): CommandFilter | undefined {
     if (this.#tokens?.isPending === true) return ({ kind }) => kind === 'open';

@@ -1,6 +1,7 @@
 import { types } from 'node:util';
 import { InvariantViolation } from '../../raft/index.ts';
 import type { Failure } from '../gateway/index.ts';
+import type { RuntimeOptions } from './options.ts';
 
 /** Converts the error that stopped the node for its callers. */
 export function failureOf(error: Error): Failure {
@@ -35,3 +36,9 @@ export class NewerFormatError extends Error {
     this.name = 'NewerFormatError';
   }
 }
+
+/** The sentence that says how a quarantined node gets its data back. */
+export const recoveryOf = ({ nodeId, founders }: Pick<RuntimeOptions, 'nodeId' | 'founders'>): string =>
+  founders === undefined
+    ? `Run "holdfast replace ${nodeId}"`
+    : 'Its process moves the data aside and joins again by itself, once the other nodes have a leader';

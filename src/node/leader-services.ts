@@ -1,13 +1,16 @@
 import type { Configuration, Core, CoreStatus, MemberId, ProposalAnswer, Term } from '../../raft/index.ts';
 import { type Command, type Founders, knownLevels, type TableEvent, tokenFloor } from '../commands/index.ts';
-import type { AdminOutcome, AdminRequest } from '../gateway/index.ts';
+import type { AdminOutcome, AdminRequest, LeadQuestion } from '../gateway/index.ts';
 import type { Clock } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
 import { ClusterBeginnings } from './cluster-beginnings.ts';
 import { isDiskLow, makesTableGrow } from './disk-space.ts';
 import type { Driver } from './driver.ts';
 import { EnqueueDelay } from './enqueue-delay.ts';
+import { answerToLeadQuestion } from './fitness-to-lead.ts';
 import { reportForce } from './forced-ends.ts';
+import { LeaderTransfers } from './leader-transfers.ts';
+import { LeadershipAvoidance } from './leadership-avoidance.ts';
 import { membersBelow } from './level-support.ts';
 import { LockDelayTimers } from './lock-delay-timers.ts';
 import { LoopWatch } from './loop-watch.ts';
@@ -41,8 +44,8 @@ const notLeader: AdminOutcome = {
 };
 
 /**
- * The duties of a leader: proposes commands, enforces the deadlines of sessions, holds and lock delays, and changes the
- * members.
+ * The duties of a leader: proposes commands, enforces the deadlines of sessions, holds and lock delays, changes the
+ * members, and hands leadership on.
  */
 export class LeaderServices {
   readonly proposals: ProposalBatcher;
@@ -55,6 +58,8 @@ export class LeaderServices {
   readonly #raises: RaiseRequests;
   readonly #beginnings: ClusterBeginnings;
   readonly #loopWatch: LoopWatch;
+  readonly #transfers: LeaderTransfers;
+  readonly #avoidance: LeadershipAvoidance | undefined;
 
   constructor(deps: LeaderServicesDeps) {
     const { core, options, table, reads, requests } = deps;
@@ -88,6 +93,19 @@ export class LeaderServices {
       writeSettings: (settings, done) => this.#raises.start({ kind: 'settings', settings }, this.#present, done),
     });
     this.#loopWatch = new LoopWatch(options, deps.driver);
+    this.#transfers = new LeaderTransfers({
+      status: () => core.status,
+      electionTimeout: options.timings.electionTimeout,
+      introductionOf: (member) => deps.members.introductionOf(member),
+      askMember: deps.askMember,
+      handTo: (to) => deps.driver.feed({ kind: 'transfer', to }),
+    });
+    this.#avoidance = options.avoidsLeadership === true ? this.#newAvoidance() : undefined;
+  }
+
+  /** See `ClusterBeginnings.awaitsSeal`. */
+  get awaitsSeal(): boolean {
+    return this.#beginnings.awaitsSeal;
   }
 
   replace(nodeId: string, done: (outcome: AdminOutcome) => void): void {
@@ -97,6 +115,7 @@ export class LeaderServices {
 
   /** Changes the cluster itself, if this node leads. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
+    if (request.kind === 'can-lead') return done(this.#answerTo(request));
     const answer = this.#beginnings.answerTo(request);
     if (answer !== undefined) return done(answer);
     if (this.#deps.core.role !== 'leader') return done(notLeader);
@@ -106,6 +125,12 @@ export class LeaderServices {
       case 'unseal':
       case 'restore':
         return this.#raises.start(request, this.#present, done);
+      case 'transfer':
+        return this.#transfers.request(
+          request,
+          { mayAvoid: this.#avoidance !== undefined, now: this.#clock.now() },
+          done,
+        );
       default:
         return this.#members.administer(request, done);
     }
@@ -143,6 +168,7 @@ export class LeaderServices {
     this.#delayTimers.lead(status.leads, now);
     this.#members.turnEnded(applied, now);
     this.#raises.turnEnded(status);
+    this.#transfers.turnEnded(status, now);
     if (status.leads) this.#beginnings.lead();
   }
 
@@ -155,12 +181,35 @@ export class LeaderServices {
     this.#beginnings.sweep(now);
     this.#members.sweep(now);
     this.#loopWatch.check(this.#deps.core.status, now);
+    this.#avoidance?.sweep(this.#deps.core.status, now);
   }
 
   /** Fails the requests of administrators that are under way. */
   stop(): void {
     this.#members.stop();
     this.#raises.close();
+    this.#transfers.close();
+  }
+
+  #answerTo(question: LeadQuestion): AdminOutcome {
+    const { options, core, members, driver } = this.#deps;
+    return answerToLeadQuestion(question, {
+      options,
+      status: core.status,
+      isConnected: (member) => members.introductionOf(member) !== undefined,
+      writeMs: driver.writeMs,
+      hasJustReturned: this.#beginnings.hasJustReturned(this.#clock.now()),
+    });
+  }
+
+  #newAvoidance(): LeadershipAvoidance {
+    const { logger, timings } = this.#deps.options;
+    return new LeadershipAvoidance({
+      transfers: this.#transfers,
+      electionTimeout: timings.electionTimeout,
+      logger,
+      isBeginning: () => this.#beginnings.opensNoSession,
+    });
   }
 
   #newBatcher(): ProposalBatcher {

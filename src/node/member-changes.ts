@@ -31,7 +31,7 @@ export interface MemberChangesDeps {
 }
 
 /** Nodes that leave ask for it themselves: see `LeaveRequests`. */
-type ChangeRequest = Exclude<MemberRequest, { readonly kind: 'leave' }>;
+export type ChangeRequest = Exclude<MemberRequest, { readonly kind: 'leave' }>;
 
 /** The members at a moment, as an open request sees them. */
 interface RequestView extends View, Pick<OpenRequest, 'present'> {

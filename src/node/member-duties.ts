@@ -8,13 +8,13 @@ import {
   type ProposalAnswer,
 } from '../../raft/index.ts';
 import type { MemberSettings } from '../commands/index.ts';
-import type { AdminOutcome, AdminRequest, MemberRequest } from '../gateway/index.ts';
+import { type AdminOutcome, type AdminRequest, evenVotersWarning, type MemberRequest } from '../gateway/index.ts';
 import type { Table } from '../table/index.ts';
 import { AddressWriter } from './address-writer.ts';
 import { AutomaticMembers } from './automatic-members.ts';
 import type { Driver } from './driver.ts';
 import { LeaveRequests } from './leave-requests.ts';
-import { MemberChanges } from './member-changes.ts';
+import { type ChangeRequest, MemberChanges } from './member-changes.ts';
 import { MemberProposals } from './member-proposals.ts';
 import type { RuntimeOptions } from './options.ts';
 import type { PeerRegistry } from './peer-registry.ts';
@@ -63,7 +63,13 @@ export class MemberDuties {
       areVotersFixed: () => deps.awaitsFounders() || this.#changes.isWritingSettings,
       feed: (change) => this.#feed((id) => ({ kind: 'change-members', id, change })),
     });
-    this.#silence = new SilentMembers({ status, logger, electionTimeout });
+    this.#silence = new SilentMembers({
+      status,
+      logger,
+      electionTimeout,
+      hasStarted: (member) => this.#hasStarted(member),
+      isFleet: () => options.founders !== undefined,
+    });
     const common = {
       status,
       founders,
@@ -90,9 +96,7 @@ export class MemberDuties {
     });
     this.#addresses = new AddressWriter({
       moved: () => members.moved(),
-      hasStarted: (member) =>
-        table().views.runOf(nodeIdOf(member))?.incarnation === incarnationOf(member) ||
-        !table().views.canRecordStartOf(nodeIdOf(member)),
+      hasStarted: (member) => this.#hasStarted(member),
       write: (member) => this.#feed((id) => ({ kind: 'update-address', id, member })),
     });
   }
@@ -115,7 +119,7 @@ export class MemberDuties {
       const failure = this.#automatic.ask(request.nodeId, now);
       return done(failure === undefined ? { ok: true } : { ok: false, failure });
     }
-    if (request.kind !== 'leave') return this.#changes.start(request, now, done);
+    if (request.kind !== 'leave') return this.#change(request, now, done);
     this.#automatic.cancel(request.nodeId);
     this.#leaves.start(request.nodeId, now, done);
     this.#deps.driver.wake();
@@ -154,6 +158,24 @@ export class MemberDuties {
     this.#replacements.close();
     this.#leaves.close();
     this.#changes.close();
+  }
+
+  #hasStarted(member: MemberId): boolean {
+    const { views } = this.#deps.table();
+    const nodeId = nodeIdOf(member);
+    return views.runOf(nodeId)?.incarnation === incarnationOf(member) || !views.canRecordStartOf(nodeId);
+  }
+
+  /** Warns if the request has left an even number of voters. */
+  #change(request: ChangeRequest, now: number, done: Done): void {
+    const { core, options } = this.#deps;
+    const before = core.configuration.voters.length;
+    this.#changes.start(request, now, (outcome) => {
+      const { length } = core.configuration.voters;
+      const warning = outcome.ok && length !== before ? evenVotersWarning(length) : undefined;
+      if (warning !== undefined) options.logger.warn({ voters: length }, warning);
+      done(outcome);
+    });
   }
 
   /** Passes a request to the core. Returns the id of its answer. */

@@ -6,7 +6,7 @@ import { Table } from '../table/index.ts';
 import type { PeerTransport } from '../transport/index.ts';
 import { Admission } from './admission.ts';
 import type { ContentionWatches } from './contention-watches.ts';
-import { failureOf, NewerFormatError } from './failure.ts';
+import { failureOf, NewerFormatError, recoveryOf } from './failure.ts';
 import { warnOfOtherMembers } from './first-members.ts';
 import { beginningIn, type LoggedBeginning } from './logged-beginning.ts';
 import { startsIn } from './logged-starts.ts';
@@ -206,8 +206,8 @@ export class NodeLifecycle {
     if (opened.kind === 'member') this.#load(opened.restored, table);
     if (opened.kind === 'blank') {
       this.#phase = 'blank';
-      const admitter = founders === undefined ? `"holdfast members add ${nodeId}"` : 'the leader to admit it';
-      const waitsFor = joins === true ? admitter : 'all first members to meet';
+      // Only the members know whether it is new, or has lost its disk. Their refusals name the command.
+      const waitsFor = joins === true ? 'its cluster to admit it' : 'all first members to meet';
       logger.info({ nodeId, members: self.first }, `this node is blank: it waits for ${waitsFor}`);
       this.#setPeers();
       // If this node was a member of a cluster and has lost its disk, the other members contact it meanwhile.
@@ -305,7 +305,7 @@ export class NodeLifecycle {
   #quarantine(reason: string): void {
     const { nodeId, logger } = this.#options;
     this.#phase = 'quarantined';
-    const text = `node ${nodeId} is quarantined and takes no part: ${reason}. Run "holdfast replace ${nodeId}"`;
+    const text = `node ${nodeId} is quarantined and takes no part: ${reason}. ${recoveryOf(this.#options)}`;
     logger.error({ reason }, text);
     this.#endEverything({ code: 'QUARANTINED', text });
   }
@@ -318,8 +318,8 @@ export class NodeLifecycle {
     if (this.#failure !== undefined) return;
     const { nodeId, store } = this.#options;
     store.quarantine(reason, () => {});
-    const remedy = `node ${nodeId} is quarantined from now on; to recover it, run "holdfast replace ${nodeId}"`;
-    this.#fail({ code: 'CORRUPT_STORAGE', text: `${reason}; ${remedy}` });
+    const text = `${reason}; node ${nodeId} is quarantined from now on. ${recoveryOf(this.#options)}`;
+    this.#fail({ code: 'CORRUPT_STORAGE', text });
   }
 
   /** A member says that the cluster goes on without this node. */

@@ -251,8 +251,10 @@ export class PeerRegistry {
 
   #refusal(hello: Hello, weDialled: boolean): Refused | undefined {
     const { nodeId } = this.#identity;
-    if (this.#deps.isQuarantined())
-      return { code: 'QUARANTINED', text: `node ${nodeId} is quarantined: its data is damaged; replace it` };
+    if (this.#deps.isQuarantined()) {
+      const remedy = this.#own.founders === undefined ? 'replace it' : 'it joins again by itself';
+      return { code: 'QUARANTINED', text: `node ${nodeId} is quarantined: its data is damaged; ${remedy}` };
+    }
     if (hello.nodeId === nodeId) {
       return { code: 'WRONG_NODE', text: `both sides are called ${nodeId}: every node needs an id of its own` };
     }
@@ -295,13 +297,12 @@ export class PeerRegistry {
     const hasLostDisk = this.#isMemberName(nodeId);
     const code = hasLostDisk ? 'OTHER_INCARNATION' : 'UNKNOWN_MEMBER';
     const isExpected = this.#own.founders !== undefined;
-    const remedy = isExpected
-      ? 'the leader lets the new one in'
-      : `run "holdfast replace ${nodeId}" to let the new one in`;
-    const text = hasLostDisk
-      ? `the data directory of ${nodeId} was lost: ${remedy}`
+    const command = `holdfast ${hasLostDisk ? 'replace' : 'members add'} ${nodeId}`;
+    const remedy = isExpected ? 'the leader lets the new one in' : `run "${command}" to let the new one in`;
+    const found = hasLostDisk
+      ? `the data directory of ${nodeId} was lost`
       : `${nodeId} is not a member of this cluster`;
-    return this.#askToJoin(hello, { code, text, isExpected });
+    return this.#askToJoin(hello, { code, text: `${found}: ${remedy}`, isExpected });
   }
 
   #refusalOfMember(hello: Hello): Refused | undefined {

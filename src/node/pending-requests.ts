@@ -68,6 +68,8 @@ export class PendingRequests {
   readonly #attached = new Map<SessionId, Attachment>();
   readonly #openings = new Map<string, Opening>();
   #started: { readonly pending: PendingRequest; readonly done: (isCurrent: boolean) => void } | undefined;
+  /** Whether the table has executed the command `started` of this process. */
+  #hasStarted = false;
   #outbox: PendingRequest[] = [];
   #beats: SessionHeartbeat[] = [];
   #openCount = 0;
@@ -280,6 +282,8 @@ export class PendingRequests {
     pending.attempts += 1;
     // A leader of an earlier version would drop the whole batch, with the requests of other sessions.
     if (abandons(pending.command) && this.#level() < abandonLevel) return;
+    // The table would take this process for an outdated one, and refuse its session.
+    if (isHomeOpening(pending.command) && !this.#hasStarted) return;
     this.#outbox.push(pending);
   }
 
@@ -347,8 +351,12 @@ export class PendingRequests {
   #begun(isCurrent: boolean): void {
     const started = this.#started;
     this.#started = undefined;
+    this.#hasStarted = true;
+    for (const { pending } of this.#openings.values()) if (isHomeOpening(pending.command)) this.#resend(pending);
     started?.done(isCurrent);
   }
 }
+
+const isHomeOpening = (command: Command): boolean => command.kind === 'open' && command.home !== undefined;
 
 const backOff = (attempts: number): number => Math.min(retryMs.first * 2 ** Math.min(attempts, 8), retryMs.max);

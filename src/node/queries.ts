@@ -1,5 +1,5 @@
 import { levelHold } from '../commands/index.ts';
-import type { Query, QueryOutcome } from '../gateway/index.ts';
+import { type Query, type QueryOutcome, sealedCluster } from '../gateway/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
 import type { Applier } from './applier.ts';
@@ -105,13 +105,7 @@ const tooLate: QueryOutcome = {
 };
 
 /** What a restore has not brought back yet must not look as if it had never been there. */
-const sealed: QueryOutcome = {
-  ok: false,
-  failure: {
-    code: 'CONNECTION',
-    text: 'this cluster is sealed, and its data may be incomplete: run "holdfast restore", or "holdfast unseal"',
-  },
-};
+const sealed: QueryOutcome = { ok: false, failure: sealedCluster };
 
 /**
  * Whether this node may lag behind the beginning of its cluster. Its counters would then be those before a restore. A

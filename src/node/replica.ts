@@ -175,6 +175,11 @@ export class Replica {
     return this.#core.configuration.voters.length > 1;
   }
 
+  /** A new cluster counts as sealed from its start. Otherwise an `unseal` right after `open` would not wait. */
+  get isSealed(): boolean {
+    return this.#applier.table.isSealed || this.#leaderServices.awaitsSeal;
+  }
+
   get applier(): Applier {
     return this.#applier;
   }

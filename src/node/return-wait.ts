@@ -83,6 +83,12 @@ export class ReturnWait {
     return this.#state !== 'over' || this.#wasAway;
   }
 
+  /** Whether this node would let sessions wait if it became the leader now. */
+  wouldWait(now: number): boolean {
+    if (!this.servesAll || this.#wasAway) return true;
+    return this.#state !== 'over' && now - (this.#led?.since ?? now) < this.#deps.ttlMax();
+  }
+
   /** Whether this node, if it leads, also serves the sessions that do not lapse. */
   get servesAll(): boolean {
     return this.#servesAll && (this.#deps.isFounder || !this.#wasAway);

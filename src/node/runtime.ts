@@ -112,6 +112,10 @@ export class Runtime implements Gateway {
     return this.#replica?.applier.table.level ?? firstLevel;
   }
 
+  get isSealed(): boolean {
+    return this.#replica?.isSealed === true;
+  }
+
   get fleetTtlMs(): number | undefined {
     return (this.#replica?.applier.table.founders ?? this.#options.founders)?.ttlMax;
   }
@@ -154,7 +158,7 @@ export class Runtime implements Gateway {
     const founders = table.founders ?? this.#lifecycle.logged?.founders;
     return {
       ...full,
-      ...{ isSealed: table.isSealed, succeeds: table.seal.succeeds },
+      ...{ isSealed: this.isSealed, succeeds: table.seal.succeeds },
       ...{ founders: founders?.nodeIds ?? this.#options.founders?.nodeIds, firstToken: founders?.above },
     };
   }

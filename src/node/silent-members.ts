@@ -1,10 +1,14 @@
-import { type CoreStatus, type MemberId, nodeIdOf } from '../../raft/index.ts';
+import { type CoreStatus, type MemberId, membersOf, nodeIdOf } from '../../raft/index.ts';
 import type { Logger } from '../platform/index.ts';
 
 interface SilentMembersDeps {
   readonly status: () => CoreStatus;
   readonly logger: Logger;
   readonly electionTimeout: number;
+  /** Whether the cluster has recorded a start of this member, so that it was reached once. */
+  readonly hasStarted: (member: MemberId) => boolean;
+  /** Whether the cluster replaces lost disks by itself. */
+  readonly isFleet: () => boolean;
 }
 
 /** A restart takes less time, in milliseconds. */
@@ -44,11 +48,24 @@ export class SilentMembers {
       const member = nodeIdOf(id);
       if (this.msOf(id, now) >= Math.max(silenceMsMax, 2 * electionTimeout) && !this.#silent.has(id)) {
         this.#silent.add(id);
-        logger.warn({ member }, `${member} does not answer: start it again, or replace it if its disk is lost`);
+        this.#warnOf(id);
       } else if (contactAt >= now - electionTimeout && this.#silent.delete(id)) {
         logger.info({ member }, `${member} answers again`);
       }
     }
     for (const id of this.#silent) if (!progress.some((peer) => peer.id === id)) this.#silent.delete(id);
+  }
+
+  #warnOf(id: MemberId): void {
+    const member = nodeIdOf(id);
+    const address = membersOf(this.#deps.status().configuration).find((each) => each.id === id)?.address;
+    this.#deps.logger.warn({ member, address }, `${member} does not answer at ${address}: ${this.#remedyFor(id)}`);
+  }
+
+  #remedyFor(id: MemberId): string {
+    const { hasStarted, isFleet } = this.#deps;
+    if (!hasStarted(id)) return 'start it, and if the other nodes cannot reach that address, correct its advertise';
+    if (isFleet()) return 'start it again, with an empty data directory if its disk is lost';
+    return 'start it again, or replace it if its disk is lost';
   }
 }

@@ -78,6 +78,8 @@ export interface ClusterView {
   readonly members: readonly { readonly id: string; readonly address: string }[];
   /** The feature level of the cluster. Sent only by nodes that know level 4, and only to clients that announce it. */
   readonly level?: number | undefined;
+  /** Sent only with `level`, and only while the cluster is sealed. */
+  readonly isSealed?: boolean | undefined;
 }
 
 /** The inverse is `parseClientMessage`. */
@@ -215,12 +217,17 @@ const answerTuple = (answer: Answer): readonly Value[] => {
   }
 };
 
-const viewTuple = ({ nodeId, role, isReady, isDiskLow, leader, members, level }: ClusterView): readonly Value[] => [
+const viewTuple = ({ nodeId, role, isReady, isDiskLow, leader, members, ...newer }: ClusterView): readonly Value[] => [
   nodeId,
   role,
   isReady,
   isDiskLow,
   leader ?? null,
   members.map(({ id, address }) => [id, address]),
-  ...(level === undefined ? [] : [level]),
+  ...newerCells(newer),
 ];
+
+function newerCells({ level, isSealed }: Pick<ClusterView, 'level' | 'isSealed'>): readonly Value[] {
+  if (level === undefined) return [];
+  return isSealed === true ? [level, true] : [level];
+}

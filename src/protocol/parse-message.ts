@@ -318,7 +318,9 @@ const readView = (fields: MessageReader): ClusterView => {
     return { id, address };
   });
   const view: ClusterView = { nodeId, role, isReady, isDiskLow, leader, members };
-  return fields.hasMore ? { ...view, level: fields.count('level') } : view;
+  if (!fields.hasMore) return view;
+  const level = fields.count('level');
+  return fields.hasMore ? { ...view, level, isSealed: fields.flag('isSealed') } : { ...view, level };
 };
 
 const ends: readonly SessionEnd[] = ['closed', 'expired', 'superseded', 'unknown'];

@@ -7,11 +7,13 @@ import {
   deadAfterMsMax,
   deadAfterMsMin,
   errorFor,
+  type Failure,
   type FailureCode,
   type Gateway,
   type MemberRole,
   membersMax,
   type NodeStatus,
+  withOutage,
 } from '../gateway/index.ts';
 import { type Clock, whenAborted } from '../platform/index.ts';
 
@@ -112,6 +114,14 @@ export class Administration {
     });
   }
 
+  /** Waits for a node that has not caught up yet, as long as a request looks for a leader. */
+  async awaitLeader(catchingUp: Promise<void>, outage: () => Failure | undefined): Promise<void> {
+    const isLate = await Promise.race([catchingUp.then(() => false), this.pause(leaderlessMsMax).then(() => true)]);
+    if (!isLate) return;
+    const text = withOutage('this node has not caught up with its cluster yet', outage());
+    throw new ConnectionError(text, { outcome: 'not-applied' });
+  }
+
   async replace(nodeId: string): Promise<void> {
     if (typeof nodeId !== 'string') throw wrongType('replace(nodeId): nodeId must be a string');
     if (!isNodeId(nodeId)) throw outOfRange('replace(nodeId): a node id has 1 to 64 characters of A-Z a-z 0-9 . _ -');
@@ -177,6 +187,35 @@ export class Administration {
     await this.#repeat({ kind: 'policy', hasAutoVoters: voters && voters === 'auto', replacesDead, deadAfterMs });
   }
 
+  /**
+   * Resolves with the node id of the new leader. A transfer ends with an election that any voter may win, so only the status
+   * tells whether it has succeeded.
+   */
+  async transferLeader(to: string | undefined, status: () => Promise<NodeStatus>): Promise<string> {
+    if (to !== undefined && !isNodeId(to)) {
+      throw wrongType('transferLeader(nodeId): expected a node id of 1 to 64 characters of A-Z a-z 0-9 . _ -');
+    }
+    const until = this.#clock.now() + leaderlessMsMax;
+    let former: string | undefined;
+    for (;;) {
+      const { leader, term } = await status();
+      former ??= leader;
+      if (leader !== undefined && (to === undefined ? leader !== former : leader === to)) return leader;
+      if (this.#clock.now() >= until) throw notTransferred(leader);
+      if (leader !== undefined) await this.#askOnce({ kind: 'transfer', term, to });
+      await this.pause(againMs);
+    }
+  }
+
+  /** Also resolves if the leader or the connection has changed, so that the outcome is unknown. */
+  async #askOnce(request: AdminRequest): Promise<void> {
+    try {
+      await this.#ask((done) => this.#gateway.administer(request, done));
+    } catch (error) {
+      if (!(error instanceof ConnectionError)) throw error;
+    }
+  }
+
   /** Repeats the request while the leader or the connection changes. It has the same effect, however often it arrives. */
   async #repeat(request: AdminRequest): Promise<void> {
     let failingSince = this.#clock.now();
@@ -200,6 +239,12 @@ export class Administration {
     const { failure } = outcome;
     throw errorFor(failure, { outcome: harmless.has(failure.code) ? 'not-applied' : 'unknown' });
   }
+}
+
+function notTransferred(leader: string | undefined): ConnectionError {
+  const found = leader === undefined ? 'the cluster has no leader' : `${leader} leads the cluster`;
+  const text = `leadership was not transferred within ${leaderlessMsMax} ms, and ${found}: see "holdfast status"`;
+  return new ConnectionError(text, { outcome: 'unknown' });
 }
 
 function checkFlag(value: unknown, what: string): boolean {

@@ -32,6 +32,8 @@ export interface ProviderDeps {
   readonly pool: SessionPool;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** For a node that was opened without waiting: resolves when it has caught up or ended. Undefined after that. */
+  readonly catchingUp?: (() => Promise<void> | undefined) | undefined;
   /** Milliseconds. */
   readonly closeTimeout: number;
   /** Closes the node or connection after the session has ended or its time limit has passed. Never rejects. */
@@ -272,22 +274,25 @@ export abstract class ClusterProvider extends EventSource<ProviderEvents> {
    * Runs a call that changes the cluster itself. Rejects if this provider is closed or has failed, and when the signal
    * aborts. `run` can send nothing after that.
    */
-  protected async administer(
+  protected async administer<T = void>(
     options: SignalOptions | undefined,
-    run: (requests: Administration) => Promise<void>,
-  ): Promise<void> {
+    run: (requests: Administration) => Promise<T>,
+  ): Promise<T> {
     const refusal = this.#refusal;
     if (refusal !== undefined) throw refusal;
     const { gateway, clock } = this.#deps;
     const call = new AbortController();
-    const start = (): Promise<void> =>
+    const start = (): Promise<T> =>
       new Promise((resolve, reject) => {
         this.#administering.add(reject);
         whenAborted(call.signal, () => this.#administering.delete(reject));
-        run(new Administration(gateway, clock, call.signal)).then(resolve, reject);
+        const requests = new Administration(gateway, clock, call.signal);
+        const catchingUp = this.#deps.catchingUp?.();
+        const ready = catchingUp && requests.awaitLeader(catchingUp, () => this.#deps.pool.outage);
+        (ready?.then(() => run(requests)) ?? run(requests)).then(resolve, reject);
       });
     try {
-      await cancellable(
+      return await cancellable(
         { signal: signalIn(options), what: 'the change of the cluster', outcome: 'unknown' },
         start,
       ).catch(rethrow);

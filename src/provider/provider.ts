@@ -2,6 +2,7 @@ import { checkName, type SignalOptions, signalIn } from '../arguments/index.ts';
 import { type HoldName, levelHold } from '../commands/index.ts';
 import { Election, type QueryCluster } from '../election/index.ts';
 import { wrongType } from '../errors.ts';
+import type { Query } from '../gateway/index.ts';
 import {
   type AcquireOptions,
   type AttachOptions,
@@ -75,6 +76,7 @@ export class Provider extends ClusterProvider implements LockProvider {
   readonly #pool: SessionPool;
   readonly #clock: Clock;
   readonly #context: LockContext;
+  readonly #catchingUp: ProviderDeps['catchingUp'];
 
   /** Internal: use `Holdfast.open` or `Holdfast.connect`. */
   constructor(parts: ProviderDeps) {
@@ -82,6 +84,7 @@ export class Provider extends ClusterProvider implements LockProvider {
     const { pool, logger, clock } = parts;
     this.#pool = pool;
     this.#clock = clock;
+    this.#catchingUp = parts.catchingUp;
     const verify: Verify = (hold, options) => this.#verify(hold, options);
     this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify };
   }
@@ -250,7 +253,10 @@ export class Provider extends ClusterProvider implements LockProvider {
   }
 
   events(options: EventOptions = {}): ClusterEvents {
-    return new EventReader((query) => askForEvents((each) => this.ask(each), query), options);
+    // Until a node has caught up, it would report the past as new events.
+    const ask = (query: Query): ReturnType<Provider['ask']> =>
+      this.#catchingUp?.()?.then(() => this.ask(query)) ?? this.ask(query);
+    return new EventReader((query) => askForEvents(ask, query), options);
   }
 
   /**
@@ -271,6 +277,21 @@ export class Provider extends ClusterProvider implements LockProvider {
     const { limit } = await this.inspect(levelHold.name, { signal });
     if (limit === levelHold.held) await this.changeSemaphoreLimit(levelHold.name, levelHold.free, { signal });
     await this.administer({ signal }, (requests) => requests.raiseLevel());
+  }
+
+  /**
+   * Hands leadership of the cluster to the voter `nodeId`, or to any other one, and resolves with the id of the new leader.
+   * Locks and sessions stay. Has no effect if `nodeId` leads already. Rejects with a RangeError if there is no such voter,
+   * with `NOT_READY` and the reason if it cannot take over, and with `UPGRADE_PENDING` if the leader runs a release before
+   * 0.3.0.
+   *
+   * @example
+   * ```ts
+   * const leader = await node.transferLeader('b');
+   * ```
+   */
+  transferLeader(nodeId?: string, options?: SignalOptions): Promise<string> {
+    return this.administer(options, (requests) => requests.transferLeader(nodeId, () => this.askStatus(options)));
   }
 
   async #verify({ name, token }: HoldName, options: QueryOptions): Promise<boolean> {

@@ -208,5 +208,6 @@ const viewOf = (node: ServingNode): ClusterView => {
     isDiskLow: node.isDiskLow,
     members: members.map(({ id, address }) => ({ id, address })),
     level: node.level,
+    isSealed: node.isSealed,
   };
 };

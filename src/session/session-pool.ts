@@ -6,7 +6,7 @@ import {
   SessionExpiredError,
   ShuttingDownError,
 } from '../errors.ts';
-import { errorFor, type Failure, lapsingNonce, type OutageSource } from '../gateway/index.ts';
+import { errorFor, type Failure, lapsingNonce, type OutageSource, sealedCluster } from '../gateway/index.ts';
 import { LockMetrics } from '../metrics/index.ts';
 import type { Logger, Random } from '../platform/index.ts';
 import { nameOf } from './acquire-request.ts';
@@ -90,7 +90,8 @@ export class SessionPool implements OutageSource {
     const changes = new StateChanges(clock);
     const releases = new PendingReleases(clock, ttlMs);
     this.metrics = metrics;
-    this.#deps = { gateway, clock, ttlMs, metrics, changes, releases, leftovers: new Leftovers(), outage, stoppedBy };
+    const leftovers = new Leftovers();
+    this.#deps = { gateway, clock, ttlMs, metrics, changes, releases, leftovers, outage: () => this.outage, stoppedBy };
     const again = (acquisition: Acquisition): void => {
       this.#askedIn.set(acquisition, gateway.clusterId);
       this.#admit(acquisition);
@@ -112,7 +113,7 @@ export class SessionPool implements OutageSource {
   }
 
   get outage(): Failure | undefined {
-    return this.#options.outage?.();
+    return this.#options.outage?.() ?? (this.#options.gateway.isSealed === true ? sealedCluster : undefined);
   }
 
   /** A query, which needs no session, starts to wait. Call the returned function when it is answered. */

@@ -47,6 +47,8 @@ export class SharedNode {
   #wake: (() => void) | undefined;
   /** Ends the call of `open`. Undefined after that. */
   #refuse: ((error: unknown) => void) | undefined;
+  /** With `waitForLeader: false`: ends the call of `open` with success. */
+  #hostIsKnown: () => void = () => undefined;
   #silentSince: number | undefined;
   #triedAt = Number.NEGATIVE_INFINITY;
   /** Closed, or failed for good. This process never hosts the node again. */
@@ -63,7 +65,10 @@ export class SharedNode {
     });
   }
 
-  /** Resolves when a node serves this process. After a failure everything is closed again. */
+  /**
+   * Resolves when a node serves this process, or with `waitForLeader: false`, when a node runs that this process may use.
+   * After a failure everything is closed again.
+   */
   async open(): Promise<void> {
     try {
       await this.#refuseNetwork();
@@ -75,11 +80,13 @@ export class SharedNode {
           timer.cancel();
           reject(error);
         };
-        this.connection.gateway.start(() => {
+        const opened = (): void => {
           timer.cancel();
           this.#refuse = undefined;
           resolve();
-        });
+        };
+        if (!this.#settings.waitForLeader) this.#hostIsKnown = opened;
+        this.connection.gateway.start(opened);
         this.#findHost();
       });
     } catch (error) {
@@ -185,6 +192,7 @@ export class SharedNode {
       // Until now, the node may have refused its own process, which tries less and less often.
       this.connection.host(term);
     });
+    this.#hostIsKnown();
   }
 
   /** The node has failed before it could serve. It must have ended before the next attempt, here or elsewhere. */
@@ -209,6 +217,7 @@ export class SharedNode {
     this.#followed = record;
     if (record.socket === undefined || isKnown) return;
     this.connection.connect({ endpoints: [`unix:${record.socket}`], isFixed: true });
+    this.#hostIsKnown();
   }
 
   /** Only for a process that opens the node. Later, the other one may end again. */

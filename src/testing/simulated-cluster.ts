@@ -106,6 +106,8 @@ export class SimulatedCluster {
   isSealed = false;
   /** Nodes that join the cluster of the first members instead of forming one. */
   readonly joining: Set<string> = new Set();
+  /** Nodes that have the option `avoidLeadership` from their next start. */
+  readonly avoidingLeadership: Set<string> = new Set();
   /** Called for each log line of a node. */
   logged: (nodeId: string, text: string) => void = () => {};
   /** Called when a node has stopped by itself. */
@@ -164,6 +166,7 @@ export class SimulatedCluster {
       joins: this.joining.has(nodeId),
       hasTimedTokens: this.hasTimedTokens,
       isSealed: this.isSealed,
+      avoidsLeadership: this.avoidingLeadership.has(nodeId),
       founders: this.founders,
       foundsAfterMs: this.foundsAfterMs,
       address,

@@ -96,6 +96,7 @@ const changesOfCluster: Calls = {
   removeMember: ({ provider }, options) => provider.removeMember('b', options),
   setMemberPolicy: ({ provider }, options) => provider.setMemberPolicy({ replaceDead: true }, options),
   resizeMembers: ({ provider }, options) => provider.resizeMembers(1, options),
+  transferLeader: ({ provider }, options) => provider.transferLeader(undefined, options),
   restore: ({ provider }, options) => provider.restore(lines, options),
   unseal: ({ provider }, options) => provider.unseal(options),
 };

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { run, Serving } from './serving.ts';
 import { until } from './waiting.ts';
 
-it('members are added, removed and replaced while the cluster serves, with one command each', async () => {
+it('members are added, made leader, removed and replaced while the cluster serves, with one command each', async () => {
   await using serving = await Serving.of(['a', 'b', 'c']);
   const [endpoint = ''] = serving.endpoints;
   const holdfast = async (...args: readonly string[]): Promise<void> =>
@@ -11,7 +11,12 @@ it('members are added, removed and replaced while the cluster serves, with one c
   const held = await client.acquireLock('held');
 
   const joining = await serving.join('d');
-  await holdfast('members', 'add', 'd');
+  expect(await run(['members', 'add', 'd', '--endpoints', endpoint])).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('warning: 4 voters survive no more failures than 3'),
+  });
+  await holdfast('members', 'transfer-leader', 'b');
+  await until('the client to know the new leader', async () => (await client.status()).leader === 'b');
   await holdfast('members', 'remove', 'd', '--force');
   expect(await joining.end()).toBe(73);
 

@@ -12,6 +12,8 @@ const later: Readonly<Record<string, string>> = {
   'request 60': '0.3.0',
   'command 61': '0.3.0',
   'message of a client or node abandon': '0.3.0',
+  'request of an administrator transfer': '0.3.0',
+  'request of an administrator can-lead': '0.3.0',
 };
 
 const firstOf = (value: unknown): unknown => (Array.isArray(value) ? value[0] : undefined);

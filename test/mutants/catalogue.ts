@@ -20,6 +20,7 @@ import { guardMutants } from './guard-mutants.ts';
 import { handOffMutants } from './hand-off-mutants.ts';
 import { handOverMutants } from './hand-over-mutants.ts';
 import { historyMutants } from './history-mutants.ts';
+import { leadershipMutants } from './leadership-mutants.ts';
 import { levelMutants } from './level-mutants.ts';
 import { memberMutants } from './member-mutants.ts';
 import type { Mutant } from './mutant.ts';
@@ -65,6 +66,7 @@ export const catalogue: readonly Mutant[] = [
   ...admissionMutants,
   ...levelMutants,
   ...memberMutants,
+  ...leadershipMutants,
   ...founderMutants,
   ...fleetMutants,
   ...dashboardMutants,

@@ -232,7 +232,9 @@ describe('a member that does not answer', () => {
     cluster.time.advance(5_000);
 
     expect(early).toEqual([]);
-    expect(late).toEqual([`${dead} does not answer: start it again, or replace it if its disk is lost`]);
+    expect(late).toEqual([
+      `${dead} does not answer at ${dead}:7400: start it again, or replace it if its disk is lost`,
+    ]);
     expect(reported.slice(1)).toEqual([`${dead} answers again`]);
   });
 });

@@ -56,6 +56,11 @@ export const expectedEvents: readonly CountedEvent[] = [
   'absent machines',
   'faults during changes',
   'grants by a bare majority',
+  'leader transfers',
+  'refused leader transfers',
+  'avoided leaderships',
+  'leaderships that nobody takes',
+  'grants asked before readiness',
 ];
 
 /** Events that must occur at least once in a search of 1,000 seeds. */

@@ -4,7 +4,7 @@ import { defaultNodeLimits, type NodeLimits, type Timings } from '../../../src/n
 import { RandomStream } from '../../../src/testing/index.ts';
 import { type Administration, drawAdministration, longTimeouts } from './member-conditions.ts';
 
-/** Faults around changes of members and lasting faults. All but the last two need `administration`. */
+/** Faults around changes of members and of the leader, and lasting faults. The first five need `administration`. */
 export const memberFaults = [
   'administration',
   'long-timeouts',
@@ -13,6 +13,8 @@ export const memberFaults = [
   'absences',
   'blank-copies',
   'bare-majority',
+  'leader-transfers',
+  'avoided-leadership',
 ] as const;
 
 /** Faults that are drawn from random streams of their own. */
@@ -46,6 +48,8 @@ const chances: Readonly<Partial<Record<NodeFault, number>>> = {
   'change-points': 0.7,
   absences: 0.7,
   'long-timeouts': 0.35,
+  'leader-transfers': 0.3,
+  'avoided-leadership': 0.3,
 };
 
 /**

@@ -13,6 +13,7 @@ import { EventChecker } from './event-checker.ts';
 import { FirstTokenChecker } from './first-token-checker.ts';
 import { HeartbeatChecker } from './heartbeat-checker.ts';
 import { HeartbeatObserver } from './heartbeat-observer.ts';
+import { Leadership } from './leadership.ts';
 import { LinkDelays } from './link-delays.ts';
 import { LockChecker } from './lock-checker.ts';
 import { LockDelayChecker } from './lock-delay-checker.ts';
@@ -70,6 +71,7 @@ export class NodeSimulation {
   /** Nodes whose writes never end. */
   readonly hanging: Set<string> = new Set();
   readonly versionChanges: VersionChanges;
+  readonly leadership: Leadership;
   readonly #addressChanges: AddressChanges;
   readonly #routes: ClientRoutes;
   readonly #trace = new Trace();
@@ -127,6 +129,7 @@ export class NodeSimulation {
       ...{ seed, areOn: conditions.faults.includes('versions'), everyMs: timings.electionTimeout * 2 },
     });
     this.#routes = new ClientRoutes(this);
+    this.leadership = new Leadership(this);
     this.#wire();
     this.#startAll();
   }
@@ -191,6 +194,7 @@ export class NodeSimulation {
     const { cluster } = this;
     this.#addressChanges.starts(nodeId);
     this.versionChanges.starts(nodeId);
+    this.leadership.starts(nodeId);
     this.#firstTokens.starts(nodeId);
     const runtime = cluster.start(nodeId);
     const process = cluster.processes.get(nodeId);
@@ -320,7 +324,10 @@ export class NodeSimulation {
     const { cluster } = this;
     cluster.arrivals = (from, to, packet) => this.links.arrivalsOf(from, to, packet);
     cluster.linkMs = (from, to) => this.links.clientDelay() + this.#routes.delayMs(from, to);
-    cluster.logged = (_, text) => this.#firstTokens.logged(text);
+    cluster.logged = (_, text) => {
+      this.#firstTokens.logged(text);
+      this.leadership.logged(text);
+    };
     cluster.writeMs = (nodeId) => {
       this.diskDamage.copyIfBlank(nodeId);
       if (this.hanging.has(nodeId)) return foreverMs;

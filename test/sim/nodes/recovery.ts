@@ -41,6 +41,7 @@ export class Recovery {
     if (simulation.conditions.administration === undefined) this.#recoverFirstMembers();
     else if (!this.#recoverChangedMembers()) return simulation.count('lost majorities');
     this.#await('L1', patience.leader, 'not all nodes serve', () => this.#serve(simulation.nodeIds));
+    simulation.leadership.awaitRest();
     this.#acquireAllLocks();
     const leader = simulation.cluster.leader();
     const term = this.#term();

@@ -194,6 +194,7 @@ export class Worker implements HolderProcess {
     const settle = this.#ask(`acquire ${name}`);
     const onQueued = this.#generator.asksPosition ? (ask: AskPosition) => this.#askPosition(name, ask) : undefined;
     const isShared = this.#mayShare(request) && this.#sharing.chance(0.8);
+    const isEarly = !this.isRemote && !this.#simulation.cluster.runtime(this.name).isReady;
     const granted = (hold: Hold): Claim => {
       const claim = lockChecker.granted(this, hold, moment);
       claim.isShared = isShared;
@@ -212,6 +213,7 @@ export class Worker implements HolderProcess {
       if (outcome.kind === 'failed' && outcome.error instanceof QueueFullError) this.#simulation.count('full queues');
       if (outcome.kind !== 'granted') return settled(undefined);
       const holds = [outcome.hold, ...outcome.others];
+      if (isEarly) this.#simulation.count('grants asked before readiness');
       if (holds.length > 1) this.#simulation.count('composites');
       for (const hold of holds) this.#transferWorker.holds(hold);
       this.#simulation.check(() => settled(holds.map(granted)));
