@@ -1,18 +1,13 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { Holdfast } from 'holdfast';
 import { expect, it } from 'vitest';
 import { freePorts } from '../../../src/cli/demo/free-ports.ts';
 import { guardedUpsert } from '../../../src/fencing/index.ts';
 import { blocksOf, document, sectionOf } from '../../docs/markdown.ts';
 import { postgresql, sqlite } from '../../fencing/databases.ts';
+import { Shell } from '../shell.ts';
 import { until } from '../waiting.ts';
-
-const cli = fileURLToPath(new URL('../../../dist/src/cli/main.js', import.meta.url));
 
 /** The procedure of docs/backup.md, one block for each step, at addresses that are free here. */
 function stepsAt(ports: readonly number[]): readonly string[] {
@@ -20,45 +15,6 @@ function stepsAt(ports: readonly number[]): readonly string[] {
   return steps
     .filter(({ language }) => language === 'sh')
     .map(({ code }) => code.replace(/127\.0\.0\.1:740([123])/g, (_, at) => `127.0.0.1:${ports[Number(at) - 1]}`));
-}
-
-/** A shell to which a person types, in a folder of its own. */
-class Shell implements AsyncDisposable {
-  readonly folder = mkdtempSync(join(tmpdir(), 'holdfast-backup-'));
-  readonly #child;
-  #output = '';
-  #typed = 0;
-
-  constructor() {
-    const program = join(this.folder, 'holdfast');
-    writeFileSync(program, `#!/bin/sh\nexec ${process.execPath} ${cli} "$@"\n`);
-    chmodSync(program, 0o755);
-    const { PATH, HOME, TMPDIR } = process.env;
-    const env = { HOME, TMPDIR, PATH: `${this.folder}:${PATH}`, HOLDFAST_HEALTH_LISTEN: 'off' };
-    this.#child = spawn('bash', ['--norc'], { cwd: this.folder, env, stdio: ['pipe', 'pipe', 'pipe'] });
-    for (const stream of [this.#child.stdout, this.#child.stderr]) {
-      stream.on('data', (bytes) => {
-        this.#output += String(bytes);
-      });
-    }
-  }
-
-  /** Runs the lines as they are. Returns their output, and the exit code of the last one. */
-  async type(lines: string): Promise<{ readonly output: string; readonly code: number }> {
-    this.#typed += 1;
-    const end = new RegExp(`typed ${this.#typed}: (\\d+)\\n`);
-    this.#output = '';
-    this.#child.stdin.write(`${lines}\necho "typed ${this.#typed}: $?"\n`);
-    const code = await until(`the end of ${lines}`, () => end.exec(this.#output)?.[1], 60_000);
-    return { output: this.#output, code: Number(code) };
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    const ended = once(this.#child, 'close');
-    this.#child.stdin.end('kill -9 $(jobs -p); wait\n');
-    await ended;
-    rmSync(this.folder, { recursive: true, force: true });
-  }
 }
 
 /** A row in a real database that remembers the highest fencing token, as a protected resource does. */
