@@ -94,6 +94,7 @@ export type CountedEvent =
   | 'stops during joint configurations'
   | 'disks lost during replacements'
   | 'stalls without a vote'
+  | 'advised restarts'
   | 'old copies'
   | 'blank copies'
   | 'restarts before the first token'
