@@ -49,6 +49,9 @@ export interface TickParts extends TickWaitDeps {
 /** How often a call that waits for the lock looks whether it is still needed, in milliseconds. */
 const pollMs = 1_000;
 
+/** How often a call looks whether the doubt about its lock has ended, in milliseconds. */
+const doubtPollMs = 10;
+
 /**
  * The newest slots that are done. One number would not do: a process may get the lock for a later slot first, and the earlier
  * one must still run.
@@ -107,7 +110,7 @@ export async function oncePerTick<T>(
   const markDone = (): Promise<void> => writeRecord(parts.register, record.with(due), handle).then(options[onRecorded]);
   const run = async (): Promise<TickResult<T>> => {
     if (at === 'start') await markDone();
-    while (!handle.isHeld) await outlastDoubt(handle);
+    while (!handle.isHeld) await restInDoubt(handle, parts.clock);
     const value = await work(handle);
     if (at === 'end') await markDone();
     return { ran: true, value };
@@ -182,7 +185,7 @@ async function confirmTurn(tick: Tick, handle: LockHandle): Promise<Turn | undef
       await wait.limit(() => release).catch(() => undefined);
       return undefined;
     }
-    while (!handle.isHeld) await wait.limit(() => outlastDoubt(handle));
+    while (!handle.isHeld) await wait.limit(() => restInDoubt(handle, tick.clock));
     return { handle, record };
   } catch (error) {
     // Not awaited, because without a leader that would take a session TTL.
@@ -192,11 +195,12 @@ async function confirmTurn(tick: Tick, handle: LockHandle): Promise<Turn | undef
 }
 
 /**
- * For a lock that is not certainly held, as after a suspend of the machine: an answer that is read then may be older than
- * the grant to another process. Resolves when a heartbeat has confirmed the lock, and rejects if it is lost.
+ * Waits a moment for a lock that is not certainly held, and rejects if it is lost. After a suspend of the machine, the
+ * answer that was just read can be older than the grant to another process. The next heartbeat tells.
  */
-function outlastDoubt(handle: LockHandle): Promise<unknown> {
-  return new Promise((resolve, reject) => handle.once('recovered', resolve).once('lost', reject));
+async function restInDoubt({ loss }: LockHandle, clock: Clock): Promise<void> {
+  if (loss !== undefined) throw loss;
+  await new Promise<void>((resolve) => clock.after(doubtPollMs, resolve));
 }
 
 /**

@@ -52,7 +52,7 @@ export const callMutants: readonly Mutant[] = [
     id: 'tick-begins-in-doubt',
     guard: 'a scheduled job begins only while its lock is certainly held',
     in: 'oncePerTick',
-    find: 'while (!handle.isHeld) await outlastDoubt(handle);',
+    find: 'while (!handle.isHeld) await restInDoubt(handle, parts.clock);',
     plant: 'if (!handle.isHeld) handle.signal.throwIfAborted();',
     killer: { tests: ['test/testing/tick-losses.test.ts'] },
   },
