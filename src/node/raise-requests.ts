@@ -36,6 +36,8 @@ export type LevelledRequest =
   | { readonly kind: 'founders'; readonly founders: Founders }
   | { readonly kind: 'settings'; readonly settings: MemberSettings };
 
+type Status = Pick<CoreStatus, 'role' | 'term' | 'leads'>;
+
 interface OpenRaise {
   readonly request: LevelledRequest;
   readonly done: (outcome: AdminOutcome) => void;
@@ -84,10 +86,10 @@ export class RaiseRequests {
 
   /**
    * Call it within a turn, right before the gathered commands are added to the log. So no member can disconnect between
-   * the check and the proposal.
+   * the check and the proposal. Requests wait until a new leader has applied its log: an old cluster would look new before.
    */
-  propose(status: Pick<CoreStatus, 'role' | 'term'>, now: number): void {
-    if (this.#open.size === 0) return;
+  propose(status: Status, now: number): void {
+    if (this.#open.size === 0 || !status.leads) return;
     for (const raise of [...this.#open]) {
       const command = this.#next(raise.request);
       // `turnEnded` reports a failure.
@@ -109,8 +111,8 @@ export class RaiseRequests {
   }
 
   /** Call it at the end of each turn. */
-  turnEnded(status: Pick<CoreStatus, 'role' | 'term'>): void {
-    if (this.#open.size === 0) return;
+  turnEnded(status: Status): void {
+    if (this.#open.size === 0 || (status.role === 'leader' && !status.leads)) return;
     for (const raise of [...this.#open]) {
       const command = this.#next(raise.request);
       if (command === undefined || isFailure(command)) this.#end(raise, command);
@@ -212,5 +214,5 @@ function settingsCommand(settings: MemberSettings, table: Table): Command | unde
 }
 
 /** Whether this node still leads in the term in which the request came. */
-const leads = (raise: OpenRaise, { role, term }: Pick<CoreStatus, 'role' | 'term'>): boolean =>
+const leads = (raise: OpenRaise, { role, term }: Status): boolean =>
   role === 'leader' && term === raise.term;

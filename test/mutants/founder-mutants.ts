@@ -259,6 +259,14 @@ export const founderMutants: readonly Mutant[] = [
     killer: { tests: ['test/node/first-tokens.test.ts'] },
   },
   {
+    id: 'raise-before-the-log-is-applied',
+    guard: 'a new leader does not take an old cluster for a new one',
+    in: 'RaiseRequests',
+    find: ' || !status.leads) return;',
+    plant: ') return;',
+    killer: { tests: ['test/node/first-tokens.test.ts'] },
+  },
+  {
     id: 'session-lapses-at-once',
     guard: 'a session whose opening has waited for long is replaced before it gets requests',
     in: 'SessionPool',

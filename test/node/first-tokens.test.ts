@@ -105,4 +105,23 @@ describe('the feature level of a new cluster', () => {
 
     expect(cluster.runtime(cluster.untilReady()).status().level).toBe(max);
   });
+
+  it('is not given to an old cluster whose new leader has not applied its log yet', () => {
+    const cluster = new SimulatedCluster(three);
+    cluster.startAll();
+    expect(firstToken(cluster)).toBe(1);
+    for (const id of three) cluster.kill(id);
+    cluster.hasTimedTokens = true;
+    cluster.startAll();
+    const elected = () => three.find((id) => cluster.runtime(id).status().role === 'leader');
+    cluster.time.until(() => elected() !== undefined, 20_000, 'an election');
+    const leader = cluster.runtime(elected() ?? '');
+    const answered = vi.fn();
+
+    leader.administer({ kind: 'tokens', above: 500 }, answered);
+    cluster.time.advance(3_000);
+
+    expect(answered).toHaveBeenCalledWith({ ok: true });
+    expect(leader.status().level).toBe(2);
+  });
 });
