@@ -132,13 +132,24 @@ function reachable(listen: string): string | undefined {
   if (!isAddress(listen)) return undefined;
   const { host, port } = parseAddress(listen);
   if (host !== '0.0.0.0' && host !== '::') return undefined;
-  const found = Object.values(networkInterfaces())
-    .flatMap((addresses) => addresses ?? [])
-    .filter(({ internal, family }) => !internal && family === 'IPv4');
+  if (port === 0) throw advertiseNeeded(listen, 'port 0 is chosen later');
+  const found = ownHosts(listen);
   const [only] = found;
-  if (only !== undefined && found.length === 1 && port !== 0) return formatAddress({ host: only.address, port });
-  const why = port === 0 ? 'port 0 is chosen later' : `this machine has ${found.length} addresses`;
-  throw wrongType(
-    `advertise is needed, because listen is ${listen} and ${why}: set it to the address for other processes`,
-  );
+  if (only !== undefined && found.length === 1) return formatAddress({ host: only, port });
+  throw advertiseNeeded(listen, `this machine has ${found.length} addresses`);
 }
+
+function ownHosts(listen: string): readonly string[] {
+  try {
+    return Object.values(networkInterfaces())
+      .flatMap((addresses) => addresses ?? [])
+      .filter(({ internal, family }) => !internal && family === 'IPv4')
+      .map(({ address }) => address);
+  } catch (error) {
+    // A sandbox may forbid the question, as systemd does without AF_NETLINK in RestrictAddressFamilies.
+    throw advertiseNeeded(listen, `the system does not tell the addresses of this machine (${messageOf(error)})`);
+  }
+}
+
+const advertiseNeeded = (listen: string, why: string): Error =>
+  wrongType(`advertise is needed, because listen is ${listen} and ${why}: set it to the address for other processes`);

@@ -89,6 +89,10 @@ describe('holdfast.service', () => {
     expect(await node.kill('SIGTERM')).toBe(0);
   });
 
+  it('may ask for the addresses of its machine', () => {
+    expect(setting('RestrictAddressFamilies').split(' ')).toContain('AF_NETLINK');
+  });
+
   it('is not restarted with a wrong configuration or damaged data', () => {
     expect(setting('Restart')).toBe('on-failure');
     expect(setting('RestartPreventExitStatus')).toBe(`${exitCodes.usage} ${exitCodes.dataDir}`);

@@ -1,4 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Holdfast } from '../../src/holdfast.ts';
 import { checkJoiningOptions } from '../../src/joining/joining-settings.ts';
 import type { JoiningOptions } from '../../src/options.ts';
@@ -21,6 +23,19 @@ describe('the options of a process that joins by itself', () => {
       'holdfast-1': 'holdfast-1.holdfast:7400',
       'holdfast-2': 'holdfast-2.holdfast:7400',
     });
+  });
+
+  it('need advertise if the system refuses to tell the addresses of this machine', () => {
+    const refusing = vi.spyOn(os, 'networkInterfaces').mockImplementation(() => {
+      throw new Error('Unknown system error 97');
+    });
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      refusing.mockRestore();
+      syncBuiltinESMExports();
+    });
+
+    expect(check({ listen: '0.0.0.0:7400', insecure: true })).toThrow(/^advertise is needed.*system error 97/);
   });
 
   it('give a founder and any other process the settings of their nodes', () => {
