@@ -1,9 +1,8 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
-
-import type { Socket } from 'node:net';
 import { checkKeys } from '../arguments/index.ts';
 import { outOfRange, wrongType } from '../errors.ts';
+import { limitConnections, systemClock } from '../platform/index.ts';
 import { pageHandler, type UiHandler, type UiOptions } from './ui-handler.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
@@ -27,8 +26,6 @@ export interface UiServer extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-const connectionsMax = 100;
-
 /**
  * Opens an HTTP server with the page of `uiHandler`. Rejects with a TypeError or RangeError for wrong options, and with
  * the error of the operating system if the port cannot be opened. Close the server before the provider.
@@ -48,7 +45,8 @@ export async function serveUi(provider: WatchedProvider, options: ServeUiOptions
   const isAnyHost = token !== undefined && options.hosts === undefined;
   const page = pageHandler(provider, { operate: options.operate, hosts }, { isAnyHost });
   const server = createServer({ requestTimeout: 10_000, headersTimeout: 10_000 }, withToken(page, token));
-  limitConnections(server);
+  limitConnections(server, systemClock);
+  server.on('clientError', (_error, socket) => socket.destroy());
   const bound = await listening(server, host.replace(/^\[|\]$/g, ''), port);
   const close = (): Promise<void> =>
     new Promise((resolve) => {
@@ -99,18 +97,6 @@ function passwordIn({ headers: { authorization = '' } }: IncomingMessage): strin
 const isSame = (given: string, expected: string): boolean => timingSafeEqual(digestOf(given), digestOf(expected));
 
 const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest();
-
-/** Closes the oldest connection if there are too many, so that idle ones do not keep out others. */
-function limitConnections(server: Server): void {
-  const sockets = new Set<Socket>();
-  server.on('connection', (socket) => {
-    sockets.add(socket);
-    socket.once('close', () => sockets.delete(socket));
-    const [oldest] = sockets;
-    if (sockets.size > connectionsMax) oldest?.destroy();
-  });
-  server.on('clientError', (_error, socket) => socket.destroy());
-}
 
 const listening = (server: Server, host: string, port: number): Promise<number> =>
   new Promise((resolve, reject) => {

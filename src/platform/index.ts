@@ -1,6 +1,6 @@
 /**
- * Clocks, timers, random numbers, logging, async contexts and error stacks of a process. The simulator replaces clocks and random numbers by virtual
- * ones.
+ * Clocks, timers, random numbers, logging, async contexts, error stacks and file descriptors of a process. The simulator
+ * replaces clocks and random numbers by virtual ones.
  */
 
 export { reasonOf, whenAborted } from './abort-signals.ts';
@@ -8,8 +8,15 @@ export { bindContext, outsideCallers } from './async-context.ts';
 export { BoundAbortController } from './bound-abort-controller.ts';
 export { rethrow, withCallerStack } from './caller-stack.ts';
 export type { Clock, Random, Timer } from './clock.ts';
+export {
+  DescriptorReserve,
+  type MeasureDescriptors,
+  type ReservePart,
+  waitingConnectionsMin,
+} from './descriptor-reserve.ts';
 export { inspected } from './inspected.ts';
 export { keepProcessAlive } from './keep-alive.ts';
+export { limitConnections } from './limit-connections.ts';
 export { loadPart } from './load-part.ts';
 export { guardedLogger, type Logger, report, silentLogger, testLogger } from './logger.ts';
 export { type MessageFirstLogger, messageFirst } from './message-first.ts';

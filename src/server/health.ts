@@ -1,8 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
 import type { NodeStatus } from '../gateway/index.ts';
 import { contentTypes, formatFor, type MetricsFormat } from '../metrics/index.ts';
-import type { Clock } from '../platform/index.ts';
+import { type Clock, limitConnections } from '../platform/index.ts';
 import type { Address } from '../transport/index.ts';
 
 /** What the checks look at: a node, or a process that uses the nodes of others. */
@@ -41,8 +40,6 @@ interface Check {
   readonly text?: string;
 }
 
-const connectionsMax = 100;
-
 /** How long the event loop may be blocked before the process counts as hanging, in milliseconds. */
 const lagMsMax = 5_000;
 const lagSampleMs = 1_000;
@@ -58,8 +55,6 @@ const writeMsMax = 30_000;
 export class Health {
   readonly #options: HealthOptions;
   readonly #server: Server;
-  /** Open connections, the oldest first. */
-  readonly #sockets = new Set<Socket>();
   #sampledAt: number;
   #isStopping = false;
   #isClosed = false;
@@ -72,7 +67,7 @@ export class Health {
       { requestTimeout: 5_000, headersTimeout: 5_000, keepAliveTimeout: 5_000, connectionsCheckingInterval: 1_000 },
       (request, response) => this.#answer(request, response),
     );
-    this.#server.on('connection', (socket) => this.#admit(socket));
+    limitConnections(this.#server, options.clock);
     // Connections that do not speak HTTP are closed without an answer.
     this.#server.on('clientError', (_error, socket) => socket.destroy());
     this.#sample();
@@ -104,17 +99,6 @@ export class Health {
       this.#server.close(() => resolve());
       this.#server.closeAllConnections();
     });
-  }
-
-  /**
-   * Closes the oldest connection if there are too many. Requests are answered at once, so that connection is idle, and
-   * it must not keep out new ones.
-   */
-  #admit(socket: Socket): void {
-    this.#sockets.add(socket);
-    socket.once('close', () => this.#sockets.delete(socket));
-    const [oldest] = this.#sockets;
-    if (this.#sockets.size > connectionsMax) oldest?.destroy();
   }
 
   #answer(request: IncomingMessage, response: ServerResponse): void {

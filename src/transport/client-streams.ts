@@ -1,4 +1,5 @@
 import { type Server, status } from '@grpc/grpc-js';
+import type { ReservePart, Timer } from '../platform/index.ts';
 import type { ConnectionListener } from './connection-listener.ts';
 import { clientService, hostOf, type IncomingCall } from './grpc.ts';
 import { decodeClientHello, encodeRefusal, encodeServerHello } from './handshake.ts';
@@ -9,12 +10,22 @@ import { clientName } from './tls/certificate-names.ts';
 import { tokenIn } from './token-header.ts';
 import type { ClientAcceptor, ClientHello, ClientProof, Refused } from './transport.ts';
 
-/** The streams that remote clients opened to this node. */
+/** How often a node with clients checks that file descriptors are left, in milliseconds. */
+const reserveCheckMs = 500;
+
+const raiseLimit = 'raise its limit of open files (ulimit -n)';
+
+/**
+ * The streams that remote clients opened to this node. Clients can use another node, while the log and peers have no
+ * alternative. So when file descriptors get short, clients are refused first, and then disconnected.
+ */
 export class ClientStreams {
   readonly #listener: ConnectionListener;
   readonly #context: Omit<StreamContext, 'handlers'>;
   readonly #acceptor: ClientAcceptor;
-  readonly #open = new Set<SessionStream>();
+  /** The oldest first. */
+  readonly #open = new Map<SessionStream, IncomingCall>();
+  #reserveCheck: Timer | undefined;
   #isClosed = false;
 
   constructor(listener: ConnectionListener, context: Omit<StreamContext, 'handlers'>, acceptor: ClientAcceptor) {
@@ -30,7 +41,8 @@ export class ClientStreams {
   /** Ends all streams and refuses new ones. */
   close(): void {
     this.#isClosed = true;
-    for (const stream of [...this.#open]) stream.close();
+    this.#reserveCheck?.cancel();
+    for (const stream of [...this.#open.keys()]) stream.close();
   }
 
   /** Waits for the client's introduction. The node is not involved before it arrives. */
@@ -75,7 +87,35 @@ export class ClientStreams {
     if (this.#open.size >= limits.clientStreamsMax) {
       return this.#refuse(call, { code: 'OVERLOADED', text: `this node serves ${limits.clientStreamsMax} clients` });
     }
+    if (this.#listener.excessClients(this.#reserveFor(hello)) > 0) {
+      const text = `this node has too few file descriptors for another client: use another node, or ${raiseLimit}`;
+      return this.#refuse(call, { code: 'OVERLOADED', text });
+    }
     this.#accept(call, hello);
+  }
+
+  /** The processes of a shared node have no other one, and an operator who asks for the status means this one. */
+  #reserveFor({ requireLeader }: ClientHello): ReservePart {
+    if (this.#listener.isLocal) return 'quarter';
+    return requireLeader ? 'whole' : 'half';
+  }
+
+  /** The application or new peers may use up the reserve after the clients were accepted. */
+  #watchReserve(): void {
+    if (this.#listener.isLocal || this.#open.size === 0) return;
+    this.#reserveCheck ??= this.#context.clock.after(reserveCheckMs, () => {
+      this.#reserveCheck = undefined;
+      if (this.#listener.excessClients('quarter') > 0) this.#disconnectNewest(this.#listener.excessClients('half'));
+      this.#watchReserve();
+    });
+  }
+
+  #disconnectNewest(count: number): void {
+    const calls = [...this.#open.values()].reverse().slice(0, count);
+    if (calls.length === 0) return;
+    const text = `this process has almost no file descriptors left, and disconnects ${calls.length} of its clients`;
+    this.#context.notices.warn('descriptors', 'all', `${text}: ${raiseLimit}, or look for what leaves files open`);
+    for (const call of calls) this.#listener.disconnect(call);
   }
 
   #accept(call: IncomingCall, hello: ClientHello): void {
@@ -93,7 +133,8 @@ export class ClientStreams {
     if ('code' in answer) return this.#refuse(call, answer);
     const { handlers } = answer;
     const onEnd = this.#listener.welcome(call);
-    this.#open.add(stream);
+    this.#open.set(stream, call);
+    this.#watchReserve();
     // A broken connection may look like an orderly end of the stream.
     const gone = (): void => stream.ended('the client ended the stream or its connection', undefined);
     call.on('data', (bytes: Buffer) => stream.receive(bytes));

@@ -1,7 +1,14 @@
 import { createServer, type Server as Listener, type ListenOptions, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { Server } from '@grpc/grpc-js';
-import type { Clock, Timer } from '../platform/index.ts';
+import {
+  type Clock,
+  DescriptorReserve,
+  type MeasureDescriptors,
+  type ReservePart,
+  type Timer,
+  waitingConnectionsMin,
+} from '../platform/index.ts';
 import { type Address, formatAddress } from './address.ts';
 import { bulkByte } from './bulk/frames.ts';
 import { bulkProtocol } from './bulk/protocol.ts';
@@ -62,6 +69,7 @@ export class ConnectionListener {
   readonly #tls: TlsAcceptor | undefined;
   readonly #unidentified: UnidentifiedConnections;
   readonly #connectionsMax: number;
+  readonly #reserve: DescriptorReserve;
   #isLocal = false;
   #accepted = 0;
   readonly #injector: ReturnType<Server['createConnectionInjector']>;
@@ -75,12 +83,18 @@ export class ConnectionListener {
     readonly notices: RateLimitedLog;
     readonly windows: ReceiveWindows;
     readonly security: Security;
+    readonly measureDescriptors?: MeasureDescriptors | undefined;
   }) {
     this.#clock = options.clock;
     this.#timing = options.timing;
     this.#log = options.notices;
     this.server = new Server(serverOptions(options.limits, options.timing));
     this.#connectionsMax = options.limits.connectionsMax;
+    this.#reserve = new DescriptorReserve({
+      clock: options.clock,
+      connections: () => this.#connections.size,
+      measure: options.measureDescriptors,
+    });
     const bytesMax = options.limits.unidentifiedBytesMax;
     this.#unidentified = new UnidentifiedConnections({
       clock: options.clock,
@@ -105,6 +119,19 @@ export class ConnectionListener {
         else this.#serve(socket, byte === bulkByte);
       });
     });
+  }
+
+  /** Whether it listens on a Unix domain socket. */
+  get isLocal(): boolean {
+    return this.#isLocal;
+  }
+
+  /**
+   * How many clients are too many for this part of the reserve of file descriptors. Connections without a handshake do not
+   * count, because they soon end or make room for others.
+   */
+  excessClients(part: ReservePart): number {
+    return Math.max(0, this.#reserve.shortfall(part) - this.#unidentified.size);
   }
 
   /** Returns the bound port. Rejects with a `TransportError`. */
@@ -230,10 +257,17 @@ export class ConnectionListener {
         this.#log.warn('stranger', host, 'a connection ended without a valid introduction');
       }
     });
-    if (this.#connections.size <= this.#connectionsMax) return;
-    // Otherwise unidentified peers could occupy all connections, and keep out the other nodes.
-    this.#log.warn('overloaded', 'all', 'too many connections: one was closed');
-    this.#unidentified.closeOldest();
+    if (this.#connections.size > this.#connectionsMax) this.#makeRoom('too many connections: one was closed');
+    else if (this.#unidentified.size > waitingConnectionsMin && this.#reserve.shortfall('half') > 0) {
+      this.#makeRoom('too few file descriptors: a connection was closed. Raise the limit of open files (ulimit -n)');
+    }
+  }
+
+  /** Otherwise connections without a handshake could take all the room, and keep out the other nodes. */
+  #makeRoom(why: string): void {
+    this.#log.warn('overloaded', 'all', why);
+    const closed = this.#unidentified.closeOldest();
+    if (closed !== undefined) this.recognise(callerOn(closed));
   }
 
   #secured(socket: TLSSocket): void {

@@ -26,6 +26,10 @@ export class UnidentifiedConnections {
     this.#options = options;
   }
 
+  get size(): number {
+    return this.#sockets.size;
+  }
+
   add(socket: Socket): void {
     this.#sockets.add(socket);
     this.#timer ??= this.#options.clock.after(pollMs, () => this.#poll());
@@ -36,11 +40,12 @@ export class UnidentifiedConnections {
     this.#sockets.delete(socket);
   }
 
-  closeOldest(): void {
+  /** Returns the connection that was closed. */
+  closeOldest(): Socket | undefined {
     const [oldest] = this.#sockets;
-    if (oldest === undefined) return;
+    if (oldest === undefined) return undefined;
     this.#sockets.delete(oldest);
-    oldest.destroy();
+    return oldest.destroy();
   }
 
   close(): void {

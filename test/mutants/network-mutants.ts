@@ -6,6 +6,7 @@ const hung = { tests: ['test/node/hung-node.test.ts', 'test/api/remote-gateway.t
 const compact = { tests: ['test/transport/compact-frames.test.ts'] };
 const bulk = { tests: ['test/transport/bulk.test.ts'] };
 const stalls = { tests: ['test/transport/bulk-stalls.test.ts'] };
+const descriptors = { tests: ['test/transport/descriptors.test.ts'] };
 const windows = { tests: ['test/transport/receive-windows.test.ts'] };
 
 /** Bugs on the way between nodes, and from clients to nodes. */
@@ -75,10 +76,34 @@ export const networkMutants: readonly Mutant[] = [
   {
     id: 'network-health-full',
     guard: 'idle connections do not keep a probe of the health port out',
-    in: 'Health',
-    find: 'if (this.#sockets.size > connectionsMax) oldest?.destroy();',
-    plant: 'if (this.#sockets.size > connectionsMax) socket.destroy();',
+    in: 'limitConnections',
+    find: 'const [oldest = socket] = sockets;',
+    plant: 'const oldest = socket;',
     killer: { tests: ['test/api/health.test.ts'] },
+  },
+  {
+    id: 'network-descriptors-for-clients',
+    guard: 'clients cannot take the file descriptors that the log and peers need',
+    in: 'ClientStreams',
+    find: 'this.#listener.excessClients(this.#reserveFor(hello)) > 0',
+    plant: 'false',
+    killer: descriptors,
+  },
+  {
+    id: 'network-descriptors-all-clients-cut',
+    guard: 'no more clients are disconnected than the reserve of file descriptors needs',
+    in: 'ClientStreams',
+    find: '.reverse().slice(0, count)',
+    plant: '.reverse()',
+    killer: descriptors,
+  },
+  {
+    id: 'network-descriptors-between-measurements',
+    guard: 'connections count against the reserve before the next measurement',
+    in: 'DescriptorReserve',
+    find: ' - (this.#options.connections() - this.#connectionsWhenMeasured)',
+    plant: '',
+    killer: descriptors,
   },
   {
     id: 'network-hung-alone',

@@ -1,0 +1,84 @@
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import type { Clock } from './clock.ts';
+
+/** How many file descriptors this process may have, and how many it has, whoever opened them. */
+export interface DescriptorUse {
+  readonly limit: number;
+  readonly open: number;
+}
+
+/** `exhausted`: there is not even a descriptor left to ask with. `unknown`: the system does not tell. */
+export type MeasureDescriptors = () => DescriptorUse | 'exhausted' | 'unknown';
+
+/** The part of the reserve that a connection must leave free: the less it is needed, the more. */
+export type ReservePart = keyof typeof shares;
+
+export interface DescriptorReserveOptions {
+  readonly clock: Clock;
+  /** The number of connections of the listener that asks. It corrects the last measurement until the next one. */
+  readonly connections: () => number;
+  /** Default: asks the operating system. */
+  readonly measure?: MeasureDescriptors | undefined;
+}
+
+const shares = { whole: 1, half: 0.5, quarter: 0.25 };
+
+const reserveMax = 1_024;
+
+/**
+ * Connections that may wait for their first request however few descriptors are free. Otherwise an application that
+ * uses many of them would keep out peers and health checks.
+ */
+export const waitingConnectionsMin: number = 4;
+
+/** Counting can take a microsecond for each descriptor, so a measurement is used for a millisecond per so many. */
+const descriptorsPerMs = 50;
+
+/**
+ * The file descriptors that connections must leave free for the log, for peers, and for the application that embeds the
+ * node: a quarter of the limit of the process, and at most 1,024. The count comes from the system, so it includes other
+ * listeners, threads and nodes of this process.
+ */
+export class DescriptorReserve {
+  readonly #options: DescriptorReserveOptions;
+  #use: DescriptorUse | undefined;
+  #connectionsWhenMeasured = 0;
+  #validUntil = Number.NEGATIVE_INFINITY;
+
+  constructor(options: DescriptorReserveOptions) {
+    this.#options = options;
+  }
+
+  /** How many descriptors must be closed to make this part of the reserve free. 0 if it is, or if that is unknown. */
+  shortfall(part: ReservePart): number {
+    if (this.#options.clock.now() >= this.#validUntil) this.#measure();
+    if (this.#use === undefined) return 0;
+    const { limit, open } = this.#use;
+    const free = limit - open - (this.#options.connections() - this.#connectionsWhenMeasured);
+    return Math.max(0, Math.ceil(Math.min(limit / 4, reserveMax) * shares[part]) - free);
+  }
+
+  #measure(): void {
+    const { clock, connections, measure = measureDescriptors } = this.#options;
+    const found = measure();
+    if (found === 'exhausted') {
+      const limit = this.#use?.limit ?? reserveMax;
+      this.#use = { limit, open: limit };
+    } else this.#use = found === 'unknown' ? undefined : found;
+    this.#connectionsWhenMeasured = connections();
+    this.#validUntil = clock.now() + (this.#use?.open ?? reserveMax) / descriptorsPerMs;
+  }
+}
+
+/** Only Linux tells. The limit is read each time, because `prlimit` can raise that of a running process. */
+function measureDescriptors(): ReturnType<MeasureDescriptors> {
+  try {
+    const [, limit] = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'latin1')) ?? [];
+    if (limit === undefined) return 'unknown';
+    // Since Linux 6.2, the size of the directory is the number of its entries. Before, it is 0.
+    return { limit: Number(limit), open: statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length };
+  } catch (error) {
+    const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined;
+    return code === 'EMFILE' || code === 'ENFILE' ? 'exhausted' : 'unknown';
+  }
+}
