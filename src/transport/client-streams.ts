@@ -48,7 +48,8 @@ export class ClientStreams {
   /** Waits for the client's introduction. The node is not involved before it arrives. */
   #greet(call: IncomingCall): void {
     const { clock, timing } = this.#context;
-    const limit = clock.after(timing.hello, () => this.#fail(call, `no introduction within ${timing.hello} ms`));
+    const limitMs = timing.inboundHello;
+    const limit = clock.after(limitMs, () => this.#fail(call, `no introduction within ${limitMs} ms`));
     // Every stream needs an error listener for its whole life. Without one, an error would end the process.
     call.on('error', () => limit.cancel());
     call.once('cancelled', () => limit.cancel());

@@ -1,5 +1,5 @@
 import type { X509Certificate } from 'node:crypto';
-import { connect, type Socket } from 'node:net';
+import { connect } from 'node:net';
 import type { Client, Metadata } from '@grpc/grpc-js';
 import type { LevelRange } from '../commands/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
@@ -62,8 +62,6 @@ class Connecting {
   readonly #limits: TransportLimits;
   readonly #dialTimeout: number;
   #limit: Timer | undefined;
-  /** The connection of gRPC, until the node has answered on it. */
-  #unanswered: Socket | undefined;
   #isOver = false;
   #client: Client | undefined;
   #call: OutgoingCall | undefined;
@@ -130,15 +128,8 @@ class Connecting {
     const { token } = this.#options;
     const isSafe = reached.tls !== undefined || isLoopback(reached.address.host);
     this.#progressed();
-    const client = dial(reached, this.#limits, this.#timing, {
-      connected: (socket) => {
-        this.#unanswered = socket;
-        if (this.#isOver) this.#abandonSocket();
-        else this.#progressed();
-      },
-      secured: () => this.#progressed(),
-    });
-    this.#open(client, isSafe ? token : undefined);
+    const watch = { clock: this.#options.clock, progressed: () => this.#progressed() };
+    this.#open(dial(reached, this.#limits, this.#timing, watch), isSafe ? token : undefined);
   }
 
   #progressed(): void {
@@ -178,7 +169,6 @@ class Connecting {
   }
 
   #greet(call: OutgoingCall, bytes: Buffer): void {
-    this.#unanswered = undefined;
     const greeting = decodeServerHello(bytes);
     if (greeting.kind === 'bad') return this.#fail(greeting.bad);
     if (greeting.kind === 'refused') return this.#fail(greeting.refused.text, greeting.refused);
@@ -207,22 +197,9 @@ class Connecting {
     this.#isOver = true;
     this.#limit?.cancel();
     this.#cancelProbe();
-    this.#abandonSocket();
     if (this.#call !== undefined) cancelSoon(this.#call, this.#options.clock);
     this.#call = undefined;
     this.#client?.close();
     this.#client = undefined;
-  }
-
-  /**
-   * A node that hangs would keep this connection open, and the process with it. A healthy one gets the time to finish its
-   * TLS handshake, or it would report that as failed.
-   */
-  #abandonSocket(): void {
-    const socket = this.#unanswered;
-    if (socket === undefined) return;
-    this.#unanswered = undefined;
-    socket.unref();
-    this.#options.clock.after(this.#dialTimeout, () => socket.destroy());
   }
 }

@@ -36,6 +36,11 @@ interface InboundConnection {
   proof: ConnectionProof;
   streams: number;
   hasGreeted: boolean;
+  /**
+   * It has begun as gRPC or TLS does, and has not exceeded its time. A caller may end such a connection before its
+   * introduction, because another one was faster.
+   */
+  isUnderWay: boolean;
   timer: Timer | undefined;
 }
 
@@ -53,6 +58,9 @@ export const callerOn = (socket: Socket): Caller => {
 const distrustedPauseMs = 200;
 
 const checksPerTurn = 50;
+
+/** The first byte of HTTP/2 without TLS. */
+const http2Byte = 0x50;
 
 /**
  * The listening port and its connections. They are accepted here and then passed to gRPC. This allows a limit on their
@@ -114,10 +122,7 @@ export class ConnectionListener {
     this.#listener = createServer({ noDelay: true, allowHalfOpen: false }, (socket) => {
       this.#admit(socket);
       if (socket.destroyed) return;
-      peekByte(socket, (byte) => {
-        if (this.#tls !== undefined && byte === handshakeByte) this.#tls.accept(socket);
-        else this.#serve(socket, byte === bulkByte);
-      });
+      peekByte(socket, (byte) => this.#begin(socket, byte));
     });
   }
 
@@ -241,11 +246,12 @@ export class ConnectionListener {
       proof: unencrypted,
       streams: 0,
       hasGreeted: false,
+      isUnderWay: false,
       timer: undefined,
     };
     this.#connections.set(name, connection);
     this.#unidentified.add(socket);
-    this.#expectStream(connection, this.#timing.hello);
+    this.#expectStream(connection, this.#timing.inboundHello);
     // The HTTP/2 session has its own error listeners. This one remains when they are removed.
     socket.on('error', () => {});
     socket.once('close', () => {
@@ -253,7 +259,7 @@ export class ConnectionListener {
       this.#unidentified.delete(socket);
       connection.timer?.cancel();
       // A probe sends no data, so its end is not logged.
-      if (!connection.hasGreeted && socket.bytesRead > 0) {
+      if (!connection.hasGreeted && !connection.isUnderWay && socket.bytesRead > 0) {
         this.#log.warn('stranger', host, 'a connection ended without a valid introduction');
       }
     });
@@ -278,8 +284,17 @@ export class ConnectionListener {
     }
     connection.proof = proofOf(socket);
     connection.hasGreeted = socket.alpnProtocol === probeProtocol;
+    this.#expectStream(connection, this.#timing.inboundHello);
     socket.on('error', () => {});
     this.#serve(socket, socket.alpnProtocol === bulkProtocol);
+  }
+
+  #begin(socket: Socket, byte: number | undefined): void {
+    const tls = byte === handshakeByte ? this.#tls : undefined;
+    const connection = this.#connections.get(nameOf(socket));
+    if (connection !== undefined) connection.isUnderWay = tls !== undefined || byte === http2Byte;
+    if (tls === undefined) this.#serve(socket, byte === bulkByte);
+    else tls.accept(socket);
   }
 
   #serve(socket: Socket, isBulk: boolean): void {
@@ -305,7 +320,10 @@ export class ConnectionListener {
 
   #expectStream(connection: InboundConnection, ms: number): void {
     connection.timer?.cancel();
-    connection.timer = this.#clock.after(ms, () => connection.socket.destroy());
+    connection.timer = this.#clock.after(ms, () => {
+      connection.isUnderWay = false;
+      connection.socket.destroy();
+    });
   }
 }
 

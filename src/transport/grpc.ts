@@ -9,7 +9,7 @@ import {
 import type { Clock } from '../platform/index.ts';
 import { type Address, formatAddress } from './address.ts';
 import { type StreamClass, streamClasses } from './frame-codec.ts';
-import { type SocketEvents, watchSockets } from './grpc-sockets.ts';
+import { ClosingClient, type SocketWatch } from './grpc-sockets.ts';
 import type { TransportLimits, TransportTiming } from './limits.ts';
 import type { ReachedAddress } from './reach.ts';
 import { channelCredentials } from './security.ts';
@@ -82,15 +82,13 @@ export function dial(
   { address, serverName, tls }: ReachedAddress,
   limits: TransportLimits,
   timing: DialTiming,
-  events?: SocketEvents,
+  watch: SocketWatch,
 ): Client {
-  const credentials = channelCredentials(tls);
-  if (events !== undefined) watchSockets(credentials, events);
   const options = clientOptions(limits, timing);
   // Proxies route by these names. By default gRPC sends the IP address, which TLS does not allow.
   if (tls !== undefined) options['grpc.ssl_target_name_override'] = serverName ?? 'holdfast';
   if (serverName !== undefined) options['grpc.default_authority'] = `${serverName}:${address.port}`;
-  return new Client(targetOf(address), credentials, options);
+  return new ClosingClient(targetOf(address), channelCredentials(tls), options, watch);
 }
 
 /** Creates a client with one connection to a Unix domain socket. */

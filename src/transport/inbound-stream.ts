@@ -35,7 +35,8 @@ export class InboundStream implements PeerStream {
     this.#route = { streamClass, isReply: false };
     const { limits, timing } = context;
     this.#outbox = new Outbox({ bytesMax: limits.queueBytesMax, messagesMax: limits.queueMessagesMax });
-    this.#limit = context.clock.after(timing.hello, () => this.#fail(`no introduction within ${timing.hello} ms`));
+    const limitMs = timing.inboundHello;
+    this.#limit = context.clock.after(limitMs, () => this.#fail(`no introduction within ${limitMs} ms`));
     const peer = call.getPeer();
     call.on('data', (bytes: Buffer) => {
       context.windows.received(peer, bytes.length);

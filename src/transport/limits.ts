@@ -39,9 +39,14 @@ export const defaultTransportLimits: TransportLimits = {
 
 /** Timeouts and intervals of the transport, in milliseconds. */
 export interface TransportTiming {
-  /** From the opening of a stream or connection to the end of its handshake. */
+  /** From the opening of a stream or connection to the end of its handshake. It grows after timeouts, see `LinkTiming`. */
   readonly hello: number;
-  /** Timeout of a TCP connect. gRPC does not have one. */
+  /**
+   * The same for each step of what others open to this node. It cannot grow for a stranger, so it is long enough for
+   * distant and overloaded ones.
+   */
+  readonly inboundHello: number;
+  /** Timeout of a TCP connect. gRPC does not have one. It grows too. */
   readonly probe: number;
   /** The delay between two connection attempts to a peer. It begins with `redialMin` and doubles up to `redialMax`. */
   readonly redialMin: number;
@@ -54,7 +59,7 @@ export interface TransportTiming {
    */
   readonly bulkRetryMin: number;
   readonly bulkRetryMax: number;
-  /** Interval of pings on a link, and the maximum time for each reply. */
+  /** Interval of pings on a link, and the maximum time for each reply. It grows for distant peers. */
   readonly keepalive: number;
   /**
    * The same for connections that others opened to this node. It also limits how long an unresponsive client occupies a
@@ -69,6 +74,7 @@ export interface TransportTiming {
 
 export const defaultTransportTiming: TransportTiming = {
   hello: 2_000,
+  inboundHello: 10_000,
   probe: 400,
   redialMin: 50,
   redialMax: 250,

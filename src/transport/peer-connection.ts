@@ -60,7 +60,7 @@ export class PeerConnection {
     this.#target = target;
     this.#context = context;
     this.#events = events;
-    this.#client = dial(target, context.limits, context.timing);
+    this.#client = this.#dial();
     this.#bulk = new BulkRoute(target, context, retries, {
       judge: (hello) => this.#judge(hello),
       opened: () => this.#moveToBulk(),
@@ -105,6 +105,11 @@ export class PeerConnection {
     }
     this.#client.close();
     this.#bulkClient?.close();
+  }
+
+  #dial(): Client {
+    const { clock, limits, timing } = this.#context;
+    return dial(this.#target, limits, timing, { clock });
   }
 
   #outboxOf(streamClass: StreamClass): Outbox | undefined {
@@ -157,7 +162,7 @@ export class PeerConnection {
   }
 
   #openBulkStreams(): void {
-    this.#bulkClient ??= dial(this.#target, this.#context.limits, this.#context.timing);
+    this.#bulkClient ??= this.#dial();
     for (const bulkClass of bulkClasses) {
       const isKept = this.#streams.has(bulkClass) || this.#reopenings.has(bulkClass);
       if (!isKept) this.#open(bulkClass, this.#bulkClient);

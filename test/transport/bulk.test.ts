@@ -72,7 +72,7 @@ describe('a bulk connection', () => {
   });
 
   it('that sends nothing after its first byte is closed in time', async () => {
-    const a = await start('a', { timing: { hello: 200 } });
+    const a = await start('a', { timing: { inboundHello: 200 } });
 
     await opened(new RawBulkConnection(a)).sayBytes(Buffer.alloc(1)).ended();
     await a.until(() => a.warnings.length > 0);

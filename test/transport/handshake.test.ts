@@ -139,7 +139,7 @@ describe('the handshake', () => {
   });
 
   it('closes a stream that sends no hello in time', async () => {
-    const node = await start('a', { timing: { hello: 50 } });
+    const node = await start('a', { timing: { inboundHello: 50 } });
 
     const caller = rawStream(node);
     await caller.ended();

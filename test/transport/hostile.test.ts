@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -137,7 +138,7 @@ describe('a raw connection', () => {
     ['a TLS greeting', Uint8Array.from([0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3])],
     ['half an HTTP/2 preface, and then nothing', 'PRI * HTTP/2.0\r\n'],
   ])('with %s is closed, with one log line, and the peers stay linked', async (_, bytes) => {
-    const { a, stillLinked } = await pair({ timing: { hello: 500 } });
+    const { a, stillLinked } = await pair({ timing: { inboundHello: 500 } });
 
     await raw(a, bytes);
     await a.until(() => a.warnings.length > 0);
@@ -146,8 +147,20 @@ describe('a raw connection', () => {
     await stillLinked();
   });
 
+  it('that its caller gives up before the introduction is not logged', async () => {
+    const { a, stillLinked } = await pair();
+    const socket = connect(a.port, '127.0.0.1').on('error', () => undefined);
+
+    socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+    await once(socket, 'data');
+    await once(socket.end(), 'close');
+    await stillLinked();
+
+    expect(a.warnings).toEqual([]);
+  });
+
   it('that sends nothing is closed in time, silently', async () => {
-    const { a, stillLinked } = await pair({ timing: { hello: 500 } });
+    const { a, stillLinked } = await pair({ timing: { inboundHello: 500 } });
 
     await raw(a, '');
 
@@ -215,7 +228,7 @@ describe('a raw connection', () => {
     ['half a message, and then nothing', [0, 0, 0, 0, 100, 1, 2, 3]],
     ['a compressed message that is none', [1, 0, 0, 0, 3, 1, 2, 3]],
   ])('with %s as its first message is closed in time', async (_, bytes) => {
-    const { a, stillLinked } = await pair({ timing: { hello: 500 } });
+    const { a, stillLinked } = await pair({ timing: { inboundHello: 500 } });
     const session = connectHttp2(`http://${a.address}`);
     open.push(session);
     session.on('error', () => {});
