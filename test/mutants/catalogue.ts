@@ -9,6 +9,7 @@ import { contendedMutants } from './contended-mutants.ts';
 import { dashboardMutants } from './dashboard-mutants.ts';
 import { delayMutants } from './delay-mutants.ts';
 import { electionMutants } from './election-mutants.ts';
+import { endpointMutants } from './endpoint-mutants.ts';
 import { errorMutants } from './error-mutants.ts';
 import { eventMutants } from './event-mutants.ts';
 import { familyMutants } from './family-mutants.ts';
@@ -62,6 +63,7 @@ export const catalogue: readonly Mutant[] = [
   ...errorMutants,
   ...callMutants,
   ...networkMutants,
+  ...endpointMutants,
   ...addressMutants,
   ...admissionMutants,
   ...levelMutants,
