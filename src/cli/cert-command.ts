@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { X509Certificate } from 'node:crypto';
-import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { randomBytes, X509Certificate } from 'node:crypto';
+import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { isNodeId } from '../commands/index.ts';
+import { textFileAt } from '../files/index.ts';
 import { CommandFailure, exitCodes, usageFailure } from './exit-codes.ts';
-import { print, printJson } from './output.ts';
+import { print, printError, printJson } from './output.ts';
 
 export interface CertificateFlags {
   readonly dir: string;
@@ -23,7 +24,18 @@ interface CertificateParams {
   readonly purposes: string;
 }
 
+/** A certificate and its key. */
+interface KeyPair {
+  readonly cert: string;
+  readonly key: string;
+}
+
 const authorityDays = 3_650;
+const dayMs = 24 * 3_600_000;
+
+/** Certificates are valid from this long ago, so that machines whose clocks are behind accept them at once. */
+const backdatedMs = 3_600_000;
+
 const hostShape = /^[A-Za-z0-9*]([A-Za-z0-9._-]*[A-Za-z0-9])?$/;
 
 /** Makes `DIR/NODE/` with the files for the option `tls`. A renewed certificate keeps its hosts if none are given. */
@@ -57,7 +69,7 @@ function hostsIn(path: string): readonly string[] {
 /** Empty if the file is missing or damaged. */
 function certificatesIn(path: string): readonly X509Certificate[] {
   try {
-    const blocks = readFileSync(path, 'utf8').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
+    const blocks = textFileAt(path).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
     return (blocks ?? []).map((block) => new X509Certificate(block));
   } catch {
     return [];
@@ -96,21 +108,22 @@ function make(wanted: CertificateParams, { dir, days, renew, json }: Certificate
   if (isThere) checkRenewal(wanted, dir);
   const draft = draftIn(dir);
   try {
-    const authority = authorityIn(dir);
-    const [request, extensions] = [join(draft, 'request'), join(draft, 'extensions')];
+    const authority = authorityIn(dir, draft);
     const section = names.length === 0 ? [] : ['subjectAltName=@names', '[names]', ...names];
-    writeFileSync(extensions, [`extendedKeyUsage=${purposes}`, ...section, ''].join('\n'));
-    const subject = `/CN=${name.replaceAll('+', '\\+')}`;
-    openssl('req', ...newKey, '-keyout', join(draft, 'tls.key'), '-out', request, '-subj', subject);
-    const signed = ['-CA', authority.ca, '-CAkey', authority.key, '-CAcreateserial', '-extfile', extensions];
-    openssl('x509', '-req', '-in', request, '-out', join(draft, 'tls.crt'), '-days', String(days), ...signed);
-    copyFileSync(authority.ca, join(draft, 'ca.crt'));
-    for (const each of [request, extensions]) rmSync(each);
-    // `ca.crt` stays, because it may have more than one authority. Nodes ignore a key and a certificate that differ.
-    if (isThere) for (const file of ['tls.key', 'tls.crt']) renameSync(join(draft, file), join(directory, file));
-    else renameSync(draft, directory);
+    const extensions = [...ofOwner, `extendedKeyUsage=${purposes}`, ...section];
+    const made = issue(draft, { name, days, extensions, authority });
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    // A former `ca.crt` stays, because it may have more than one authority.
+    if (!existsSync(join(directory, 'ca.crt'))) copyFileSync(authority.cert, join(directory, 'ca.crt'));
+    // Nodes ignore a key and a certificate that differ.
+    renameSync(made.key, join(directory, 'tls.key'));
+    renameSync(made.cert, join(directory, 'tls.crt'));
   } finally {
     rmSync(draft, { recursive: true, force: true });
+  }
+  const end = Date.parse(certificatesIn(join(dir, 'ca.crt'))[0]?.validTo ?? '');
+  if (end < Date.now() + (days - 1) * dayMs) {
+    printError(`the certificate works only until its authority expires on ${new Date(end).toISOString()}`);
   }
   if (json === true) printJson({ name, directory, days });
   else print(`${directory} has tls.crt, tls.key and ca.crt, for --tls-dir; valid for ${days} days`);
@@ -130,21 +143,82 @@ function draftIn(dir: string): string {
 }
 
 /** Uses the authority in the directory, or makes one. Its key is needed only for further certificates. */
-function authorityIn(dir: string): { readonly ca: string; readonly key: string } {
-  const [ca, key] = [join(dir, 'ca.crt'), join(dir, 'ca.key')];
-  if (existsSync(ca) !== existsSync(key)) throw usageFailure(`${dir}: expected both ca.crt and ca.key, or neither`);
-  if (!existsSync(ca)) {
-    const subject = ['-days', String(authorityDays), '-subj', '/CN=Holdfast authority'];
-    openssl('req', '-x509', ...newKey, '-keyout', key, '-out', ca, ...subject);
+function authorityIn(dir: string, draft: string): KeyPair {
+  const [cert, key] = [resolve(dir, 'ca.crt'), resolve(dir, 'ca.key')];
+  if (existsSync(cert) !== existsSync(key)) throw usageFailure(`${dir}: expected both ca.crt and ca.key, or neither`);
+  if (!existsSync(cert)) {
+    const made = issue(draft, { name: 'Holdfast authority', days: authorityDays, extensions: ofAuthority });
+    renameSync(made.key, key);
+    renameSync(made.cert, cert);
   }
-  return { ca, key };
+  const validTo = certificatesIn(cert)[0]?.validTo ?? '';
+  if (Date.parse(validTo) <= Date.now()) {
+    throw usageFailure(`${dir}: its authority expired on ${validTo}: make a new one with another --dir`);
+  }
+  return { cert, key };
+}
+
+/** Extensions as RFC 5280 demands them. The identifiers of the keys distinguish authorities of the same name. */
+const ofAuthority = [
+  'basicConstraints=critical,CA:TRUE',
+  'keyUsage=critical,keyCertSign,cRLSign',
+  'subjectKeyIdentifier=hash',
+];
+const ofOwner = [
+  'basicConstraints=critical,CA:FALSE',
+  'keyUsage=critical,digitalSignature',
+  'subjectKeyIdentifier=hash',
+  'authorityKeyIdentifier=keyid,issuer',
+];
+
+/** All that OpenSSL needs, so that nothing depends on the `openssl.cnf` of the machine. The extensions follow it. */
+const configuration = `[req]
+distinguished_name=subject
+string_mask=utf8only
+[subject]
+[ca]
+default_ca=signing
+[signing]
+database=database
+serial=serial
+new_certs_dir=.
+default_md=sha256
+policy=policy
+x509_extensions=extensions
+[policy]
+commonName=supplied
+[extensions]`;
+
+interface IssueParams {
+  readonly name: string;
+  readonly days: number;
+  readonly extensions: readonly string[];
+  /** Absent: the certificate signs itself. */
+  readonly authority?: KeyPair;
+}
+
+/** Makes a key and its certificate in `draft`. Before OpenSSL 3.4, only `openssl ca` can set the start of its validity. */
+function issue(draft: string, { name, days, extensions, authority }: IssueParams): KeyPair {
+  writeFileSync(join(draft, 'config'), [configuration, ...extensions, ''].join('\n'));
+  writeFileSync(join(draft, 'database'), '');
+  writeFileSync(join(draft, 'serial'), `01${randomBytes(16).toString('hex')}\n`);
+  const subject = `/CN=${name.replaceAll('+', '\\+')}`;
+  openssl(draft, ['req', '-config', 'config', ...newKey, '-keyout', 'key', '-out', 'request', '-subj', subject]);
+  const signer =
+    authority === undefined ? ['-selfsign', '-keyfile', 'key'] : ['-cert', authority.cert, '-keyfile', authority.key];
+  // YYMMDDHHMMSSZ
+  const start = new Date(Date.now() - backdatedMs).toISOString().replace(/^\d\d|[-:T]|\.\d+/g, '');
+  const validity = ['-startdate', start, '-days', String(days)];
+  const files = ['-config', 'config', '-in', 'request', '-out', 'cert'];
+  openssl(draft, ['ca', '-batch', '-notext', ...files, ...signer, ...validity]);
+  return { cert: join(draft, 'cert'), key: join(draft, 'key') };
 }
 
 const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
 
-function openssl(...words: readonly string[]): void {
+function openssl(cwd: string, words: readonly string[]): void {
   try {
-    execFileSync('openssl', words, { stdio: ['ignore', 'ignore', 'pipe'], encoding: 'utf8' });
+    execFileSync('openssl', words, { cwd, stdio: ['ignore', 'ignore', 'pipe'], encoding: 'utf8' });
   } catch (error) {
     const isMissing = error instanceof Error && 'code' in error && error.code === 'ENOENT';
     const output = error instanceof Error && 'stderr' in error ? String(error.stderr).trim() : String(error);

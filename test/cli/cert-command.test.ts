@@ -1,10 +1,12 @@
+import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { makeClientCertificate, makeNodeCertificate } from '../../src/cli/cert-command.ts';
-import { CertificateStore, sourcesIn } from '../../src/transport/tls/certificate-store.ts';
+import { CertificateStore, sourcesIn } from '../../src/transport/index.ts';
+import { Issuer, type Pair } from '../security/issuer.ts';
 
 let dir = '';
 beforeEach(() => {
@@ -13,6 +15,7 @@ beforeEach(() => {
 });
 afterEach(() => {
   vi.restoreAllMocks();
+  vi.unstubAllEnvs();
   rmSync(dir, { recursive: true, force: true });
 });
 
@@ -83,4 +86,34 @@ it('a damaged certificate and a wrong directory are usage errors', () => {
   expect(() => makeClientCertificate('x', { dir: join(dir, 'ca.crt'), days: 1 })).toThrow(
     '--dir: expected a directory',
   );
+});
+
+it('certificates meet RFC 5280 whatever openssl.cnf says, and are valid on a clock that is behind', () => {
+  const settings = join(dir, 'openssl.cnf');
+  writeFileSync(settings, '');
+  vi.stubEnv('OPENSSL_CONF', settings);
+  makeNodeCertificate('a', ['10.0.0.1'], { dir, days: 1 });
+  makeClientCertificate('billing', { dir, days: 1 });
+
+  const earlier = String(Math.floor(Date.now() / 1_000) - 1_800);
+  const words = ['verify', '-x509_strict', '-attime', earlier, '-CAfile', 'ca.crt', 'a/tls.crt', 'billing/tls.crt'];
+  expect(execFileSync('openssl', words, { cwd: dir, encoding: 'utf8' })).toBe('a/tls.crt: OK\nbilling/tls.crt: OK\n');
+  for (const key of ['ca.key', 'a/tls.key']) expect(statSync(join(dir, key)).mode & 0o077).toBe(0);
+});
+
+it('an authority without extensions still signs, with a warning if it ends first, and an expired one does not', () => {
+  const issuer = new Issuer();
+  const use = ({ cert, key }: Pair): void => {
+    writeFileSync(join(dir, 'ca.crt'), cert);
+    writeFileSync(join(dir, 'ca.key'), key);
+  };
+  const printed = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  use(issuer.issue('old', { to: 10 }));
+  makeNodeCertificate('a', ['10.0.0.1'], { dir, days: 30 });
+  execFileSync('openssl', ['verify', '-CAfile', 'ca.crt', 'a/tls.crt'], { cwd: dir });
+  expect(printed).toHaveBeenCalledWith(expect.stringContaining('only until its authority expires'));
+
+  use(issuer.issue('old', { from: -9, to: -1 }));
+  expect(() => makeClientCertificate('billing', { dir, days: 1 })).toThrow('its authority expired on');
+  issuer.remove();
 });
