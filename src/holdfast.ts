@@ -8,7 +8,7 @@ import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions
 import { loadPart, messageOf, rethrow, systemClock, systemRandom } from './platform/index.ts';
 import { connect, FleetProvider, type GraceOptions, type HoldfastClient, opening, Provider } from './provider/index.ts';
 import { SessionPool } from './session/index.ts';
-import { checkNodeOptions, type NodeSettings } from './settings.ts';
+import { checkNodeOptions, type NodeSettings, verifyTls } from './settings.ts';
 
 /** The settings that `HoldfastNode` uses itself. */
 type NodeProviderSettings = Pick<NodeSettings, 'nodeId' | 'sessionTtl' | 'closeTimeout' | 'logger'>;
@@ -177,6 +177,7 @@ async function open(
 }
 
 async function openEmbedded(settings: NodeSettings): Promise<HoldfastNode> {
+  await verifyTls(settings.tls?.certificates, settings.logger);
   const { NodeHost } = await loadHost();
   const host = await NodeHost.open(settings).catch(rethrow);
   const node = new HoldfastNode(host, settings);
@@ -186,6 +187,7 @@ async function openEmbedded(settings: NodeSettings): Promise<HoldfastNode> {
 
 async function openShared(settings: NodeSettings): Promise<FleetProvider> {
   const { nodeId, sessionTtl, closeTimeout, logger } = settings;
+  await verifyTls(settings.tls?.certificates, logger);
   const { SharedNode } = await loadSharing();
   const shared = new SharedNode(settings);
   await shared.open().catch(rethrow);
@@ -204,6 +206,7 @@ const isJoining = (
 async function openJoining(settings: JoiningSettings): Promise<FleetProvider> {
   const { JoiningHost } = await loadJoining();
   const { nodeId, sessionTtl, closeTimeout, logger } = settings.own;
+  await verifyTls(settings.own.tls?.certificates, logger);
   const host = new JoiningHost(settings);
   await host.open();
   const provider = new FleetProvider({

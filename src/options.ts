@@ -163,7 +163,7 @@ export interface TlsOptions {
   /** The certificate, followed by those of intermediate authorities. It must be for TLS servers and clients. */
   readonly cert: string;
   readonly key: string;
-  /** The trusted authorities: one certificate, or several during a change. */
+  /** The trusted root authorities: one certificate, or several during a change. */
   readonly ca: string;
   /**
    * Names that only certificates of nodes have, such as `*.holdfast.default.svc`. Default: a node proves its id by the URI

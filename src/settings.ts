@@ -8,15 +8,13 @@ import type { ConnectOptions, HoldfastOptions, SharedNodeOptions } from './optio
 import { guardedLogger, type Logger, messageOf, silentLogger } from './platform/index.ts';
 import {
   type Address,
-  CertificateStore,
-  type CertificateUse,
-  clientSourcesIn,
+  type CertificateStore,
+  clientTlsOf,
   formatAddress,
   isLoopback,
-  type NodeClaim,
-  nodeRefusal,
+  type NodeTls,
+  nodeTlsOf,
   parseAddress,
-  sourcesIn,
   TransportError,
 } from './transport/index.ts';
 
@@ -53,9 +51,10 @@ export interface NodeSettings {
   readonly limits: NonNullable<HoldfastOptions['limits']>;
 }
 
-export interface NodeTls {
-  readonly certificates: CertificateStore;
-  readonly nodeNames: readonly string[] | undefined;
+interface NodeCheck {
+  readonly mayChoosePort?: boolean;
+  /** What the process has read already. The files are then not read again, because they may be wrong at this moment. */
+  readonly inForce?: Pick<NodeSettings, 'tls' | 'access'> | undefined;
 }
 
 /** Validated options of a client, with defaults. */
@@ -170,7 +169,7 @@ const clientOptions = z.strictObject({
 /** Throws a TypeError or RangeError that names the option, the expected value and the given one. */
 export const checkNodeOptions = (
   options: HoldfastOptions | SharedNodeOptions,
-  { mayChoosePort = false }: { readonly mayChoosePort?: boolean } = {},
+  { mayChoosePort = false, inForce }: NodeCheck = {},
 ): NodeSettings => {
   const given = readOptions(nodeOptions, options);
   const timings = {
@@ -201,15 +200,17 @@ export const checkNodeOptions = (
       : checkAddress(given.healthListen, { what: 'healthListen', insecure: true });
   const advertise = advertised(given.advertise, listen, members?.[given.nodeId]);
   const host = advertise === undefined ? listen?.host : parseAddress(advertise).host;
-  const self = { nodeId: given.nodeId, hosts: host === undefined || wildcards.has(host) ? [] : [host] };
+  const isTlsOptional = given.insecure || listen === undefined;
+  const self = { nodeId: given.nodeId, host: wildcards.has(host ?? '') ? undefined : host, isTlsOptional };
   return {
     ...given,
     founders: undefined,
     timings,
     listen,
     members,
-    tls: given.tls === undefined ? undefined : nodeTlsOf(given.tls, self),
-    access: withOptionErrors('auth', () => new AccessControl(given.auth)),
+    tls:
+      inForce?.tls ?? withOptionErrors('tls', () => (given.tls === undefined ? undefined : nodeTlsOf(given.tls, self))),
+    access: inForce?.access ?? withOptionErrors('auth', () => new AccessControl(given.auth)),
     healthListen,
     journal: given.journal,
     advertise,
@@ -236,21 +237,17 @@ export const checkClientOptions = (options: ConnectOptions): ClientSettings => {
   if (token !== undefined && !/^[\x21-\x7e]{1,4096}$/.test(token)) {
     throw wrongType('token must be 1 to 4,096 visible ASCII characters without spaces');
   }
-  return { ...given, endpoints, clusterId, token, tls: tls === undefined ? undefined : clientTlsOf(tls) };
+  const store = tls === undefined ? undefined : withOptionErrors('tls', () => clientTlsOf(tls));
+  return { ...given, endpoints, clusterId, token, tls: store };
 };
 
-function nodeTlsOf(given: z.infer<typeof nodeTls> | string, self: NodeClaim): NodeTls {
-  const { nodeNames, ...sources } = typeof given === 'string' ? { ...sourcesIn(given), nodeNames: undefined } : given;
-  const use: CertificateUse = { kind: 'node', refusal: (certificate) => nodeRefusal(certificate, self, nodeNames) };
-  return { nodeNames, certificates: withOptionErrors('tls', () => new CertificateStore(sources, use)) };
-}
-
-function clientTlsOf(given: z.infer<typeof clientTls> | string): CertificateStore {
-  const sources = typeof given === 'string' ? clientSourcesIn(given) : given;
-  if ((sources.cert === undefined) !== (sources.key === undefined)) {
-    throw wrongType('tls: cert and key belong together, and one of them is missing');
+/** The part of the check of the option `tls` that takes time. Rejects with a TypeError. */
+export async function verifyTls(certificates: CertificateStore | undefined, logger: Logger): Promise<void> {
+  try {
+    await certificates?.verify(logger);
+  } catch (error) {
+    throw wrongType(`tls: ${messageOf(error)}`);
   }
-  return withOptionErrors('tls', () => new CertificateStore(sources, { kind: 'client' }));
 }
 
 /** Reports an error of a file as that of the option. */
@@ -269,7 +266,7 @@ function withOptionErrors<T>(option: string, read: () => T): T {
 export const readOptions = <T extends z.ZodType>(schema: T, options: unknown): z.infer<T> => {
   const result = schema.safeParse(options);
   if (result.success) return result.data;
-  const { issues } = result.error;
+  const issues = result.error.issues.flatMap(withinUnion);
   // A misspelt option can also be a required one that is missing.
   const issue = issues.find(({ code }) => code === 'unrecognized_keys') ?? issues[0];
   if (issue === undefined) throw wrongType('options are not valid');
@@ -281,11 +278,18 @@ export const readOptions = <T extends z.ZodType>(schema: T, options: unknown): z
     throw wrongType(`unknown option ${names.join(', ')}${known}`);
   }
   const given = issue.path.reduce<unknown>((value, key) => (isRecord(value) ? value[String(key)] : undefined), options);
-  const message = `${path === '' ? 'options' : path} ${describeProblem(issue)}, got ${shown(given)}`;
+  const message = `${path === '' ? 'options' : path} ${describeProblem(issue)}, got ${shown(given, path)}`;
   const isOfSize = issue.code === 'too_small' || issue.code === 'too_big';
   if (isOfSize && (issue.origin === 'number' || issue.origin === 'int')) throw outOfRange(message);
   throw wrongType(message);
 };
+
+/** If an option is a path or an object, and an object was given, its own mistakes say more. */
+function withinUnion(issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] {
+  const all = issue.code === 'invalid_union' ? issue.errors.flat() : [];
+  const inner = all.filter(({ path, code }) => path.length > 0 || code === 'unrecognized_keys');
+  return inner.length === 0 ? [issue] : inner.map((each) => ({ ...each, path: [...issue.path, ...each.path] }));
+}
 
 const expectations: Readonly<Record<string, string>> = {
   int: 'a whole number',
@@ -306,7 +310,9 @@ const describeProblem = (issue: z.core.$ZodIssue): string => {
   return issue.message;
 };
 
-const shown = (value: unknown): string => {
+const shown = (value: unknown, path: string): string => {
+  const mayBeSecret = /^(?:tls|token|auth|$)/.test(path) && ['string', 'number', 'bigint'].includes(typeof value);
+  if (mayBeSecret && value !== '') return `a ${typeof value}`;
   if (typeof value === 'string') return JSON.stringify(value.length > 80 ? `${value.slice(0, 80)}...` : value);
   if (Array.isArray(value)) return value.length === 0 ? 'an empty array' : 'an array';
   return typeof value === 'object' && value !== null

@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { bytesAt, FileError, jsonBytesMax, jsonIn, readBytes } from '../files/index.ts';
-import { type Clock, type Logger, messageOf, type Timer } from '../platform/index.ts';
+import { FileError, jsonBytesMax, jsonIn, rereadSecret, secretBytesAt } from '../files/index.ts';
+import { type Clock, type Logger, messageOf, repeat, type Timer } from '../platform/index.ts';
 import { type AccessRules, Permissions, parseAccessRules } from './access-rules.ts';
 
 /** How a client proves who it is. */
@@ -29,16 +29,14 @@ export class AccessControl {
   #version = 0;
   #digest: string | undefined;
   #permissions = new Map<string | undefined, Permissions>();
-  #timer: Timer | undefined;
-  #isWatching = false;
+  #reloading: Promise<void> = Promise.resolve();
   #lastError = '';
 
   /** `source`: the path of a file with `AccessRules` as JSON, or the rules. Throws an Error if they are wrong. */
   constructor(source: string | AccessRules | undefined) {
     this.#path = typeof source === 'string' ? source : undefined;
-    if (typeof source === 'string') this.#take(firstBytesAt(source), source);
-    else if (source !== undefined)
-      this.#rules = checked(source, (path) => `auth${path.map((key) => `.${key}`).join('')}`);
+    if (typeof source === 'string') this.#take(secretBytesAt(source, jsonBytesMax), source);
+    else if (source !== undefined) this.#rules = checked(source, placeInOption);
   }
 
   get hasRules(): boolean {
@@ -77,28 +75,23 @@ export class AccessControl {
     return permissions;
   }
 
-  /** Reads the file again from time to time, until `close`. */
-  watch(deps: { readonly clock: Clock; readonly logger: Logger }): void {
-    if (this.#path === undefined) return;
-    this.#isWatching = true;
-    const poll = async (): Promise<void> => {
-      await this.reload(deps);
-      if (this.#isWatching) this.#timer = deps.clock.after(pollMs, () => void poll());
-    };
-    this.#timer = deps.clock.after(pollMs, () => void poll());
-  }
-
-  close(): void {
-    this.#isWatching = false;
-    this.#timer?.cancel();
+  /** Reads the file again from time to time, until the result is cancelled. Undefined without a file. */
+  watch(deps: { readonly clock: Clock; readonly logger: Logger }): Timer | undefined {
+    return this.#path === undefined ? undefined : repeat(deps.clock, pollMs, () => this.reload(deps));
   }
 
   /** Reads the file at once. Never rejects: after a mistake, which is logged once, the former rules stay in force. */
-  async reload({ logger }: { readonly logger: Logger }): Promise<void> {
+  reload({ logger }: { readonly logger: Logger }): Promise<void> {
+    // One after the other, or rules that were read earlier could replace those that were read later.
+    this.#reloading = this.#reloading.then(() => this.#reload(logger));
+    return this.#reloading;
+  }
+
+  async #reload(logger: Logger): Promise<void> {
     if (this.#path === undefined) return;
     try {
-      const bytes = await readBytes(this.#path, jsonBytesMax);
-      if (this.#take(bytes, this.#path)) logger.info({}, 'other permissions are in force');
+      const bytes = await rereadSecret(this.#path, jsonBytesMax);
+      if (bytes !== undefined && this.#take(bytes, this.#path)) logger.info({}, 'other permissions are in force');
       this.#lastError = '';
     } catch (error) {
       const text = messageOf(error);
@@ -130,13 +123,11 @@ const isNamed = (who: string | readonly string[], identity: string | undefined):
   return names.includes('*') || (identity !== undefined && names.includes(identity));
 };
 
-function firstBytesAt(path: string): Buffer {
-  try {
-    return bytesAt(path, jsonBytesMax);
-  } catch (error) {
-    throw error instanceof FileError ? error : new FileError(`${path}: ${messageOf(error)}`);
-  }
-}
+/** Where a mistake is in the option. A long name among the tokens may be a token that was put in the wrong place. */
+const placeInOption = (path: readonly (string | number)[]): string =>
+  ['auth', ...path.filter((key) => String(key).length <= shownNameMax)].join('.');
+
+const shownNameMax = 12;
 
 function checked(value: unknown, whereIs: (path: readonly (string | number)[]) => string): AccessRules {
   const result = parseAccessRules(value);

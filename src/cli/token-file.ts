@@ -1,10 +1,13 @@
-import { textFileAt } from '../files/index.ts';
+import { secretBytesAt, textIn } from '../files/index.ts';
 import { usageFailure } from './exit-codes.ts';
+
+/** The longest token fits in many times, also in UTF-16. */
+const bytesMax = 64 * 1024;
 
 /** Reads a secret from a file of one line. `where`: the flag or variable that names the file, for messages. */
 export function tokenIn(path: string, where: string): string {
   try {
-    const token = textFileAt(path).trim();
+    const token = textIn(secretBytesAt(path, bytesMax), path).trim();
     if (/^[\x21-\x7e]+$/.test(token)) return token;
   } catch (error) {
     throw usageFailure(`${where}: ${error instanceof Error ? error.message : String(error)}`);

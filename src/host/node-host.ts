@@ -13,6 +13,7 @@ import {
   type Random,
   systemClock,
   systemRandom,
+  type Timer,
 } from '../platform/index.ts';
 import { type Health, LockService } from '../server/index.ts';
 import type { NodeSettings } from '../settings.ts';
@@ -79,6 +80,7 @@ export class NodeHost implements NodeEnvironment {
   readonly #watch: ProcessWatch;
   #transport: GrpcTransport | undefined;
   readonly #morePorts: Port[] = [];
+  #fileWatches: readonly (Timer | undefined)[] = [];
   #isClosing = false;
   #closedPorts: Promise<void> | undefined;
   #listening: Promise<unknown> = Promise.resolve();
@@ -218,8 +220,7 @@ export class NodeHost implements NodeEnvironment {
   /** Hands over leadership and closes everything, shortly after `leftMs` at the latest. Never rejects. */
   async shutDown(leftMs: number): Promise<void> {
     this.retire();
-    this.#settings.tls?.certificates.close();
-    this.#settings.access.close();
+    for (const watch of this.#fileWatches) watch?.cancel();
     this.#isClosing = true;
     const deadlineMs = Math.max(leftMs, storeCloseMs);
     await new Promise<void>((resolve) => this.runtime.stop({ deadlineMs }, resolve));
@@ -258,8 +259,12 @@ export class NodeHost implements NodeEnvironment {
       const remedy = tls === undefined ? 'set the option tls' : 'remove the option insecure when all nodes use TLS';
       logger.warn({}, `the rules of the option auth can be evaded without encryption: ${remedy}`);
     }
-    tls?.certificates.watch({ clock: this.clock, logger }, () => this.#transport?.renewCertificates());
-    access.watch({ clock: this.clock, logger });
+    // A process that takes over a shared node has read the files long ago.
+    await this.reload();
+    this.#fileWatches = [
+      tls?.certificates.watch({ clock: this.clock, logger }, () => this.#transport?.renewCertificates()),
+      access.watch({ clock: this.clock, logger }),
+    ];
     if (this.#health !== undefined) await this.#bind(this.#health.listen(), 'healthListen');
     await settled((done) => this.runtime.start(done));
     await this.#bind(this.#listening, 'listen');

@@ -10,6 +10,7 @@ import {
   limitOpening,
   messageOf,
   systemRandom as random,
+  type Timer,
 } from '../platform/index.ts';
 import type { CheckedNode, Health } from '../server/index.ts';
 import { connectClient } from '../transport/index.ts';
@@ -28,6 +29,7 @@ export class JoiningHost {
   readonly connection: FleetConnection;
   readonly #settings: JoiningSettings;
   readonly #joining: JoiningProcess;
+  readonly #fileWatches: readonly (Timer | undefined)[];
   readonly #release = keepProcessAlive();
   readonly #health: Health | undefined;
   #closing: Promise<void> | undefined;
@@ -39,7 +41,7 @@ export class JoiningHost {
     const { nodeId, logger, insecure, sessionTtl } = own;
     const certificates = own.tls?.certificates;
     const tls = certificates && { certificates: () => certificates.current };
-    certificates?.watch({ clock, logger }, () => undefined);
+    this.#fileWatches = [certificates?.watch({ clock, logger }, () => undefined), own.access.watch({ clock, logger })];
     const dialling = { clock, random, logger, label: nodeId, insecure, tls };
     this.#settings = settings;
     this.connection = new FleetConnection({
@@ -89,10 +91,10 @@ export class JoiningHost {
     }
   }
 
-  /** Reads the files of certificates and permissions again: those of the process as a client, and those of its node. */
+  /** Reads the files of certificates and permissions again, for the process as a client and for its node. */
   async reload(): Promise<void> {
-    const { tls, logger } = this.#settings.own;
-    await Promise.all([tls?.certificates.reload({ clock, logger }), this.#joining.node?.reload?.()]);
+    const { tls, access, logger } = this.#settings.own;
+    await Promise.all([tls?.certificates.reload({ clock, logger }), access.reload({ logger })]);
   }
 
   drain(): void {
@@ -110,11 +112,9 @@ export class JoiningHost {
   }
 
   async #close(leftMs: number): Promise<void> {
-    const { tls, access } = this.#settings.own;
     await new Promise<void>((resolve) => this.#joining.close(leftMs, resolve));
     this.connection.gateway.close();
-    tls?.certificates.close();
-    access.close();
+    for (const watch of this.#fileWatches) watch?.cancel();
     await this.#health?.close();
     this.#release();
   }
@@ -204,7 +204,6 @@ function localNode(host: NodeHost, name: string): LocalNode {
     },
     status: () => host.runtime.status(),
     figures: () => node?.(),
-    reload: () => host.reload(),
     stop: (leftMs, done) => void host.shutDown(leftMs).then(done),
   };
 }

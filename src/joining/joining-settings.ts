@@ -25,9 +25,9 @@ export interface JoiningSettings {
   readonly discover: JoiningOptions['discover'];
   /** The option `founded`. */
   readonly isFounded: boolean;
-  /** The settings that the process uses itself. It has certificates of its own. */
+  /** The settings that the process uses itself. */
   readonly own: NodeSettings;
-  /** The settings of a node. Each node closes its certificates, so each start needs new ones. */
+  /** The settings of a node. It shares the certificates and permissions that are in force in the process. */
   readonly node: (start: NodeStart) => NodeSettings;
 }
 
@@ -78,14 +78,15 @@ export function checkJoiningOptions(options: JoiningOptions): JoiningSettings {
     throw wrongType('listen: a founder needs a fixed port, because the others find it there');
   }
   const options_ = isFounder ? rest : { ...rest, advertise: rest.advertise ?? reachable(rest.listen) };
-  const settings = ({ founds, members: known }: NodeStart): NodeSettings => {
-    const checked = checkNodeOptions({ ...options_, join: !founds, members: known }, { mayChoosePort: !isFounder });
+  const settings = ({ founds, members: known }: NodeStart, inForce?: NodeSettings): NodeSettings => {
+    const check = { mayChoosePort: !isFounder, inForce };
+    const checked = checkNodeOptions({ ...options_, join: !founds, members: known }, check);
     const recorded: Founders = { nodeIds: Object.keys(founders).sort(), ttlMax: fleetTtlMsMax };
     return { ...checked, founders: recorded };
   };
   const own = withOptionErrors(() => settings({ founds: isFounder, members: founders }));
   const source = typeof discover === 'function' ? bindContext(discover) : discover;
-  return { founders, discover: source, isFounded: founded, own, node: settings };
+  return { founders, discover: source, isFounded: founded, own, node: (start) => settings(start, own) };
 }
 
 /** The addresses of founders are checked like those of members, but the message must name the option that was given. */

@@ -5,8 +5,6 @@ import type { CheckedNode } from '../server/index.ts';
 /** A node in this process, from its start on. */
 export interface LocalNode extends HostedNode {
   readonly runtime: Pick<Runtime, keyof CheckedNode | 'otherClustersAt' | 'isUnused' | 'refusalOfFounders'>;
-  /** Reads the files of certificates and permissions again. Absent if the node has none. */
-  reload?(): Promise<void>;
   /** Hands leadership over and closes everything. Calls `done` shortly after `leftMs` at the latest. */
   stop(leftMs: number, done: () => void): void;
 }

@@ -22,6 +22,7 @@ export { guardedLogger, type Logger, report, silentLogger, testLogger } from './
 export { type MessageFirstLogger, messageFirst } from './message-first.ts';
 export { limitOpening } from './opening-limit.ts';
 export { pooledCopy } from './pooled-copy.ts';
+export { repeat } from './repeat.ts';
 export { inScratchBuffer } from './scratch-buffer.ts';
 export { systemClock, systemRandom } from './system-clock.ts';
 export { isAbortOf, messageOf } from './thrown.ts';

@@ -1,6 +1,6 @@
 import type { ConnectOptions } from '../options.ts';
 import { loadPart } from '../platform/index.ts';
-import { checkClientOptions } from '../settings.ts';
+import { checkClientOptions, verifyTls } from '../settings.ts';
 import type { HoldfastClient } from './holdfast-client.ts';
 import { opening } from './opening.ts';
 
@@ -8,5 +8,8 @@ import { opening } from './opening.ts';
 export const connect = async (options: ConnectOptions): Promise<HoldfastClient> => {
   const settings = checkClientOptions(options);
   const { openClient } = await loadPart(() => import('./open-client.ts'), 'src/provider/open-client.js');
-  return await opening({ signal: settings.signal, what: 'connect' }, () => openClient(settings));
+  return await opening({ signal: settings.signal, what: 'connect' }, async () => {
+    await verifyTls(settings.tls, settings.logger);
+    return await openClient(settings);
+  });
 };

@@ -19,11 +19,11 @@ export const openClient = (settings: ClientSettings): Promise<HoldfastClient> =>
       pingIntervalMs: Math.min(1_000, sessionTtl / 10),
       dial: connectClient,
     });
-    tls?.watch({ clock: systemClock, logger }, () => undefined);
+    const watch = tls?.watch({ clock: systemClock, logger }, () => undefined);
     const release = keepProcessAlive();
     const shutDown = (): void => {
       gateway.close();
-      tls?.close();
+      watch?.cancel();
       release();
     };
     const reasonOf = (why: string): Error => {

@@ -10,9 +10,9 @@ export { GrowingLimit } from './growing-limit.ts';
 export { GrpcTransport } from './grpc-transport.ts';
 export { LocalServer } from './local-server.ts';
 export type { TlsSecurity } from './security.ts';
-export { type CertificateSources, CertificateStore, clientSourcesIn, sourcesIn } from './tls/certificate-store.ts';
-export type { CertificateUse } from './tls/certificates.ts';
-export { type NodeClaim, nodeRefusal } from './tls/node-identity.ts';
+export { sourcesIn } from './tls/certificate-sources.ts';
+export { CertificateStore } from './tls/certificate-store.ts';
+export { clientTlsOf, type NodeTls, nodeTlsOf } from './tls/tls-option.ts';
 export type {
   ClientAcceptor,
   ClientChannel,

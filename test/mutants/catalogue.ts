@@ -3,6 +3,7 @@ import { addressMutants } from './address-mutants.ts';
 import { admissionMutants } from './admission-mutants.ts';
 import { backupMutants } from './backup-mutants.ts';
 import { callMutants } from './call-mutants.ts';
+import { certificateMutants } from './certificate-mutants.ts';
 import { cliMutants } from './cli-mutants.ts';
 import { clockMutants } from './clock-mutants.ts';
 import { contendedMutants } from './contended-mutants.ts';
@@ -64,6 +65,7 @@ export const catalogue: readonly Mutant[] = [
   ...callMutants,
   ...networkMutants,
   ...endpointMutants,
+  ...certificateMutants,
   ...addressMutants,
   ...admissionMutants,
   ...levelMutants,

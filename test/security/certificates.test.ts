@@ -2,8 +2,8 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { CertificateStore, sourcesIn } from '../../src/transport/index.ts';
 import { clientName, isValidFor, shownNames } from '../../src/transport/tls/certificate-names.ts';
-import { CertificateStore, sourcesIn } from '../../src/transport/tls/certificate-store.ts';
 import { nodeRefusal } from '../../src/transport/tls/node-identity.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
 import { Authority } from './authority.ts';
@@ -51,7 +51,6 @@ describe('The certificates of a node', () => {
     ['a key of another certificate', { ...a, key: b.key }, 'key: expected the private key of the certificate'],
     ['no certificate', { ...a, cert: a.key }, 'cert: expected a certificate in PEM'],
     ['no key', { ...a, key: a.cert }, 'key: expected a private key in PEM'],
-    ['another authority', { ...a, ca: other.ca }, 'ends at "CN=Test authority", which is neither in ca nor in cert'],
     ['a certificate for clients alone', client, 'not for TLS servers: its extended key usage needs serverAuth and'],
     ['a missing file', { ...a, ca: '/nowhere/ca.crt' }, 'ENOENT'],
   ])('are refused with %s', (_name, { cert, key, ca }, message) => {
@@ -104,13 +103,13 @@ describe('The certificates of a node', () => {
     let wall = Date.now();
     const deps = { clock: clockAt(() => wall), logger };
     const store = new CertificateStore(sourcesIn(authority.issue('ending', { days: 20 }).directory), anyNode);
-    store.watch(deps, () => undefined);
+    const watch = store.watch(deps, () => undefined);
     await store.reload(deps);
     expect(lines.filter(({ text }) => text.includes('expires soon'))).toHaveLength(1);
     wall += day;
     await store.reload(deps);
     expect(lines.filter(({ text }) => text.includes('expires soon'))).toHaveLength(2);
-    store.close();
+    watch.cancel();
   });
 
   it('are reported as an error at once when they have expired', async () => {
@@ -118,7 +117,7 @@ describe('The certificates of a node', () => {
     const store = new CertificateStore(sourcesIn(authority.issue('over', { days: 1 }).directory), anyNode);
     let wall = Number(store.current.expiresAt) - day / 2;
     const deps = { clock: clockAt(() => wall), logger };
-    store.watch(deps, () => undefined);
+    const watch = store.watch(deps, () => undefined);
     wall = Number(store.current.expiresAt) - 1;
     await store.reload(deps);
     expect(lines.map(({ level }) => level)).toEqual(['warn']);
@@ -126,7 +125,7 @@ describe('The certificates of a node', () => {
     await store.reload(deps);
     await store.reload(deps);
     expect(lines.slice(1)).toMatchObject([{ level: 'error', text: expect.stringContaining('has expired') }]);
-    store.close();
+    watch.cancel();
   });
 });
 

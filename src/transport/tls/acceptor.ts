@@ -1,8 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
-import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { bulkProtocol } from '../bulk/protocol.ts';
-import type { Certificates } from './certificates.ts';
+import { type Certificates, isAmong } from './certificates.ts';
 
 /** What an accepted connection proves about the other side. */
 export interface ConnectionProof {
@@ -32,8 +32,10 @@ export interface TlsAcceptorEvents {
  */
 export class TlsAcceptor {
   readonly #server: Server;
+  #roots: readonly X509Certificate[];
 
   constructor(certificates: Certificates, events: TlsAcceptorEvents) {
+    this.#roots = certificates.roots;
     this.#server = createServer({
       ...certificates.options,
       requestCert: true,
@@ -46,13 +48,16 @@ export class TlsAcceptor {
     );
   }
 
-  /** Later connections use these certificates. */
-  renew(certificates: Certificates): void {
-    this.#server.setSecureContext(certificates.options);
+  /** Later connections use these certificates. Returns whether they lack a root that open connections may rely on. */
+  renew({ options, roots }: Certificates): boolean {
+    const former = this.#roots;
+    this.#server.setSecureContext(options);
+    this.#roots = roots;
+    return former.some((root) => !isAmong(root, roots));
   }
 
   /** Makes the handshake with a connection on which one begins. */
-  accept(socket: Socket): void {
+  accept(socket: Duplex): void {
     this.#server.emit('connection', socket);
   }
 }

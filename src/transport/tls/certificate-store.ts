@@ -1,16 +1,7 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { textIn } from '../../files/index.ts';
-import { type Clock, type Logger, messageOf, type Timer } from '../../platform/index.ts';
-import { type CertificateFiles, type Certificates, type CertificateUse, checkCertificates } from './certificates.ts';
-
-/** Where certificates are: each is a path, or the text of a file in PEM. */
-export interface CertificateSources {
-  readonly ca: string;
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
-}
+import { type Clock, type Logger, messageOf, repeat, report, type Timer } from '../../platform/index.ts';
+import { faultsOf, objectionTo } from './certificate-faults.ts';
+import { type CertificateSources, filesAt, filesNowAt } from './certificate-sources.ts';
+import { type CertificateFiles, type Certificates, type CertificateUse, readCertificates } from './certificates.ts';
 
 /** How often the files are read again, in milliseconds. */
 const pollMs = 10_000;
@@ -19,76 +10,83 @@ const pollMs = 10_000;
 const warningMs = 30 * 24 * 3_600_000;
 const dayMs = 24 * 3_600_000;
 
-/** The files in a directory, as Kubernetes secrets of type `kubernetes.io/tls` and cert-manager name them. */
-export const sourcesIn = (directory: string): CertificateSources => ({
-  ca: join(directory, 'ca.crt'),
-  cert: join(directory, 'tls.crt'),
-  key: join(directory, 'tls.key'),
-});
-
-/** The same for a client, which needs only `ca.crt`. */
-export function clientSourcesIn(directory: string): CertificateSources {
-  const { ca, cert, key } = sourcesIn(directory);
-  return cert !== undefined && existsSync(cert) ? { ca, cert, key } : { ca };
+interface ReloadDeps {
+  readonly clock: Clock;
+  readonly logger: Logger;
 }
 
 /**
- * The certificates in force. The files are read again regularly. Only a complete and valid set replaces the current one,
- * so a mistake in a renewal cannot stop a node that works.
+ * The certificates in force. The files are read again regularly. They replace the current ones only after a handshake in
+ * memory has shown that they work as well, so a mistake in a renewal cannot stop a node.
  */
 export class CertificateStore {
   readonly #sources: CertificateSources;
   readonly #use: CertificateUse;
   #current: Certificates;
   #files: CertificateFiles;
-  #onChange: (() => void) | undefined;
-  #timer: Timer | undefined;
+  readonly #listeners = new Set<() => void>();
   #lastError = '';
   #warnedAt = Number.NEGATIVE_INFINITY;
   /** Whether the last warning said that the certificate has expired. */
   #wasExpired = false;
+  #reloading: Promise<void> = Promise.resolve();
 
-  /** Throws an Error if a file cannot be read, or if `checkCertificates` refuses them. */
+  /** Throws an Error if a file cannot be read, or if `readCertificates` refuses them. Call `verify` next. */
   constructor(sources: CertificateSources, use: CertificateUse, wallMs: number = Date.now()) {
     this.#sources = sources;
     this.#use = use;
-    this.#files = filesOf(sources, readFileSync);
-    this.#current = checkCertificates(this.#files, use, wallMs);
+    this.#files = filesAt(sources);
+    this.#current = readCertificates(this.#files, use, wallMs);
+  }
+
+  /** Lets TLS judge the first files. Rejects if the process cannot work with them, and warns if some connections fail. */
+  async verify(logger: Logger): Promise<void> {
+    const faults = await faultsOf(this.#current, this.#use);
+    const fatal = faults.find(({ severity }) => severity === 'fatal');
+    if (fatal !== undefined) throw new Error(fatal.text);
+    const reasons = new Set(faults.filter(({ severity }) => severity === 'warning').map(({ text }) => text));
+    for (const reason of reasons) {
+      report(logger, { level: 'warn', text: `some TLS connections will fail: ${reason}`, about: { option: 'tls' } });
+    }
   }
 
   get current(): Certificates {
     return this.#current;
   }
 
-  /** Reads the files again from time to time, until `close`. `onChange` is called when others are in force. */
-  watch({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }, onChange: () => void): void {
-    this.#onChange = onChange;
-    const poll = async (): Promise<void> => {
-      await this.reload({ clock, logger });
-      if (this.#onChange !== undefined) this.#timer = clock.after(pollMs, () => void poll());
+  /**
+   * Reads the files again from time to time, until the result is cancelled. `onChange` is called when others are in force.
+   * A process of a fleet and its node both watch the same store.
+   */
+  watch(deps: ReloadDeps, onChange: () => void): Timer {
+    const polling = repeat(deps.clock, pollMs, () => this.reload(deps));
+    this.#listeners.add(onChange);
+    this.#warn(deps.clock.wall(), deps.logger);
+    const cancel = (): void => {
+      this.#listeners.delete(onChange);
+      polling.cancel();
     };
-    this.#timer = clock.after(pollMs, () => void poll());
-    this.#warn(clock.wall(), logger);
-  }
-
-  close(): void {
-    this.#onChange = undefined;
-    this.#timer?.cancel();
+    return { cancel };
   }
 
   /** Reads the files at once. Never rejects: after a mistake, which is logged once, the former certificates stay. */
-  async reload({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }): Promise<void> {
+  reload(deps: ReloadDeps): Promise<void> {
+    // One after the other, or files that were read earlier could replace those that were read later.
+    this.#reloading = this.#reloading.then(() => this.#reload(deps));
+    return this.#reloading;
+  }
+
+  async #reload({ clock, logger }: ReloadDeps): Promise<void> {
     try {
-      const contents = new Map<string, Buffer>();
-      for (const path of Object.values(this.#sources)) {
-        if (isPath(path)) contents.set(path, await readFile(path));
-      }
-      const files = filesOf(this.#sources, (path) => contents.get(path) ?? Buffer.alloc(0));
+      const files = await filesNowAt(this.#sources, this.#files);
       if (!areSame(files, this.#files)) {
-        this.#current = checkCertificates(files, this.#use, clock.wall());
+        const next = readCertificates(files, this.#use, clock.wall());
+        const objection = await objectionTo(next, this.#current, this.#use);
+        if (objection !== undefined) throw new Error(objection);
+        this.#current = next;
         this.#files = files;
-        logger.info({ expires: shownDate(this.#current.expiresAt) }, 'other TLS certificates are in force');
-        this.#onChange?.();
+        logger.info({ expires: shownDate(next.expiresAt) }, 'other TLS certificates are in force');
+        for (const onChange of this.#listeners) onChange();
       }
       this.#lastError = '';
     } catch (error) {
@@ -112,24 +110,6 @@ export class CertificateStore {
     if (hasExpired) logger.error(about, 'the TLS certificate has expired, and new connections fail: replace its files');
     else logger.warn(about, 'the TLS certificate expires soon: replace its files');
   }
-}
-
-const isPath = (source: string | undefined): source is string => source !== undefined && !source.includes('-----BEGIN');
-
-function filesOf(sources: CertificateSources, read: (path: string) => Buffer): CertificateFiles {
-  const contentOf = (source: string): Buffer => (isPath(source) ? plain(read(source), source) : Buffer.from(source));
-  const { ca, cert, key } = sources;
-  return {
-    ca: contentOf(ca),
-    cert: cert === undefined ? undefined : contentOf(cert),
-    key: key === undefined ? undefined : contentOf(key),
-  };
-}
-
-/** PEM in UTF-16 or with a byte-order mark becomes plain text. DER stays as it is. */
-function plain(bytes: Buffer, path: string): Buffer {
-  const isWideText = bytes.length > 1 && (bytes[0] === 0 || bytes[1] === 0 || (bytes[0] ?? 0) >= 0xfe);
-  return isWideText ? Buffer.from(textIn(bytes, path)) : bytes;
 }
 
 const areSame = (one: CertificateFiles, other: CertificateFiles): boolean =>

@@ -1,5 +1,7 @@
-import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import type { X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
+import { messageOf } from '../../platform/index.ts';
+import { certificatesIn, type PemCertificate, privateKeyIn } from './pem.ts';
 
 /** The contents of the files of the option `tls`. */
 export interface CertificateFiles {
@@ -9,21 +11,34 @@ export interface CertificateFiles {
   readonly key: Buffer | undefined;
 }
 
-/** A checked certificate with its key, and the authorities that are trusted. */
+/** A certificate with its key, and the authorities that are trusted. `faultsOf` says whether they work. */
 export interface Certificates {
   /** As `node:tls` takes them. */
   readonly options: SecureContextOptions;
   readonly context: SecureContext;
+  /** The certificate of this process, followed by its issuers in `cert` and `ca`. Empty without a certificate. */
+  readonly lineage: readonly X509Certificate[];
+  /** All certificates in `ca`. */
+  readonly authorities: readonly X509Certificate[];
+  /** Those of them at which TLS lets a chain end. An intermediate authority is not enough. */
+  readonly roots: readonly X509Certificate[];
   /** When the first certificate of the chain expires, in milliseconds since 1970. Undefined without a certificate. */
   readonly expiresAt: number | undefined;
-  /** Whether a certificate of the other side, with its chain, was issued by one of the authorities. */
+  /** Whether the certificate of an open connection, which TLS has accepted earlier, descends from one of the roots. */
   trusts(certificate: X509Certificate): boolean;
 }
 
-/** A client, or a node whose certificate must prove its id to the others. `refusal`: why it does not. */
-export type CertificateUse =
-  | { readonly kind: 'client' }
-  | { readonly kind: 'node'; readonly refusal: (certificate: X509Certificate) => string | undefined };
+export type CertificateUse = { readonly kind: 'client' } | NodeUse;
+
+export interface NodeUse {
+  readonly kind: 'node';
+  /** Why the certificate does not prove the id of the node to the others. */
+  readonly refusal: (certificate: X509Certificate) => string | undefined;
+  /** The host that the node advertises, if it is known. */
+  readonly host?: string | undefined;
+  /** The node can work without any TLS connection, because it does not listen or allows plaintext. */
+  readonly isTlsOptional?: boolean | undefined;
+}
 
 /** Purposes in the extended key usage of a certificate. */
 const purposes = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' } as const;
@@ -31,66 +46,78 @@ const purposes = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' } as
 const chainMax = 10;
 
 /**
- * Checks that certificate and key belong together, that the certificate is valid at this time and for this use, and that
- * its chain ends in one of the authorities. Throws an Error that says what is wrong and what to do.
+ * Reads the files, and checks the first certificate alone: its key, purposes, node and dates. Its chain is left to a
+ * handshake, see `faultsOf`. Throws an Error that says what is wrong and what to do.
  */
-export function checkCertificates(files: CertificateFiles, use: CertificateUse, wallMs: number): Certificates {
-  const authorities = certificatesIn(files.ca, 'ca');
-  const ca = authorities.map(String);
-  const fixed = { ca, minVersion: 'TLSv1.2' } as const;
-  const trusts = (certificate: X509Certificate): boolean =>
-    issuersOf(certificate, chainOf(certificate), authorities).isComplete;
-  if (files.cert === undefined || files.key === undefined) {
-    return { options: fixed, context: createSecureContext(fixed), expiresAt: undefined, trusts };
-  }
-  const [own, ...chain] = certificatesIn(files.cert, 'cert');
-  if (own === undefined) throw new Error('cert: expected a certificate');
-  const key = privateKeyIn(files.key);
-  if (!own.checkPrivateKey(key))
-    throw new Error('key: expected the private key of the certificate in cert, got another');
-  checkPurpose(own, use.kind);
-  const refusal = use.kind === 'node' ? use.refusal(own) : undefined;
-  if (refusal !== undefined) throw new Error(`cert: other nodes would refuse this node: ${refusal}`);
-  const { issuers, isComplete } = issuersOf(own, chain, authorities);
-  // The authority of a client is known to the nodes, and need not be that of the nodes.
-  if (!isComplete && use.kind === 'node') {
-    const unknown = oneLine((issuers.at(-1) ?? own).issuer);
-    throw new Error(`cert: the chain of the certificate ends at "${unknown}", which is neither in ca nor in cert`);
-  }
-  for (const each of [own, ...issuers]) checkDates(each, wallMs);
-  const pem = key.export({ type: 'pkcs8', format: 'pem' });
-  const options = { ...fixed, cert: [own, ...chain].map(String).join(''), key: pem };
-  const ends = [own, ...issuers].map(({ validTo }) => Date.parse(validTo));
-  return { options, context: createSecureContext(options), expiresAt: Math.min(...ends), trusts };
+export function readCertificates(files: CertificateFiles, use: CertificateUse, wallMs: number): Certificates {
+  const inCa = certificatesIn(files.ca, 'ca');
+  const authorities = inCa.map(({ certificate }) => certificate);
+  const roots = inCa.filter(isRoot).map(({ certificate }) => certificate);
+  const own = files.cert && files.key && ownCertificate(files.cert, files.key);
+  if (own !== undefined) checkOwn(own.certificate, use, wallMs);
+  const options: SecureContextOptions = { ca: inCa.map(({ text }) => text), minVersion: 'TLSv1.2', ...own?.options };
+  const known = [...authorities, ...(own?.chain ?? [])];
+  const generations = own === undefined ? [] : generationsOf(own.certificate, known, roots);
+  // Of several copies of an authority, TLS uses one that is valid.
+  const ends = generations.map((copies) => Math.max(...copies.map(({ validTo }) => Date.parse(validTo))));
+  return {
+    options,
+    context: contextOf(options),
+    lineage: generations.flat(),
+    authorities,
+    roots,
+    expiresAt: own === undefined ? undefined : Math.min(...ends),
+    trusts: (other) =>
+      generationsOf(other, [...known, ...sentWith(other)], roots)
+        .flat()
+        .some((each) => isAmong(each, roots)),
+  };
 }
 
-/** Reads certificates in PEM, or one in DER. */
-function certificatesIn(bytes: Buffer, what: string): readonly X509Certificate[] {
-  const text = bytes.toString('latin1');
-  const blocks = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
-  const begun = text.split('-----BEGIN').length - 1;
-  if (blocks !== null && blocks.length !== begun) {
+export const isAmong = (certificate: X509Certificate, others: readonly X509Certificate[]): boolean =>
+  others.some(({ raw }) => raw.equals(certificate.raw));
+
+/** Why a certificate is not valid at this time; undefined if it is. */
+export function dateMistake({ subject, validFrom, validTo }: X509Certificate, wallMs: number): string | undefined {
+  const shown = `the certificate "${oneLine(subject)}"`;
+  if (Date.parse(validTo) <= wallMs) return `${shown} expired on ${validTo}`;
+  if (Date.parse(validFrom) <= wallMs) return undefined;
+  return `${shown} is not valid before ${validFrom}: check the clock of this machine`;
+}
+
+/** Node.js gives no subject for a certificate that has only alternative names. */
+export const oneLine = (name: string | undefined): string => (name ?? '').split('\n').join(', ');
+
+const isRoot = ({ certificate, text }: PemCertificate): boolean =>
+  certificate.subject === certificate.issuer || text.startsWith('-----BEGIN TRUSTED');
+
+interface OwnCertificate {
+  readonly certificate: X509Certificate;
+  readonly chain: readonly X509Certificate[];
+  readonly options: Pick<SecureContextOptions, 'cert' | 'key'>;
+}
+
+function ownCertificate(certFile: Buffer, keyFile: Buffer): OwnCertificate {
+  const [{ certificate }, ...rest] = certificatesIn(certFile, 'cert');
+  const chain = rest.map((each) => each.certificate);
+  const key = privateKeyIn(keyFile);
+  if (!certificate.checkPrivateKey(key)) {
     throw new Error(
-      `${what}: ${begun} certificates begin, and ${blocks.length} are complete: the file is cut short or damaged`,
+      chain.some((each) => each.checkPrivateKey(key))
+        ? 'cert: the certificate that belongs to the key must come first, before those of its authorities'
+        : 'key: expected the private key of the certificate in cert, got another',
     );
   }
-  try {
-    return (blocks ?? [bytes]).map((block) => new X509Certificate(block));
-  } catch {
-    throw new Error(`${what}: expected a certificate in PEM, which begins with -----BEGIN CERTIFICATE-----`);
-  }
+  const cert = [certificate, ...chain].map(String).join('');
+  return { certificate, chain, options: { cert, key: key.export({ type: 'pkcs8', format: 'pem' }) } };
 }
 
-function privateKeyIn(bytes: Buffer): KeyObject {
-  try {
-    const isPem = bytes.includes('-----BEGIN');
-    return isPem ? createPrivateKey(bytes) : createPrivateKey({ key: bytes, format: 'der', type: 'pkcs8' });
-  } catch (error) {
-    const isEncrypted =
-      typeof error === 'object' && error !== null && 'code' in error && error.code === 'ERR_MISSING_PASSPHRASE';
-    if (isEncrypted) throw new Error('key: the private key has a passphrase; remove it with "openssl pkey"');
-    throw new Error('key: expected a private key in PEM, which begins with -----BEGIN PRIVATE KEY-----');
-  }
+function checkOwn(certificate: X509Certificate, use: CertificateUse, wallMs: number): void {
+  checkPurpose(certificate, use.kind);
+  const refusal = use.kind === 'node' ? use.refusal(certificate) : undefined;
+  if (refusal !== undefined) throw new Error(`cert: other nodes would refuse this node: ${refusal}`);
+  const mistake = dateMistake(certificate, wallMs);
+  if (mistake !== undefined) throw new Error(`cert: ${mistake}`);
 }
 
 /** Nodes connect to each other, so their certificate is used on both sides. */
@@ -105,26 +132,43 @@ function checkPurpose(certificate: X509Certificate, use: 'node' | 'client'): voi
   );
 }
 
-/** The certificates from the issuer of `own` up to a trusted authority, as far as they are known. */
-function issuersOf(
-  own: X509Certificate,
-  chain: readonly X509Certificate[],
-  authorities: readonly X509Certificate[],
-): { readonly issuers: readonly X509Certificate[]; readonly isComplete: boolean } {
-  const issuers: X509Certificate[] = [];
-  let last = own;
-  while (!authorities.some(({ fingerprint256 }) => fingerprint256 === last.fingerprint256)) {
-    const issued = last;
-    const issuer = [...authorities, ...chain].find((each) => issued.checkIssued(each) && issued.verify(each.publicKey));
-    if (issuer === undefined || issuers.length >= chainMax) return { issuers, isComplete: false };
-    issuers.push(issuer);
-    last = issuer;
+function contextOf(options: SecureContextOptions): SecureContext {
+  try {
+    return createSecureContext(options);
+  } catch (error) {
+    throw new Error(
+      `cert: TLS refuses the certificate (${messageOf(error)}): get one with a stronger key or signature`,
+    );
   }
-  return { issuers, isComplete: true };
 }
 
-/** The issuers that the other side has sent along. */
-function chainOf(certificate: X509Certificate): readonly X509Certificate[] {
+/**
+ * A certificate, those that have signed it, those that have signed these, and so on up to a root. This never decides
+ * whether a connection is accepted. It is needed because Node.js does not tell which chain TLS has verified.
+ */
+function generationsOf(
+  certificate: X509Certificate,
+  known: readonly X509Certificate[],
+  roots: readonly X509Certificate[],
+): readonly (readonly X509Certificate[])[] {
+  const generations: (readonly X509Certificate[])[] = [];
+  let rest = known;
+  let last: readonly X509Certificate[] = [certificate];
+  while (last.length > 0 && generations.length < chainMax) {
+    generations.push(last);
+    if (last.some((each) => isAmong(each, roots))) break;
+    const issued = last;
+    const issuers = rest.filter((other) =>
+      issued.some((each) => each.checkIssued(other) && each.verify(other.publicKey)),
+    );
+    rest = rest.filter((other) => !issuers.includes(other));
+    last = issuers;
+  }
+  return generations;
+}
+
+/** The issuers that the other side has sent along. Node.js 26.8 shows none. */
+function sentWith(certificate: X509Certificate): readonly X509Certificate[] {
   const chain: X509Certificate[] = [];
   let next = certificate.issuerCertificate;
   while (next !== undefined && chain.length < chainMax) {
@@ -133,11 +177,3 @@ function chainOf(certificate: X509Certificate): readonly X509Certificate[] {
   }
   return chain;
 }
-
-function checkDates({ subject, validFrom, validTo }: X509Certificate, wallMs: number): void {
-  const shown = `the certificate "${oneLine(subject)}"`;
-  if (Date.parse(validTo) <= wallMs) throw new Error(`cert: ${shown} expired on ${validTo}`);
-  if (Date.parse(validFrom) > wallMs) throw new Error(`cert: ${shown} is not valid before ${validFrom}`);
-}
-
-const oneLine = (name: string): string => name.split('\n').join(', ');

@@ -1,0 +1,144 @@
+import { execFileSync, spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { connect } from 'node:tls';
+import { afterAll, expect, it, vi } from 'vitest';
+import { tokenIn } from '../../src/cli/token-file.ts';
+import { Holdfast } from '../../src/index.ts';
+import { checkJoiningOptions } from '../../src/joining/joining-settings.ts';
+import { silentLogger, systemClock } from '../../src/platform/index.ts';
+import { clientTlsOf } from '../../src/transport/index.ts';
+import { TlsAcceptor } from '../../src/transport/tls/acceptor.ts';
+import { freePorts, quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { Issuer, ofAuthority, ofNodeA, type Pair } from './issuer.ts';
+
+const issuer = new Issuer();
+afterAll(() => issuer.remove());
+
+const root = issuer.issue('root', { extensions: ofAuthority });
+const other = issuer.issue('other', { extensions: ofAuthority });
+const issue = (name: string, by: Pair = root): Pair => issuer.issue(name, { by, extensions: ofNodeA });
+const first = issue('first');
+
+/** Writes the files of the node, and returns their directory. */
+function install({ cert, key }: Pair, ca: string = root.cert): string {
+  issuer.write('tls.crt', cert);
+  issuer.write('tls.key', key);
+  issuer.write('ca.crt', ca);
+  return issuer.directory;
+}
+
+it('Open connections are checked again only when a root authority is removed', () => {
+  const trusting = (ca: string) => clientTlsOf({ ...first, ca }).current;
+  const acceptor = new TlsAcceptor(trusting(root.cert), { secured: () => undefined, failed: () => undefined });
+  const changes = [root.cert, root.cert + other.cert, other.cert].map((ca) => acceptor.renew(trusting(ca)));
+  expect(changes).toEqual([false, false, true]);
+});
+
+it('A client is disconnected and refused after its authority was removed', async () => {
+  await using directory = await temporaryDirectory();
+  const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const tls = install(first, root.cert + other.cert);
+  await using node = await Holdfast.open({ ...quick, dataDir: directory.path, nodeId: 'a', listen, tls });
+  const ofOther = { ...issue('app', other), ca: root.cert };
+  await using client = await Holdfast.connect({ endpoints: [listen], tls: ofOther, closeTimeout: 0 });
+  const disconnected = new Promise((resolve) => client.on('disconnected', resolve));
+
+  install(first);
+  await node.reload();
+
+  await disconnected;
+  await expect(Holdfast.connect({ endpoints: [listen], tls: ofOther })).rejects.toThrow('not trusted');
+});
+
+it('A process that takes over a shared node uses the newest files, not those of its own start', async () => {
+  await using directory = await temporaryDirectory();
+  const [port = 0] = await freePorts(1);
+  const tls = install(first);
+  const options = { ...quick, dataDir: directory.path, nodeId: 'a', listen: `127.0.0.1:${port}`, tls };
+  const host = await Holdfast.open({ ...options, shared: true });
+  await using next = await Holdfast.open({ ...options, shared: true });
+  const takenOver = new Promise((resolve) => next.on('role', resolve));
+
+  install(issue('renewed'));
+  await host.close();
+  await takenOver;
+
+  const socket = connect({ host: '127.0.0.1', port, ca: root.cert });
+  await once(socket, 'secureConnect');
+  expect(socket.getPeerCertificate().subject.CN).toBe('renewed');
+  socket.destroy();
+});
+
+it('A process of a fleet starts its node with the certificates and rules in force, while the files are wrong', () => {
+  const founders = { a: '127.0.0.1:7401', b: '127.0.0.1:7402', c: '127.0.0.1:7403' };
+  const files = { tls: install(first), auth: issuer.write('auth.json', '{ "rules": [] }') };
+  const settings = checkJoiningOptions({
+    join: 'auto',
+    dataDir: 'd',
+    nodeId: 'a',
+    listen: founders.a,
+    founders,
+    ...files,
+  });
+
+  install({ ...first, key: other.key });
+  issuer.write('auth.json', '{');
+  const node = settings.node({ founds: false, members: founders });
+
+  expect(node.tls).toBe(settings.own.tls);
+  expect(node.access).toBe(settings.own.access);
+});
+
+it('A file that is a pipe is read once, and a reload keeps its content', async () => {
+  const ca = join(issuer.directory, 'pipe');
+  execFileSync('mkfifo', [ca]);
+  const writer = spawn('cp', [issuer.write('root.crt', root.cert), ca]);
+  const store = clientTlsOf({ ca });
+  const error = vi.fn();
+
+  await store.reload({ clock: systemClock, logger: { ...silentLogger, error } });
+
+  expect(error).not.toHaveBeenCalled();
+  if (writer.exitCode === null) await once(writer, 'exit');
+});
+
+it('Certificates, keys and tokens are refused beyond their limits of size', () => {
+  const padded = (text: string, bytes: number): string => text.padEnd(bytes, '\n');
+  const mebibytes = 2 * 1024 * 1024;
+  const files = { ...first, ca: root.cert };
+  for (const part of ['cert', 'key', 'ca'] as const) {
+    const read = (source: string) => () => clientTlsOf({ ...files, [part]: source });
+    expect(read(issuer.write('large', padded(files[part], mebibytes)))).not.toThrow();
+    expect(read(issuer.write('large', padded(files[part], mebibytes + 1)))).toThrow('at most 2 MiB');
+    expect(read(padded(files[part], mebibytes + 1))).toThrow('at most 2 MiB');
+  }
+  expect(tokenIn(issuer.write('large', padded('token', 65_536)), '--token-file')).toBe('token');
+  expect(() => tokenIn(issuer.write('large', padded('token', 65_537)), '--token-file')).toThrow('at most 64 KiB');
+});
+
+it('A token is replaced without a gap by the steps of the manual', async () => {
+  await using directory = await temporaryDirectory();
+  const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const allow = (...names: readonly string[]): string => {
+    const hashOf = (name: string) => `sha256:${createHash('sha256').update(`token-of-${name}`).digest('hex')}`;
+    const tokens = Object.fromEntries(names.map((name) => [name, hashOf(name)]));
+    return issuer.write('tokens.json', JSON.stringify({ tokens, rules: [{ who: names, acquire: ['*'] }] }));
+  };
+  const connectAs = (name: string) => Holdfast.connect({ endpoints: [listen], token: `token-of-${name}` });
+  await using node = await Holdfast.open({ ...quick, dataDir: directory.path, listen, auth: allow('billing') });
+  await using former = await connectAs('billing');
+
+  allow('billing', 'billing-2');
+  await node.reload();
+  await using renewed = await connectAs('billing-2');
+  const kept = await renewed.acquireLock('kept');
+  await (await former.acquireLock('job')).release();
+
+  allow('billing-2');
+  await node.reload();
+  await (await renewed.acquireLock('job')).release();
+  expect(kept.isHeld).toBe(true);
+  await expect(former.acquireLock('job')).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+});
