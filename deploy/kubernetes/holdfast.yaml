@@ -104,7 +104,7 @@ spec:
             - name: HOLDFAST_MEMBERS
               value: holdfast-0=holdfast-0.holdfast-peers.$(NAMESPACE).svc:7400,holdfast-1=holdfast-1.holdfast-peers.$(NAMESPACE).svc:7400,holdfast-2=holdfast-2.holdfast-peers.$(NAMESPACE).svc:7400
             # Set this to "true" and apply the file again when the cluster runs. Then nodes that have all lost their
-            # volumes never form a second cluster, and more nodes can join. With "auto", HOLDFAST_FOUNDED does that.
+            # volumes never form a second cluster, and more nodes can join. For "auto", see autoscaled/app.yaml.
             - { name: HOLDFAST_JOIN, value: "false" }
             # Allows connections without encryption; see the NetworkPolicy.
             - { name: HOLDFAST_INSECURE, value: "true" }

@@ -1,39 +1,28 @@
-import { fileURLToPath } from 'node:url';
-import { Holdfast } from 'holdfast';
 import { describe, expect, it, vi } from 'vitest';
 import { until } from '../e2e/waiting.ts';
-import { Manifest, type Pod, StatefulSet } from './pods.ts';
-import { at, textAt } from './yaml.ts';
-
-const cli = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url));
+import { Manifest, Namespace, type Pod } from './pods.ts';
+import { at, listAt, textAt, type Yaml } from './yaml.ts';
 
 // Each test starts a cluster of processes.
 vi.setConfig({ testTimeout: 90_000 });
 
-describe('deploy/kubernetes/holdfast.yaml', () => {
+it('deploy/kubernetes/holdfast.yaml starts all pods at once, because blank nodes become ready only together', async () => {
   const manifest = new Manifest('deploy/kubernetes/holdfast.yaml');
+  const set = manifest.object('StatefulSet', 'holdfast');
+  await using namespace = await Namespace.of(manifest);
+  const first = namespace.start(set, 'holdfast-0');
+  await until('the first node', async () => (await first.probe('livenessProbe')) === 200);
+  expect(await first.probe('readinessProbe')).toBe(503);
+
+  await namespace.rollOut(set);
+
+  expect(await namespace.holdfast('lock', 'report', '--', 'echo', 'made')).toBe('made');
+  expect(await first.end('SIGTERM')).toBe(0);
+});
+
+describe.each(['holdfast.yaml', 'autoscaled/app.yaml'])('deploy/kubernetes/%s', (path) => {
+  const manifest = new Manifest(`deploy/kubernetes/${path}`);
   const object = manifest.object('StatefulSet', 'holdfast');
-
-  it('starts all pods at once, because blank nodes become ready only together', async () => {
-    await using set = await StatefulSet.of(object, [process.execPath, cli]);
-    const { container } = set;
-    const isReady = async (pod: Pod): Promise<boolean> => (await pod.probe(at(container, 'readinessProbe'))) === 200;
-    const isAlive = async (pod: Pod): Promise<boolean> => (await pod.probe(at(container, 'livenessProbe'))) === 200;
-    const first = set.start('holdfast-0');
-    await until('the first node', () => isAlive(first));
-    expect(await isReady(first)).toBe(false);
-
-    const pods = await until('three ready pods', async () => {
-      const running = await set.reconcile();
-      const ready = await Promise.all(running.map(isReady));
-      return ready.length === 3 && !ready.includes(false) && running;
-    });
-
-    await using client = await Holdfast.connect({ endpoints: pods.map((pod) => pod.address('grpc')) });
-    await client.createLock('report').use(() => undefined);
-    expect((await client.status()).members.map(({ id }) => id)).toEqual(set.podNames);
-    expect(await first.end('SIGTERM')).toBe(0);
-  });
 
   it('lets peers find unready pods, and clients only ready ones', () => {
     const peers = manifest.object('Service', textAt(object, 'spec.serviceName'));
@@ -67,29 +56,31 @@ it('opens the volume of the first node, as the same user, with deploy/kubernetes
   }
 });
 
-describe('deploy/kubernetes/embedded', () => {
+it('deploy/kubernetes/embedded handles requests under a lock, and keeps working when a pod is stopped', async () => {
   const manifest = new Manifest('deploy/kubernetes/embedded/app.yaml');
-  const object = manifest.object('StatefulSet', 'shop');
-  const app = fileURLToPath(new URL('../../deploy/kubernetes/embedded/app.mjs', import.meta.url));
+  await using namespace = await Namespace.of(manifest);
+  const [first, second] = await namespace.rollOut(manifest.object('StatefulSet', 'shop'));
+  const ask = async (pod: Pod | undefined): Promise<string | undefined> => await (await pod?.get('http', '/'))?.text();
+  expect(await ask(first)).toMatch(/^shop-0 made the report with token \d+\n$/);
 
-  it('handles requests under a lock, and keeps working when a pod is stopped', async () => {
-    expect(at(object, 'spec.template.spec.containers.0.command')).toEqual(['node', 'app.mjs']);
-    await using set = await StatefulSet.of(object, [process.execPath, app]);
-    const readiness = at(set.container, 'readinessProbe');
-    const pods = await until('three ready pods', async () => {
-      const running = await set.reconcile();
-      const answers = await Promise.all(running.map((pod) => pod.probe(readiness)));
-      return answers.length === 3 && answers.every((status) => status === 200) && running;
-    });
-    const ask = async (pod: Pod | undefined): Promise<string> =>
-      await (await fetch(`http://${pod?.address('http')}/`)).text();
-    expect(await ask(pods[0])).toMatch(/^shop-0 made the report with token \d+\n$/);
+  const end = first?.end('SIGTERM');
+  await until('an answer that sends requests elsewhere', async () => (await first?.probe('readinessProbe')) === 503);
+  expect(await ask(first)).toMatch(/^shop-0 made the report/);
+  expect(await end).toBe(0);
 
-    const end = pods[0]?.end('SIGTERM');
-    await until('an answer that sends requests elsewhere', async () => (await pods[0]?.probe(readiness)) === 503);
-    expect(await ask(pods[0])).toMatch(/^shop-0 made the report/);
-    expect(await end).toBe(0);
-
-    expect(await ask(pods[1])).toMatch(/^shop-1 made the report/);
-  });
+  expect(await ask(second)).toMatch(/^shop-1 made the report/);
 });
+
+it.each(['holdfast.yaml', 'embedded/app.yaml', 'autoscaled/app.yaml'])(
+  'deploy/kubernetes/%s opens the unencrypted port of each pod only to its namespace',
+  (path) => {
+    const manifest = new Manifest(`deploy/kubernetes/${path}`);
+    const isForNodes = (rule: Yaml): boolean => listAt(rule, 'ports').some((each) => at(each, 'port') === '7400');
+
+    for (const workload of [...manifest.all('StatefulSet'), ...manifest.all('Deployment')]) {
+      const policy = manifest.object('NetworkPolicy', textAt(workload, 'metadata.name'));
+      expect(at(policy, 'spec.podSelector')).toEqual(at(workload, 'spec.selector'));
+      expect(listAt(policy, 'spec.ingress').filter(isForNodes)).toMatchObject([{ from: [{ podSelector: {} }] }]);
+    }
+  },
+);

@@ -1,13 +1,18 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../src/cli/demo/free-ports.ts';
+import { run } from '../e2e/serving.ts';
+import { until } from '../e2e/waiting.ts';
 import { at, documentsIn, listAt, textAt, type Yaml } from './yaml.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
+const cli = join(repository, 'dist/src/cli/main.js');
+const podNetwork = new URL('pod-network.mjs', import.meta.url);
 const namespace = 'default';
 
 /** The objects of a manifest. */
@@ -20,34 +25,56 @@ export class Manifest {
     this.#objects = documentsIn(readFileSync(this.path, 'utf8'));
   }
 
+  all(kind: string): readonly Yaml[] {
+    return this.#objects.filter((each) => textAt(each, 'kind') === kind);
+  }
+
   object(kind: string, name: string): Yaml {
-    const found = this.#objects.find((each) => textAt(each, 'kind') === kind && textAt(each, 'metadata.name') === name);
+    const found = this.all(kind).find((each) => textAt(each, 'metadata.name') === name);
     if (found === undefined) throw new Error(`${this.path} has no ${kind} ${name}`);
     return found;
   }
 }
 
-/** A process with the arguments and environment of a pod, on addresses and a folder of this machine. */
+interface PodParts {
+  readonly name: string;
+  /** Its StatefulSet or Deployment. */
+  readonly workload: Yaml;
+  readonly host: string;
+  /** The ports of this machine that stand for those of the manifest. */
+  readonly ports: ReadonlyMap<string, number>;
+}
+
+/** A process with the arguments and environment of a pod. */
 export class Pod {
   readonly name: string;
-  readonly #child: ChildProcess;
+  readonly workload: Yaml;
+  readonly host: string;
   readonly #ports: ReadonlyMap<string, number>;
+  readonly #child: ChildProcess;
 
-  constructor(name: string, { child, ports }: { child: ChildProcess; ports: ReadonlyMap<string, number> }) {
+  constructor({ name, workload, host, ports }: PodParts, child: ChildProcess) {
     this.name = name;
-    this.#child = child;
+    this.workload = workload;
+    this.host = host;
     this.#ports = ports;
+    this.#child = child;
   }
 
-  /** The address of a port with this name in the manifest. */
-  address(port: string): string {
-    return `127.0.0.1:${this.#ports.get(port)}`;
+  get isRunning(): boolean {
+    return this.#child.exitCode === null && this.#child.signalCode === null;
+  }
+
+  /** Asks the port that has this name in the manifest. */
+  get(port: string, path: string): Promise<Response> {
+    const declared = listAt(containerOf(this.workload), 'ports').find((each) => at(each, 'name') === port);
+    return fetch(`http://${this.host}:${this.#ports.get(textAt(declared, 'containerPort'))}${path}`);
   }
 
   /** The status of the answer to a probe of the manifest; undefined if nothing answers. */
-  async probe(probe: Yaml | undefined): Promise<number | undefined> {
-    const url = `http://${this.address(textAt(probe, 'httpGet.port'))}${textAt(probe, 'httpGet.path')}`;
-    return await fetch(url).then(
+  probe(kind: 'readinessProbe' | 'livenessProbe'): Promise<number | undefined> {
+    const request = at(containerOf(this.workload), `${kind}.httpGet`);
+    return this.get(textAt(request, 'port'), textAt(request, 'path')).then(
       ({ status }) => status,
       () => undefined,
     );
@@ -55,7 +82,7 @@ export class Pod {
 
   /** Sends the signal, and returns the exit code. */
   async end(signal: NodeJS.Signals): Promise<number | null> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return this.#child.exitCode;
+    if (!this.isRunning) return this.#child.exitCode;
     const exit = once(this.#child, 'exit');
     this.#child.kill(signal);
     await exit;
@@ -63,66 +90,67 @@ export class Pod {
   }
 }
 
-/** Starts the pods of a StatefulSet as Kubernetes does: all at once, or each when the former one is ready. */
-export class StatefulSet implements AsyncDisposable {
-  readonly container: Yaml | undefined;
-  readonly #spec: Yaml | undefined;
-  readonly #name: string;
-  readonly #program: readonly string[];
+export const untilReady = (pods: readonly Pod[]): Promise<boolean> =>
+  until(
+    `ready pods: ${pods.map(({ name }) => name).join(', ')}`,
+    async () => (await Promise.all(pods.map((pod) => pod.probe('readinessProbe')))).every((status) => status === 200),
+    60_000,
+  );
+
+/**
+ * Runs the pods of a manifest as processes. Each has a new loopback address at each start, and finds the others only by
+ * the names that the services of the manifest give them. Only the ports and the path of the volume differ from a real pod.
+ */
+export class Namespace implements AsyncDisposable {
+  readonly #manifest: Manifest;
+  readonly #ports: ReadonlyMap<string, number>;
   readonly #folder = mkdtempSync(join(tmpdir(), 'holdfast-pods-'));
-  readonly #places: ReadonlyMap<string, ReadonlyMap<string, number>>;
+  readonly #subnet = `127.${randomInt(1, 255)}.${randomInt(255)}`;
   readonly #pods: Pod[] = [];
 
-  private constructor(object: Yaml, program: readonly string[], ports: readonly number[]) {
-    this.#spec = at(object, 'spec');
-    this.#name = textAt(object, 'metadata.name');
-    this.#program = program;
-    this.container = at(this.#spec, 'template.spec.containers.0');
-    const names = portsOf(this.container).map((port) => textAt(port, 'name'));
-    this.#places = new Map(
-      this.podNames.map((pod, index) => [
-        pod,
-        new Map(names.map((name, place) => [name, ports[index * names.length + place] ?? 0])),
-      ]),
-    );
+  private constructor(manifest: Manifest, ports: ReadonlyMap<string, number>) {
+    this.#manifest = manifest;
+    this.#ports = ports;
+    this.#publishNames();
   }
 
-  /** `program` runs in place of the entry point of the image. */
-  static async of(object: Yaml, program: readonly string[]): Promise<StatefulSet> {
-    const count = Number(textAt(object, 'spec.replicas'));
-    const ports = await freePorts(count * portsOf(at(object, 'spec.template.spec.containers.0')).length);
-    return new StatefulSet(object, program, ports);
+  static async of(manifest: Manifest): Promise<Namespace> {
+    const [grpc = 0, health = 0, http = 0] = await freePorts(3);
+    return new Namespace(manifest, new Map(Object.entries({ 7400: grpc, 8400: health, 8080: http })));
   }
 
-  get podNames(): readonly string[] {
-    return Array.from({ length: Number(textAt(this.#spec, 'replicas')) }, (_, index) => `${this.#name}-${index}`);
-  }
-
-  /** Starts the pods that Kubernetes would start by now, and returns all that run. */
-  async reconcile(): Promise<readonly Pod[]> {
-    const isParallel = at(this.#spec, 'podManagementPolicy') === 'Parallel';
-    for (const name of this.podNames.slice(this.#pods.length)) {
-      const last = this.#pods.at(-1);
-      const waits =
-        !isParallel && last !== undefined && (await last.probe(at(this.container, 'readinessProbe'))) !== 200;
-      if (!waits) this.start(name);
+  /** Starts the pods of a StatefulSet that do not run, as Kubernetes does. Returns all of them when they are ready. */
+  async rollOut(set: Yaml): Promise<readonly Pod[]> {
+    const pods: Pod[] = [];
+    for (let index = 0; index < Number(textAt(set, 'spec.replicas')); index += 1) {
+      const name = `${textAt(set, 'metadata.name')}-${index}`;
+      if (at(set, 'spec.podManagementPolicy') !== 'Parallel') await untilReady(pods);
+      pods.push(this.#pods.find((pod) => pod.name === name && pod.isRunning) ?? this.start(set, name));
     }
-    return this.#pods;
+    await untilReady(pods);
+    return pods;
   }
 
   /** Starts one pod. `changed` are variables that the manifest has got since the others were started. */
-  start(name: string, changed: Readonly<Record<string, string>> = {}): Pod {
-    const ports = this.#places.get(name) ?? new Map<string, number>();
-    const [command = '', ...args] = [...this.#program, ...listAt(this.container, 'args').map(String)];
-    const { PATH, TMPDIR } = process.env;
-    const child = spawn(command, args, {
-      cwd: dirname(fileURLToPath(import.meta.url)),
-      env: { PATH, TMPDIR, ...this.#environment(name, ports), ...changed },
+  start(workload: Yaml, name: string, changed: Readonly<Record<string, string>> = {}): Pod {
+    const parts = { name, workload, host: `${this.#subnet}.${this.#pods.length + 1}`, ports: this.#ports };
+    const child = spawn(process.execPath, argumentsOf(containerOf(workload)), {
+      cwd: dirname(this.#manifest.path),
+      env: { ...this.#variablesOf(parts), ...changed, ...this.#networkOf(parts.host) },
       stdio: ['ignore', 'ignore', 'inherit'],
     });
-    const pod = new Pod(name, { child, ports });
+    const pod = new Pod(parts, child);
     this.#pods.push(pod);
+    this.#publishNames();
     return pod;
+  }
+
+  /** Runs `holdfast` as a client of the service `holdfast`, and returns its output. Throws if it fails. */
+  async holdfast(...args: readonly string[]): Promise<string> {
+    const client = { HOLDFAST_ENDPOINTS: `holdfast:${this.#ports.get('7400')}`, HOLDFAST_INSECURE: 'true' };
+    const { code, out, stderr } = await run(args, { ...client, ...this.#networkOf('127.0.0.1') });
+    if (code !== 0) throw new Error(`holdfast ${args.join(' ')} ended with ${code}: ${stderr}`);
+    return out;
   }
 
   /** Removes the data of a pod that has ended. */
@@ -130,33 +158,47 @@ export class StatefulSet implements AsyncDisposable {
     rmSync(join(this.#folder, name), { recursive: true });
   }
 
-  /** The variables of the image and the container, with addresses and paths of this machine. */
-  #environment(pod: string, ports: ReadonlyMap<string, number>): NodeJS.ProcessEnv {
-    const variables: Record<string, string> = imageVariables();
-    for (const variable of listAt(this.container, 'env')) {
+  /** The variables of the image and the container. */
+  #variablesOf({ name, workload, host }: PodParts): NodeJS.ProcessEnv {
+    const container = containerOf(workload);
+    const fields = new Map([
+      ['metadata.name', name],
+      ['metadata.namespace', namespace],
+      ['status.podIP', host],
+    ]);
+    // In a pod, the health port needs no setting, because it is that of the listener + 1000.
+    const variables: Record<string, string> = { ...imageVariables(), HOLDFAST_HEALTH_LISTEN: '0.0.0.0:8400' };
+    for (const variable of listAt(container, 'env')) {
       const field = at(variable, 'valueFrom.fieldRef.fieldPath');
-      const given = field === undefined ? textAt(variable, 'value') : fieldOf(pod, field);
-      const value = given.replaceAll(/\$\((\w+)\)/g, (reference, name: string) => variables[name] ?? reference);
+      const given = field === undefined ? textAt(variable, 'value') : fields.get(String(field));
+      if (given === undefined) throw new Error(`no value for the field ${JSON.stringify(field)}`);
+      const value = given.replaceAll(/\$\((\w+)\)/g, (reference, other: string) => variables[other] ?? reference);
       variables[textAt(variable, 'name')] = value;
     }
-    const here = Object.entries(variables).map(([name, value]) => [name, this.#moved(value, { pod, ports })]);
-    // In a pod, this is the port of the listener + 1000.
-    return { ...Object.fromEntries(here), HOLDFAST_HEALTH_LISTEN: `127.0.0.1:${ports.get('health')}` };
+    const moved = (value: string): string =>
+      value
+        .replaceAll(/(?<=^|:)\d{4}\b/g, (port) => String(this.#ports.get(port) ?? port))
+        .replace(/^\/data/, join(this.#folder, name));
+    return Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, moved(value)]));
   }
 
-  #moved(value: string, { pod, ports }: { pod: string; ports: ReadonlyMap<string, number> }): string {
-    const service = textAt(this.#spec, 'serviceName');
-    let moved = value.replace(/^\/data/, join(this.#folder, pod));
-    for (const [other, places] of this.#places) {
-      moved = moved.replaceAll(`${other}.${service}.${namespace}.svc:7400`, `127.0.0.1:${places.get('grpc')}`);
-    }
-    for (const port of portsOf(this.container)) {
-      const [name, number] = [textAt(port, 'name'), textAt(port, 'containerPort')];
-      moved = moved.replace(`0.0.0.0:${number}`, `127.0.0.1:${ports.get(name)}`);
-      if (moved === number) moved = String(ports.get(name));
-    }
-    if (/\.svc|0\.0\.0\.0|\$\(/.test(moved)) throw new Error(`no pod has an address in ${value}`);
-    return moved;
+  #networkOf(host: string): NodeJS.ProcessEnv {
+    return { NODE_OPTIONS: `--import ${podNetwork}`, TEST_POD_ADDRESS: host, TEST_POD_NAMES: this.#namesFile };
+  }
+
+  get #namesFile(): string {
+    return join(this.#folder, 'names.json');
+  }
+
+  #publishNames(): void {
+    const running = this.#pods.filter(({ isRunning }) => isRunning);
+    const names = this.#manifest.all('Service').flatMap((service) => namesOf(service, running));
+    const withDomains = names.flatMap(([name, hosts]) => [
+      [name, hosts],
+      [`${name}.${namespace}.svc`, hosts],
+    ]);
+    writeFileSync(`${this.#namesFile}.new`, JSON.stringify(Object.fromEntries(withDomains)));
+    renameSync(`${this.#namesFile}.new`, this.#namesFile);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -165,12 +207,26 @@ export class StatefulSet implements AsyncDisposable {
   }
 }
 
-const portsOf = (container: Yaml | undefined): readonly Yaml[] => listAt(container, 'ports');
+const containerOf = (workload: Yaml): Yaml | undefined => at(workload, 'spec.template.spec.containers.0');
 
-function fieldOf(pod: string, field: Yaml): string {
-  if (field === 'metadata.name') return pod;
-  if (field === 'metadata.namespace') return namespace;
-  throw new Error(`no value for the field ${JSON.stringify(field)}`);
+/** The arguments of `node`. A container without a command runs the entry point of our image. */
+function argumentsOf(container: Yaml | undefined): readonly string[] {
+  const [program, ...words] = listAt(container, 'command');
+  if (program !== undefined && program !== 'node') throw new Error(`cannot run ${JSON.stringify(program)}`);
+  return [...(program === undefined ? [cli] : words), ...listAt(container, 'args')].map(String);
+}
+
+/** A service names its pods together. A headless one also names each pod of its StatefulSet, here only if unready too. */
+function namesOf(service: Yaml, pods: readonly Pod[]): readonly (readonly [name: string, hosts: readonly string[]])[] {
+  const name = textAt(service, 'metadata.name');
+  const app = textAt(service, 'spec.selector.app');
+  const selected = pods.filter(({ workload }) => at(workload, 'spec.template.metadata.labels.app') === app);
+  const namesPods = at(service, 'spec.clusterIP') === 'None' && at(service, 'spec.publishNotReadyAddresses') === 'true';
+  const named = selected.filter(({ workload }) => namesPods && at(workload, 'spec.serviceName') === name);
+  return [
+    [name, selected.map(({ host }) => host)],
+    ...named.map((pod) => [`${pod.name}.${name}`, [pod.host]] as const),
+  ];
 }
 
 /** `ENV` of the last stage of the Dockerfile. */

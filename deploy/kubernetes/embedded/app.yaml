@@ -29,8 +29,25 @@ spec:
   selector:
     matchLabels: { app: shop }
 ---
+# Connections between nodes are neither encrypted nor authenticated, so only pods of this namespace may open them.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: { name: shop }
+spec:
+  podSelector:
+    matchLabels: { app: shop }
+  policyTypes: [Ingress]
+  ingress:
+    - ports:
+        - { port: 8080 }
+    - from:
+        - podSelector: {}
+      ports:
+        - { port: 7400 }
+        - { port: 8400 }
+---
 apiVersion: apps/v1
-# A Deployment gives its pods random names and no volumes of their own, so its pods cannot be nodes. Let them connect.
+# These nodes need fixed names and volumes of their own. For a Deployment, see ../autoscaled/app.yaml.
 kind: StatefulSet
 metadata: { name: shop }
 spec:
