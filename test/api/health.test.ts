@@ -63,12 +63,15 @@ describe('health', () => {
     closing.push(() => cluster.stop());
     const ids = await Promise.all(cluster.nodes.map((node) => cluster.close(node)));
     const [id = 'a'] = ids;
-    const opening = cluster.open(id, { readyTimeout: 3_000, healthListen: `127.0.0.1:${port}` }).catch(() => undefined);
+    const enough = new AbortController();
+    const options = { readyTimeout: 80_000, signal: enough.signal, healthListen: `127.0.0.1:${port}` };
+    const opening = cluster.open(id, options).catch(() => undefined);
 
     await expect.poll(() => ask(port, '/livez').catch(() => undefined)).toMatchObject({ code: 200 });
     const ready = await ask(port, '/readyz');
 
     expect(ready).toMatchObject({ code: 503, body: { status: 'failing' } });
+    enough.abort();
     await opening;
   });
 
