@@ -80,7 +80,7 @@ export const folders: readonly Folder[] = [
   }),
   folder('client', { values: 'commands platform gateway protocol transport' }),
   folder('fleet', { values: 'platform client transport', types: 'gateway metrics' }),
-  folder('server', { values: 'commands gateway protocol access metrics', types: 'platform transport node' }),
+  folder('server', { values: 'commands platform gateway protocol access metrics', types: 'transport node' }),
   folder('settings.ts', {
     values: 'errors.ts commands platform arguments access transport node options.ts',
     packages: ['zod'],
