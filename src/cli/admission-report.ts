@@ -3,7 +3,7 @@ import type { ClusterMember, HoldfastClient } from '../provider/index.ts';
 import { printError } from './output.ts';
 
 /** An ordinary admission is complete before the first look. Milliseconds. */
-const lookEveryMs = 3_000;
+const lookEveryMs = 5_000;
 
 /** Tells on standard error what the admission of these nodes waits for, whenever that changes, until `signal` aborts. */
 export async function reportAdmission(

@@ -60,6 +60,10 @@ export function addMembers(root: Command): void {
       await memberPolicy(flags);
     });
   addClientFlags(addJson(policy));
+  addTransferLeader(members);
+}
+
+function addTransferLeader(members: Command): void {
   const transfer = members
     .command('transfer-leader')
     .description('hand leadership to another voter; locks and sessions stay')

@@ -10,8 +10,9 @@ import { until } from '../waiting.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 
-/** The whole runbooks start some fifty processes. */
-const typesAll = process.env['HOLDFAST_TEST_RUNBOOKS'] === 'all';
+/** See test/README.md. The whole runbooks start some fifty processes. */
+const wanted = process.env['HOLDFAST_TEST_RUNBOOKS'];
+const typesAll = wanted === 'all';
 
 const documentedPorts = [3001, 3002, 3003, 7401, 7402, 7403, 8401, 8402, 8403];
 
@@ -42,7 +43,8 @@ class Rehearsal implements AsyncDisposable {
     for (const [at, { code }] of blocks.entries()) {
       for (const line of code.trim().split('\n')) {
         const { code: exitCode, output } = await this.#shell.type(line);
-        expect(exitCode, `${line}\n${output}`).toBe(0);
+        const logs = exitCode === 0 ? '' : (await this.#shell.type('tail -n 8 *.log')).output;
+        expect(exitCode, `${line}\n${output}${logs}`).toBe(0);
       }
       await between?.(at);
     }
@@ -122,6 +124,6 @@ it('three copies of a Fastify service lose two disks, and are restored by their 
   rehearse('docs/runbook-embedded.md'),
 );
 
-it.runIf(typesAll)('a fleet is upgraded, loses disks, and is restored by its runbook', { timeout }, () =>
+it.runIf(wanted !== undefined)('a fleet loses two disks, and is restored by its runbook', { timeout }, () =>
   rehearse('docs/runbook-fleet.md'),
 );

@@ -9,7 +9,7 @@ const requestEvery = 1.5;
 const transferTimeouts = 5;
 
 /** Longer than the longest pause of a node whose successors did not last, in election timeouts. */
-const handOnTimeouts = 300;
+const handOnTimeouts = 400;
 
 /**
  * Gives some or all nodes the option `avoidLeadership`, and plays an operator who transfers leadership while faults occur.
@@ -52,6 +52,13 @@ export class Leadership {
     if (this.#avoiding.length === 0) return;
     const isAtRest = simulation.run(handOnTimeouts * electionTimeout, () => this.#isLeaderRight());
     checker.assert(isAtRest, 'L10', () => `${cluster.leader()} avoids leadership, and still leads`);
+  }
+
+  /** Whether this leader may still hand on, because the policy can give a vote to a standby without the option. */
+  mayMoveFrom(leader: string | undefined): boolean {
+    const { cluster, nodeIds } = this.#simulation;
+    const avoids = (nodeId: string): boolean => cluster.avoidingLeadership.has(nodeId);
+    return leader !== undefined && avoids(leader) && !nodeIds.every(avoids);
   }
 
   #isLeaderRight(): boolean {

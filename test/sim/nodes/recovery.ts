@@ -58,7 +58,7 @@ export class Recovery {
     simulation.lockChecker.checkAtEnd();
     const isStable = simulation.cluster.leader() === leader && this.#term() === term;
     simulation.checker.assert(
-      isStable,
+      isStable || simulation.leadership.mayMoveFrom(leader),
       'L4',
       () => `${leader} led in ${term}, ${simulation.cluster.leader()} in ${this.#term()}`,
     );
