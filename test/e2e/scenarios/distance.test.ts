@@ -51,7 +51,5 @@ describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('over TLS wi
     expect(await admin.verify(lock)).toBe(true);
     expect(await client.status()).toMatchObject({ nodeId: 'far', leader: expect.any(String) });
     await lock.release();
-    if (process.env['EPDEBUG'])
-      console.log(cluster.node('far').stderr, cluster.node('far').out, cluster.node('a').stderr);
   });
 });
