@@ -65,7 +65,7 @@ export class ClientRoutes {
     const stream = new RandomStream(simulation.conditions.seed, 'choices of the balancer');
     const conditions = {
       choice: stream.pick(['in turn', 'at random'] as const),
-      checkMs: stream.pick([undefined, 500, 5_000]),
+      checkMs: stream.chance(0.3) ? undefined : stream.pick([500, 5_000]),
       otherAddresses: stream.pick(['silent', 'unknown'] as const),
     };
     const balancer = new SimulatedBalancer(simulation.cluster, conditions, stream);
