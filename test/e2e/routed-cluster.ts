@@ -1,6 +1,4 @@
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -10,6 +8,9 @@ import { Cli, run } from './serving.ts';
 import { until } from './waiting.ts';
 
 export const voters = ['a', 'b', 'c'] as const;
+
+/** The nodes listen on 127.0.0.1 only. */
+const advertisedHost = '127.0.0.2';
 
 export interface RoutedClusterOptions {
   readonly hasTls: boolean;
@@ -24,7 +25,6 @@ export interface RoutedClusterOptions {
 interface Ports {
   readonly listen: number;
   readonly health: number;
-  readonly advertised: number;
 }
 
 interface Route {
@@ -35,7 +35,7 @@ interface Route {
 
 /**
  * Processes of `holdfast serve` that reach each other through one proxy for each pair. For all other processes, such as
- * that of the test, the advertised addresses never answer.
+ * that of the test, nothing listens at the advertised addresses.
  */
 export class RoutedCluster implements AsyncDisposable {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'holdfast-routed-'));
@@ -43,8 +43,6 @@ export class RoutedCluster implements AsyncDisposable {
   readonly #ports = new Map<string, Ports>();
   readonly #routes: Route[] = [];
   readonly #nodes = new Map<string, Cli>();
-  readonly #silentServers: Server[] = [];
-  readonly #silentSockets = new Set<Socket>();
 
   constructor(options: RoutedClusterOptions) {
     this.#options = options;
@@ -54,11 +52,10 @@ export class RoutedCluster implements AsyncDisposable {
   async open(): Promise<void> {
     const { joining = [], clients = [], hasTls } = this.#options;
     const nodeIds = [...voters, ...joining];
-    const free = [...(await freePorts(3 * nodeIds.length))];
+    const free = [...(await freePorts(2 * nodeIds.length))];
     for (const nodeId of nodeIds) {
-      const [listen = 0, health = 0, advertised = 0] = free.splice(0, 3);
-      this.#ports.set(nodeId, { listen, health, advertised });
-      await this.#listenSilently(advertised);
+      const [listen = 0, health = 0] = free.splice(0, 2);
+      this.#ports.set(nodeId, { listen, health });
     }
     for (const from of [...nodeIds, ...clients]) for (const to of nodeIds) await this.#addRoute(from, to);
     if (hasTls) await this.#makeCertificates(nodeIds);
@@ -78,7 +75,7 @@ export class RoutedCluster implements AsyncDisposable {
   }
 
   advertisedBy(nodeId: string): string {
-    return `127.0.0.1:${this.portsOf(nodeId).advertised}`;
+    return `${advertisedHost}:${this.portsOf(nodeId).listen}`;
   }
 
   node(nodeId: string): Cli {
@@ -103,7 +100,7 @@ export class RoutedCluster implements AsyncDisposable {
     const routes = this.#routes
       .filter(({ from }) => from === host)
       .map(({ to, link }) => [
-        this.portsOf(to).advertised,
+        this.advertisedBy(to),
         { port: link.port, connectMs: this.#roundTripMs(host, to) },
       ]);
     const preload = new URL('programs/routes.mjs', import.meta.url).href;
@@ -134,8 +131,6 @@ export class RoutedCluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([...this.#nodes.values()].map((node) => node.kill()));
     await Promise.all(this.#routes.map(({ link }) => link.close()));
-    for (const server of this.#silentServers) server.close();
-    for (const socket of this.#silentSockets) socket.destroy();
     rmSync(this.folder, { recursive: true, force: true });
   }
 
@@ -149,18 +144,8 @@ export class RoutedCluster implements AsyncDisposable {
     this.#routes.push({ from, to, link });
   }
 
-  async #listenSilently(port: number): Promise<void> {
-    const server = createServer((socket) => {
-      this.#silentSockets.add(socket);
-      socket.on('error', () => undefined).on('close', () => this.#silentSockets.delete(socket));
-      socket.resume();
-    });
-    this.#silentServers.push(server);
-    await once(server.listen(port, '127.0.0.1'), 'listening');
-  }
-
   async #makeCertificates(nodeIds: readonly string[]): Promise<void> {
-    for (const args of [['client', 'client'], ...nodeIds.map((nodeId) => ['node', nodeId, '127.0.0.1'])]) {
+    for (const args of [['client', 'client'], ...nodeIds.map((nodeId) => ['node', nodeId, '127.0.0.1', advertisedHost])]) {
       expect(await run(['cert', ...args, '--dir', join(this.folder, 'certs')])).toMatchObject({ code: 0 });
     }
   }

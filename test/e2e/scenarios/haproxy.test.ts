@@ -86,8 +86,9 @@ describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('with HAProx
     await cluster.open();
     await using haproxy = await startHaproxy(cluster);
     const options = { endpoints: [haproxy.endpoint], tls: cluster.clientTls };
-    const clients = await Promise.all(Array.from({ length: clientCount }, () => Holdfast.connect(options)));
+    const clients: HoldfastClient[] = [];
     await using _ = { [Symbol.asyncDispose]: async () => void (await Promise.all(clients.map((one) => one.close()))) };
+    while (clients.length < clientCount) clients.push(await Holdfast.connect(options));
     const locks = await Promise.all(clients.map((client, at) => client.acquireLock(`job ${at}`)));
 
     for (const [what, fault] of Object.entries(faults)) {
