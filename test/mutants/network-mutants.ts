@@ -109,8 +109,8 @@ export const networkMutants: readonly Mutant[] = [
     id: 'network-hung-alone',
     guard: 'another endpoint is dialled in parallel with an unresponsive one',
     in: 'Connection',
-    find: '      if (!this.#isServed) this.#search();\n    });\n  }\n\n  #dial(',
-    plant: '    });\n  }\n\n  #dial(',
+    find: '    this.#dial(endpoint);\n    this.#searchLater();\n',
+    plant: '    this.#dial(endpoint);\n',
     killer: hung,
   },
   {

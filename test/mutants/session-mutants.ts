@@ -140,8 +140,8 @@ export const sessionMutants: readonly Mutant[] = [
     id: 'refused-while-sealed',
     guard: 'a client waits for a sealed cluster, which may be restored from its own',
     in: 'Succession',
-    find: "if (mayAwaitRestore) return { kind: 'undecided' };",
-    plant: 'void mayAwaitRestore;',
+    find: 'if (mayAwaitRestore || ',
+    plant: 'if (',
     killer: replaced,
   },
   {
