@@ -99,10 +99,7 @@ export class RoutedCluster implements AsyncDisposable {
   command(host: string, args: readonly string[]): Cli {
     const routes = this.#routes
       .filter(({ from }) => from === host)
-      .map(({ to, link }) => [
-        this.advertisedBy(to),
-        { port: link.port, connectMs: this.#roundTripMs(host, to) },
-      ]);
+      .map(({ to, link }) => [this.advertisedBy(to), { port: link.port, connectMs: this.#roundTripMs(host, to) }]);
     const preload = new URL('programs/routes.mjs', import.meta.url).href;
     return new Cli(args, {
       NODE_OPTIONS: `--import=${preload}`,
@@ -145,7 +142,10 @@ export class RoutedCluster implements AsyncDisposable {
   }
 
   async #makeCertificates(nodeIds: readonly string[]): Promise<void> {
-    for (const args of [['client', 'client'], ...nodeIds.map((nodeId) => ['node', nodeId, '127.0.0.1', advertisedHost])]) {
+    for (const args of [
+      ['client', 'client'],
+      ...nodeIds.map((nodeId) => ['node', nodeId, '127.0.0.1', advertisedHost]),
+    ]) {
       expect(await run(['cert', ...args, '--dir', join(this.folder, 'certs')])).toMatchObject({ code: 0 });
     }
   }
