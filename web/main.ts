@@ -46,7 +46,7 @@ const places = {
 };
 
 /** Wide enough for two columns. */
-const wide = matchMedia('(min-width: 861px)');
+const wide = matchMedia('(min-width: 1120px)');
 
 // They stay, with what was searched for, while a lock is shown.
 const locksView = new LocksView(fail);
