@@ -2,6 +2,7 @@ import type { NodeStatus } from '../gateway/index.ts';
 import { type ClientFlags, connectWith, mayContact } from './client.ts';
 import { type Answer, adviceFor, isFleet, membersKnown, witnessesOf } from './cluster-advice.ts';
 import { type Cell, columns } from './columns.ts';
+import { formatDuration } from './duration.ts';
 import { endpointsDefault, endpointsFrom } from './endpoints.ts';
 import { exitCodeFor, exitCodes, messageFor } from './exit-codes.ts';
 import { print, printError, printJson } from './output.ts';
@@ -57,11 +58,13 @@ async function ask(endpoint: string, flags: ClientFlags): Promise<Answer> {
   try {
     // The client would try again until its time limit, because the node may be starting.
     const answer = await Promise.race([answerOf(endpoint, flags), whenRefused(endpoint, asked.signal)]);
-    return answer === 'refused' ? { endpoint, error: 'nobody listens there' } : answer;
+    return answer === 'refused' ? { endpoint, error: nobodyListens } : answer;
   } finally {
     asked.abort();
   }
 }
+
+const nobodyListens = 'nobody listens there';
 
 async function answerOf(endpoint: string, flags: ClientFlags): Promise<Answer> {
   try {
@@ -125,11 +128,17 @@ function remarksOn(status: NodeStatus, answers: readonly Answer[]): readonly str
 }
 
 /** What to do if no node tells its status. */
-function hintWithoutAnswers(answers: readonly Answer[], { endpoints }: ClientFlags): string | undefined {
+function hintWithoutAnswers(
+  answers: readonly Answer[],
+  { endpoints, connectTimeout }: ClientFlags,
+): string | undefined {
   if (answers.some((answer) => 'status' in answer)) return undefined;
   if (isLockedOut(answers)) return 'this client has no access: check --tls-dir and --token-file, or their variables';
-  if ((endpoints ?? process.env['HOLDFAST_ENDPOINTS']) !== undefined) return undefined;
-  return `${endpointsDefault} is only the default: name any node with --endpoints or HOLDFAST_ENDPOINTS`;
+  if ((endpoints ?? process.env['HOLDFAST_ENDPOINTS']) === undefined) {
+    return `${endpointsDefault} is only the default: name any node with --endpoints or HOLDFAST_ENDPOINTS`;
+  }
+  if (answers.every((answer) => 'error' in answer && answer.error === nobodyListens)) return undefined;
+  return `no node has answered in ${formatDuration(connectTimeout)}: if they are far away or busy, raise --connect-timeout`;
 }
 
 function styleOf(role: NodeStatus['role']): Style {
