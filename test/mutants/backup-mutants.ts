@@ -15,6 +15,14 @@ export const backupMutants: readonly Mutant[] = [
     killer: { ...lines, seeds: 400 },
   },
   {
+    id: 'copy-of-changing-data',
+    guard: 'no backup is made of files that changed while they were copied',
+    in: 'copyUnchanged',
+    find: 'JSON.stringify(await dataOf(layout)) !== JSON.stringify(before)',
+    plant: '(await dataOf(layout)).length !== before.length',
+    killer: { tests: ['test/storage/other-users.test.ts'] },
+  },
+  {
     id: 'versions-not-raised',
     guard: 'a restored register has a version that it never had',
     in: 'Restoration',

@@ -7,29 +7,24 @@ import { Holdfast, resetDataDir } from '../../src/index.ts';
 import { quick, temporaryDirectory } from '../api/real-cluster.ts';
 
 const service = 54_321;
+const isRoot = process.geteuid?.() === 0;
 
 const pathsIn = (root: string): readonly string[] => [
   root,
   ...readdirSync(root, { recursive: true, encoding: 'utf8' }).map((name) => join(root, name)),
 ];
 
-/** The data directory of a stopped node with one register, which belongs to the service user. */
+/** The data directory of a stopped node with one register, which root gives to the service user. */
 async function stoppedNode(parent: string): Promise<string> {
   const dataDir = join(parent, 'data');
   const node = await Holdfast.open({ ...quick, dataDir });
   await node.createRegister('r').set('v', { guard: await node.acquireLock('x') });
   await node.close();
-  for (const path of pathsIn(dataDir)) chownSync(path, service, service);
+  if (isRoot) for (const path of pathsIn(dataDir)) chownSync(path, service, service);
   return dataDir;
 }
 
-describe.skipIf(process.geteuid?.() !== 0)('in the data directory of another user', () => {
-  const { copyFile } = promises;
-  afterEach(() => {
-    Object.assign(promises, { copyFile });
-    syncBuiltinESMExports();
-  });
-
+describe.skipIf(!isRoot)('in the data directory of another user', () => {
   it.each([
     ['a reset', (dataDir: string) => resetDataDir(dataDir)],
     ['a backup', (dataDir: string) => backupOfStoppedNode(dataDir, `${dataDir}.jsonl`)],
@@ -67,6 +62,14 @@ describe.skipIf(process.geteuid?.() !== 0)('in the data directory of another use
     expect(page.facts.map((fact) => JSON.parse(fact))).toContainEqual(
       expect.objectContaining({ name: 'r', value: 'v' }),
     );
+  });
+});
+
+describe('beside a node that the lock has not kept out', () => {
+  const { copyFile } = promises;
+  afterEach(() => {
+    Object.assign(promises, { copyFile });
+    syncBuiltinESMExports();
   });
 
   it('a backup is refused if a file changes while it is copied', async () => {
