@@ -1,10 +1,15 @@
+import { execFile } from 'node:child_process';
 import { chownSync, linkSync, lstatSync, promises, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
 import { backupOfStoppedNode } from '../../src/host/stopped-node.ts';
 import { Holdfast, resetDataDir } from '../../src/index.ts';
 import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+
+const cli = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url));
 
 const service = 54_321;
 const isRoot = process.geteuid?.() === 0;
@@ -50,18 +55,18 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
     expect(lstatSync(outside).uid).toBe(0);
   });
 
-  it('a user who can only read the files gets a backup', async () => {
+  it('a user who can only read the files gets a backup', async ({ skip }) => {
     await using directory = await temporaryDirectory();
     const dataDir = await stoppedNode(directory.path);
     await promises.chmod(directory.path, 0o777);
     for (const path of pathsIn(dataDir)) await promises.chmod(path, 0o555);
+    const runAsService = (...words: readonly string[]) =>
+      promisify(execFile)(process.execPath, [cli, ...words], { uid: service, gid: service, cwd: directory.path });
+    await runAsService('--version').catch(() => skip('other users cannot read this clone, or this Node.js'));
 
-    process.seteuid?.(service);
-    const { page } = await backupOfStoppedNode(dataDir, `${dataDir}.jsonl`).finally(() => process.seteuid?.(0));
+    const { stdout } = await runAsService('backup', 'last.jsonl', '--data-dir', dataDir, '--json');
 
-    expect(page.facts.map((fact) => JSON.parse(fact))).toContainEqual(
-      expect.objectContaining({ name: 'r', value: 'v' }),
-    );
+    expect(JSON.parse(stdout)).toMatchObject({ registers: 1 });
   });
 });
 
