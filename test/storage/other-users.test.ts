@@ -5,9 +5,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
+import { resetDataDir } from '../../src/host/reset-data-dir.ts';
 import { backupOfStoppedNode } from '../../src/host/stopped-node.ts';
-import { Holdfast, resetDataDir } from '../../src/index.ts';
-import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../api/real-cluster.ts';
+import { DirectoriesCopy } from '../formats/golden.ts';
 
 const cli = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url));
 
@@ -19,12 +20,11 @@ const pathsIn = (root: string): readonly string[] => [
   ...readdirSync(root, { recursive: true, encoding: 'utf8' }).map((name) => join(root, name)),
 ];
 
-/** The data directory of a stopped node with one register, which root gives to the service user. */
+/** The data directory of a stopped node, which root gives to the service user. */
 async function stoppedNode(parent: string): Promise<string> {
   const dataDir = join(parent, 'data');
-  const node = await Holdfast.open({ ...quick, dataDir });
-  await node.createRegister('r').set('v', { guard: await node.acquireLock('x') });
-  await node.close();
+  using recorded = new DirectoriesCopy({ release: '0.2.0', name: 'three-nodes-killed' });
+  await promises.cp(recorded.of('a'), dataDir, { recursive: true });
   if (isRoot) for (const path of pathsIn(dataDir)) chownSync(path, service, service);
   return dataDir;
 }
@@ -66,7 +66,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
 
     const { stdout } = await runAsService('backup', 'last.jsonl', '--data-dir', dataDir, '--json');
 
-    expect(JSON.parse(stdout)).toMatchObject({ registers: 1 });
+    expect(JSON.parse(stdout)).toMatchObject({ file: 'last.jsonl', clusterId: expect.any(String) });
   });
 });
 
