@@ -146,7 +146,7 @@ export const failing: Sets<readonly [Files, string]> = {
   ],
   'an unknown critical extension': () => [withExtension('1.2.3.4=critical,ASN1:NULL'), 'critical extensions'],
   'a root that is marked as rejected': () => [
-    { ...plain, ca: trusted(root.cert, '-addreject', 'serverAuth') },
+    { ...plain, ca: `${trusted(root.cert, '-addreject', 'serverAuth')}${other.cert}` },
     'trust settings',
   ],
   'a certificate for clients alone': () => [withExtension('extendedKeyUsage=clientAuth'), 'not for TLS servers'],

@@ -142,6 +142,11 @@ describe('A node', () => {
     expect(await reloadWith(certificates, forHosts('DNS:balancer.test'))).toBe('replaced');
   });
 
+  it('trusts its only root for clients too, although that is marked for servers, as in release 0.2.0', async () => {
+    const ca = issuer.openssl(['x509', '-trustout', '-addtrust', 'serverAuth'], root.cert);
+    expect(await startWith(() => storeOfNode({ ...plain, ca }))).toBe('starts');
+  });
+
   it('expires with the later one of two copies of its authority', () => {
     const ending = issuer.issue('root', { extensions: ofAuthority, key: root.key, to: 1 });
     const { expiresAt } = storeOfNode({ ...plain, ca: ending.cert + root.cert })?.current ?? {};

@@ -55,7 +55,7 @@ export function readCertificates(files: CertificateFiles, use: CertificateUse, w
   const roots = inCa.filter(isRoot).map(({ certificate }) => certificate);
   const own = files.cert && files.key && ownCertificate(files.cert, files.key);
   if (own !== undefined) checkOwn(own.certificate, use, wallMs);
-  const options: SecureContextOptions = { ca: inCa.map(({ text }) => text), minVersion: 'TLSv1.2', ...own?.options };
+  const options: SecureContextOptions = { ca: textsOf(inCa), minVersion: 'TLSv1.2', ...own?.options };
   const known = [...authorities, ...(own?.chain ?? [])];
   const generations = own === undefined ? [] : generationsOf(own.certificate, known, roots);
   // Of several copies of an authority, TLS uses one that is valid.
@@ -90,6 +90,12 @@ export const oneLine = (name: string | undefined): string => (name ?? '').split(
 
 const isRoot = ({ certificate, text }: PemCertificate): boolean =>
   certificate.subject === certificate.issuer || text.startsWith('-----BEGIN TRUSTED');
+
+/** A single root is trusted for all purposes, whatever its `TRUSTED CERTIFICATE` says, as it was in release 0.2.0. */
+const textsOf = (inCa: readonly PemCertificate[]): string[] =>
+  inCa.map(({ certificate, text }) =>
+    inCa.length === 1 && certificate.subject === certificate.issuer ? String(certificate) : text,
+  );
 
 interface OwnCertificate {
   readonly certificate: X509Certificate;
