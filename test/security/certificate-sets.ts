@@ -19,10 +19,11 @@ export const root: Pair = authority('root');
 export const middle: Pair = authority('middle', { by: root });
 export const other: Pair = authority('other');
 const expiredRoot = authority('root', { key: root.key, from: -90, to: -1 });
+const nodeKey = keyOn('P-256');
 
 /** A certificate of the node from the root, unless `options` say otherwise. */
 export function node(options: PairOptions = {}): Pair & { readonly ca: string } {
-  return { ...issuer.issue('a', { by: root, extensions: ofNodeA, ...options }), ca: root.cert };
+  return { ...issuer.issue('a', { by: root, key: nodeKey, extensions: ofNodeA, ...options }), ca: root.cert };
 }
 
 /** The same from an intermediate authority, which is appended. */
@@ -153,7 +154,7 @@ export const failing: Sets<readonly [Files, string]> = {
   'a certificate for servers alone': () => [withExtension('extendedKeyUsage=serverAuth'), 'not for TLS clients'],
   'a key on secp256k1': () => [node({ key: keyOn('secp256k1') }), 'secp256k1'],
   'an RSA key of 512 bits': () => [node({ key: rsa(512) }), 'key too small'],
-  'the key of another certificate': () => [{ ...plain, key: chained.key }, 'expected the private key of the'],
+  'the key of another certificate': () => [{ ...plain, key: other.key }, 'expected the private key of the'],
   'a key in PKCS #8 with a passphrase': () => [{ ...plain, key: keyAs(plain.key, 'pkcs8', 'word') }, 'passphrase'],
   'a key in SEC 1 with a passphrase': () => [{ ...plain, key: keyAs(plain.key, 'sec1', 'word') }, 'passphrase'],
   'a key that is cut short': () => [{ ...plain, key: plain.key.slice(0, 120) }, 'key is cut short'],

@@ -44,13 +44,18 @@ commonName=supplied
 /** Makes unusual certificates with OpenSSL: of any dates, extensions and keys, and in chains. */
 export class Issuer {
   readonly directory: string = mkdtempSync(join(tmpdir(), 'holdfast-issuer-'));
+  /** Each start of OpenSSL takes time. */
+  readonly #requests = new Map<string, Buffer>();
 
   issue(name: string, { by, key = keyOn('P-256'), extensions = [], from = -1, to = 90 }: PairOptions = {}): Pair {
     this.write('settings', [settings, ...extensions, ''].join('\n'));
     this.write('database', '');
     this.write('key', key);
     this.write('signer.key', by?.key ?? key);
-    this.write('request', this.openssl(['req', '-new', '-key', 'key', '-subj', `/CN=${name}`]));
+    const request =
+      this.#requests.get(name + key) ?? this.openssl(['req', '-new', '-key', 'key', '-subj', `/CN=${name}`]);
+    this.#requests.set(name + key, request);
+    this.write('request', request);
     const words = ['ca', '-batch', '-notext', '-config', 'settings', '-in', 'request', '-keyfile', 'signer.key'];
     words.push('-startdate', dateIn(from), '-enddate', dateIn(to));
     words.push(...(by === undefined ? ['-selfsign'] : ['-cert', this.write('signer.crt', by.cert)]));

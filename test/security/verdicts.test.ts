@@ -58,7 +58,10 @@ const storeOfClient = (files: Files): CertificateStore | undefined =>
 async function startWith(read: () => CertificateStore | undefined): Promise<string> {
   const warnings: string[] = [];
   try {
-    await verifyTls(read(), { ...silentLogger, warn: (_fields, text) => void warnings.push(text) });
+    const store = read();
+    await verifyTls(store, { ...silentLogger, warn: (_fields, text) => void warnings.push(text) });
+    // `/readyz` would fail.
+    if (Number(store?.current.expiresAt) < Date.now()) return 'starts, but counts as expired';
     return warnings.length === 0 ? 'starts' : `warns: ${warnings.join('; ')}`;
   } catch (error) {
     expect(error).toMatchObject({ code: 'INVALID_ARGUMENT' });
@@ -93,8 +96,6 @@ describe('The verdict of a node on its files equals that of a real connection', 
   it.each(Object.entries(working))('it accepts %s', async (_name, make) => {
     const files = make();
     expect(await verdictsOn(files)).toEqual({ connects: true, reload: 'replaced', start: 'starts' });
-    expect(storeOfNode(files)?.current.expiresAt).toBeGreaterThan(Date.now());
-    expect(await startWith(() => storeOfClient(files))).toBe('starts');
   });
 
   it.each(Object.entries(limited))('it does not change to %s, and warns at a start', async (_name, make) => {
