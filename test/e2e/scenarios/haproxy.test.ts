@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Holdfast, type HoldfastClient } from 'holdfast';
+import { type ConnectOptions, Holdfast, type HoldfastClient } from 'holdfast';
 import { describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/cli/demo/free-ports.ts';
 import { RoutedCluster, voters } from '../routed-cluster.ts';
@@ -55,19 +55,30 @@ async function startHaproxy(cluster: RoutedCluster): Promise<AsyncDisposable & {
   return { endpoint, [Symbol.asyncDispose]: stop };
 }
 
-/** The node that serves a client, once it knows a leader. */
-const placeOf = (client: HoldfastClient) =>
-  until('a node with a leader', async () => {
-    const status = await client.status().catch(() => undefined);
-    return status?.leader !== undefined && status;
-  });
+/** A client, and the node that serves it. Its log tells that, and asking for it again and again would add much load. */
+interface WatchedClient {
+  readonly client: HoldfastClient;
+  readonly place: { nodeId: unknown; since: number };
+}
+
+async function connectWatched(options: ConnectOptions): Promise<WatchedClient> {
+  const place: WatchedClient['place'] = { nodeId: undefined, since: 0 };
+  const debug = (fields: object, text: string): void => {
+    if (text !== 'a node serves this client' || !('node' in fields)) return;
+    place.nodeId = fields.node;
+    place.since = performance.now();
+  };
+  const logger = { debug, info: () => {}, warn: () => {}, error: () => {} };
+  return { client: await Holdfast.connect({ ...options, logger }), place };
+}
 
 /** The node in this role that serves most clients, and those clients. */
-async function busiest(role: string, clients: readonly HoldfastClient[]) {
-  const places = await Promise.all(clients.map(placeOf));
-  const clientsAt = (nodeId: string) =>
-    clients.filter((_, at) => places[at]?.nodeId === nodeId && places[at].role === role);
-  const [nodeId = ''] = voters.toSorted((one, other) => clientsAt(other).length - clientsAt(one).length);
+async function busiest(role: string, clients: readonly WatchedClient[]) {
+  const leader = await until('a leader', async () => (await clients[0]?.client.status())?.leader);
+  const clientsAt = (nodeId: string) => clients.filter(({ place }) => place.nodeId === nodeId);
+  const [nodeId = ''] = voters
+    .filter((each) => (each === leader) === (role === 'leader'))
+    .toSorted((one, other) => clientsAt(other).length - clientsAt(one).length);
   return { nodeId, served: clientsAt(nodeId) };
 }
 
@@ -86,10 +97,11 @@ describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('with HAProx
     await cluster.open();
     await using haproxy = await startHaproxy(cluster);
     const options = { endpoints: [haproxy.endpoint], tls: cluster.clientTls };
-    const clients: HoldfastClient[] = [];
-    await using _ = { [Symbol.asyncDispose]: async () => void (await Promise.all(clients.map((one) => one.close()))) };
-    while (clients.length < clientCount) clients.push(await Holdfast.connect(options));
-    const locks = await Promise.all(clients.map((client, at) => client.acquireLock(`job ${at}`)));
+    const clients: WatchedClient[] = [];
+    const closeAll = async (): Promise<void> => void (await Promise.all(clients.map(({ client }) => client.close())));
+    await using _ = { [Symbol.asyncDispose]: closeAll };
+    while (clients.length < clientCount) clients.push(await connectWatched(options));
+    const locks = await Promise.all(clients.map(({ client }, at) => client.acquireLock(`job ${at}`)));
 
     for (const [what, fault] of Object.entries(faults)) {
       for (const role of ['leader', 'follower']) {
@@ -97,19 +109,16 @@ describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('with HAProx
         expect(served.length).toBeGreaterThan(0);
 
         const startedAt = performance.now();
-        const hasLasted = pause(faultMs);
         await fault.begin(cluster, nodeId);
-        const hasMoved = async (client: HoldfastClient) => (await placeOf(client)).nodeId !== nodeId;
-        await Promise.all(served.map((client) => until('another node', () => hasMoved(client))));
-        const movedMs = Math.round(performance.now() - startedAt);
-        await hasLasted;
+        await pause(faultMs);
+        const stayed = served.filter(({ place }) => place.nodeId === nodeId).length;
+        const movedMs = Math.round(Math.max(...served.map(({ place }) => place.since)) - startedAt);
         fault.end(cluster, nodeId);
         await cluster.untilReady(voters);
 
-        console.log(
-          `${title}: the ${role} ${what}; its ${served.length} clients have another node after ${movedMs} ms`,
-        );
+        console.log(`${title}: the ${role} ${what}; its ${served.length} clients have moved after ${movedMs} ms`);
         expect(locks.filter(({ isHeld }) => !isHeld).map(({ signal }) => String(signal.reason))).toEqual([]);
+        expect(stayed).toBe(0);
       }
     }
 
