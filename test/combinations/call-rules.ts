@@ -129,7 +129,8 @@ function mayWaitForItself({ calls, holds }: World, call: Call): boolean {
     if (other.terms.transfer !== undefined || other.process !== call.process) return true;
     // An election does not say whether its last request has been withdrawn.
     if (other.kind === 'lead') return true;
-    return other.failure?.code !== 'SESSION_EXPIRED' && other.mayActAfter(call.began);
+    const hadExpired = other.failure?.code === 'SESSION_EXPIRED' && (other.ended ?? 0) < call.began;
+    return !hadExpired && other.mayActAfter(call.began);
   };
   return (
     calls.some((other) => other !== call && other.terms.owner === owner && isOpen(other)) ||

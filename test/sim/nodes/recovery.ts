@@ -69,9 +69,28 @@ export class Recovery {
     const ms = 5_000 + 10 * conditions.timings.electionTimeout;
     const hasLeader = (): boolean => cluster.leader() !== undefined;
     if (this.#simulation.run(ms, hasLeader)) return;
+    const isWiped = this.#wipeBeforeFounding();
+    if (isWiped && this.#simulation.run(ms, hasLeader)) return;
     const isRestarted = this.#restartAsAdvised();
     this.#simulation.checker.assert(isRestarted, 'L1', () => `nobody leads within ${ms.toFixed(0)} ms`);
     this.#awaitMs('L1', ms, 'nobody leads after the advised restarts', hasLeader);
+  }
+
+  /**
+   * The first start needs all first members. If one is quarantined before there is a cluster, the operator takes the first
+   * step of a replacement: an empty disk. Returns false if there is a cluster, or no such node.
+   */
+  #wipeBeforeFounding(): boolean {
+    const { cluster, machines, memberChecker, mayFail } = this.#simulation;
+    const damaged = memberChecker.history.current === undefined ? [...machines.damaged] : [];
+    for (const nodeId of damaged) {
+      this.#simulation.kill(nodeId);
+      cluster.disks.get(nodeId)?.wipe();
+      machines.damaged.delete(nodeId);
+      mayFail.delete(nodeId);
+      this.#nemesis.revive(nodeId);
+    }
+    return damaged.length > 0;
   }
 
   /**
