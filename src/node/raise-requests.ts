@@ -214,5 +214,4 @@ function settingsCommand(settings: MemberSettings, table: Table): Command | unde
 }
 
 /** Whether this node still leads in the term in which the request came. */
-const leads = (raise: OpenRaise, { role, term }: Status): boolean =>
-  role === 'leader' && term === raise.term;
+const leads = (raise: OpenRaise, { role, term }: Status): boolean => role === 'leader' && term === raise.term;

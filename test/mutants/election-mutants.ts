@@ -126,7 +126,7 @@ const campaigning: readonly Mutant[] = [
     id: 'begins-what-is-lost',
     guard: 'the work does not start if the leadership is already lost',
     in: 'LeaderTerm',
-    find: 'this.#stop.signal.aborted ? undefined : this.#lead(this.#leadership, this.#stop.signal);',
+    find: 'isOver ? undefined : this.#lead(this.#leadership, this.#stop.signal);',
     plant: 'this.#lead(this.#leadership, this.#stop.signal);',
     killer: { tests: ['test/api/leader-term.test.ts'] },
   },

@@ -78,11 +78,11 @@ export class Recovery {
 
   /**
    * The first start needs all first members. If one is quarantined before there is a cluster, the operator takes the first
-   * step of a replacement: an empty disk. Returns false if there is a cluster, or no such node.
+   * step of a replacement: an empty disk. Returns false if anything is committed, or there is no such node.
    */
   #wipeBeforeFounding(): boolean {
-    const { cluster, machines, memberChecker, mayFail } = this.#simulation;
-    const damaged = memberChecker.history.current === undefined ? [...machines.damaged] : [];
+    const { cluster, machines, checker, mayFail } = this.#simulation;
+    const damaged = checker.committedIndex === 0 ? [...machines.damaged] : [];
     for (const nodeId of damaged) {
       this.#simulation.kill(nodeId);
       cluster.disks.get(nodeId)?.wipe();
