@@ -77,15 +77,17 @@ export class Recovery {
   }
 
   /**
-   * The first start needs all first members. If one is quarantined before there is a cluster, the operator takes the first
-   * step of a replacement: an empty disk. Returns false if anything is committed, or there is no such node.
+   * The first start needs all first members. If one is quarantined before there is a cluster, the operator starts it
+   * with an empty disk. Returns false if anything is committed, or there is no such node.
    */
   #wipeBeforeFounding(): boolean {
-    const { cluster, machines, checker, mayFail } = this.#simulation;
-    const damaged = checker.committedIndex === 0 ? [...machines.damaged] : [];
+    const { cluster, machines, checker, mayFail, nodeIds, conditions } = this.#simulation;
+    if (checker.committedIndex > 0) return false;
+    const damaged = nodeIds.slice(0, conditions.nodes).filter((id) => machines.damaged.has(id));
     for (const nodeId of damaged) {
       this.#simulation.kill(nodeId);
       cluster.disks.get(nodeId)?.wipe();
+      cluster.joining.delete(nodeId);
       machines.damaged.delete(nodeId);
       mayFail.delete(nodeId);
       this.#nemesis.revive(nodeId);
