@@ -85,13 +85,18 @@ function checkRenewal({ name, names }: CertificateParams, dir: string): void {
     const kind = wasNode ? 'node' : 'client';
     throw usageFailure(`${join(dir, name)} belongs to a ${kind}: use "holdfast cert ${kind} ${name} --renew"`);
   }
-  const [ca, trustFile] = [join(dir, 'ca.crt'), join(dir, name, 'ca.crt')];
-  const [authority] = certificatesIn(ca);
-  if (authority === undefined) {
+  if (certificatesIn(join(dir, 'ca.crt')).length === 0) {
     throw usageFailure(`${dir}: --renew needs ca.crt and ca.key of the authority there: run it where you keep them`);
   }
+}
+
+/** A `ca.crt` that the owner has already stays, so it must have the authority that signs. */
+function checkTrust(name: string, dir: string): void {
+  const [ca, trustFile] = [join(dir, 'ca.crt'), join(dir, name, 'ca.crt')];
+  const [authority] = certificatesIn(ca);
   const trusted = certificatesIn(trustFile);
-  if (trusted.length > 0 && !trusted.some(({ publicKey }) => publicKey.equals(authority.publicKey))) {
+  if (authority === undefined || trusted.length === 0) return;
+  if (!trusted.some(({ publicKey }) => publicKey.equals(authority.publicKey))) {
     throw usageFailure(
       `${trustFile} does not have the authority ${ca}: first add it to ca.crt of all nodes and clients`,
     );
@@ -101,14 +106,17 @@ function checkRenewal({ name, names }: CertificateParams, dir: string): void {
 function make(wanted: CertificateParams, { dir, days, renew, json }: CertificateFlags): void {
   const { name, names, purposes } = wanted;
   const directory = join(dir, name);
-  const isThere = existsSync(join(directory, 'tls.crt'));
+  const hasCertificate = existsSync(join(directory, 'tls.crt'));
+  const isThere = hasCertificate || existsSync(join(directory, 'tls.key'));
   if (isThere && renew !== true) {
-    throw usageFailure(`${directory}: there is a certificate already; replace it with --renew`);
+    const what = hasCertificate ? 'certificate' : 'key';
+    throw usageFailure(`${directory}: there is a ${what} already; replace it with --renew`);
   }
   if (isThere) checkRenewal(wanted, dir);
   const draft = draftIn(dir);
   try {
     const authority = authorityIn(dir, draft);
+    checkTrust(name, dir);
     const section = names.length === 0 ? [] : ['subjectAltName=@names', '[names]', ...names];
     const extensions = [...ofOwner, `extendedKeyUsage=${purposes}`, ...section];
     const made = issue(draft, { name, days, extensions, authority });

@@ -63,6 +63,20 @@ it('a certificate is not replaced by one from an authority that its owner does n
   expect(certificateOf('a').verify(new X509Certificate(readFileSync(join(dir, 'ca.crt'))).publicKey)).toBe(true);
 });
 
+it('a directory without a certificate keeps its key, and gets no certificate that its ca.crt does not trust', () => {
+  const flags = { dir, days: 1 };
+  makeClientCertificate('billing', flags);
+  const key = join(dir, 'billing', 'tls.key');
+  const former = readFileSync(key, 'utf8');
+  rmSync(join(dir, 'billing', 'tls.crt'));
+
+  expect(() => makeClientCertificate('billing', flags)).toThrow('there is a key already');
+  expect(readFileSync(key, 'utf8')).toBe(former);
+
+  for (const file of [key, join(dir, 'ca.crt'), join(dir, 'ca.key')]) rmSync(file);
+  expect(() => makeClientCertificate('billing', flags)).toThrow('does not have the authority');
+});
+
 it('renewal never turns a node certificate into a client certificate, or the reverse', () => {
   const flags = { dir, days: 1, renew: true };
   makeNodeCertificate('a', ['10.0.0.1'], flags);
