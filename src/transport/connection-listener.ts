@@ -206,8 +206,8 @@ export class ConnectionListener {
    * after the other, so that a node never loses all its peers at once.
    */
   renewCertificates(certificates: Certificates): void {
-    const hasLostRoot = this.#tls?.renew(certificates);
-    if (hasLostRoot) this.#closeDistrusted(certificates, [...this.#connections.values()]);
+    const hasLostAuthority = this.#tls?.renew(certificates);
+    if (hasLostAuthority) this.#closeDistrusted(certificates, [...this.#connections.values()]);
   }
 
   /** Closes the connection of `caller`. Needed if the other side does not even read the end of the stream. */

@@ -39,10 +39,10 @@ export const certificateMutants: readonly Mutant[] = [
     killer: verdicts,
   },
   {
-    id: 'certificate-removed-root',
-    guard: 'open connections are checked when a root authority is removed',
+    id: 'certificate-removed-authority',
+    guard: 'open connections are checked when an authority is removed, also an intermediate one',
     in: 'TlsAcceptor',
-    find: 'former.some((root) => !isAmong(root, roots))',
+    find: 'former.authorities.some((each) => !isAmong(each, next.authorities))',
     plant: 'false',
     killer: renewal,
   },

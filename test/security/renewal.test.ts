@@ -18,6 +18,7 @@ afterAll(() => issuer.remove());
 
 const root = issuer.issue('root', { extensions: ofAuthority });
 const other = issuer.issue('other', { extensions: ofAuthority });
+const middle = issuer.issue('middle', { by: root, extensions: ofAuthority });
 const issue = (name: string, by: Pair = root): Pair => issuer.issue(name, { by, extensions: ofNodeA });
 const first = issue('first');
 
@@ -29,19 +30,22 @@ function install({ cert, key }: Pair, ca: string = root.cert): string {
   return issuer.directory;
 }
 
-it('Open connections are checked again only when a root authority is removed', () => {
+it('Open connections are checked again only when an authority is removed', () => {
   const trusting = (ca: string) => clientTlsOf({ ...first, ca }).current;
   const acceptor = new TlsAcceptor(trusting(root.cert), { secured: () => undefined, failed: () => undefined });
-  const changes = [root.cert, root.cert + other.cert, other.cert].map((ca) => acceptor.renew(trusting(ca)));
-  expect(changes).toEqual([false, false, true]);
+  const files = [root.cert, root.cert + middle.cert, root.cert, root.cert + other.cert, other.cert];
+  expect(files.map((ca) => acceptor.renew(trusting(ca)))).toEqual([false, false, true, false, true]);
 });
 
-it('A client is disconnected and refused after its authority was removed', async () => {
+it.each([
+  ['root', other],
+  ['intermediate', middle],
+])('A client is disconnected and refused after its %s authority was removed', async (_kind, authority) => {
   await using directory = await temporaryDirectory();
   const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
-  const tls = install(first, root.cert + other.cert);
+  const tls = install(first, root.cert + authority.cert);
   await using node = await Holdfast.open({ ...quick, dataDir: directory.path, nodeId: 'a', listen, tls });
-  const ofOther = { ...issue('app', other), ca: root.cert };
+  const ofOther = { ...issue('app', authority), ca: root.cert };
   await using client = await Holdfast.connect({ endpoints: [listen], tls: ofOther, closeTimeout: 0 });
   const disconnected = new Promise((resolve) => client.on('disconnected', resolve));
 

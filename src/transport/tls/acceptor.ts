@@ -32,10 +32,10 @@ export interface TlsAcceptorEvents {
  */
 export class TlsAcceptor {
   readonly #server: Server;
-  #roots: readonly X509Certificate[];
+  #certificates: Certificates;
 
   constructor(certificates: Certificates, events: TlsAcceptorEvents) {
-    this.#roots = certificates.roots;
+    this.#certificates = certificates;
     this.#server = createServer({
       ...certificates.options,
       requestCert: true,
@@ -48,12 +48,13 @@ export class TlsAcceptor {
     );
   }
 
-  /** Later connections use these certificates. Returns whether they lack a root that open connections may rely on. */
-  renew({ options, roots }: Certificates): boolean {
-    const former = this.#roots;
-    this.#server.setSecureContext(options);
-    this.#roots = roots;
-    return former.some((root) => !isAmong(root, roots));
+  /** Later connections use these certificates. Returns whether they lack an authority that open ones may rely on. */
+  renew(next: Certificates): boolean {
+    const former = this.#certificates;
+    this.#server.setSecureContext(next.options);
+    this.#certificates = next;
+    const hasLostRoot = former.roots.some((each) => !isAmong(each, next.roots));
+    return hasLostRoot || former.authorities.some((each) => !isAmong(each, next.authorities));
   }
 
   /** Makes the handshake with a connection on which one begins. */
