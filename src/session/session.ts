@@ -210,7 +210,8 @@ export class Session implements AcquiringSession {
 
   #answered(sequence: Sequence, answer: Answer): void {
     if (answer.kind === 'queued') return this.#handlers.get(sequence)?.queued?.();
-    if (answer.kind === 'granted') this.check(uptimeEveryMsAtGrant);
+    // The cluster cancels the upgrade of a hold whose time is over. After a suspend, only the clocks tell that.
+    if (answer.kind === 'granted' || answer.kind === 'cancelled') this.check(uptimeEveryMsAtGrant);
     this.#deliver(sequence, answer);
     this.grants.sweep();
     this.#leaveIfRetired();

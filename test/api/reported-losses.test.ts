@@ -128,6 +128,20 @@ it.each<[string, (provider: Provider, work: () => void) => Promise<unknown>]>([
   expect(work).not.toHaveBeenCalled();
 });
 
+it('an upgrade fails with the loss if the maximum hold time ends while the machine is suspended', async () => {
+  const cluster = await virtual();
+  await cluster.settle(cluster.node('a').acquireReadLock('x'));
+  const handle = await cluster.settle(cluster.client('worker').acquireUpgradeableReadLock('x', { maxHold: 3_000 }));
+  const upgrade = codeOf(handle.upgrade());
+  await cluster.advance(100);
+  cluster.suspend('worker');
+  await cluster.advance(4_000);
+
+  cluster.resume('worker');
+
+  expect(await cluster.settle(upgrade)).toBe('LOCK_LOST');
+});
+
 it('query of web locks includes the earlier requests of the caller', async () => {
   const cluster = await virtual();
   const locks = new WebLocks(cluster.client());
