@@ -136,6 +136,11 @@ export class LockChecker implements HoldEvents {
     return { claims: [...(this.#claims.get(name) ?? [])], tokenHighest: this.#tokenHighest, mayEnter };
   }
 
+  /** A caller with local hand-off can get the grant of an earlier request. Its token rises only for its own lock. */
+  turnTime(name: string): RequestTime {
+    return { ...this.requestTime(name), tokenHighest: this.#newest.get(name)?.hold.token ?? 0 };
+  }
+
   granted(by: HolderProcess, hold: Hold, moment: RequestTime): Claim {
     const { name, token } = hold;
     const isEntry = this.#isEntry(by, hold, moment);

@@ -190,10 +190,10 @@ export class Worker implements HolderProcess {
   ): PendingCall {
     const { lockChecker } = this.#simulation;
     const { name } = request;
-    const moment = lockChecker.requestTime(name, request.reenters === true);
     const settle = this.#ask(`acquire ${name}`);
     const onQueued = this.#generator.asksPosition ? (ask: AskPosition) => this.#askPosition(name, ask) : undefined;
     const isShared = this.#mayShare(request) && this.#sharing.chance(0.8);
+    const moment = isShared ? lockChecker.turnTime(name) : lockChecker.requestTime(name, request.reenters === true);
     const isEarly = !this.isRemote && !this.#simulation.cluster.runtime(this.name).isReady;
     const granted = (hold: Hold): Claim => {
       const claim = lockChecker.granted(this, hold, moment);
