@@ -41,7 +41,11 @@ async function pairOnLoopback(firewall?: typeof onlyHttp2): Promise<Pair> {
     a: { node: a, transport: a.transport, peer: toB },
     b: { node: b, transport: b.transport, peer: toA },
     until: async (condition) => {
-      await Promise.race([a.until(condition), b.until(condition)]);
+      let limit: NodeJS.Timeout | undefined;
+      const never = new Promise((_, reject) => {
+        limit = setTimeout(reject, 40_000, new Error(`this did not happen within 40 s: ${condition}`));
+      });
+      await Promise.race([a.until(condition), b.until(condition), never]).finally(() => clearTimeout(limit));
     },
     untilOpen: async () => {
       for (const [from, to] of [
