@@ -67,21 +67,27 @@ const oursAlone = /^(identity\.json|watermark\.[ab])$/;
 export async function prepareDirectory(layout: Layout): Promise<void> {
   try {
     await makeDirectories(layout.root, (path) => mkdir(path, { mode: ownerOnly }));
-    const found = await lstat(layout.root);
-    if (!found.isDirectory()) {
-      const kind = found.isSymbolicLink() ? 'a symbolic link' : 'not a directory';
-      throw new StorageError('DATA_DIR_UNSAFE', `${layout.root} is ${kind}: name the directory itself`);
-    }
-    const names = await readdir(layout.root);
-    const foreign = names.find((name) => !harmless.test(name) && !ours.test(name));
-    if (foreign !== undefined && !names.some((name) => oursAlone.test(name))) {
-      const message = `${layout.root} holds other files (${foreign}): give the node an empty directory`;
-      throw new StorageError('DATA_DIR_UNSAFE', message);
-    }
-    if ((found.mode & 0o777) !== ownerOnly) await tighten(layout.root, found.mode);
+    const mode = await checkDirectory(layout);
+    if ((mode & 0o777) !== ownerOnly) await tighten(layout.root, mode);
   } catch (error) {
     throw toStorageError(error, layout.root);
   }
+}
+
+/** Rejects links, files, and directories with other content, and changes nothing. Returns the mode of the directory. */
+export async function checkDirectory(layout: Layout): Promise<number> {
+  const found = await lstat(layout.root);
+  if (!found.isDirectory()) {
+    const kind = found.isSymbolicLink() ? 'a symbolic link' : 'not a directory';
+    throw new StorageError('DATA_DIR_UNSAFE', `${layout.root} is ${kind}: name the directory itself`);
+  }
+  const names = await readdir(layout.root);
+  const foreign = names.find((name) => !harmless.test(name) && !ours.test(name));
+  if (foreign !== undefined && !names.some((name) => oursAlone.test(name))) {
+    const message = `${layout.root} holds other files (${foreign}): give the node an empty directory`;
+    throw new StorageError('DATA_DIR_UNSAFE', message);
+  }
+  return found.mode;
 }
 
 /**

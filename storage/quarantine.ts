@@ -1,6 +1,7 @@
 import { copyFile, mkdir, readdir, rename, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import {
+  checkDirectory,
   exists,
   type Layout,
   layoutOf,
@@ -99,7 +100,8 @@ export function resetDataDir(dataDir: string, done: Callback): void {
 
 async function reset(layout: Layout): Promise<void> {
   await assertNodeDirectory(layout);
-  await prepareDirectory(layout);
+  // Root must not close the directory to others: it may be a volume of root that the node uses through its group.
+  await (process.geteuid?.() === 0 ? checkDirectory(layout) : prepareDirectory(layout));
   await onBehalfOfOwner(layout, () => moveDataAside(layout));
 }
 

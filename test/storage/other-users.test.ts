@@ -29,6 +29,15 @@ async function stoppedNode(parent: string): Promise<string> {
   return dataDir;
 }
 
+const { copyFile, readdir } = promises;
+
+function replaceInFs(functions: object): void {
+  Object.assign(promises, functions);
+  syncBuiltinESMExports();
+}
+
+afterEach(() => replaceInFs({ copyFile, readdir }));
+
 describe.skipIf(!isRoot)('in the data directory of another user', () => {
   it.each([
     ['a reset', (dataDir: string) => resetDataDir(dataDir)],
@@ -40,6 +49,17 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
     await work(dataDir);
 
     expect(pathsIn(dataDir).filter((path) => lstatSync(path).uid !== service)).toEqual([]);
+  });
+
+  it('a reset by root leaves a volume of root open to the group of the service', async () => {
+    await using directory = await temporaryDirectory();
+    const dataDir = await stoppedNode(directory.path);
+    chownSync(dataDir, 0, service);
+    await promises.chmod(dataDir, 0o770);
+
+    await resetDataDir(dataDir);
+
+    expect(lstatSync(dataDir).mode & 0o777).toBe(0o770);
   });
 
   it('root does not give away files that links lead to', async () => {
@@ -71,12 +91,6 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
 });
 
 describe('beside a node that the lock has not kept out', () => {
-  const { copyFile } = promises;
-  afterEach(() => {
-    Object.assign(promises, { copyFile });
-    syncBuiltinESMExports();
-  });
-
   it('a backup is refused if a file changes while it is copied', async () => {
     await using directory = await temporaryDirectory();
     const dataDir = await stoppedNode(directory.path);
@@ -84,8 +98,7 @@ describe('beside a node that the lock has not kept out', () => {
       await copyFile(from, to);
       if (from.endsWith('identity.json')) await promises.appendFile(from, '\n');
     };
-    Object.assign(promises, { copyFile: copyAndChange });
-    syncBuiltinESMExports();
+    replaceInFs({ copyFile: copyAndChange });
 
     await expect(backupOfStoppedNode(dataDir, `${dataDir}.jsonl`)).rejects.toMatchObject({
       code: 'DATA_DIR_IN_USE',
