@@ -1,20 +1,25 @@
-import { lchown, lstat, readdir } from 'node:fs/promises';
+import { constants } from 'node:fs';
+import { lchown, lstat, open, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Layout } from './data-directory.ts';
+import { type Layout, layoutOf } from './data-directory.ts';
 
 /**
  * Runs work that locks the data directory of a stopped node, and may add to its quarantine. If root does that in the
  * directory of another user, the new files are given to that user afterwards, because its node could not open them.
  */
 export async function onBehalfOfOwner<T>(layout: Layout, work: () => Promise<T>): Promise<T> {
-  const owner = process.geteuid?.() === 0 ? await ownerOf(layout) : undefined;
-  try {
-    return await work();
-  } finally {
-    if (owner !== undefined && owner.uid !== 0) {
-      for (const path of [layout.claim, layout.lock, layout.quarantine]) await handOver(path, owner);
+  if (process.geteuid?.() !== 0) return await work();
+  return await inDirectory(layout.root, constants.O_RDONLY, async (root) => {
+    const opened = layoutOf(root);
+    const owner = await ownerOf(opened);
+    try {
+      return await work();
+    } finally {
+      if (owner.uid !== 0) {
+        for (const path of [opened.claim, opened.lock, opened.quarantine]) await handOver(path, owner);
+      }
     }
-  }
+  });
 }
 
 interface Owner {
@@ -23,9 +28,9 @@ interface Owner {
 }
 
 /** The node's files tell best. The directory itself may belong to root, as a mounted volume does. */
-async function ownerOf({ identity, lock, root }: Layout): Promise<Owner | undefined> {
-  const found = await Promise.all([identity, lock, root].map((path) => lstat(path).catch(() => undefined)));
-  return found.find((each) => each !== undefined);
+async function ownerOf({ identity, lock, root }: Layout): Promise<Owner> {
+  const found = await Promise.all([identity, lock].map((path) => lstat(path).catch(() => undefined)));
+  return found.find((each) => each !== undefined) ?? (await stat(root));
 }
 
 /**
@@ -35,8 +40,25 @@ async function ownerOf({ identity, lock, root }: Layout): Promise<Owner | undefi
 async function handOver(path: string, owner: Owner): Promise<void> {
   const found = await lstat(path).catch(() => undefined);
   if (found?.isDirectory() === true) {
-    for (const name of await readdir(path).catch(() => [])) await handOver(join(path, name), owner);
+    await inDirectory(path, constants.O_NOFOLLOW, async (directory) => {
+      for (const name of await readdir(directory)) await handOver(join(directory, name), owner);
+    }).catch(() => undefined);
   }
   const isPlain = found !== undefined && (found.isDirectory() || (found.isFile() && found.nlink === 1));
   if (isPlain && found.uid === 0) await lchown(path, owner.uid, owner.gid).catch(() => undefined);
+}
+
+/**
+ * Opens a directory, and gives `work` a path that leads to it even if its owner replaces it by a link meanwhile. Only
+ * Linux has such paths; elsewhere `work` gets the original one.
+ */
+async function inDirectory<T>(path: string, flags: number, work: (directory: string) => Promise<T>): Promise<T> {
+  const handle = await open(path, flags | constants.O_DIRECTORY);
+  try {
+    const byDescriptor = `/proc/self/fd/${handle.fd}`;
+    const found = await stat(byDescriptor).catch(() => undefined);
+    return await work(found === undefined ? path : byDescriptor);
+  } finally {
+    await handle.close();
+  }
 }

@@ -62,6 +62,30 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
     expect(lstatSync(dataDir).mode & 0o777).toBe(0o770);
   });
 
+  it.runIf(process.platform === 'linux')('root follows no link that replaces a folder while it is read', async () => {
+    await using directory = await temporaryDirectory();
+    const dataDir = await stoppedNode(directory.path);
+    const [inside, outside] = [join(dataDir, 'quarantine', 'inside'), join(directory.path, 'outside')];
+    for (const folder of [inside, outside]) {
+      await promises.mkdir(folder, { recursive: true });
+      writeFileSync(join(folder, 'notes'), '');
+    }
+    const readAndReplace = async (path: string): Promise<readonly string[]> => {
+      const names = await readdir(path);
+      if (names.includes('notes')) {
+        await promises.rename(inside, join(directory.path, 'moved'));
+        symlinkSync(outside, inside);
+      }
+      return names;
+    };
+    replaceInFs({ readdir: readAndReplace });
+
+    await resetDataDir(dataDir);
+
+    expect(lstatSync(inside).isSymbolicLink()).toBe(true);
+    expect(lstatSync(join(outside, 'notes')).uid).toBe(0);
+  });
+
   it('root does not give away files that links lead to', async () => {
     await using directory = await temporaryDirectory();
     const dataDir = await stoppedNode(directory.path);
