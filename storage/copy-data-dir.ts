@@ -26,14 +26,13 @@ async function copy(layout: Layout, to: string): Promise<string> {
   if (nodeId === undefined) {
     throw new StorageError('DATA_DIR_UNSAFE', `${layout.root} holds no data of a node: look at the path`);
   }
-  await onBehalfOfOwner(layout, async () => {
-    const lock = await lockIfWritable(layout);
-    try {
-      await copyUnchanged(layout, to);
-    } finally {
-      await lock?.close();
-    }
-  });
+  // Only taking the lock creates files, so a copy that is interrupted leaves none of root.
+  const lock = await onBehalfOfOwner(layout, () => lockIfWritable(layout));
+  try {
+    await copyUnchanged(layout, to);
+  } finally {
+    await lock?.close();
+  }
   return nodeId;
 }
 

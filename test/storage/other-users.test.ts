@@ -51,6 +51,21 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
     expect(pathsIn(dataDir).filter((path) => lstatSync(path).uid !== service)).toEqual([]);
   });
 
+  it('a backup by root has no files of root there while it copies, so it can be interrupted', async () => {
+    await using directory = await temporaryDirectory();
+    const dataDir = await stoppedNode(directory.path);
+    const owners = new Set<number>();
+    const lookAndCopy = async (from: string, to: string): Promise<void> => {
+      for (const path of pathsIn(dataDir)) owners.add(lstatSync(path).uid);
+      await copyFile(from, to);
+    };
+    replaceInFs({ copyFile: lookAndCopy });
+
+    await backupOfStoppedNode(dataDir, `${dataDir}.jsonl`);
+
+    expect([...owners]).toEqual([service]);
+  });
+
   it('a reset by root leaves a volume of root open to the group of the service', async () => {
     await using directory = await temporaryDirectory();
     const dataDir = await stoppedNode(directory.path);
