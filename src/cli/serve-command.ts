@@ -8,6 +8,7 @@ import { addressIn } from './address.ts';
 import { openDashboard } from './dashboard-server.ts';
 import { codeOf, exitCodeFor, exitCodes, messageFor, usageFailure } from './exit-codes.ts';
 import { askHealth, healthUrl } from './health-request.ts';
+import { shellPath } from './home-path.ts';
 import { LogOutput } from './log-output.ts';
 import { printError } from './output.ts';
 import { endProcess } from './process-end.ts';
@@ -189,7 +190,7 @@ function refused(error: unknown, settings: ServeSettings, outputs: ServeOutput):
 const codeForNode = (error: unknown): number => (codeOf(error) === 'BACKEND' ? exitCodes.dataDir : exitCodeFor(error));
 
 function recoveryHint({ nodeId, dataDir, join }: ServeSettings): string {
-  const steps = `the rest of the cluster goes on without this node. To bring it back: holdfast wipe ${dataDir} --yes, start it again`;
+  const steps = `the rest of the cluster goes on without this node. To bring it back: holdfast wipe ${shellPath(dataDir)} --yes, start it again`;
   // A fleet replaces a blank member by itself.
   return join === 'auto' ? steps : `${steps},\nthen holdfast replace ${nodeId} --endpoints <a node that serves>`;
 }
