@@ -25,6 +25,9 @@ const shares = { whole: 1, half: 0.5, quarter: 0.25 };
 
 const reserveMax = 1_024;
 
+/** The reserve of a listener with few connections. It is enough for the log and the peers. */
+const smallReserve = 64;
+
 /**
  * Connections that may wait for their first request however few descriptors are free. Otherwise an application that
  * uses many of them would keep out peers and health checks.
@@ -38,6 +41,9 @@ const descriptorsPerMs = 50;
  * The file descriptors that connections must leave free for the log, for peers, and for the application that embeds the
  * node: a quarter of the limit of the process, and at most 1,024. The count comes from the system, so it includes other
  * listeners, threads and nodes of this process.
+ *
+ * A large reserve is never larger than the number of connections. If an application has 3,500 of 4,096 files open, a
+ * refusal of its ten clients would cost them their locks, and free next to nothing.
  */
 export class DescriptorReserve {
   readonly #options: DescriptorReserveOptions;
@@ -54,8 +60,10 @@ export class DescriptorReserve {
     if (this.#options.clock.now() >= this.#validUntil) this.#measure();
     if (this.#use === undefined) return 0;
     const { limit, open } = this.#use;
-    const free = limit - open - (this.#options.connections() - this.#connectionsWhenMeasured);
-    return Math.max(0, Math.ceil(Math.min(limit / 4, reserveMax) * shares[part]) - free);
+    const connections = this.#options.connections();
+    const free = limit - open - (connections - this.#connectionsWhenMeasured);
+    const reserve = Math.min(limit / 4, reserveMax, Math.max(connections, smallReserve));
+    return Math.max(0, Math.ceil(reserve * shares[part]) - free);
   }
 
   #measure(): void {

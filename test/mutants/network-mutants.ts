@@ -101,7 +101,7 @@ export const networkMutants: readonly Mutant[] = [
     id: 'network-descriptors-between-measurements',
     guard: 'connections count against the reserve before the next measurement',
     in: 'DescriptorReserve',
-    find: ' - (this.#options.connections() - this.#connectionsWhenMeasured)',
+    find: ' - (connections - this.#connectionsWhenMeasured)',
     plant: '',
     killer: descriptors,
   },

@@ -15,11 +15,12 @@ import { Waitable } from './node.ts';
 
 const ignore = (): void => undefined;
 
-/** The listener of a process with a reserve of 16 descriptors. The test says how many are free. */
+/** The listener of a process, by default with a reserve of 16 descriptors. The test says how many are free. */
 class Listening extends Waitable implements ClientAcceptor {
   readonly warnings: string[] = [];
   /** The labels of the connected clients, the oldest first. */
   readonly served = new Set<string>();
+  limit = 64;
   free = 64;
   endpoint = '';
 
@@ -30,11 +31,11 @@ class Listening extends Waitable implements ClientAcceptor {
     const context = {
       clock,
       limits: defaultTransportLimits,
-      timing: { ...defaultTransportTiming, hello: 600_000 },
+      timing: { ...defaultTransportTiming, inboundHello: 600_000 },
       notices: new RateLimitedLog({ ...silentLogger, warn: (_, text) => this.warnings.push(text) }, clock),
       windows: new ReceiveWindows(systemClock),
       security: { insecure: false },
-      measureDescriptors: () => ({ limit: 64, open: 64 - this.free }),
+      measureDescriptors: () => ({ limit: this.limit, open: this.limit - this.free }),
     };
     const listener = new ConnectionListener(context);
     const streams = new ClientStreams(listener, context, this);
@@ -90,6 +91,14 @@ describe('a node that is short of file descriptors', () => {
     expect(await node.answerTo('worker')).toBe('accepted');
   });
 
+  it('accepts a few clients although its application uses most of the limit', async () => {
+    const node = await new Listening().start('tcp');
+    node.limit = 4_096;
+    node.free = 100;
+
+    for (const label of 'abc') expect(await node.answerTo(label)).toBe('accepted');
+  });
+
   it('lets a question for its status use half of the reserve', async () => {
     const node = await new Listening().start('tcp');
     node.free = 8;
@@ -141,11 +150,18 @@ describe('the reserve of file descriptors', () => {
     new DescriptorReserve({ clock: stoppedClock, connections, measure });
 
   it.each([
-    [100, 25],
-    [1_024, 256],
-    [1_048_576, 1_024],
-  ])('of a process with the limit %i is %i', (limit, expected) => {
-    expect(reserveWith(() => ({ limit, open: limit })).shortfall('whole')).toBe(expected);
+    [100, 50, 25],
+    [1_024, 700, 256],
+    [1_024, 100, 100],
+    [1_024, 3, 64],
+    [1_048_576, 10_000, 1_024],
+  ])('of a process with the limit %i and %i connections is %i', (limit, connections, expected) => {
+    const reserve = reserveWith(
+      () => ({ limit, open: limit }),
+      () => connections,
+    );
+
+    expect(reserve.shortfall('whole')).toBe(expected);
   });
 
   it('counts the connections that came and went since the last measurement', () => {
