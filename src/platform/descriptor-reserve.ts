@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import type { Clock } from './clock.ts';
 
-/** How many file descriptors this process may have, and how many it has, whoever opened them. */
+/** How many file descriptors this process may have, and how many it has at most, whoever opened them. */
 export interface DescriptorUse {
   readonly limit: number;
   readonly open: number;
@@ -78,15 +78,26 @@ export class DescriptorReserve {
   }
 }
 
-/** Only Linux tells. The limit is read each time, because `prlimit` can raise that of a running process. */
-function measureDescriptors(): ReturnType<MeasureDescriptors> {
+/**
+ * Only Linux tells, in the `directory` of the process. The limit is read each time, because `prlimit` can raise that of a
+ * running process. Far below the limit, `open` is only an upper bound.
+ */
+export function measureDescriptors(directory = '/proc/self'): ReturnType<MeasureDescriptors> {
   try {
-    const [, limit] = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'latin1')) ?? [];
+    const limit = numberIn(`${directory}/limits`, /^Max open files +(\d+)/m);
     if (limit === undefined) return 'unknown';
+    // Listing many descriptors blocks the event loop, and there are never more than their table has slots.
+    const slots = numberIn(`${directory}/status`, /^FDSize:\s+([1-9]\d*)/m);
+    if (slots !== undefined && slots <= limit / 2) return { limit, open: slots };
     // Since Linux 6.2, the size of the directory is the number of its entries. Before, it is 0.
-    return { limit: Number(limit), open: statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length };
+    return { limit, open: statSync(`${directory}/fd`).size || readdirSync(`${directory}/fd`).length };
   } catch (error) {
     const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined;
     return code === 'EMFILE' || code === 'ENFILE' ? 'exhausted' : 'unknown';
   }
+}
+
+function numberIn(path: string, pattern: RegExp): number | undefined {
+  const [, digits] = pattern.exec(readFileSync(path, 'latin1')) ?? [];
+  return digits === undefined ? undefined : Number(digits);
 }

@@ -1,9 +1,10 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { measureDescriptors } from '../../src/platform/descriptor-reserve.ts';
 import { type Clock, DescriptorReserve, type MeasureDescriptors, systemClock } from '../../src/platform/index.ts';
 import { ClientStreams } from '../../src/transport/client-streams.ts';
 import { ConnectionListener } from '../../src/transport/connection-listener.ts';
@@ -181,5 +182,28 @@ describe('the reserve of file descriptors', () => {
   it('is used up if no descriptor is left to measure with, and free if the system does not tell', () => {
     expect(reserveWith(() => 'exhausted').shortfall('quarter')).toBeGreaterThan(0);
     expect(reserveWith(() => 'unknown').shortfall('whole')).toBe(0);
+  });
+});
+
+describe.runIf(process.platform === 'linux')('the file descriptors of a process', () => {
+  /** The directory of a process with these figures, and with the few descriptors of this one. */
+  function processWith(limit: number, slots: number): string {
+    const folder = mkdtempSync(join(tmpdir(), 'holdfast-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    writeFileSync(
+      join(folder, 'limits'),
+      `Max open files            ${limit}              ${limit}              files\n`,
+    );
+    writeFileSync(join(folder, 'status'), `Name:\tnode\nFDSize:\t${slots}\n`);
+    symlinkSync('/proc/self/fd', join(folder, 'fd'));
+    return folder;
+  }
+
+  it('are not counted while their table is far below the limit', () => {
+    expect(measureDescriptors(processWith(524_288, 131_072))).toEqual({ limit: 524_288, open: 131_072 });
+  });
+
+  it.each([524_288, 0])('are counted if the size of their table is given as %i', (slots) => {
+    expect(measureDescriptors(processWith(524_288, slots))).toSatisfy(({ open }) => open > 0 && open < 10_000);
   });
 });
