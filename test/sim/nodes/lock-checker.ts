@@ -84,6 +84,8 @@ export class LockChecker implements HoldEvents {
   /** The token of each upgraded hold before its upgrade. */
   readonly #former = new Map<number, number>();
   #tokenHighest = 0;
+  /** For each lock, also across a restore. */
+  readonly #highestOf = new Map<string, number>();
   #clusters = 1;
 
   /**
@@ -138,7 +140,7 @@ export class LockChecker implements HoldEvents {
 
   /** A caller with local hand-off can get the grant of an earlier request. Its token rises only for its own lock. */
   turnTime(name: string): RequestTime {
-    return { ...this.requestTime(name), tokenHighest: this.#newest.get(name)?.hold.token ?? 0 };
+    return { ...this.requestTime(name), tokenHighest: this.#highestOf.get(name) ?? 0 };
   }
 
   granted(by: HolderProcess, hold: Hold, moment: RequestTime): Claim {
@@ -153,6 +155,7 @@ export class LockChecker implements HoldEvents {
     this.#checker.assert(rises, 'O2', () => `${by.name} gets ${name} with token ${token} after ${moment.tokenHighest}`);
     this.#tokens.add(token);
     this.#tokenHighest = Math.max(this.#tokenHighest, token);
+    this.#highestOf.set(name, Math.max(this.#highestOf.get(name) ?? 0, token));
     const reported = { isReleased: false, knowsLoss: hold.loss !== undefined };
     const claim: Claim = { hold, by, ...reported, isShared: false, sleptMs: by.sleptMs, grantedMs: by.clock.now() };
     const claims = this.#claims.get(name) ?? new Set();
