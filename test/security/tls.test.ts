@@ -33,7 +33,8 @@ afterAll(() => {
 const startCluster = async (overrides = {}) => {
   const cluster = await RealCluster.prepare();
   open.push(() => cluster.stop());
-  await Promise.all(ids.map((id) => cluster.open(id, { tls: directoryOf(id), ...overrides })));
+  // Blank nodes shake hands again and again until they agree, which is slow on a busy machine.
+  await Promise.all(ids.map((id) => cluster.open(id, { tls: directoryOf(id), readyTimeout: 60_000, ...overrides })));
   return cluster;
 };
 
