@@ -157,7 +157,7 @@ describe('with a distant voter', () => {
     untilListedTwice(cluster, victim);
     const hasJoint = (): boolean => isJoint(coreOf(leader).configuration) && isJoint(coreOf(victim).configuration);
     cluster.time.until(hasJoint, 5_000, 'the joint configuration');
-    return { cluster, leader, victim, far };
+    return { cluster, leader, victim, far, coreOf };
   }
 
   it('the new node reports its vote and its place only when the former disk is no member any more', () => {
@@ -174,6 +174,16 @@ describe('with a distant voter', () => {
     cluster.time.advance(10_000);
 
     expect([runtime.hasPlace, cluster.leader() && membersOf(cluster)]).toEqual([true, 'a b c']);
+  });
+
+  it('the new node reports no vote before the configuration that follows is committed', () => {
+    const { cluster, leader, victim, coreOf } = inJointConfiguration();
+
+    cluster.time.until(() => cluster.runtime(victim).status().role !== 'learner', 5_000, 'a vote');
+
+    const { configuration, configIndex, commitIndex } = coreOf(leader);
+    expect(isJoint(configuration)).toBe(false);
+    expect(commitIndex).toBeGreaterThanOrEqual(configIndex);
   });
 
   it('a leader that stops completes the joint configuration first', () => {
