@@ -26,7 +26,7 @@ async function copy(layout: Layout, to: string): Promise<string> {
   if (nodeId === undefined) {
     throw new StorageError('DATA_DIR_UNSAFE', `${layout.root} holds no data of a node: look at the path`);
   }
-  // Only taking the lock creates files, so a copy that is interrupted leaves none of root.
+  // Only locking the directory creates files, so an interrupted copy leaves no file that root owns.
   const lock = await onBehalfOfOwner(layout, () => lockIfWritable(layout));
   try {
     await copyUnchanged(layout, to);
@@ -36,7 +36,7 @@ async function copy(layout: Layout, to: string): Promise<string> {
   return nodeId;
 }
 
-/** Taking the lock writes to the directory. Undefined if that is impossible, and no node is known to use it. */
+/** Locking the directory writes to it. Undefined if that is impossible, and no node is known to use it. */
 async function lockIfWritable(layout: Layout): Promise<DirectoryLock | undefined> {
   try {
     return await lockDirectory(layout);

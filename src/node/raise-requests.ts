@@ -194,7 +194,7 @@ export class RaiseRequests {
   }
 }
 
-/** The first raise of a new cluster decides its first token, whoever has asked for it. */
+/** The first raise of a new cluster decides its first token, also if an operator has asked for it. */
 function tokensCommand(above: number, table: Table, firstToken: () => number): Command | undefined {
   if (table.lastToken >= above) return undefined;
   const isFirst = table.lastToken === 0 && !table.hasHadSessions;

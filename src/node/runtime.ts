@@ -158,8 +158,10 @@ export class Runtime implements Gateway {
     const founders = table.founders ?? this.#lifecycle.logged?.founders;
     return {
       ...full,
-      ...{ isSealed: this.isSealed, succeeds: table.seal.succeeds },
-      ...{ founders: founders?.nodeIds ?? this.#options.founders?.nodeIds, firstToken: founders?.above },
+      isSealed: this.isSealed,
+      succeeds: table.seal.succeeds,
+      founders: founders?.nodeIds ?? this.#options.founders?.nodeIds,
+      firstToken: founders?.above,
     };
   }
 

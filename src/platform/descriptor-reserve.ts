@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import type { Clock } from './clock.ts';
 
-/** How many file descriptors this process may have, and how many it has at most, whoever opened them. */
+/** The limit on file descriptors of this process, and an upper bound of those in use, including the application's. */
 export interface DescriptorUse {
   readonly limit: number;
   readonly open: number;
