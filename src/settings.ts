@@ -1,11 +1,10 @@
 import { z } from 'zod';
 import { AccessControl, type AccessRules } from './access/index.ts';
-import { isAbortSignal } from './arguments/index.ts';
 import { type Founders, isNodeId, ttlMsMax, ttlMsMin, validateText } from './commands/index.ts';
 import { outOfRange, wrongType } from './errors.ts';
 import type { Timings } from './node/index.ts';
 import type { ConnectOptions, HoldfastOptions, SharedNodeOptions } from './options.ts';
-import { guardedLogger, type Logger, messageOf, silentLogger } from './platform/index.ts';
+import { guardedLogger, isAbortSignal, type Logger, messageOf, silentLogger } from './platform/index.ts';
 import {
   type Address,
   type CertificateStore,

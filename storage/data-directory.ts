@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, lstat, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { syncFile } from './descriptor-sync.ts';
-import { codeOf, messageOf } from './error-facts.ts';
+import { syncDirectory, syncFile } from './descriptor-sync.ts';
+import { codeOf } from './error-facts.ts';
 import { StorageError } from './errors.ts';
 import { toStorageError } from './translated.ts';
 
@@ -124,27 +124,6 @@ async function tighten(root: string, mode: number): Promise<void> {
 }
 
 /**
- * Makes the names in a directory durable. Windows does not support this: NTFS keeps names in its own journal, so after
- * a power loss the newest may be missing, but none is half written. On other systems, a file system without this
- * function is rejected.
- */
-export async function syncDirectory(path: string): Promise<void> {
-  try {
-    const handle = await open(path, 'r');
-    try {
-      await syncFile(handle);
-    } finally {
-      await handle.close();
-    }
-  } catch (error) {
-    if (!cannotSync.has(codeOf(error) ?? '')) throw error;
-    if (process.platform === 'win32') return;
-    const message = `${path} is on a file system that cannot make the names of files durable: use a local disk`;
-    throw new StorageError('DATA_DIR_UNSAFE', `${message} (${messageOf(error)})`, error);
-  }
-}
-
-/**
  * Makes the name of `path` durable, and those of all directories above it, which may be just as new. One that this
  * process cannot read or sync was not created by it.
  */
@@ -157,8 +136,6 @@ export async function syncAncestors(path: string): Promise<void> {
     }
   }
 }
-
-const cannotSync = new Set(['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP', 'ENOSYS']);
 
 /** Replaces a file atomically: after a crash, either the old or the new content is there. */
 export async function replaceFile(path: string, text: string): Promise<void> {

@@ -1,5 +1,5 @@
 import { type IteratorOptions, Level } from 'level';
-import { syncDirectory } from './data-directory.ts';
+import { syncDirectory } from './descriptor-sync.ts';
 import { toStorageError } from './translated.ts';
 
 export interface DatabaseOptions {

@@ -1,5 +1,6 @@
 /** The data directory of a node: its identity, its log and its lock table, verified at each start. */
 
+export type { After } from './after.ts';
 export { chainOf } from './chain.ts';
 export { addChunk, noChunks } from './chunk.ts';
 export { copyDataDir } from './copy-data-dir.ts';
@@ -23,4 +24,3 @@ export { MemoryStore, type MemoryStoreOptions } from './memory-store.ts';
 export { networkFileSystem } from './network-file-system.ts';
 export { resetDataDir } from './quarantine.ts';
 export * from './store.ts';
-export type { After } from './watermark.ts';

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import type { SnapshotHead } from '../raft/index.ts';
 import { toCallback } from './callbacks.ts';
 import { addChunk, decodeChunk, encodeChunk, noChunks, rowBytes, transferMismatch } from './chunk.ts';
-import { syncDirectory } from './data-directory.ts';
+import { syncDirectory } from './descriptor-sync.ts';
 import { assertContract } from './errors.ts';
 import { emptyLog } from './log-plan.ts';
 import type { Callback, Chunk, Row, RowReader, SnapshotReader, SnapshotReceiver, SnapshotTotal } from './store.ts';

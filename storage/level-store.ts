@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import type { LogWrite, Restored, SnapshotHead } from '../raft/index.ts';
+import { type After, afterByTimer } from './after.ts';
 import { closeAll, toCallback } from './callbacks.ts';
 import { chainOf } from './chain.ts';
 import { type Layout, layoutOf } from './data-directory.ts';
@@ -32,7 +33,7 @@ import type {
 } from './store.ts';
 import type { TableDatabase } from './table-database.ts';
 import { toStorageError } from './translated.ts';
-import { type After, afterByTimer, Watermark } from './watermark.ts';
+import { Watermark } from './watermark.ts';
 
 /** The open data of a member. */
 interface OpenedMember {

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { afterByTimer } from './after.ts';
 import { layoutOf, prepareDirectory } from './data-directory.ts';
 import { type DirectoryLock, lockDirectory } from './directory-lock.ts';
 import { StorageError } from './errors.ts';
 import { StallWatch } from './stall-watch.ts';
-import { afterByTimer } from './watermark.ts';
 
 /** Between two attempts, in milliseconds. A random time, so that processes that wait do not always meet. */
 const pauseMs = { min: 20, max: 100 };

@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import type { Entry } from '../raft/index.ts';
-import { exists, type Layout, readText, syncDirectory } from './data-directory.ts';
+import { exists, type Layout, readText } from './data-directory.ts';
+import { syncDirectory } from './descriptor-sync.ts';
 import { DiskSpace } from './disk-space.ts';
 import { writeIdentity } from './identity.ts';
 import { entryBytes } from './log-change.ts';

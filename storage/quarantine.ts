@@ -8,9 +8,9 @@ import {
   prepareDirectory,
   readText,
   replaceFile,
-  syncDirectory,
   tableNumbers,
 } from './data-directory.ts';
+import { syncDirectory } from './descriptor-sync.ts';
 import { lockDirectory } from './directory-lock.ts';
 import { onBehalfOfOwner } from './directory-owner.ts';
 import { StorageError } from './errors.ts';

@@ -1,7 +1,7 @@
 import { readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { syncDirectory } from './data-directory.ts';
+import { syncDirectory } from './descriptor-sync.ts';
 import { corrupt } from './errors.ts';
 import { type Content, decodeFrame, encodeFrame, erasureOf, frameBytes, sectorBytes, tornBytes } from './frame.ts';
 import type { DirectoryTag } from './record.ts';

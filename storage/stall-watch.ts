@@ -1,4 +1,4 @@
-import type { After } from './watermark.ts';
+import type { After } from './after.ts';
 
 /** Calls `stalled` once if there is no progress for `limitMs`, unless it is stopped before. */
 export class StallWatch {

@@ -3,8 +3,8 @@ import { crc32 } from 'node:zlib';
 import type { Chain, HardState, LogIndex } from '../raft/index.ts';
 import { closeAll } from './callbacks.ts';
 import { readIndex, writeIndex } from './chain.ts';
-import { exists, type Layout, syncDirectory } from './data-directory.ts';
-import { syncContent } from './descriptor-sync.ts';
+import { exists, type Layout } from './data-directory.ts';
+import { syncContent, syncDirectory } from './descriptor-sync.ts';
 import { assertContract, corrupt } from './errors.ts';
 import { type DirectoryTag, recordVersion } from './record.ts';
 

@@ -1,16 +1,6 @@
-import { clearTimeout, setTimeout } from 'node:timers';
 import type { HardState, LogIndex, Position } from '../raft/index.ts';
+import type { After } from './after.ts';
 import type { WatermarkFile, WatermarkRecord } from './watermark-file.ts';
-
-/** Calls `fire` once after `ms`, unless it is cancelled. */
-export type After = (ms: number, fire: () => void) => { cancel(): void };
-
-/** The timers of this process. They do not keep it alive. */
-export const afterByTimer: After = (ms, fire) => {
-  const timer = setTimeout(fire, ms);
-  timer.unref();
-  return { cancel: () => clearTimeout(timer) };
-};
 
 export interface WatermarkOptions {
   readonly after: After;

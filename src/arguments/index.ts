@@ -3,4 +3,4 @@
 export { type Cancellable, cancellable, cancelledError } from './cancellable.ts';
 export { checkName } from './names.ts';
 export { checkKeys, checkWhole } from './options.ts';
-export { checkSignal, isAbortSignal, type SignalOptions, signalIn } from './signal.ts';
+export { checkSignal, type SignalOptions, signalIn } from './signal.ts';

@@ -365,3 +365,6 @@ export interface Steal extends SessionCommand, Attribution {
 
 /** A request of an operator. */
 export type OperatorRequest = ForceRelease | EndSession | RequestRevoke | Steal;
+
+/** Selects commands. */
+export type CommandFilter = (command: Command) => boolean;

@@ -13,6 +13,7 @@ export type {
   Cancel,
   ChangeLimit,
   Command,
+  CommandFilter,
   CycleStep,
   Downgrade,
   EndSession,

@@ -1,4 +1,5 @@
 import type { CoreStatus, MemberId } from '../../raft/index.ts';
+import type { CommandFilter } from '../commands/index.ts';
 import { type Command, type Founders, fleetTtlMsMax, type SessionId, type TableEvent } from '../commands/index.ts';
 import type { AdminOutcome, AdminRequest } from '../gateway/index.ts';
 import type { Table } from '../table/index.ts';
@@ -6,7 +7,6 @@ import { FirstSeal } from './first-seal.ts';
 import { FirstTokens } from './first-tokens.ts';
 import { FounderRecord } from './founder-record.ts';
 import type { RuntimeOptions } from './options.ts';
-import type { CommandFilter } from './proposal-batcher.ts';
 import type { LevelledRequest } from './raise-requests.ts';
 import { ReturnWait } from './return-wait.ts';
 

@@ -1,5 +1,12 @@
 import type { Configuration, Core, CoreStatus, MemberId, ProposalAnswer, Term } from '../../raft/index.ts';
-import { type Command, type Founders, knownLevels, type TableEvent, tokenFloor } from '../commands/index.ts';
+import {
+  type Command,
+  type CommandFilter,
+  type Founders,
+  knownLevels,
+  type TableEvent,
+  tokenFloor,
+} from '../commands/index.ts';
 import type { AdminOutcome, AdminRequest, LeadQuestion } from '../gateway/index.ts';
 import type { Clock } from '../platform/index.ts';
 import type { Table } from '../table/index.ts';
@@ -19,7 +26,7 @@ import { MemberDuties } from './member-duties.ts';
 import type { RuntimeOptions } from './options.ts';
 import type { PeerRegistry } from './peer-registry.ts';
 import type { PendingRequests } from './pending-requests.ts';
-import { type CommandFilter, ProposalBatcher } from './proposal-batcher.ts';
+import { ProposalBatcher } from './proposal-batcher.ts';
 import { RaiseRequests } from './raise-requests.ts';
 import type { ReadBarriers } from './read-barriers.ts';
 import { SessionDeadlines } from './session-deadlines.ts';

@@ -1,4 +1,5 @@
 import type { Core, MemberId, ProposalAnswer } from '../../raft/index.ts';
+import type { CommandFilter } from '../commands/index.ts';
 import { type Command, commandTuple, levelOfTuple, parseCommand } from '../commands/index.ts';
 import { encodeBatch } from './batch-codec.ts';
 import type { EnqueueDelay } from './enqueue-delay.ts';
@@ -24,9 +25,6 @@ interface GatheredCommand {
   /** The follower that has forwarded the command. */
   readonly from: MemberId | undefined;
 }
-
-/** Selects commands. */
-export type CommandFilter = (command: Command) => boolean;
 
 export interface ProposalBatcherDeps {
   readonly core: Core;

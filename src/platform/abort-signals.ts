@@ -23,6 +23,15 @@ export const whenAborted = (signal: AbortSignal, listener: () => void): (() => v
 export const reasonOf = (signal: AbortSignal): unknown =>
   signal.reason ?? new DOMException('This operation was aborted', 'AbortError');
 
+/** Checks members and not `instanceof`, because a signal may come from another VM context or a polyfill. */
+export const isAbortSignal = (value: unknown): value is AbortSignal =>
+  typeof value === 'object' &&
+  value !== null &&
+  'aborted' in value &&
+  typeof value.aborted === 'boolean' &&
+  'addEventListener' in value &&
+  typeof value.addEventListener === 'function';
+
 const watchOver = (signal: AbortSignal): Watch => {
   const listeners = new Set<() => void>();
   const fire = (): void => {

@@ -3,7 +3,7 @@
  * replaces clocks and random numbers by virtual ones.
  */
 
-export { reasonOf, whenAborted } from './abort-signals.ts';
+export { isAbortSignal, reasonOf, whenAborted } from './abort-signals.ts';
 export { bindContext, outsideCallers } from './async-context.ts';
 export { BoundAbortController } from './bound-abort-controller.ts';
 export { rethrow, withCallerStack } from './caller-stack.ts';

@@ -1,5 +1,5 @@
 import { type InspectOptions, inspect } from 'node:util';
-import { cancellable, checkKeys, checkWhole, isAbortSignal, type SignalOptions, signalIn } from '../arguments/index.ts';
+import { cancellable, checkKeys, checkWhole, type SignalOptions, signalIn } from '../arguments/index.ts';
 import { type LockOutcome, ShuttingDownError } from '../errors.ts';
 import {
   errorFor,
@@ -11,7 +11,7 @@ import {
   type QueryOutcome,
 } from '../gateway/index.ts';
 import { EventSource, ListenerList } from '../listeners/index.ts';
-import { type Clock, inspected, type Logger, report, rethrow, whenAborted } from '../platform/index.ts';
+import { type Clock, inspected, isAbortSignal, type Logger, report, rethrow, whenAborted } from '../platform/index.ts';
 import { type AsOf, checkQueryOptions, decodeStatus } from '../queries/index.ts';
 import type { SessionPool } from '../session/index.ts';
 import {

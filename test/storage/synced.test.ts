@@ -6,8 +6,8 @@ import { lineOf, parse, type Source, visit } from '../repo/source.ts';
 
 const folder = fileURLToPath(new URL('../../storage/', import.meta.url));
 
-const sources: readonly Source[] = readdirSync(folder)
-  .filter((name) => name.endsWith('.ts') && name !== 'memory-store.ts')
+const sources: readonly Source[] = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+  .filter((name) => name.endsWith('.ts') && !name.endsWith('memory-store.ts'))
   .map((name) => ({ path: `storage/${name}`, text: readFileSync(`${folder}${name}`, 'utf8') }));
 
 /** Calls that change a database at once, whatever they are given; a batch collects with the first two of these names. */

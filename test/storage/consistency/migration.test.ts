@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import type { After } from '../../../storage/after.ts';
 import { lockDataDir } from '../../../storage/index.ts';
-import type { After } from '../../../storage/watermark.ts';
 import { systemError, watchFileCalls } from '../file-calls.ts';
 import { RecordedMember } from '../recorded-member.ts';
 import { changed, fileIn, type Image, writeImage } from './image.ts';
