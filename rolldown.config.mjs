@@ -9,12 +9,28 @@ const isInstalled = new RegExp(`^(${packages.join('|')})(/|$)`);
 
 /** The files that packages and programs load. They share chunks, so a class exists once, whatever entries are imported. */
 const entries = [
-  ...['src/index', 'src/testing/public', 'src/facades/web-locks', 'src/facades/mutex', 'src/fencing/index'],
-  ...['src/dashboard/index', 'src/metrics/prometheus', 'src/metrics/opentelemetry'],
-  ...['nestjs/index', 'fastify', 'node-cron', 'croner'].map((adapter) => `src/adapters/${adapter}`),
-  ...['src/cli/main', 'src/cli/watchdog/main', 'src/cli/demo/node/main', 'storage/row-thread/main'],
+  'src/index',
+  'src/testing/public',
+  'src/facades/web-locks',
+  'src/facades/mutex',
+  'src/fencing/index',
+  'src/dashboard/index',
+  'src/metrics/prometheus',
+  'src/metrics/opentelemetry',
+  'src/adapters/nestjs/index',
+  'src/adapters/fastify',
+  'src/adapters/node-cron',
+  'src/adapters/croner',
+  'src/cli/main',
+  'src/cli/watchdog/main',
+  'src/cli/demo/node/main',
+  'storage/table/row-thread/main',
   // Parts that are loaded when they are needed.
-  ...['src/host/index', 'src/sharing/index', 'src/joining/index', 'src/provider/open-client', 'src/backup/index'],
+  'src/host/embedded/index',
+  'src/host/shared/index',
+  'src/host/auto-join/index',
+  'src/api/provider/open-client',
+  'src/backup/index',
 ];
 
 /**
@@ -24,17 +40,17 @@ const entries = [
 const groups = [
   { name: 'errors', test: /src\/errors\.ts/, priority: 1 },
   { name: 'token', test: /src\/fencing\/token\.ts/, priority: 1 },
-  { name: 'files', test: /src\/files\//, priority: 1 },
+  { name: 'files', test: /src\/platform\/files\//, priority: 1 },
   {
     name: 'library',
     test: new RegExp(
       [
         'node_modules/zod/',
-        'src/(access|arguments|commands|election|gateway|listeners|locks|platform|queries|session)/',
+        'src/(access|commands|gateway|platform|session)/',
         'src/metrics/(?!index|prometheus|opentelemetry)',
-        'src/provider/(?!open-client)',
+        'src/api/(?!provider/open-client)',
         'src/settings.ts',
-        'src/transport/(tls/|address|errors)',
+        'src/transport/(tls/(?!security)|address|errors)',
       ].join('|'),
     ),
   },

@@ -1,12 +1,19 @@
+import {
+  connect,
+  FleetProvider,
+  type GraceOptions,
+  type HoldfastClient,
+  opening,
+  Provider,
+} from './api/provider/index.ts';
 import { BackendError, type LockError } from './errors.ts';
 import { errorFor, leaveCluster, type NodeStatus } from './gateway/index.ts';
-import type { NodeEnvironment } from './host/index.ts';
-import { measuredNode } from './host/measured-node.ts';
-import type { JoiningSettings } from './joining/index.ts';
+import type { JoiningSettings } from './host/auto-join/index.ts';
+import type { NodeEnvironment } from './host/embedded/index.ts';
+import { measuredNode } from './host/embedded/measured-node.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from './metrics/index.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from './options.ts';
 import { loadPart, messageOf, rethrow, systemClock, systemRandom } from './platform/index.ts';
-import { connect, FleetProvider, type GraceOptions, type HoldfastClient, opening, Provider } from './provider/index.ts';
 import { SessionPool } from './session/index.ts';
 import { checkNodeOptions, type NodeSettings, verifyTls } from './settings.ts';
 
@@ -146,16 +153,16 @@ function catchingUpOf(runtime: NodeEnvironment['runtime']): () => Promise<void> 
 }
 
 /** Clients and tools need neither Raft nor the store, and start in less time and memory without them. */
-const loadHost = (): Promise<typeof import('./host/index.ts')> =>
-  loadPart(() => import('./host/index.ts'), 'src/host/index.js').catch(notLoaded);
+const loadHost = (): Promise<typeof import('./host/embedded/index.ts')> =>
+  loadPart(() => import('./host/embedded/index.ts'), 'src/host/embedded/index.js').catch(notLoaded);
 
 /** Also for processes that do not host the node at first, because they may have to take over at once. */
-const loadSharing = (): Promise<typeof import('./sharing/index.ts')> =>
-  loadPart(() => import('./sharing/index.ts'), 'src/sharing/index.js').catch(notLoaded);
+const loadSharing = (): Promise<typeof import('./host/shared/index.ts')> =>
+  loadPart(() => import('./host/shared/index.ts'), 'src/host/shared/index.js').catch(notLoaded);
 
 /** For `join: 'auto'`. */
-const loadJoining = (): Promise<typeof import('./joining/index.ts')> =>
-  loadPart(() => import('./joining/index.ts'), 'src/joining/index.js').catch(notLoaded);
+const loadJoining = (): Promise<typeof import('./host/auto-join/index.ts')> =>
+  loadPart(() => import('./host/auto-join/index.ts'), 'src/host/auto-join/index.js').catch(notLoaded);
 
 const notLoaded = (cause: unknown): never => {
   throw new BackendError(`the store cannot be loaded: ${messageOf(cause)}`, { cause });

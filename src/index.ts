@@ -1,13 +1,9 @@
 /** The public interface of the package: nodes, clients, locks, elections and their errors. */
 
 export type { AccessRule, AccessRules } from './access/index.ts';
-export type { SignalOptions } from './arguments/index.ts';
-export type { HolderView, LockSummary, LockView, SessionView, WaiterView } from './commands/index.ts';
-export type { ElectionView, Leaders, LedView, ObserveOptions, VacantView } from './election/index.ts';
-export { type CampaignOptions, Election, Leadership, type RunOptions } from './election/index.ts';
-export * from './errors.ts';
-export type { ClusterEvent, Consistency, EventPosition, NodeStatus } from './gateway/index.ts';
-export { type CloseOptions, Holdfast, HoldfastNode, resetDataDir } from './holdfast.ts';
+export type { SignalOptions } from './api/arguments/index.ts';
+export type { ElectionView, Leaders, LedView, ObserveOptions, VacantView } from './api/election/index.ts';
+export { type CampaignOptions, Election, Leadership, type RunOptions } from './api/election/index.ts';
 export type {
   AcquireOptions,
   AttachOptions,
@@ -24,7 +20,7 @@ export type {
   ReentrantOptions,
   TickOptions,
   TickResult,
-} from './locks/index.ts';
+} from './api/locks/index.ts';
 export {
   CompositeHandle,
   DistributedLock,
@@ -43,17 +39,7 @@ export {
   type RegisterWriteOptions,
   SemaphoreHandle,
   type SemaphoreOptions,
-} from './locks/index.ts';
-export type {
-  ClientTlsOptions,
-  ConnectOptions,
-  HoldfastOptions,
-  JoiningOptions,
-  LimitOptions,
-  SharedNodeOptions,
-  TlsOptions,
-} from './options.ts';
-export { type Logger, type MessageFirstLogger, messageFirst } from './platform/index.ts';
+} from './api/locks/index.ts';
 export {
   type AddMemberOptions,
   type BackupOptions,
@@ -71,7 +57,7 @@ export {
   type RemoveMemberOptions,
   type RestoreOptions,
   type ServingNode,
-} from './provider/index.ts';
+} from './api/provider/index.ts';
 export type {
   AsOf,
   ClusterEvents,
@@ -81,4 +67,18 @@ export type {
   LockList,
   QueryOptions,
   SessionList,
-} from './queries/index.ts';
+} from './api/queries/index.ts';
+export type { HolderView, LockSummary, LockView, SessionView, WaiterView } from './commands/index.ts';
+export * from './errors.ts';
+export type { ClusterEvent, Consistency, EventPosition, NodeStatus } from './gateway/index.ts';
+export { type CloseOptions, Holdfast, HoldfastNode, resetDataDir } from './holdfast.ts';
+export type {
+  ClientTlsOptions,
+  ConnectOptions,
+  HoldfastOptions,
+  JoiningOptions,
+  LimitOptions,
+  SharedNodeOptions,
+  TlsOptions,
+} from './options.ts';
+export { type Logger, type MessageFirstLogger, messageFirst } from './platform/index.ts';

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers';
 import type { Callback } from './store.ts';
-import { toStorageError } from './translated.ts';
+import { toStorageError } from './translate-error.ts';
 
 /**
  * Calls `done` with the result of `work`. If `done` itself throws, the error is deliberately left unhandled, because it

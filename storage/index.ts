@@ -1,15 +1,17 @@
 /** The data directory of a node: its identity, its log and its lock table, verified at each start. */
 
 export type { After } from './after.ts';
-export { chainOf } from './chain.ts';
-export { addChunk, noChunks } from './chunk.ts';
-export { copyDataDir } from './copy-data-dir.ts';
-export type { DirectoryLock } from './directory-lock.ts';
+export { copyDataDir } from './directory/copy.ts';
+export type { DirectoryLock } from './directory/directory-lock.ts';
+export { type MemberData, memberDataIn } from './directory/member-data.ts';
+export { networkFileSystem } from './directory/network-file-system.ts';
+export { resetDataDir } from './directory/quarantine.ts';
+export { lockDataDir } from './directory/wait-for-lock.ts';
 export { StorageError, type StorageErrorCode } from './errors.ts';
+export { chainOf } from './format/chain.ts';
+export { addChunk, noChunks } from './format/chunk.ts';
 export { LevelStore } from './level-store.ts';
 export type { LevelStoreOptions } from './level-store-options.ts';
-export { lockDataDir } from './lock-data-dir.ts';
-export { type MemberData, memberDataIn } from './member-data.ts';
 export {
   MemoryDisk,
   type MemoryFault,
@@ -19,8 +21,6 @@ export {
   type MemoryTable,
   type MemoryWrite,
   type MemoryWriteKind,
-} from './memory-disk.ts';
-export { MemoryStore, type MemoryStoreOptions } from './memory-store.ts';
-export { networkFileSystem } from './network-file-system.ts';
-export { resetDataDir } from './quarantine.ts';
+} from './memory/memory-disk.ts';
+export { MemoryStore, type MemoryStoreOptions } from './memory/memory-store.ts';
 export * from './store.ts';

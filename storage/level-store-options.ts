@@ -1,6 +1,6 @@
 import type { ChainOf } from '../raft/index.ts';
 import type { After } from './after.ts';
-import type { DirectoryLock } from './directory-lock.ts';
+import type { DirectoryLock } from './directory/directory-lock.ts';
 
 export interface LevelStoreOptions {
   /** A directory for this node alone. It is created if it does not exist, and closed to other users. */

@@ -3,22 +3,22 @@ import { rm } from 'node:fs/promises';
 import type { LogWrite, Restored, SnapshotHead } from '../raft/index.ts';
 import { type After, afterByTimer } from './after.ts';
 import { closeAll, toCallback } from './callbacks.ts';
-import { chainOf } from './chain.ts';
-import { type Layout, layoutOf } from './data-directory.ts';
-import { defaultDatabaseOptions } from './database.ts';
-import type { DirectoryLock } from './directory-lock.ts';
-import { DiskSpace } from './disk-space.ts';
+import type { DirectoryLock } from './directory/directory-lock.ts';
+import { DiskSpace } from './directory/disk-space.ts';
+import { writeIdentity } from './directory/identity.ts';
+import { type Layout, layoutOf } from './directory/layout.ts';
+import { writeQuarantineReason } from './directory/quarantine.ts';
+import { StallWatch } from './directory/stall-watch.ts';
 import { assertContract, StorageError } from './errors.ts';
-import { writeIdentity } from './identity.ts';
-import { LevelRowReader, LevelSnapshotReader, LevelSnapshotReceiver } from './level-snapshot.ts';
+import { chainOf } from './format/chain.ts';
+import { type LogPlan, planWrite } from './format/log-plan.ts';
 import type { LevelStoreOptions } from './level-store-options.ts';
-import { LogDatabase } from './log-database.ts';
-import { isMigrationDue, migrateLog, newLogEntriesMax } from './log-migration.ts';
-import { type LogPlan, planWrite } from './log-plan.ts';
+import { defaultDatabaseOptions } from './leveldb/database.ts';
+import { LogDatabase } from './log/log-database.ts';
+import { isMigrationDue, migrateLog, newLogEntriesMax } from './log/migration.ts';
+import { Watermark } from './log/watermark.ts';
 import { type OpenedDirectory, openDataDirectory } from './open-directory.ts';
-import { writeQuarantineReason } from './quarantine.ts';
 import { initializeMember, type OpenedFiles, type RecoveryOptions, tablePlace } from './recovery.ts';
-import { StallWatch } from './stall-watch.ts';
 import type {
   Callback,
   Checkpoint,
@@ -31,9 +31,9 @@ import type {
   SnapshotReceiver,
   Store,
 } from './store.ts';
-import type { TableDatabase } from './table-database.ts';
-import { toStorageError } from './translated.ts';
-import { Watermark } from './watermark.ts';
+import { LevelRowReader, LevelSnapshotReader, LevelSnapshotReceiver } from './table/snapshots.ts';
+import type { TableDatabase } from './table/table-database.ts';
+import { toStorageError } from './translate-error.ts';
 
 /** The open data of a member. */
 interface OpenedMember {

@@ -1,14 +1,14 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Restored } from '../raft/index.ts';
-import { type Layout, prepareDirectory, syncAncestors } from './data-directory.ts';
-import { type DirectoryLock, lockDirectory } from './directory-lock.ts';
-import { readIdentity, writeIdentity } from './identity.ts';
-import { isDamage } from './preflight.ts';
-import { readQuarantineReason, writeQuarantineReason } from './quarantine.ts';
+import { type DirectoryLock, lockDirectory } from './directory/directory-lock.ts';
+import { readIdentity, writeIdentity } from './directory/identity.ts';
+import { type Layout, prepareDirectory, syncAncestors } from './directory/layout.ts';
+import { readQuarantineReason, writeQuarantineReason } from './directory/quarantine.ts';
+import { isDamage } from './leveldb/preflight.ts';
 import { type OpenedFiles, type RecoveryOptions, recover, removePartialBootstrap } from './recovery.ts';
 import type { Identity, RowConsumer } from './store.ts';
-import { toStorageError } from './translated.ts';
+import { toStorageError } from './translate-error.ts';
 
 /**
  * A data directory that is locked for this process, and its state. The receiver must close `lock` after everything

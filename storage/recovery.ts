@@ -1,21 +1,21 @@
 import { rm } from 'node:fs/promises';
 import type { ChainOf, Entry, HardState, Position, Restored } from '../raft/index.ts';
-import { exists, type Layout, tableNumbers } from './data-directory.ts';
-import type { DatabaseOptions } from './database.ts';
+import { writeIdentity } from './directory/identity.ts';
+import { exists, type Layout, tableNumbers } from './directory/layout.ts';
+import { copyEvidence, moveAside } from './directory/quarantine.ts';
 import { corrupt } from './errors.ts';
-import { writeIdentity } from './identity.ts';
-import { LogDatabase } from './log-database.ts';
-import { isMigrationDue, type MigrationOptions, migrateLog, removeOtherLog } from './log-migration.ts';
-import { emptyLog } from './log-plan.ts';
-import { isDamage, preflight, wasUsed } from './preflight.ts';
-import { copyEvidence, moveAside } from './quarantine.ts';
-import { type DirectoryTag, directoryTagOf, type StoredBounds } from './record.ts';
-import { SegmentLog } from './segment-log.ts';
+import { emptyLog } from './format/log-plan.ts';
+import { type DirectoryTag, directoryTagOf, type StoredBounds } from './format/record.ts';
+import type { DatabaseOptions } from './leveldb/database.ts';
+import { isDamage, preflight, wasUsed } from './leveldb/preflight.ts';
+import { LogDatabase } from './log/log-database.ts';
+import { isMigrationDue, type MigrationOptions, migrateLog, removeOtherLog } from './log/migration.ts';
+import { SegmentLog } from './log/segment-log.ts';
+import type { FoundLog, LogState, StoredLog } from './log/stored-log.ts';
+import { WatermarkFile, type WatermarkRecord } from './log/watermark-file.ts';
 import type { Genesis, Identity, RowConsumer } from './store.ts';
-import type { FoundLog, LogState, StoredLog } from './stored-log.ts';
-import { TableDatabase, type TablePlace } from './table-database.ts';
-import { toStorageError } from './translated.ts';
-import { WatermarkFile, type WatermarkRecord } from './watermark-file.ts';
+import { TableDatabase, type TablePlace } from './table/table-database.ts';
+import { toStorageError } from './translate-error.ts';
 
 /** The open files of a member's store. */
 export interface OpenedFiles {

@@ -1,6 +1,6 @@
 import type { Attribution, HoldName, HoldOptions, Part } from '../src/commands/index.ts';
-import type { AcquireRequest } from '../src/session/acquire-request.ts';
-import type { AcquireParams } from '../src/session/acquisition.ts';
+import type { AcquireParams } from '../src/session/acquire/acquisition.ts';
+import type { AcquireRequest } from '../src/session/requests/acquire-request.ts';
 
 /** An acquire in few words; without `parts` of the exclusive lock `name`. */
 export interface AcquireSpec extends Omit<AcquireParams, 'request'> {

@@ -15,7 +15,7 @@ const modulesOf = (root: string): string => {
 export type RaftModule = typeof import('../../raft/index.ts');
 export type TableModule = typeof import('../../src/table/index.ts') & typeof import('../../src/commands/index.ts');
 export type StorageModule = typeof import('../../storage/index.ts');
-export type CodecModule = typeof import('../../src/node/batch-codec.ts');
+export type CodecModule = typeof import('../../src/node/state/batch-codec.ts');
 
 /** The parts of a revision. Types are those of this one: an older one may lack what is used, and fails then. */
 export async function partsAt(
@@ -23,12 +23,14 @@ export async function partsAt(
 ): Promise<{ raft: RaftModule; table: TableModule; storage: StorageModule; codec: CodecModule }> {
   // In revision 7774980 the commands are a part of the table.
   const hasCommands = existsSync(join(modulesOf(root), 'src/commands'));
+  // Up to release 0.2.0, `src/node` has no subfolders.
+  const codecFolder = existsSync(join(modulesOf(root), 'src/node/state')) ? 'src/node/state' : 'src/node';
   const [raft, table, commands, storage, codec] = await Promise.all([
     moduleAt(root, 'raft/index.js'),
     moduleAt(root, 'src/table/index.js'),
     hasCommands ? moduleAt(root, 'src/commands/index.js') : {},
     moduleAt(root, 'storage/index.js'),
-    moduleAt(root, 'src/node/batch-codec.js'),
+    moduleAt(root, `${codecFolder}/batch-codec.js`),
   ]);
   return {
     raft: raft as RaftModule,

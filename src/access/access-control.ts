@@ -1,5 +1,5 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { FileError, jsonBytesMax, jsonIn, rereadSecret, secretBytesAt } from '../files/index.ts';
+import { FileError, jsonBytesMax, jsonIn, rereadSecret, secretBytesAt } from '../platform/files/index.ts';
 import { type Clock, type Logger, messageOf, repeat, type Timer } from '../platform/index.ts';
 import { type AccessRules, Permissions, parseAccessRules } from './access-rules.ts';
 

@@ -1,9 +1,9 @@
 /** Runs a job of croner in one process for each scheduled time: `holdfast/croner`. */
 
 import type { Cron } from 'croner';
+import type { LockHandle, TickOptions, TickResult } from '../api/locks/index.ts';
 import { LockError, ShuttingDownError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
-import type { LockHandle, TickOptions, TickResult } from '../locks/index.ts';
 import { messageOf } from '../platform/index.ts';
 import { checkJob } from './job-arguments.ts';
 import { ManualCalls, manualCallText } from './manual-calls.ts';

@@ -1,7 +1,7 @@
 import { types } from 'node:util';
 import type { FastifyReply } from 'fastify';
+import type { LockHandle } from '../api/locks/index.ts';
 import { LockLostError } from '../errors.ts';
-import type { LockHandle } from '../locks/index.ts';
 import { WatchedAnswer } from './fastify-answer.ts';
 import { fieldOf } from './name-template.ts';
 import { neutralError, neutralized } from './neutral-error.ts';

@@ -1,8 +1,8 @@
 import type { FastifyInstance } from 'fastify';
+import type { HoldfastClient } from '../api/provider/index.ts';
 import { LockError, NotReadyError } from '../errors.ts';
 import { Holdfast, type HoldfastNode } from '../holdfast.ts';
 import type { ConnectOptions, HoldfastOptions } from '../options.ts';
-import type { HoldfastClient } from '../provider/index.ts';
 
 /** How long before Fastify's `pluginTimeout` the plugin fails, so that its own error comes first. Milliseconds. */
 const marginMs = 250;

@@ -1,11 +1,11 @@
 /** A plugin for Fastify that runs routes under locks: `holdfast/fastify`. */
 
 import type { FastifyInstance, FastifyPluginCallback, FastifyReply, FastifyRequest, RouteOptions } from 'fastify';
+import { checkAcquireOptions, type LockHandle, type ReentrantOptions } from '../api/locks/index.ts';
+import type { HoldfastClient } from '../api/provider/index.ts';
 import { LockError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
-import { checkAcquireOptions, type LockHandle, type ReentrantOptions } from '../locks/index.ts';
 import type { ConnectOptions, HoldfastOptions } from '../options.ts';
-import type { HoldfastClient } from '../provider/index.ts';
 import { runHandler } from './fastify-handler.ts';
 import { startProvider } from './fastify-start.ts';
 import { closingWaitMs, closingWorkMs, LockWaits } from './lock-waits.ts';

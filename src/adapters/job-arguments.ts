@@ -1,6 +1,6 @@
-import { checkName } from '../arguments/index.ts';
+import { checkName } from '../api/arguments/index.ts';
+import { checkTickOptions, type TickOptions } from '../api/locks/index.ts';
 import { wrongType } from '../errors.ts';
-import { checkTickOptions, type TickOptions } from '../locks/index.ts';
 
 /** Throws for wrong arguments when a job is made. At its first tick, perhaps at night, the scheduler could hide the error. */
 export function checkJob(name: string, work: unknown, options: TickOptions): void {

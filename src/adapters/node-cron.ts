@@ -1,15 +1,15 @@
 /** Runs a job of node-cron in one process for each scheduled time: `holdfast/node-cron`. */
 
 import type { TaskContext } from 'node-cron';
-import { wrongType } from '../errors.ts';
-import type { HoldfastNode } from '../holdfast.ts';
 import {
   type AdapterTickOptions,
   type LockHandle,
   onRecorded,
   type TickOptions,
   type TickResult,
-} from '../locks/index.ts';
+} from '../api/locks/index.ts';
+import { wrongType } from '../errors.ts';
+import type { HoldfastNode } from '../holdfast.ts';
 import { checkJob } from './job-arguments.ts';
 
 /**

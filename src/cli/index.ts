@@ -4,8 +4,8 @@
  */
 
 import { CommanderError } from 'commander';
-import { exitCodeFor, exitCodes, messageFor } from './exit-codes.ts';
-import { printError } from './output.ts';
+import { exitCodeFor, exitCodes, messageFor } from './output/exit-codes.ts';
+import { printError } from './output/output.ts';
 import { program } from './program.ts';
 
 /** Runs the command that the arguments of this process name, and returns the exit code of the program. */

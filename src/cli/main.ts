@@ -2,10 +2,10 @@
 /** The process of the command `holdfast`. */
 
 import { setTimeout as pause } from 'node:timers/promises';
-import { exitCodes } from './exit-codes.ts';
 import { runProgram } from './index.ts';
-import { outputFailure, outputFlushed, printError, superviseOutput } from './output.ts';
-import { endProcess } from './process-end.ts';
+import { exitCodes } from './output/exit-codes.ts';
+import { outputFailure, outputFlushed, printError, superviseOutput } from './output/output.ts';
+import { endProcess } from './output/process-end.ts';
 
 /** Time limit for printing the message of an uncaught exception. The program must not continue for long after it. */
 const lastWordsMs = 1_000;

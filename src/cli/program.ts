@@ -1,24 +1,24 @@
 import { Argument, Command } from 'commander';
-import { addBackups } from './backup-commands.ts';
-import type { ClientFlags } from './client.ts';
+import { addBackups } from './admin/backup-commands.ts';
+import { addMembers } from './admin/declarations.ts';
+import type { LevelFlags, TokensFlags } from './admin/level.ts';
+import type { ReplaceFlags } from './admin/replace.ts';
+import { addCert, addToken } from './admin/security-commands.ts';
+import type { ClientFlags } from './common/connect.ts';
+import { addClientFlags, addJson, count, durationOption, type End } from './common/flags.ts';
+import { homePath } from './common/home-path.ts';
+import { packageVersion } from './common/own-package.ts';
 import { type Shell, shells } from './completion/shells.ts';
-import type { DemoFlags } from './demo-command.ts';
-import { addClientFlags, addJson, count, durationOption, type End } from './flags.ts';
-import type { HealthFlags } from './health-command.ts';
+import type { DemoFlags } from './demo/show.ts';
 import { addExamples } from './help-examples.ts';
-import { homePath } from './home-path.ts';
-import type { LevelFlags, TokensFlags } from './level-command.ts';
-import { addElect, addLock, addRelease, addSessions } from './lock-commands.ts';
-import type { LocksFlags } from './locks-command.ts';
-import { addMembers } from './member-commands.ts';
-import { print } from './output.ts';
-import { packageVersion } from './own-package.ts';
-import type { ReplaceFlags } from './replace-command.ts';
-import { addCert, addToken } from './security-commands.ts';
-import { addServe } from './serve-flags.ts';
-import type { UiFlags } from './ui-command.ts';
-import { warnOfMisspeltVariables } from './unknown-variables.ts';
-import type { WatchFlags } from './watch-command.ts';
+import type { LocksFlags } from './inspect/locks.ts';
+import type { UiFlags } from './inspect/ui.ts';
+import type { WatchFlags } from './inspect/watch.ts';
+import { print } from './output/output.ts';
+import { addElect, addLock, addRelease, addSessions } from './run/declarations.ts';
+import { addServe } from './serve/declarations.ts';
+import type { HealthFlags } from './serve/health.ts';
+import { warnOfMisspeltVariables } from './serve/unknown-variables.ts';
 
 // Each command loads its modules only when it is used. A health check that runs every few seconds must not load the
 // whole library.
@@ -100,7 +100,7 @@ function addStatus(root: Command, end: End): void {
     .command('status')
     .description('show the status of every node; exit code 69 if none knows a leader, 77 if they refuse this client')
     .action(async (flags: ClientFlags & { json?: boolean }) => {
-      const { showStatus } = await import('./status-command.ts');
+      const { showStatus } = await import('./inspect/status.ts');
       end(await showStatus(flags));
     });
   // A short time limit, because the status is often requested when nodes are down.
@@ -118,7 +118,7 @@ function addLocks(root: Command): void {
     .option('--limit <count>', 'at most this many, 1 to 10000', count('--limit', 10_000), 1_000)
     .option('--local', 'read the table of the connected node, without asking a quorum')
     .action(async (name: string | undefined, flags: LocksFlags) => {
-      const { showLocks } = await import('./locks-command.ts');
+      const { showLocks } = await import('./inspect/locks.ts');
       await showLocks(name, flags);
     });
   addClientFlags(addJson(command));
@@ -132,7 +132,7 @@ function addWatch(root: Command): void {
     .option('--after <position>', 'only events after this position or log index; default: only new events')
     .addHelpText('after', watchHelp)
     .action(async ({ after, ...flags }: Omit<WatchFlags, 'after'> & { readonly after?: string }) => {
-      const { positionOf, watch } = await import('./watch-command.ts');
+      const { positionOf, watch } = await import('./inspect/watch.ts');
       await watch(after === undefined ? flags : { ...flags, after: positionOf(after) });
     });
   addClientFlags(addJson(command));
@@ -150,7 +150,7 @@ function addUi(root: Command): void {
     .option('--listen <host:port>', 'a loopback address', uiListenDefault)
     .option('--operate', 'let the dashboard release locks and close sessions')
     .action(async (flags: UiFlags) => {
-      const { showUi } = await import('./ui-command.ts');
+      const { showUi } = await import('./inspect/ui.ts');
       await showUi(flags);
     });
   addClientFlags(command);
@@ -164,7 +164,7 @@ function addReplace(root: Command): void {
     .addOption(durationOption('--timeout', 'how long to wait until the new node is a voter', replaceTimeoutMs))
     .addHelpText('after', replaceHelp)
     .action(async (node: string, flags: ReplaceFlags) => {
-      const { replaceNode } = await import('./replace-command.ts');
+      const { replaceNode } = await import('./admin/replace.ts');
       await replaceNode(node, flags);
     });
   addClientFlags(addJson(command));
@@ -185,7 +185,7 @@ function addWipe(root: Command): void {
     .argument('<data-dir>', 'its data directory', homePath)
     .option('--yes', 'required: confirms that the cluster has a quorum without this node')
     .action(async (dataDir: string, flags: { yes?: boolean; json?: boolean }) => {
-      const { wipe } = await import('./replace-command.ts');
+      const { wipe } = await import('./admin/replace.ts');
       await wipe(dataDir, flags);
     });
   addJson(command);
@@ -198,7 +198,7 @@ function addLevel(root: Command): void {
     .option('--hold', 'keep it where it is, so that nodes can return to the earlier version')
     .option('--raise', 'raise it to that of the newest features; nodes cannot return to an earlier version after that')
     .action(async (flags: LevelFlags) => {
-      const { showLevel } = await import('./level-command.ts');
+      const { showLevel } = await import('./admin/level.ts');
       await showLevel(flags);
     });
   addClientFlags(addJson(command));
@@ -211,7 +211,7 @@ function addTokens(root: Command): void {
     .description('make all later fencing tokens higher than a given one; never lowers them')
     .requiredOption('--above <token>', 'the highest token that any resource has seen', count('--above', 2 ** 52))
     .action(async (flags: TokensFlags) => {
-      const { raiseTokens } = await import('./level-command.ts');
+      const { raiseTokens } = await import('./admin/level.ts');
       await raiseTokens(flags);
     });
   addClientFlags(addJson(command));
@@ -226,7 +226,7 @@ function addHealth(root: Command): void {
     .addOption(durationOption('--timeout', 'how long to wait for one answer', healthTimeoutMs))
     .addOption(durationOption('--wait', 'how long to wait until the node is ready', 0))
     .action(async (flags: HealthFlags) => {
-      const { checkHealth } = await import('./health-command.ts');
+      const { checkHealth } = await import('./serve/health.ts');
       await checkHealth(flags);
     });
 }
@@ -248,7 +248,7 @@ function addDemo(root: Command, end: End): void {
     .description('three processes on this machine, contending for locks; their leader is killed in the middle')
     .option('--seconds <count>', 'how long the workers run, 5 to 600', count('--seconds', 600, 5), demoSecondsDefault)
     .action(async (flags: DemoFlags) => {
-      const { showDemo } = await import('./demo-command.ts');
+      const { showDemo } = await import('./demo/show.ts');
       end(await showDemo(flags));
     });
   addJson(command);

@@ -1,5 +1,5 @@
+import type { LockInspection, SessionList } from '../api/queries/index.ts';
 import type { Clock } from '../platform/index.ts';
-import type { LockInspection, SessionList } from '../queries/index.ts';
 import type { LockDetails, LockPage, Overview, SessionPage } from './answers.ts';
 import { ClusterRecord } from './cluster-record.ts';
 import { FreshValue } from './fresh-value.ts';

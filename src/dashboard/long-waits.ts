@@ -1,4 +1,4 @@
-import type { LockInspection } from '../queries/index.ts';
+import type { LockInspection } from '../api/queries/index.ts';
 import type { ChainStep, LongWait } from './answers.ts';
 import type { OpenWaits } from './open-waits.ts';
 import { holderOf, type SessionTtls, waiterOf } from './parties.ts';

@@ -1,5 +1,5 @@
+import type { LockInspection } from '../api/queries/index.ts';
 import type { ClusterEvent } from '../gateway/index.ts';
-import type { LockInspection } from '../queries/index.ts';
 
 /** A lock for which at least one request waits, and the time of the oldest request. */
 export interface BusyLock {

@@ -1,4 +1,4 @@
-import type { LockInspection } from '../queries/index.ts';
+import type { LockInspection } from '../api/queries/index.ts';
 import type { Holder, Party, Waiter } from './answers.ts';
 
 type HolderView = LockInspection['holders'][number];

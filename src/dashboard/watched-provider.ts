@@ -1,6 +1,6 @@
+import type { LockProvider } from '../api/provider/index.ts';
 import { wrongType } from '../errors.ts';
 import type { NodeStatus } from '../gateway/index.ts';
-import type { LockProvider } from '../provider/index.ts';
 
 /** An embedded node or a client, as `Holdfast.open` and `Holdfast.connect` return them. */
 export interface WatchedProvider extends LockProvider {

@@ -1,16 +1,16 @@
 /** A distributed lock with the interface of an in-process mutex: `holdfast/mutex`. */
 
-import { type SignalOptions, signalIn } from '../arguments/index.ts';
-import { wrongType } from '../errors.ts';
+import { type SignalOptions, signalIn } from '../api/arguments/index.ts';
 import {
   type AcquireOptions,
   checkAcquireOptions,
   copyOptions,
   type DistributedLock,
   type LockHandle,
-} from '../locks/index.ts';
+} from '../api/locks/index.ts';
+import type { LockProvider } from '../api/provider/index.ts';
+import { wrongType } from '../errors.ts';
 import { reasonOf, report, silentLogger, whenAborted } from '../platform/index.ts';
-import type { LockProvider } from '../provider/index.ts';
 
 /** Releases the mutex that `acquire` returned it for. Like `LockHandle.release`, a second call has no effect. */
 export interface Releaser {

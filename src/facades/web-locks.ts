@@ -1,10 +1,10 @@
 /** Distributed locks with the interface of the Web Locks API: `holdfast/web-locks`. */
 
-import { cancellable, type SignalOptions, signalIn } from '../arguments/index.ts';
+import { cancellable, type SignalOptions, signalIn } from '../api/arguments/index.ts';
+import type { AcquireOptions, LockHandle } from '../api/locks/index.ts';
+import type { LockProvider } from '../api/provider/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
-import type { AcquireOptions, LockHandle } from '../locks/index.ts';
 import { isAbortOf, reasonOf, report, silentLogger, systemClock } from '../platform/index.ts';
-import type { LockProvider } from '../provider/index.ts';
 import {
   convertOptions,
   optionsError,

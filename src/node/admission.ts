@@ -2,10 +2,10 @@ import { type MemberId, nodeIdOf } from '../../raft/index.ts';
 import type { Genesis } from '../../storage/index.ts';
 import type { Logger } from '../platform/index.ts';
 import type { Hello, Packet, PeerHandlers, Refused, Rejection } from '../transport/index.ts';
-import { BlankWait } from './blank-wait.ts';
-import type { LostCluster } from './lost-cluster.ts';
-import type { PeerRegistry } from './peer-registry.ts';
-import { RefusalLog } from './refusal-log.ts';
+import { BlankWait } from './peers/blank-wait.ts';
+import type { LostCluster } from './peers/lost-cluster.ts';
+import type { PeerRegistry } from './peers/peer-registry.ts';
+import { RefusalLog } from './peers/refusal-log.ts';
 import type { Replica } from './replica.ts';
 
 interface AdmissionDeps {

@@ -1,9 +1,9 @@
 import { type Configuration, memberId, membersOf, nodeIdOf } from '../../raft/index.ts';
 import type { Started } from '../commands/index.ts';
 import type { Logger } from '../platform/index.ts';
-import type { PendingRequests } from './pending-requests.ts';
 import type { Replica } from './replica.ts';
-import type { StatusWatchers } from './status-watchers.ts';
+import type { PendingRequests } from './requests/pending-requests.ts';
+import type { StatusWatchers } from './status/status-watchers.ts';
 
 interface OwnStartDeps {
   readonly replica: Pick<Replica, 'applier' | 'driver'>;

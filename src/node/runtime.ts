@@ -27,18 +27,18 @@ import {
   type SessionListener,
 } from '../gateway/index.ts';
 import type { NodeFigures } from '../metrics/index.ts';
-import { ContentionWatches } from './contention-watches.ts';
-import { isDiskLow } from './disk-space.ts';
-import { refusalOfFounders } from './founder-record.ts';
-import { levelsOf } from './level-support.ts';
-import { figuresOf } from './node-figures.ts';
-import { NodeLifecycle, type StartOutcome } from './node-lifecycle.ts';
-import { hasPlace, statusOf } from './node-status.ts';
+import { refusalOfFounders } from './bootstrap/founder-record.ts';
+import { figuresOf } from './figures.ts';
+import { levelsOf } from './levels/level-support.ts';
+import { NodeLifecycle, type StartOutcome } from './lifecycle.ts';
 import type { RuntimeOptions } from './options.ts';
-import { PendingRequests } from './pending-requests.ts';
-import { Queries } from './queries.ts';
 import type { Replica } from './replica.ts';
-import { digestOf } from './row-codec.ts';
+import { ContentionWatches } from './requests/contention-watches.ts';
+import { PendingRequests } from './requests/pending-requests.ts';
+import { Queries } from './requests/queries.ts';
+import { digestOf } from './state/row-codec.ts';
+import { isDiskLow } from './status/disk-watch.ts';
+import { hasPlace, statusOf } from './status/node-status.ts';
 
 /** After this many election timeouts without a confirmation, a linearizable query fails. */
 const queryElections = 5;

@@ -7,7 +7,7 @@ import {
   reportedTokensMax,
   termsField,
 } from '../commands/index.ts';
-import { MessageReader, refuse, type Value } from '../messages/index.ts';
+import { MessageReader, refuse, type Value } from '../transport/messages/index.ts';
 
 const nameCharsMax = 600;
 const modes = ['X', 'R', 'U', 'W', 'S'] as const;

@@ -1,15 +1,15 @@
 /** The sessions of a process in the cluster: their requests, heartbeats and holds. */
 
-export type { AcquireRequest } from './acquire-request.ts';
-export { type AcquireOutcome, type AcquireParams, acquiredKind } from './acquisition.ts';
-export { errorForAnswer } from './answer-errors.ts';
-export type { ConversionOutcome, ConversionParams } from './conversion.ts';
-export type { Hold, HoldListener } from './hold.ts';
+export { type AcquireOutcome, type AcquireParams, acquiredKind } from './acquire/acquisition.ts';
+export type { ConversionOutcome, ConversionParams } from './holds/conversion.ts';
+export type { Hold, HoldListener } from './holds/hold.ts';
+export type { AcquireRequest } from './requests/acquire-request.ts';
+export { errorForAnswer } from './requests/answer-errors.ts';
 export {
   type ImmediateOutcome,
   type OperatorRequestBody,
   operatorRequestOf,
-} from './immediate-request.ts';
+} from './requests/immediate-request.ts';
 export type {
   AbandonReason,
   AskPosition,
@@ -17,6 +17,6 @@ export type {
   PendingCall,
   ReleaseOutcome,
   WaitReport,
-} from './reply-handler.ts';
+} from './requests/reply-handler.ts';
 export { maxHoldMargin } from './session-lease.ts';
 export { SessionPool } from './session-pool.ts';

@@ -9,19 +9,19 @@ import {
 import { errorFor, type Failure, lapsingNonce, type OutageSource, sealedCluster } from '../gateway/index.ts';
 import { LockMetrics } from '../metrics/index.ts';
 import type { Logger, Random } from '../platform/index.ts';
-import { nameOf } from './acquire-request.ts';
-import { type AcquireOutcome, type AcquireParams, Acquisition, type AcquisitionDeps } from './acquisition.ts';
-import type { HoldView } from './hold-view.ts';
-import { type ImmediateOutcome, ImmediateRequest, type ImmediateRequestParams } from './immediate-request.ts';
+import { type AcquireOutcome, type AcquireParams, Acquisition, type AcquisitionDeps } from './acquire/acquisition.ts';
+import { surveyHolders } from './acquire/wait-survey.ts';
+import { LocalQueues } from './hand-off/local-queues.ts';
+import type { HoldView } from './holds/hold-view.ts';
 import { Leftovers } from './leftovers.ts';
-import { LocalQueues } from './local-queues.ts';
 import { OutageWatch } from './outage-watch.ts';
 import { PendingReleases } from './pending-releases.ts';
-import type { PendingCall, WaitReport } from './reply-handler.ts';
+import { nameOf } from './requests/acquire-request.ts';
+import { type ImmediateOutcome, ImmediateRequest, type ImmediateRequestParams } from './requests/immediate-request.ts';
+import type { PendingCall, WaitReport } from './requests/reply-handler.ts';
+import type { SessionDeps } from './requests/session-deps.ts';
 import { Session } from './session.ts';
-import type { SessionDeps } from './session-deps.ts';
 import { StateChanges } from './state-changes.ts';
-import { surveyHolders } from './wait-survey.ts';
 
 export interface SessionPoolOptions extends Pick<SessionDeps, 'gateway' | 'clock' | 'ttlMs' | 'outage' | 'stoppedBy'> {
   readonly random: Random;

@@ -2,20 +2,20 @@ import type { Answer, OperatorAction, RequestBody, Sequence, SessionEnd, Session
 import type { LossReason } from '../errors.ts';
 import { errorFor, type SessionListener, withOutage } from '../gateway/index.ts';
 import type { Timer } from '../platform/index.ts';
-import type { AcquiringSession } from './acquisition.ts';
-import { Grants } from './grants.ts';
+import type { AcquiringSession } from './acquire/acquisition.ts';
+import { Grants } from './holds/grants.ts';
 import {
   type ParkedRequest,
   type ReplyHandler,
   type SessionTermination,
   type TerminationCause,
   whenAnswered,
-} from './reply-handler.ts';
-import { SequenceTracker } from './sequence-tracker.ts';
-import type { SessionDeps } from './session-deps.ts';
+} from './requests/reply-handler.ts';
+import { SequenceTracker } from './requests/sequence-tracker.ts';
+import type { SessionDeps } from './requests/session-deps.ts';
+import { sessionEndCause, sessionExpiredError } from './requests/termination-cause.ts';
 import { SessionLease, uptimeEveryMsAtGrant } from './session-lease.ts';
 import { requestOf } from './session-request.ts';
-import { sessionEndCause, sessionExpiredError } from './termination-cause.ts';
 
 /** Each method is called at most once, in this order. */
 export interface SessionLifecycleListener {

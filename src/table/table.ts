@@ -19,12 +19,12 @@ import {
 import { canonicalRows, countersRow, foundersRow, levelRow, memberSettingsRow } from './canonical.ts';
 import type { RowTuple } from './changed-rows.ts';
 import { factsOf, type TableFacts } from './facts.ts';
+import { TableRestorer } from './load-rows.ts';
 import { Locks } from './locks.ts';
 import type { Session } from './records.ts';
 import { Registers } from './registers.ts';
 import { Requests } from './requests.ts';
-import { Restoration } from './restoration.ts';
-import { TableRestorer } from './restore.ts';
+import { Restoration } from './restore-backup.ts';
 import { type Seal, sealRow } from './seal.ts';
 import type { Ending } from './session-terminator.ts';
 import { Sessions } from './sessions.ts';

@@ -1,5 +1,5 @@
 import type { Failure } from '../gateway/index.ts';
-import { leaderlessness, type NodeEnvironment } from '../host/index.ts';
+import { leaderlessness, type NodeEnvironment } from '../host/embedded/index.ts';
 import type { Runtime } from '../node/index.ts';
 import type { Clock, Random } from '../platform/index.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';

@@ -1,8 +1,8 @@
+import { LockHandle } from '../api/locks/index.ts';
+import type { HoldfastClient, LockProvider } from '../api/provider/index.ts';
 import { NotReadyError, outOfRange, ShuttingDownError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
-import { LockHandle } from '../locks/index.ts';
 import { systemClock } from '../platform/index.ts';
-import type { HoldfastClient, LockProvider } from '../provider/index.ts';
 import { RealTimeControl } from './real-time.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 import { StandstillWatch } from './standstill-watch.ts';

@@ -1,7 +1,7 @@
+import { HoldfastClient } from '../api/provider/index.ts';
 import { outOfRange, wrongType } from '../errors.ts';
 import type { Failure } from '../gateway/index.ts';
 import { HoldfastNode } from '../holdfast.ts';
-import { HoldfastClient } from '../provider/index.ts';
 import type { NodeClock } from './node-clock.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 import { SimulatedHost } from './simulated-host.ts';

@@ -1,23 +1,23 @@
 import { type MemberId, nodeIdOf } from '../../raft/index.ts';
 import type { Clock } from '../platform/index.ts';
 import { type Address, parseAddress } from './address.ts';
-import { ClientStreams } from './client-streams.ts';
-import { ConnectionListener } from './connection-listener.ts';
+import { ClientStreams } from './clients/client-streams.ts';
+import { byRoute, encodeFrames, type Route, routeOf } from './codec/frame-codec.ts';
 import { TransportError } from './errors.ts';
-import { byRoute, encodeFrames, type Route, routeOf } from './frame-codec.ts';
 import {
   defaultTransportLimits,
   defaultTransportTiming,
   type TransportLimits,
   type TransportTiming,
 } from './limits.ts';
-import type { Outbox } from './outbox.ts';
-import { PeerLink } from './peer-link.ts';
-import { PeerStreams } from './peer-streams.ts';
+import { ConnectionListener } from './listen/connection-listener.ts';
+import { PeerLink } from './peers/peer-link.ts';
+import { PeerStreams } from './peers/peer-streams.ts';
 import { RateLimitedLog, silentLogger, type TransportLogger } from './rate-limited-log.ts';
-import { ReceiveWindows } from './receive-windows.ts';
-import { refuseExposure, type TlsSecurity } from './security.ts';
-import type { StreamContext } from './stream-context.ts';
+import type { Outbox } from './streams/outbox.ts';
+import { ReceiveWindows } from './streams/receive-windows.ts';
+import type { StreamContext } from './streams/stream-context.ts';
+import { refuseExposure, type TlsSecurity } from './tls/security.ts';
 import type { ClientAcceptor, Packet, PeerAddress, PeerHandlers, PeerTransport } from './transport.ts';
 
 export interface GrpcTransportOptions {

@@ -4,14 +4,14 @@
  */
 
 export { type Address, formatAddress, isAddress, isLoopback, parseAddress } from './address.ts';
-export { type ConnectOptions, connectClient } from './connect-client.ts';
+export { type ConnectOptions, connectClient } from './clients/connect-client.ts';
+export { LocalServer } from './clients/local-server.ts';
 export { TransportError } from './errors.ts';
 export { GrowingLimit } from './growing-limit.ts';
 export { GrpcTransport } from './grpc-transport.ts';
-export { LocalServer } from './local-server.ts';
-export type { TlsSecurity } from './security.ts';
 export { sourcesIn } from './tls/certificate-sources.ts';
 export { CertificateStore } from './tls/certificate-store.ts';
+export type { TlsSecurity } from './tls/security.ts';
 export { clientTlsOf, type NodeTls, nodeTlsOf } from './tls/tls-option.ts';
 export type {
   ClientAcceptor,

@@ -1,6 +1,6 @@
 import type { MemberId, Message } from '../../raft/index.ts';
 import type { LevelRange } from '../commands/index.ts';
-import type { Value } from '../messages/index.ts';
+import type { Value } from './messages/index.ts';
 
 export type { Value };
 

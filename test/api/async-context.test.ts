@@ -5,7 +5,7 @@ import { runInNewContext } from 'node:vm';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Mutex } from '../../src/facades/mutex.ts';
 import { WebLocks } from '../../src/facades/web-locks.ts';
-import { checkJoiningOptions } from '../../src/joining/joining-settings.ts';
+import { checkJoiningOptions } from '../../src/host/auto-join/joining-settings.ts';
 import { BoundAbortController, bindContext, systemClock } from '../../src/platform/index.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
 import { start } from '../testing/start.ts';

@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import type { LockHandle } from '../../src/api/locks/index.ts';
 import { WebLocks } from '../../src/facades/web-locks.ts';
-import type { LockHandle } from '../../src/locks/index.ts';
 import type { Logger } from '../../src/platform/logger.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
 

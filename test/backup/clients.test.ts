@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Fact } from '../../src/commands/index.ts';
 import type { EventsQuery, Gateway } from '../../src/gateway/index.ts';
-import type { Hold } from '../../src/session/hold.ts';
+import type { Hold } from '../../src/session/holds/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
 import { acquireParams } from '../acquire-params.ts';

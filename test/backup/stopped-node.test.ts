@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { backupOfStoppedNode } from '../../src/host/stopped-node.ts';
+import { backupOfStoppedNode } from '../../src/host/embedded/stopped-node.ts';
 import { Holdfast } from '../../src/index.ts';
 import { outcomeOf } from '../api/pair.ts';
 import { quick, temporaryDirectory } from '../api/real-cluster.ts';

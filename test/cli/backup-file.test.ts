@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { linesOfFile, writeBackupFile } from '../../src/cli/backup-file.ts';
+import { linesOfFile, writeBackupFile } from '../../src/cli/admin/backup-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-backup-file-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -4,7 +4,7 @@ import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { makeClientCertificate, makeNodeCertificate } from '../../src/cli/cert-command.ts';
+import { makeClientCertificate, makeNodeCertificate } from '../../src/cli/admin/cert.ts';
 import { CertificateStore, sourcesIn } from '../../src/transport/index.ts';
 import { Issuer, type Pair } from '../security/issuer.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type Answer, adviceFor } from '../../src/cli/cluster-advice.ts';
+import { type Answer, adviceFor } from '../../src/cli/inspect/cluster-advice.ts';
 import type { NodeStatus } from '../../src/gateway/index.ts';
 
 const members = ['a', 'b', 'c'].map((id) => ({ id, address: `${id}:7400`, voter: true, matchIndex: undefined }));

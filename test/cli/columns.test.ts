@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { columns } from '../../src/cli/columns.ts';
+import { columns } from '../../src/cli/output/columns.ts';
 
 describe('columns', () => {
   it('stay aligned after CJK characters, emoji and combining marks', () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { mayContact } from '../../src/cli/client.ts';
+import { mayContact } from '../../src/cli/common/connect.ts';
 
 it('a command contacts other machines only with encryption, unless plaintext is allowed', () => {
   const flags = { connectTimeout: 1 };

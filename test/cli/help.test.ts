@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { describe, expect, it } from 'vitest';
 import { program } from '../../src/cli/program.ts';
-import { type ServeFlags, serveSettings } from '../../src/cli/serve-settings.ts';
+import { type ServeFlags, serveSettings } from '../../src/cli/serve/settings.ts';
 
 const everyCommand = (command: Command): readonly Command[] => [command, ...command.commands.flatMap(everyCommand)];
 

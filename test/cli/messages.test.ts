@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { CommandFailure, inPlainWords, messageFor } from '../../src/cli/exit-codes.ts';
+import { CommandFailure, inPlainWords, messageFor } from '../../src/cli/output/exit-codes.ts';
 
 it.each([
   ["auth: no.json: ENOENT: no such file or directory, open 'no.json'", 'auth: no.json does not exist'],

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { serveSettings, typedNames } from '../../src/cli/serve-settings.ts';
-import { startErrorText } from '../../src/cli/start-error.ts';
+import { serveSettings, typedNames } from '../../src/cli/serve/settings.ts';
+import { startErrorText } from '../../src/cli/serve/start-error.ts';
 
 it.each([
   ['listen', {}, '127.0.0.1:7400', '--listen'],

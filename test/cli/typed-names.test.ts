@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { typedNames } from '../../src/cli/serve-settings.ts';
-import { inTypedNames } from '../../src/cli/typed-names.ts';
+import { inTypedNames } from '../../src/cli/common/typed-names.ts';
+import { typedNames } from '../../src/cli/serve/settings.ts';
 
 const environment = { HOLDFAST_SESSION_TTL: '50ms', HOLDFAST_TLS_CERT: 'a.crt' };
 const nameOf = typedNames({ listen: '10.0.0.1:7400' }, environment);

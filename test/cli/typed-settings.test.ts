@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { endpointsFrom } from '../../src/cli/endpoints.ts';
-import { serveSettings } from '../../src/cli/serve-settings.ts';
+import { endpointsFrom } from '../../src/cli/common/endpoints.ts';
+import { serveSettings } from '../../src/cli/serve/settings.ts';
 import { refusal } from '../e2e/refusal.ts';
 
 it('a list may end with a comma', () => {

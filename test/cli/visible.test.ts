@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { leaderLine } from '../../src/cli/elect-command.ts';
-import { eventLine } from '../../src/cli/event-line.ts';
-import { SessionLabels } from '../../src/cli/session-labels.ts';
-import { visibleJson } from '../../src/cli/visible.ts';
+import { eventLine } from '../../src/cli/inspect/event-line.ts';
+import { SessionLabels } from '../../src/cli/inspect/session-labels.ts';
+import { visibleJson } from '../../src/cli/output/visible.ts';
+import { leaderLine } from '../../src/cli/run/elect.ts';
 
 /** Begins an escape sequence in some terminals, although `JSON.stringify` does not escape it. */
 const sequence = '\u009b31m';

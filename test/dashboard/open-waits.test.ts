@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import type { LockInspection } from '../../src/api/queries/index.ts';
 import { OpenWaits } from '../../src/dashboard/open-waits.ts';
 import type { ClusterEvent } from '../../src/index.ts';
-import type { LockInspection } from '../../src/queries/index.ts';
 
 let index = 0;
 const at = (time: number) => {

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { freePorts } from '../../src/cli/demo/free-ports.ts';
-import { exitCodes } from '../../src/cli/exit-codes.ts';
-import { SystemdNotifier } from '../../src/cli/systemd-notifier.ts';
+import { exitCodes } from '../../src/cli/output/exit-codes.ts';
+import { SystemdNotifier } from '../../src/cli/serve/systemd-notifier.ts';
 import { Cli } from '../e2e/serving.ts';
 import { until } from '../e2e/waiting.ts';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { serveSettings } from '../../src/cli/serve-settings.ts';
+import { serveSettings } from '../../src/cli/serve/settings.ts';
 
 const text = readFileSync(new URL('../../holdfast.schema.json', import.meta.url), 'utf8');
 const schema: Parameters<typeof z.fromJSONSchema>[0] & { readonly properties: Readonly<Record<string, unknown>> } =

@@ -42,7 +42,9 @@ describe('the table of errors', () => {
 
   it('lists every exit code of the command line', () => {
     const { text } = document('docs/cli.md');
-    const codes = [...textAt('src/cli/exit-codes.ts').matchAll(/^ {2}\w+: (\d+),$/gm)].map((match) => match[1] ?? '');
+    const codes = [...textAt('src/cli/output/exit-codes.ts').matchAll(/^ {2}\w+: (\d+),$/gm)].map(
+      (match) => match[1] ?? '',
+    );
 
     expect(codes.length).toBeGreaterThan(5);
     for (const code of codes) expect(text).toMatch(new RegExp(`^\\| [^|]*\\b${code}\\b`, 'm'));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { decodeEvents } from '../../src/api/queries/events.ts';
 import { defaultTableLimits } from '../../src/commands/index.ts';
-import { decodeEvents } from '../../src/queries/events.ts';
 import { membersOf, textsOf } from './declarations.ts';
 import { document, rowsOf, sectionOf } from './markdown.ts';
 

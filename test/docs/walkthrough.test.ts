@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { document, isThere, textAt } from './markdown.ts';
 
-/** A file in backticks with the name that directly follows it, as in `src/locks/lock.ts` `DistributedLock.acquire`. */
+/** A file in backticks with the name that directly follows it, as in `src/api/locks/lock.ts` `DistributedLock.acquire`. */
 const placesIn = (prose: string): readonly { readonly file: string; readonly name: string }[] =>
   [...prose.matchAll(/`([\w/-]+\.ts)`\s+`(\w+(?:\.\w+)?)`/g)].map((match) => ({
     file: match[1] ?? '',
@@ -32,8 +32,8 @@ describe('the walkthrough', () => {
   });
 
   it('would fail the check with a wrong reference', () => {
-    expect(isDeclared('src/locks/lock.ts', 'DistributedLock.acquire')).toBe(true);
-    expect(isDeclared('src/locks/lock.ts', 'DistributedLock.seize')).toBe(false);
+    expect(isDeclared('src/api/locks/lock.ts', 'DistributedLock.acquire')).toBe(true);
+    expect(isDeclared('src/api/locks/lock.ts', 'DistributedLock.seize')).toBe(false);
     expect(isDeclared('raft/quorum.ts', 'reachedByNobody')).toBe(false);
   });
 });

@@ -8,7 +8,7 @@ import { checkJournals } from '../linearizability/index.ts';
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-journal-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const library = new URL('../../dist/unbundled/src/host/trace-file.js', import.meta.url).href;
+const library = new URL('../../dist/unbundled/src/host/embedded/trace-file.js', import.meta.url).href;
 
 /** Votes a hundred times, and prints what was logged. */
 const program = `

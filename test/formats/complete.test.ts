@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { commandTuple } from '../../src/commands/index.ts';
-import { decodeBatch } from '../../src/node/batch-codec.ts';
+import { decodeBatch } from '../../src/node/state/batch-codec.ts';
 import { fleetDirectories, loggedEntries, logs, plainDirectories, recorded, releases, wireSamples } from './golden.ts';
 import { knownBulkFrames, knownFormats } from './known-formats.ts';
 

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert';
 import { describe, expect, it } from 'vitest';
-import { digestOf } from '../../src/node/row-codec.ts';
+import { digestOf } from '../../src/node/state/row-codec.ts';
 import { DirectoriesCopy, fleetDirectories, levelOf, plainDirectories, recorded } from './golden.ts';
 import { raiseStoredLevel, readState } from './stored-state.ts';
 

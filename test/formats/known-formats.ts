@@ -79,9 +79,9 @@ export const knownFormats = {
   row: constantsIn('src/table/rows.ts', 'rowLetters'),
   'message of Raft': kindsIn('raft/message.ts'),
   'message of a client or node': kindsIn('src/protocol/client-protocol.ts'),
-  'forwarded body': casesIn('src/node/forwarder.ts', '#receiveTuple'),
-  'snapshot body': casesIn('src/node/snapshot-receiver.ts', 'receive'),
-  'snapshot reply': casesIn('src/node/snapshot-sender.ts', 'receive'),
+  'forwarded body': casesIn('src/node/forwarding/forwarder.ts', '#receiveTuple'),
+  'snapshot body': casesIn('src/node/snapshots/receiver.ts', 'receive'),
+  'snapshot reply': casesIn('src/node/snapshots/sender.ts', 'receive'),
   'request of an administrator': [
     ...kindsIn('src/gateway/admin-request.ts'),
     ...kindsIn('src/commands/recovery.ts', 'RestorePart'),

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { commandTuple, defaultTableLimits } from '../../src/commands/index.ts';
-import { decodeBatch, encodeBatch } from '../../src/node/batch-codec.ts';
-import { digestOf } from '../../src/node/row-codec.ts';
+import { decodeBatch, encodeBatch } from '../../src/node/state/batch-codec.ts';
+import { digestOf } from '../../src/node/state/row-codec.ts';
 import { Table } from '../../src/table/index.ts';
 import { chainOf } from '../../storage/index.ts';
 import { loggedEntries, logs } from './golden.ts';

@@ -1,15 +1,15 @@
 import { expect, it } from 'vitest';
 import type { Command } from '../../src/commands/index.ts';
 import type { AdminRequest } from '../../src/gateway/index.ts';
-import { Forwarder, type ForwardHandlers } from '../../src/node/forwarder.ts';
-import type { ProcessAddress } from '../../src/node/peer-addresses.ts';
-import { IncomingSnapshot } from '../../src/node/snapshot-receiver.ts';
-import { SnapshotSender } from '../../src/node/snapshot-sender.ts';
+import { Forwarder, type ForwardHandlers } from '../../src/node/forwarding/forwarder.ts';
+import type { ProcessAddress } from '../../src/node/peers/peer-addresses.ts';
+import { IncomingSnapshot } from '../../src/node/snapshots/receiver.ts';
+import { SnapshotSender } from '../../src/node/snapshots/sender.ts';
 import { systemClock } from '../../src/platform/index.ts';
-import { decodeValue, encodeValue } from '../../src/transport/codec.ts';
+import { decodeValue, encodeValue } from '../../src/transport/codec/msgpack.ts';
 import type { Packet, PeerTransport, Value } from '../../src/transport/index.ts';
 import { chainOf, LevelStore, type Opened } from '../../storage/index.ts';
-import { idleHandlers } from '../node/forward-handlers.ts';
+import { idleHandlers } from '../node/forwarding/forward-handlers.ts';
 import { DirectoriesCopy, levelOf, type Release, releases, wireSamples } from './golden.ts';
 import { settled } from './stored-state.ts';
 

@@ -1,7 +1,7 @@
 import type { Entry, Restored } from '../../raft/index.ts';
 import { defaultTableLimits } from '../../src/commands/index.ts';
-import { decodeBatch } from '../../src/node/batch-codec.ts';
-import { TableLoader } from '../../src/node/table-loader.ts';
+import { decodeBatch } from '../../src/node/state/batch-codec.ts';
+import { TableLoader } from '../../src/node/state/table-loader.ts';
 import type { Table } from '../../src/table/index.ts';
 import { type Callback, chainOf, type Identity, LevelStore, type Opened } from '../../storage/index.ts';
 

@@ -10,9 +10,9 @@ import {
 } from '../../src/protocol/index.ts';
 import { decodeCompact, encodeCompact } from '../../src/transport/bulk/compact-frames.ts';
 import { type FrameKind, FrameReader, frameOf } from '../../src/transport/bulk/frames.ts';
-import { decodeValue, encodeValue } from '../../src/transport/codec.ts';
-import { decodeFrame, encodeFrames } from '../../src/transport/frame-codec.ts';
-import * as greeting from '../../src/transport/handshake.ts';
+import { decodeFrame, encodeFrames } from '../../src/transport/codec/frame-codec.ts';
+import * as greeting from '../../src/transport/codec/handshake.ts';
+import { decodeValue, encodeValue } from '../../src/transport/codec/msgpack.ts';
 import type { ClientHello, Hello, Refused, ServerHello, Value } from '../../src/transport/index.ts';
 import { defaultTransportLimits } from '../../src/transport/limits.ts';
 import { decodeMessage, encodeMessage } from '../transport/single-message.ts';

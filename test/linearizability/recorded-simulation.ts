@@ -1,5 +1,5 @@
 import type { Part } from '../../src/commands/index.ts';
-import type { Hold } from '../../src/session/hold.ts';
+import type { Hold } from '../../src/session/holds/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import { SimulatedCluster } from '../../src/testing/index.ts';
 import { type AcquireSpec, acquireParams } from '../acquire-params.ts';

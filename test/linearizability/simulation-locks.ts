@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Part } from '../../src/commands/index.ts';
-import type { Hold } from '../../src/session/hold.ts';
+import type { Hold } from '../../src/session/holds/hold.ts';
 import type { Command, Scenario } from './commands.ts';
 import type { Holder, MetaToWrite } from './index.ts';
 import { modeOf } from './recorded.ts';

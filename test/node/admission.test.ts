@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Admission } from '../../src/node/admission.ts';
-import { PeerRegistry } from '../../src/node/peer-registry.ts';
+import { PeerRegistry } from '../../src/node/peers/peer-registry.ts';
 import type { Replica } from '../../src/node/replica.ts';
 
 const quiet = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { decodeLock } from '../../src/queries/views.ts';
-import type { Hold } from '../../src/session/hold.ts';
+import { decodeLock } from '../../src/api/queries/views.ts';
+import type { Hold } from '../../src/session/holds/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
 import { acquireParams } from '../acquire-params.ts';

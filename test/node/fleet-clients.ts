@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { Gateway } from '../../src/gateway/index.ts';
-import type { AcquireOutcome, AcquireParams } from '../../src/session/acquisition.ts';
-import type { Hold } from '../../src/session/hold.ts';
+import type { AcquireOutcome, AcquireParams } from '../../src/session/acquire/acquisition.ts';
+import type { Hold } from '../../src/session/holds/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import { type ClientRoute, type SimulatedClient, SimulatedCluster } from '../../src/testing/index.ts';
 import { acquireParams } from '../acquire-params.ts';

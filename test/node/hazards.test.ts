@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { encodeConfiguration } from '../../raft/index.ts';
 import type { AdminOutcome, QueryOutcome } from '../../src/gateway/index.ts';
 import type { Runtime } from '../../src/node/index.ts';
-import { PeerRegistry } from '../../src/node/peer-registry.ts';
+import { PeerRegistry } from '../../src/node/peers/peer-registry.ts';
 import { SimulatedCluster } from '../../src/testing/index.ts';
 import { MemoryDisk, type RowReader, type Store } from '../../storage/index.ts';
 import { bound, grantedTo, openOn, readyCluster, three } from './client.ts';

@@ -1,6 +1,6 @@
 import type { LockLostError } from '../../src/errors.ts';
-import type { Hold } from '../../src/session/hold.ts';
-import type { PendingCall } from '../../src/session/reply-handler.ts';
+import type { Hold } from '../../src/session/holds/hold.ts';
+import type { PendingCall } from '../../src/session/requests/reply-handler.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
 import { acquireParams } from '../acquire-params.ts';

@@ -1,4 +1,4 @@
-import type { Hold } from '../../src/session/hold.ts';
+import type { Hold } from '../../src/session/holds/hold.ts';
 import { SessionPool } from '../../src/session/session-pool.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
 import { type AcquireSpec, acquireParams } from '../acquire-params.ts';

@@ -55,18 +55,18 @@ describe('a planted violation is reported', () => {
   it.each([
     ['an upward import', 'raft/core.ts', "import { keep } from '../storage/index.ts';"],
     ['an import between equals', 'raft/core.ts', "import type { Command } from '../src/commands/index.ts';"],
-    ['an import that bypasses the entry', 'storage/keys.ts', "import { Core } from '../raft/core.ts';"],
+    ['an import that bypasses the entry', 'storage/format/keys.ts', "import { Core } from '../raft/core.ts';"],
     [
       'values where types are allowed',
-      'src/node/log-writer.ts',
+      'src/node/driver/log-writer.ts',
       "import { LevelStore } from '../../storage/index.ts';",
     ],
     ['a re-export of values', 'src/index.ts', "export { Core } from '../raft/index.ts';"],
     ['a dynamic import', 'src/cli/program.ts', "export const table = () => import('../table/index.ts');"],
-    ['a package of another folder', 'storage/keys.ts', "import { Server } from '@grpc/grpc-js';"],
+    ['a package of another folder', 'storage/format/keys.ts', "import { Server } from '@grpc/grpc-js';"],
     ['a package of the command line', 'src/index.ts', "import { pino } from 'pino';"],
     ["Node's modules in a pure folder", 'src/table/rows.ts', "import { crc32 } from 'node:zlib';"],
-    ['an import of a test', 'src/locks/lock.ts', "import { noMutant } from '../test/sim/mutant.ts';"],
+    ['an import of a test', 'src/api/locks/lock.ts', "import { noMutant } from '../test/sim/mutant.ts';"],
   ])('%s', (_name, path, text) => {
     expect(violationsFor(path, text)).toHaveLength(1);
   });
@@ -91,26 +91,26 @@ describe('a planted violation is reported', () => {
   it('instanceof of a built-in class, outside the command line', () => {
     const text = 'export const isError = (thrown: unknown) => thrown instanceof Error;';
 
-    expect(violationsFor('src/locks/lock.ts', text)).toHaveLength(1);
+    expect(violationsFor('src/api/locks/lock.ts', text)).toHaveLength(1);
     expect(violationsFor('src/cli/main.ts', text)).toEqual([]);
   });
 
   it('a dynamic import, outside the command line', () => {
     const text = "export const load = () => import('./handle.ts');";
-    const part = "export const load = () => loadPart(() => import('./handle.ts'), 'src/locks/handle.js');";
+    const part = "export const load = () => loadPart(() => import('./handle.ts'), 'src/api/locks/handle.js');";
 
-    expect(violationsFor('src/locks/lock.ts', text)).toHaveLength(1);
-    expect(violationsFor('src/locks/lock.ts', part)).toEqual([]);
+    expect(violationsFor('src/api/locks/lock.ts', text)).toHaveLength(1);
+    expect(violationsFor('src/api/locks/lock.ts', part)).toEqual([]);
     expect(violationsFor('src/cli/main.ts', text)).toEqual([]);
   });
 
   it('a long file, a long function, a default export, an unfinished-work marker', () => {
     const lines = (count: number) => '  x += 1;\n'.repeat(count);
 
-    expect(violationsFor('src/locks/lock.ts', '// a line\n'.repeat(401))).toHaveLength(1);
-    expect(violationsFor('src/locks/lock.ts', `export function f(x: number) {\n${lines(59)}}\n`)).toHaveLength(1);
-    expect(violationsFor('src/locks/lock.ts', 'export default class Lock {}\n')).toHaveLength(1);
-    expect(violationsFor('src/locks/lock.ts', `// ${'TO'}${'DO'}: later\n`)).toHaveLength(1);
+    expect(violationsFor('src/api/locks/lock.ts', '// a line\n'.repeat(401))).toHaveLength(1);
+    expect(violationsFor('src/api/locks/lock.ts', `export function f(x: number) {\n${lines(59)}}\n`)).toHaveLength(1);
+    expect(violationsFor('src/api/locks/lock.ts', 'export default class Lock {}\n')).toHaveLength(1);
+    expect(violationsFor('src/api/locks/lock.ts', `// ${'TO'}${'DO'}: later\n`)).toHaveLength(1);
   });
 
   it('files that import each other', () => {
@@ -135,13 +135,17 @@ describe('a planted violation is reported', () => {
 
 describe('what is allowed is not reported', () => {
   it.each([
-    ['types through the entry', 'src/node/log-writer.ts', "import type { Store } from '../../storage/index.ts';"],
-    ['inline types', 'src/node/log-writer.ts', "import { type Store } from '../../storage/index.ts';"],
+    [
+      'types through the entry',
+      'src/node/driver/log-writer.ts',
+      "import type { Store } from '../../storage/index.ts';",
+    ],
+    ['inline types', 'src/node/driver/log-writer.ts', "import { type Store } from '../../storage/index.ts';"],
     ['its own folder', 'raft/core.ts', "import { Log } from './log.ts';"],
     ['its own package', 'storage/level-store.ts', "import { Level } from 'level';"],
-    ['the host of a node', 'src/host/node-host.ts', "import { LevelStore } from '../../storage/index.ts';"],
+    ['the host of a node', 'src/host/embedded/node-host.ts', "import { LevelStore } from '../../storage/index.ts';"],
     ['words in comments and fields', 'raft/core.ts', '/** No Date. */\nexport const o = { random: 1, process: 2 };'],
-    ['sixty lines', 'src/locks/lock.ts', `export function f(x: number) {\n${'  x += 1;\n'.repeat(58)}}\n`],
+    ['sixty lines', 'src/api/locks/lock.ts', `export function f(x: number) {\n${'  x += 1;\n'.repeat(58)}}\n`],
   ])('%s', (_name, path, text) => {
     expect(violationsFor(path, text)).toEqual([]);
   });

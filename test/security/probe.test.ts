@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:tls';
 import { afterAll, expect, it } from 'vitest';
 import { systemClock } from '../../src/platform/index.ts';
+import { probeTls, type TlsOutcome } from '../../src/transport/dial/tls-probe.ts';
 import { CertificateStore, sourcesIn } from '../../src/transport/index.ts';
-import { probeTls, type TlsOutcome } from '../../src/transport/tls/probe.ts';
 import { Authority } from './authority.ts';
 
 const authority = new Authority();

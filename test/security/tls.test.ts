@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { type ConnectOptions, Holdfast, type HoldfastOptions } from '../../src/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
-import { bulkProtocol } from '../../src/transport/bulk/protocol.ts';
+import { bulkProtocol } from '../../src/transport/codec/bulk-protocol.ts';
 import type { ClientAcceptor, TlsSecurity } from '../../src/transport/index.ts';
 import { CertificateStore, connectClient, sourcesIn } from '../../src/transport/index.ts';
 import { probeProtocol } from '../../src/transport/tls/acceptor.ts';

@@ -1,9 +1,9 @@
 import { cp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Entry } from '../../raft/index.ts';
+import { entryKey } from '../../storage/format/keys.ts';
+import { directoryTagOf, encodeEntry } from '../../storage/format/record.ts';
 import type { Opened } from '../../storage/index.ts';
-import { entryKey } from '../../storage/keys.ts';
-import { directoryTagOf, encodeEntry } from '../../storage/record.ts';
 import { recordsIn } from './consistency/byte-classes.ts';
 import { never } from './consistency/verdict.ts';
 import { alter, flipBit, type LevelMachine, openBare, reasonOf, usedMachine } from './level-machine.ts';

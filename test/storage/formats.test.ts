@@ -1,11 +1,7 @@
 import { expect, test } from 'vitest';
-import { chainOf } from '../../storage/chain.ts';
-import { decodeChunk, encodeChunk } from '../../storage/chunk.ts';
-import { crc32c, maskedCrc } from '../../storage/crc32c.ts';
-import { decodeTableHead, encodeTableHead } from '../../storage/head-record.ts';
-import { entryKey } from '../../storage/keys.ts';
-import { readLog } from '../../storage/leveldb-log.ts';
-import { RangeSums } from '../../storage/range-sums.ts';
+import { chainOf } from '../../storage/format/chain.ts';
+import { decodeChunk, encodeChunk } from '../../storage/format/chunk.ts';
+import { entryKey } from '../../storage/format/keys.ts';
 import {
   decodeEntry,
   decodeHardState,
@@ -13,8 +9,12 @@ import {
   encodeHardState,
   unwrapRecord,
   wrapRecord,
-} from '../../storage/record.ts';
-import { unpackSnappy } from '../../storage/snappy.ts';
+} from '../../storage/format/record.ts';
+import { crc32c, maskedCrc } from '../../storage/leveldb/crc32c.ts';
+import { RangeSums } from '../../storage/leveldb/range-sums.ts';
+import { unpackSnappy } from '../../storage/leveldb/snappy.ts';
+import { readLog } from '../../storage/leveldb/write-ahead-log.ts';
+import { decodeTableHead, encodeTableHead } from '../../storage/table/head-record.ts';
 import { configuration, headAt } from './samples.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');

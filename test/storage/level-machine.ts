@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Level } from 'level';
 import type { Entry } from '../../raft/index.ts';
-import { defaultDatabaseOptions, openDatabase, scan } from '../../storage/database.ts';
+import { rowsBegin, rowsEnd } from '../../storage/format/keys.ts';
 import { LevelStore, type LevelStoreOptions, StorageError } from '../../storage/index.ts';
-import { rowsBegin, rowsEnd } from '../../storage/keys.ts';
+import { defaultDatabaseOptions, openDatabase, scan } from '../../storage/leveldb/database.ts';
 import {
   asked,
   checkpoint,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { toStorageError } from '../../storage/translated.ts';
+import { toStorageError } from '../../storage/translate-error.ts';
 
 /** An error of LevelDB as `level` gives it: all that it says of its cause is the system's message. */
 const levelError = (code: string, message: string): Error =>

@@ -9,7 +9,7 @@ import type {
   WriteRegister,
 } from '../../src/commands/index.ts';
 import { homeOf, nameOf, optionsAt, partAt, pick, registerNames, runOf, secretOf } from './choices.ts';
-import type { Model } from './model.ts';
+import type { Model } from './model/model.ts';
 import { endSession, forceRelease, requestRevoke, steal, takeOver } from './operator-commands.ts';
 import type { Plan } from './random-steps.ts';
 import {

@@ -3,7 +3,7 @@ import { type Command, defaultTableLimits, type Part } from '../../src/commands/
 import { OwnerIndex } from '../../src/table/owner-index.ts';
 import { RandomStream } from '../../src/testing/index.ts';
 import { runs } from '../linearizability/runs.ts';
-import { Model } from './model.ts';
+import { Model } from './model/model.ts';
 import {
   acquireFor,
   cancel,

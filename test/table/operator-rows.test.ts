@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { commandTuple, parseCommand } from '../../src/commands/index.ts';
-import { MalformedRowError } from '../../src/table/restore.ts';
+import { MalformedRowError } from '../../src/table/load-rows.ts';
 import { tableWithRevocations } from './filled-tables.ts';
 import { endSession, forceRelease, requestRevoke, steal } from './operator-commands.ts';
 import { restoreTable, rowsOf } from './table-harness.ts';

@@ -4,7 +4,7 @@ import { defaultTableLimits, type Fact, type HoldFact, type RestorePart } from '
 import { runs } from '../linearizability/runs.ts';
 import { secretOf } from './choices.ts';
 import { CommandGenerator } from './command-generator.ts';
-import { Model } from './model.ts';
+import { Model } from './model/model.ts';
 import { takeOver } from './operator-commands.ts';
 import { randomSteps } from './random-steps.ts';
 import {

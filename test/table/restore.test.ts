@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { RowTuple } from '../../src/table/index.ts';
-import { MalformedRowError } from '../../src/table/restore.ts';
+import { MalformedRowError } from '../../src/table/load-rows.ts';
 import { filledTable, tableWithLockKinds } from './filled-tables.ts';
 import { restoreTable, rowsOf } from './table-harness.ts';
 

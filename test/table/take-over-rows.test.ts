@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { commandTuple, parseCommand } from '../../src/commands/index.ts';
-import { MalformedRowError } from '../../src/table/restore.ts';
+import { MalformedRowError } from '../../src/table/load-rows.ts';
 import { secretOf } from './choices.ts';
 import { takeOver } from './operator-commands.ts';
 import { acquireWith, exclusive, permits, restoreTable, rowsOf, TableHarness } from './table-harness.ts';

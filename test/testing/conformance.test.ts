@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe } from 'vitest';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
-import { conformance, gatewayConformance } from '../api/conformance.ts';
+import { conformance, gatewayConformance } from '../api/conformance/conformance.ts';
 import type { Pair } from '../api/pair.ts';
 
 /** A provider of a test cluster is one like any other. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { CompositeHandle, HoldfastClient, LockHandle } from '../../src/index.ts';
-import { kinds } from '../api/conformance-hazards.ts';
+import { kinds } from '../api/conformance/conformance-hazards.ts';
 import { start } from './start.ts';
 
 type Taken = LockHandle | CompositeHandle;

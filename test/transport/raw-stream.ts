@@ -8,7 +8,7 @@ import {
   type ServerDuplexStream,
   type ServiceDefinition,
 } from '@grpc/grpc-js';
-import { decodeValue, encodeValue } from '../../src/transport/codec.ts';
+import { decodeValue, encodeValue } from '../../src/transport/codec/msgpack.ts';
 import type { Hello, Value } from '../../src/transport/index.ts';
 import { Waitable } from './node.ts';
 

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { refusalCodes } from '../../src/transport/handshake.ts';
+import { refusalCodes } from '../../src/transport/codec/handshake.ts';
 import type { Refused, Rejection } from '../../src/transport/index.ts';
 import { networks, type Pair, type Side } from './pairs.ts';
 

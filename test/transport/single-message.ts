@@ -1,6 +1,6 @@
 import type { Message } from '../../raft/index.ts';
-import { type CodecBounds, type Decoded, decodeValue, encodeValue } from '../../src/transport/codec.ts';
-import { messageToValue, valueToMessage } from '../../src/transport/message-codec.ts';
+import { type CodecBounds, type Decoded, decodeValue, encodeValue } from '../../src/transport/codec/msgpack.ts';
+import { messageToValue, valueToMessage } from '../../src/transport/codec/raft-messages.ts';
 
 /** The bytes of one Raft message, as they are within a frame. */
 export const encodeMessage = (message: Message): Buffer => encodeValue(messageToValue(message));

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { LockHandle } from '../../locks/index.ts';
+import type { LockHandle } from '../../api/locks/index.ts';
 
 const storage = new AsyncLocalStorage<LockHandle>();
 

@@ -1,9 +1,14 @@
 import { Inject, Optional, SetMetadata } from '@nestjs/common';
 import { DiscoveryService, MetadataScanner, ModulesContainer } from '@nestjs/core';
+import {
+  checkAcquireOptions,
+  type LockHandle,
+  type ReentrantOptions,
+  type TickOptions,
+} from '../../api/locks/index.ts';
+import type { HoldfastClient } from '../../api/provider/index.ts';
 import { ShuttingDownError, wrongType } from '../../errors.ts';
 import type { HoldfastNode } from '../../holdfast.ts';
-import { checkAcquireOptions, type LockHandle, type ReentrantOptions, type TickOptions } from '../../locks/index.ts';
-import type { HoldfastClient } from '../../provider/index.ts';
 import { checkJob } from '../job-arguments.ts';
 import { ManualCalls, manualCallText } from '../manual-calls.ts';
 import { NameTemplate } from '../name-template.ts';

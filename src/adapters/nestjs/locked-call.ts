@@ -1,6 +1,6 @@
 import { BaseExceptionFilter } from '@nestjs/core';
+import type { LockHandle, ReentrantOptions } from '../../api/locks/index.ts';
 import { LockError, LockLostError } from '../../errors.ts';
-import type { LockHandle, ReentrantOptions } from '../../locks/index.ts';
 import { whenAborted } from '../../platform/index.ts';
 import type { LazyResult } from '../lazy-result.ts';
 import { neutralError, neutralized, statusOf } from '../neutral-error.ts';

@@ -1,9 +1,9 @@
 import { types } from 'node:util';
 import { type DynamicModule, Logger, Module, type Provider } from '@nestjs/common';
 import { DiscoveryModule, DiscoveryService, MetadataScanner } from '@nestjs/core';
+import type { HoldfastClient } from '../../api/provider/index.ts';
 import { Holdfast, type HoldfastNode } from '../../holdfast.ts';
 import type { Logger as HoldfastLogger } from '../../platform/index.ts';
-import type { HoldfastClient } from '../../provider/index.ts';
 import { HOLDFAST } from './decorators.ts';
 import type { HoldfastModuleAsyncOptions, HoldfastModuleOptions } from './options.ts';
 import { HoldfastRuntime } from './runtime.ts';

@@ -5,10 +5,10 @@ import {
   type OnApplicationShutdown,
 } from '@nestjs/common';
 import type { DiscoveryService, MetadataScanner } from '@nestjs/core';
-import type { Leadership } from '../../election/index.ts';
+import type { Leadership } from '../../api/election/index.ts';
+import type { HoldfastClient } from '../../api/provider/index.ts';
 import { wrongType } from '../../errors.ts';
 import type { HoldfastNode } from '../../holdfast.ts';
-import type { HoldfastClient } from '../../provider/index.ts';
 import { closingWaitMs, closingWorkMs, LockWaits } from '../lock-waits.ts';
 import { isJobRegistry, type JobRegistry, scheduledTimeOf } from './cron-slot.ts';
 

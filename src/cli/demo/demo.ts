@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { CommandFailure } from '../exit-codes.ts';
+import { CommandFailure } from '../output/exit-codes.ts';
 import { monotonicNow } from '../watchdog/protocol.ts';
 import { DemoCluster, type DemoEvent, nodeIds } from './cluster.ts';
 import { type DemoHistory, type DemoSummary, summarize } from './summary.ts';

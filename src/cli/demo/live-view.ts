@@ -1,5 +1,5 @@
 import { clearScreenDown, moveCursor } from 'node:readline';
-import { columns } from '../columns.ts';
+import { columns } from '../output/columns.ts';
 import { type DemoCluster, nodeIds } from './cluster.ts';
 
 const redrawMs = 100;

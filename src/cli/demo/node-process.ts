@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { programFile } from '../own-package.ts';
+import { programFile } from '../common/own-package.ts';
 import type { DemoNodeSettings, NodeCommand, NodeReport } from './messages.ts';
 
 /** Controls the process of one demo node. */

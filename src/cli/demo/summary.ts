@@ -1,4 +1,4 @@
-import { formatDuration } from '../duration.ts';
+import { formatDuration } from '../common/duration.ts';
 import { type DemoCluster, sessionTtl } from './cluster.ts';
 
 /** The result of the demo; `--json` prints these fields. */

@@ -1,6 +1,6 @@
 import { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import { endProcess } from '../process-end.ts';
+import { endProcess } from '../output/process-end.ts';
 import { commandIn, controlPipe, forwardedSignals, lineOf, reportsPipe } from './protocol.ts';
 import { Watchdog } from './watchdog.ts';
 

@@ -1,18 +1,18 @@
 import type { Socket } from 'node:net';
 import type { LevelRange } from '../../commands/index.ts';
-import { FlowWindow } from '../flow-window.ts';
-import { decodeFrame } from '../frame-codec.ts';
-import { greetingBytesMax } from '../handshake.ts';
-import { levelsOfText, textOfLevels } from '../levels-header.ts';
-import { type FrameSink, Outbox } from '../outbox.ts';
-import { addressingError, type Ends } from '../sender-check.ts';
-import type { StreamContext } from '../stream-context.ts';
+import { capabilities, readsCompactFrames } from '../codec/bulk-protocol.ts';
+import { decodeFrame } from '../codec/frame-codec.ts';
+import { greetingBytesMax } from '../codec/handshake.ts';
+import { levelsOfText, textOfLevels } from '../codec/levels-header.ts';
+import { addressingError, type Ends } from '../codec/sender-check.ts';
+import { FlowWindow } from '../streams/flow-window.ts';
+import { type FrameSink, Outbox } from '../streams/outbox.ts';
+import type { StreamContext } from '../streams/stream-context.ts';
 import type { Packet } from '../transport.ts';
 import { decodeCompact, encodeCompact } from './compact-frames.ts';
 import { type BulkClass, type FrameKind, FrameReader, frameOf, headerOf } from './frames.ts';
 import { Liveness, type LivenessTiming } from './liveness.ts';
 import { confirmedBytes, PacedWriter } from './paced-writer.ts';
-import { capabilities, readsCompactFrames } from './protocol.ts';
 
 export interface BulkChannelOptions {
   /** Whether this side has opened the connection. It sends requests and receives replies. */

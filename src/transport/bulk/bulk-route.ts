@@ -1,7 +1,7 @@
 import type { Timer } from '../../platform/index.ts';
-import type { Outbox } from '../outbox.ts';
-import type { ReachedAddress } from '../reach.ts';
-import type { StreamContext } from '../stream-context.ts';
+import type { ReachedAddress } from '../dial/reach.ts';
+import type { Outbox } from '../streams/outbox.ts';
+import type { StreamContext } from '../streams/stream-context.ts';
 import type { Hello, Refused } from '../transport.ts';
 import type { BulkClass } from './frames.ts';
 import { OutboundBulk } from './outbound-bulk.ts';

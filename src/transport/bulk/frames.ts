@@ -1,4 +1,4 @@
-import type { StreamClass } from '../frame-codec.ts';
+import type { StreamClass } from '../codec/frame-codec.ts';
 
 /**
  * The first byte of a bulk connection: no frame is so long that the first byte of its length is not 0. HTTP/2 begins with

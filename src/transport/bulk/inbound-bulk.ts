@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net';
 import type { LevelRange } from '../../commands/index.ts';
-import { encodePeerHello, encodeRefusal } from '../handshake.ts';
-import type { Outbox } from '../outbox.ts';
-import { greetPeer } from '../peer-greeting.ts';
-import type { PeerStream, PeerStreamEvents } from '../peer-stream.ts';
-import type { StreamContext } from '../stream-context.ts';
+import { encodePeerHello, encodeRefusal } from '../codec/handshake.ts';
+import type { Outbox } from '../streams/outbox.ts';
+import { greetPeer } from '../streams/peer-greeting.ts';
+import type { PeerStream, PeerStreamEvents } from '../streams/peer-stream.ts';
+import type { StreamContext } from '../streams/stream-context.ts';
 import type { Hello, Refused } from '../transport.ts';
 import { BulkChannel } from './bulk-channel.ts';
 import type { BulkClass } from './frames.ts';

@@ -3,14 +3,14 @@ import { connect as connectTls } from 'node:tls';
 import { type MemberId, memberId } from '../../../raft/index.ts';
 import type { LevelRange } from '../../commands/index.ts';
 import type { Timer } from '../../platform/index.ts';
-import { decodePeerHello, encodePeerHello } from '../handshake.ts';
-import type { Outbox } from '../outbox.ts';
-import type { ReachedAddress } from '../reach.ts';
-import type { StreamContext } from '../stream-context.ts';
+import { bulkProtocol } from '../codec/bulk-protocol.ts';
+import { decodePeerHello, encodePeerHello } from '../codec/handshake.ts';
+import type { ReachedAddress } from '../dial/reach.ts';
+import type { Outbox } from '../streams/outbox.ts';
+import type { StreamContext } from '../streams/stream-context.ts';
 import type { Hello, Refused } from '../transport.ts';
 import { BulkChannel } from './bulk-channel.ts';
 import type { BulkClass } from './frames.ts';
-import { bulkProtocol } from './protocol.ts';
 
 export interface OutboundBulkEvents {
   /** The peer has introduced itself. Returning a refusal ends the connection. */

@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream';
 import type { Clock } from '../../platform/index.ts';
-import type { FlowWindow } from '../flow-window.ts';
+import type { FlowWindow } from '../streams/flow-window.ts';
 
 type Written = (error?: Error | null) => void;
 

@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { bulkProtocol } from '../bulk/protocol.ts';
+import { bulkProtocol } from '../codec/bulk-protocol.ts';
 import { type Certificates, isAmong } from './certificates.ts';
 
 /** What an accepted connection proves about the other side. */

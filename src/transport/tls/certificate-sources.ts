@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { rereadSecret, secretBytesAt, textIn } from '../../files/index.ts';
+import { rereadSecret, secretBytesAt, textIn } from '../../platform/files/index.ts';
 import { messageOf } from '../../platform/index.ts';
 import type { CertificateFiles } from './certificates.ts';
 import { isPemInBase64, pemInBase64 } from './pem.ts';

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { freePorts } from '../../../src/cli/demo/free-ports.ts';
 import { type FleetProvider, Holdfast } from '../../../src/index.ts';
-import { conformance } from '../conformance.ts';
+import { conformance } from '../conformance/conformance.ts';
 import { quick, temporaryDirectory } from '../real-cluster.ts';
 
 /** Runs all tests for the first of these providers. */

@@ -1,5 +1,5 @@
 // Runs a command under a watchdog and a lease that the test holds in its hands. Argument: JSON of the run and `heldMs`.
-import { SupervisedCommand } from '../../../dist/unbundled/src/cli/supervised-command.js';
+import { SupervisedCommand } from '../../../dist/unbundled/src/cli/run/supervised-command.js';
 import { monotonicNow } from '../../../dist/unbundled/src/cli/watchdog/protocol.js';
 
 const { heldMs, ...run } = JSON.parse(process.argv[2] ?? '{}');

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Hold } from '../../../src/session/hold.ts';
+import type { Hold } from '../../../src/session/holds/hold.ts';
 import { VirtualTime } from '../../../src/testing/index.ts';
 import { acquireParams } from '../../acquire-params.ts';
 import { FleetOracle } from './fleet-oracle.ts';

@@ -1,6 +1,6 @@
 import { type Configuration, type Entry, type Member, nodeIdOf } from '../../../raft/index.ts';
 import { type TableEvent, tokensPerSecond } from '../../../src/commands/index.ts';
-import type { Hold } from '../../../src/session/hold.ts';
+import type { Hold } from '../../../src/session/holds/hold.ts';
 import { Violation } from '../violation.ts';
 import { describe } from './cluster-history.ts';
 import type { Journal } from './journal.ts';

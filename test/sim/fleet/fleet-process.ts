@@ -1,6 +1,5 @@
-import { FleetConnection } from '../../../src/fleet/index.ts';
+import { FleetConnection } from '../../../src/client/fleet/index.ts';
 import type { Failure } from '../../../src/gateway/index.ts';
-import { leaderlessness } from '../../../src/host/index.ts';
 import {
   ClusterSearch,
   JoiningProcess,
@@ -8,7 +7,8 @@ import {
   type OwnData,
   probe,
   type StartNode,
-} from '../../../src/joining/index.ts';
+} from '../../../src/host/auto-join/index.ts';
+import { leaderlessness } from '../../../src/host/embedded/index.ts';
 import { type Logger, silentLogger } from '../../../src/platform/index.ts';
 import { SessionPool } from '../../../src/session/session-pool.ts';
 import { NodeClock, type SimulatedCluster } from '../../../src/testing/index.ts';

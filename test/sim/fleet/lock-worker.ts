@@ -1,6 +1,6 @@
 import { LockError } from '../../../src/errors.ts';
-import type { AcquireOutcome } from '../../../src/session/acquisition.ts';
-import type { Hold } from '../../../src/session/hold.ts';
+import type { AcquireOutcome } from '../../../src/session/acquire/acquisition.ts';
+import type { Hold } from '../../../src/session/holds/hold.ts';
 import type { SessionPool } from '../../../src/session/session-pool.ts';
 import type { NodeClock } from '../../../src/testing/index.ts';
 import { acquireParams } from '../../acquire-params.ts';

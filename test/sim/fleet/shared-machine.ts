@@ -1,6 +1,6 @@
-import { FleetConnection } from '../../../src/fleet/index.ts';
+import { FleetProvider } from '../../../src/api/provider/index.ts';
+import { FleetConnection } from '../../../src/client/fleet/index.ts';
 import { silentLogger as logger } from '../../../src/platform/index.ts';
-import { FleetProvider } from '../../../src/provider/index.ts';
 import { NodeClock, type SimulatedCluster } from '../../../src/testing/index.ts';
 
 export interface SharingProcess {

@@ -1,4 +1,4 @@
-import type { ModelClaim } from '../../table/model-claims.ts';
+import type { ModelClaim } from '../../table/model/model-claims.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
 import type { Claim } from './lock-checker.ts';
 

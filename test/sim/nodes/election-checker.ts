@@ -1,4 +1,4 @@
-import type { ElectionView } from '../../../src/election/leader-watch.ts';
+import type { ElectionView } from '../../../src/api/election/leader-watch.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
 
 /** The value that a leader proclaims: its name and a counter. */

@@ -1,12 +1,12 @@
-import { type CampaignCallbacks, type CampaignDeps, CampaignLoop } from '../../../src/election/campaign-loop.ts';
+import { type CampaignCallbacks, type CampaignDeps, CampaignLoop } from '../../../src/api/election/campaign-loop.ts';
 import {
   type ElectionView,
   LeaderWatch,
   type QueryCluster,
   type WatchResult,
-} from '../../../src/election/leader-watch.ts';
+} from '../../../src/api/election/leader-watch.ts';
 import { errorFor } from '../../../src/gateway/errors.ts';
-import type { Hold } from '../../../src/session/hold.ts';
+import type { Hold } from '../../../src/session/holds/hold.ts';
 import type { SessionPool } from '../../../src/session/session-pool.ts';
 import type { RandomStream } from '../../../src/testing/index.ts';
 import { requestOf } from '../../acquire-params.ts';

@@ -1,7 +1,7 @@
-import type { Hold } from '../../../src/session/hold.ts';
+import type { Hold } from '../../../src/session/holds/hold.ts';
 import { marginOf } from '../../../src/session/session-lease.ts';
 import type { NodeClock } from '../../../src/testing/index.ts';
-import type { ModelClaim } from '../../table/model-claims.ts';
+import type { ModelClaim } from '../../table/model/model-claims.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
 import { ContentionChecker } from './contention-checker.ts';
 import { RegisterChecker } from './register-checker.ts';

@@ -1,5 +1,5 @@
-import { decodeSessions } from '../../../src/queries/views.ts';
-import { type OperatorRequestBody, operatorRequestOf } from '../../../src/session/immediate-request.ts';
+import { decodeSessions } from '../../../src/api/queries/views.ts';
+import { type OperatorRequestBody, operatorRequestOf } from '../../../src/session/requests/immediate-request.ts';
 import type { SessionPool } from '../../../src/session/session-pool.ts';
 import type { RandomStream } from '../../../src/testing/index.ts';
 import type { AcquireSpec } from '../../acquire-params.ts';

@@ -1,4 +1,4 @@
-import { type Decoded, decodeValue, encodeValue } from '../../../src/transport/codec.ts';
+import { type Decoded, decodeValue, encodeValue } from '../../../src/transport/codec/msgpack.ts';
 import type { Packet } from '../../../src/transport/index.ts';
 import { decodeMessage, encodeMessage } from '../../transport/single-message.ts';
 

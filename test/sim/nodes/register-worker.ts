@@ -1,4 +1,4 @@
-import { decodeFlag, decodeRegister } from '../../../src/queries/views.ts';
+import { decodeFlag, decodeRegister } from '../../../src/api/queries/views.ts';
 import type { SessionPool } from '../../../src/session/session-pool.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import type { Claim } from './lock-checker.ts';

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Entry, LogIndex, MemberId } from '../../../raft/index.ts';
 import { abandons, type Command, defaultTableLimits, type TableEvent } from '../../../src/commands/index.ts';
-import { decodeBatch } from '../../../src/node/batch-codec.ts';
-import { digestOf } from '../../../src/node/row-codec.ts';
+import { decodeBatch } from '../../../src/node/state/batch-codec.ts';
+import { digestOf } from '../../../src/node/state/row-codec.ts';
 import type { Table } from '../../../src/table/index.ts';
-import { Model } from '../../table/model.ts';
-import type { ModelClaim } from '../../table/model-claims.ts';
+import { Model } from '../../table/model/model.ts';
+import type { ModelClaim } from '../../table/model/model-claims.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
 import type { FirstTokenChecker } from './first-token-checker.ts';
 import type { HeartbeatChecker } from './heartbeat-checker.ts';

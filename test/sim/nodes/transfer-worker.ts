@@ -1,8 +1,8 @@
+import { decodeLock } from '../../../src/api/queries/views.ts';
 import { LimitExceededError, NotHeldError } from '../../../src/errors.ts';
-import { decodeLock } from '../../../src/queries/views.ts';
-import type { Hold } from '../../../src/session/hold.ts';
-import { operatorRequestOf } from '../../../src/session/immediate-request.ts';
+import type { Hold } from '../../../src/session/holds/hold.ts';
 import type { AcquireOutcome, PendingCall } from '../../../src/session/index.ts';
+import { operatorRequestOf } from '../../../src/session/requests/immediate-request.ts';
 import type { SessionPool } from '../../../src/session/session-pool.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
 import type { AcquireSpec } from '../../acquire-params.ts';

@@ -1,5 +1,5 @@
 import { type CoreStatus, type Effects, membersOf, nodeIdOf } from '../../../raft/index.ts';
-import { decodeBatch } from '../../../src/node/batch-codec.ts';
+import { decodeBatch } from '../../../src/node/state/batch-codec.ts';
 import { RandomStream, type SimulatedCluster } from '../../../src/testing/index.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
 

@@ -1,9 +1,9 @@
+import { decodeLock } from '../../../src/api/queries/views.ts';
 import { DeadlockError, QueueFullError } from '../../../src/errors.ts';
 import type { Gateway } from '../../../src/gateway/index.ts';
-import { decodeLock } from '../../../src/queries/views.ts';
-import type { Hold } from '../../../src/session/hold.ts';
+import type { Hold } from '../../../src/session/holds/hold.ts';
 import type { AcquireOutcome, PendingCall } from '../../../src/session/index.ts';
-import type { AskPosition } from '../../../src/session/reply-handler.ts';
+import type { AskPosition } from '../../../src/session/requests/reply-handler.ts';
 import { SessionPool } from '../../../src/session/session-pool.ts';
 import { type NodeClock, RandomStream } from '../../../src/testing/index.ts';
 import { type AcquireSpec, acquireParams } from '../../acquire-params.ts';

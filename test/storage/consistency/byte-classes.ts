@@ -1,4 +1,4 @@
-import { unpackSnappy } from '../../../storage/snappy.ts';
+import { unpackSnappy } from '../../../storage/leveldb/snappy.ts';
 import { fileIn, type Image, kindOf } from './image.ts';
 import { batchParts, editParts, identityParts, type Part, PartList, type Region, watermarkParts } from './regions.ts';
 

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { isMissing } from '../../../storage/data-directory.ts';
+import { isMissing } from '../../../storage/directory/layout.ts';
 
 /** The content of all files of a data directory at one moment, by path. It is never changed. */
 export type Image = ReadonlyMap<string, Buffer>;

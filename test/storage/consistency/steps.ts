@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { Entry, LogWrite, Position, SnapshotHead } from '../../../raft/index.ts';
-import { encodeChunk } from '../../../storage/chunk.ts';
+import { encodeChunk } from '../../../storage/format/chunk.ts';
 import { addChunk, noChunks } from '../../../storage/index.ts';
 import { genesis, headAt, positionOf, start } from '../samples.ts';
 import { type ExpectedStates, genesisState, type LogState, stateAfter, type TableState } from './store-recorder.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Restored } from '../../../raft/index.ts';
 import { LevelStore, StorageError } from '../../../storage/index.ts';
-import { readLog } from '../../../storage/leveldb-log.ts';
+import { readLog } from '../../../storage/leveldb/write-ahead-log.ts';
 import { asked, entriesAfter, openStore, type Found as StoreFound, write } from '../samples.ts';
 import { copiesRoot, type Image, imageOf, writeImage } from './image.ts';
 import type { ExpectedStates, LogState } from './store-recorder.ts';

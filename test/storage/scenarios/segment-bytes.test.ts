@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { sectorBytes } from '../../../storage/frame.ts';
+import { sectorBytes } from '../../../storage/log/frame.ts';
 import { DamageResults } from '../consistency/damage-results.ts';
 import type { Image } from '../consistency/image.ts';
 import { onByte, type PlannedDamage } from '../consistency/plan.ts';

@@ -1,6 +1,6 @@
 import type { Entry, HardState, LogIndex, LogWrite, Position } from '../../../raft/index.ts';
 import type { RandomStream } from '../../../src/testing/random-stream.ts';
-import { encodeChunk } from '../../../storage/chunk.ts';
+import { encodeChunk } from '../../../storage/format/chunk.ts';
 import { addChunk, noChunks, type Store } from '../../../storage/index.ts';
 import { asked, checkpoint, entriesAfter, headAt, positionOf, write } from '../samples.ts';
 import type { Counts } from './counts.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import type { LockHandle } from '../../../api/locks/index.ts';
 import { LockError } from '../../../errors.ts';
 import { Holdfast } from '../../../holdfast.ts';
-import type { LockHandle } from '../../../locks/index.ts';
 import { monotonicNow } from '../../watchdog/protocol.ts';
 import type { DemoNodeSettings, NodeCommand, NodeReport } from '../messages.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { fleetTtlMsMax } from '../../../../src/commands/index.ts';
-import type { Hold } from '../../../../src/session/hold.ts';
+import type { Hold } from '../../../../src/session/holds/hold.ts';
 import { SessionPool } from '../../../../src/session/session-pool.ts';
 import { acquireParams } from '../../../acquire-params.ts';
 import { FleetSimulation } from '../fleet-simulation.ts';

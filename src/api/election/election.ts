@@ -1,0 +1,217 @@
+import { outOfRange, wrongType } from '../../errors.ts';
+import { bindContext, type Clock, report, rethrow, whenAborted } from '../../platform/index.ts';
+import { cancellable, checkKeys, checkSignal, type SignalOptions, signalIn } from '../arguments/index.ts';
+import {
+  type AcquireOptions,
+  type AcquireTarget,
+  acquireHandle,
+  checkOwner,
+  copyOptions,
+  type LockContext,
+} from '../locks/index.ts';
+import { CampaignLoop } from './campaign-loop.ts';
+import { LeaderIterator, type Leaders, type ObserveOptions } from './leader-iterator.ts';
+import { LeaderTerm } from './leader-term.ts';
+import { type ElectionView, LeaderWatch, type QueryCluster } from './leader-watch.ts';
+import { checkValue, Leadership } from './leadership.ts';
+
+/**
+ * Options of a campaign: those of an acquire, without `metadata`, which holds the value of the leadership, and without
+ * the options for transfers, because a leadership ends with its session.
+ */
+export type CampaignOptions = Omit<AcquireOptions, 'metadata' | 'transferable' | 'sticky' | 'secret'>;
+
+const notOfCampaigns = ['metadata', 'reentrant', 'localHandOff', 'transferable', 'sticky', 'secret'] as const;
+
+/** Options of `Election.run`. */
+export interface RunOptions {
+  /** The value that observers see, such as an address: at most 1,024 bytes of UTF-8. Default: empty. */
+  readonly value?: string | undefined;
+  /**
+   * Called each time this process is elected, but never before the previous call of this run has ended. `stop` aborts
+   * when the work must end: with a `LockLostError` if the leadership is lost, or with the reason of `signal`. The
+   * leadership is resigned when the returned promise settles, so the function must await everything that it starts.
+   */
+  readonly lead: (leadership: Leadership, stop: AbortSignal) => Promise<unknown> | unknown;
+  /**
+   * Ends the run. A pending campaign is withdrawn. During a term, `stop` aborts, and the leadership is resigned when
+   * `lead` has ended.
+   */
+  readonly signal?: AbortSignal | undefined;
+  /** If true, campaigns again after each term, however it ended. If false, leads for one term only. Default true. */
+  readonly again?: boolean | undefined;
+  /**
+   * Minimum time in milliseconds from one election to the next campaign of this run, 1 to 3,600,000. After a failure,
+   * the time counts from the failure, and doubles with each consecutive one up to 30 seconds. Default 1,000.
+   */
+  readonly retryDelay?: number | undefined;
+  /**
+   * Receives each error of `lead` and of a failed campaign before the next campaign starts. If it throws, the run ends
+   * and rejects with that error. Default: errors are logged, or become process warnings if there is no logger.
+   */
+  readonly onError?: ((error: unknown) => void) | undefined;
+  /** The owner for deadlock detection, as in `AcquireOptions`. */
+  readonly owner?: string | undefined;
+}
+
+/** The components that an election uses. */
+export interface ElectionContext extends LockContext {
+  readonly clock: Clock;
+  readonly ask: QueryCluster;
+}
+
+const retryDelayMsDefault = 1_000;
+const retryDelayMsMax = 3_600_000;
+
+/**
+ * An election by name. Creating one makes no network request. The leader is the process that holds the exclusive lock
+ * of that name, so there is at most one at a time. Candidates are elected in the order of their requests.
+ */
+export class Election {
+  readonly name: string;
+  readonly #context: ElectionContext;
+
+  /** Internal: use `createElection`, which checks the name. */
+  constructor(name: string, context: ElectionContext) {
+    this.name = name;
+    this.#context = context;
+  }
+
+  /**
+   * Waits until this process is elected. Observers see `value` from then on. Rejects with `TIMEOUT`, `CANCELLED` or
+   * another `LockError`, as `DistributedLock.acquire` does; this process does not lead then. Throws immediately for
+   * wrong options or an invalid value.
+   */
+  campaign(value: string, options?: CampaignOptions): Promise<Leadership> {
+    const checked = checkValue(value);
+    const foreign = notOfCampaigns.find((key) => typeof options === 'object' && options !== null && key in options);
+    if (foreign !== undefined) {
+      throw wrongType(
+        `a campaign takes no ${foreign}: its metadata is its value, one leadership has one handle, and it ends with its session`,
+      );
+    }
+    const { name } = this;
+    const target: AcquireTarget<Leadership> = {
+      name,
+      shown: () => `election ${JSON.stringify(name)}`,
+      handleOf: (hold) => new Leadership(hold, this.#handles, checked),
+    };
+    return acquireHandle(this.#context, target, { ...(options && copyOptions(options)), metadata: checked });
+  }
+
+  /**
+   * Campaigns, calls `lead`, resigns when `lead` has ended, and campaigns again. Resolves when `signal` has aborted and
+   * the current term has ended.
+   *
+   * Nobody else is elected while `lead` is running, unless the leadership is lost. If `lead` throws, the leadership is
+   * resigned as well, and the next campaign starts after a delay; see `onError`.
+   *
+   * Rejects with an error that `onError` throws, and with a `LockError` if a campaign fails and the error is not
+   * retryable, such as `SHUTTING_DOWN` after the provider is closed. With `again: false` it resolves after one term, or
+   * rejects with the error of `lead` or with `LOCK_LOST`. Throws immediately for wrong options.
+   */
+  run(options: RunOptions): Promise<void> {
+    const { value, owner, signal, again, retryDelayMs, lead, onError } = checkRunOptions(options);
+    if (signal?.aborted === true) return Promise.resolve();
+    const { name } = this;
+    const { logger, scope } = this.#context;
+    const parts = [{ name, mode: 'X', permits: 1, limit: 0 }] as const;
+    const request = {
+      ...({ kind: 'acquire-all', parts, waits: true, reenters: false } as const),
+      ...{ owner: owner ?? scope.owner, options: { metadata: value } },
+    };
+    return new Promise<void>((resolve, reject) => {
+      let term: LeaderTerm | undefined;
+      const loop = new CampaignLoop({ request, again, retryDelayMs }, this.#context, {
+        leads: (hold, ended) => {
+          term = new LeaderTerm(new Leadership(hold, this.#handles, value), lead);
+          term.run(ended);
+        },
+        stops: () => term?.stop(signal?.reason),
+        failed: (error) => {
+          if (onError === undefined) {
+            const text = 'a term or a campaign failed; it campaigns again';
+            report(logger, { level: 'error', text, err: error, about: { election: name } });
+            return undefined;
+          }
+          return thrownBy(() => onError(error));
+        },
+        over: (failure) => {
+          forget?.();
+          if (failure === undefined) resolve();
+          else reject(failure.error);
+        },
+      });
+      const forget = signal && whenAborted(signal, () => loop.stop());
+      loop.begin();
+    }).catch(rethrow);
+  }
+
+  /**
+   * Returns an iterator that yields the current state of the leadership and then each change. The state never goes
+   * backwards, whichever node answers. The iterator survives the loss of nodes and of the quorum. A step rejects with
+   * `CancelledError` after an abort, with `ShuttingDownError` after the provider is closed, with the failure of the
+   * node if it has stopped, and with `KindMismatchError` if the name is in use as another kind of lock. Throws
+   * immediately for wrong options. See docs/leader-election.md.
+   */
+  observe(options: ObserveOptions = {}): Leaders {
+    return new LeaderIterator(new LeaderWatch(this.name, this.#context.ask, this.#context.clock), options);
+  }
+
+  /**
+   * Resolves to the current leader, or to a view without one; the answer is linearizable. Rejects as `inspect` does,
+   * and with `KindMismatchError` if the name is in use as another kind of lock.
+   */
+  async leader(options?: SignalOptions): Promise<ElectionView> {
+    return await cancellable({ signal: signalIn(options), what: 'the read', outcome: 'not-applied' }, () =>
+      this.#readLeader(),
+    );
+  }
+
+  #readLeader(): Promise<ElectionView> {
+    return new Promise<ElectionView>((resolve, reject) => {
+      const watch = new LeaderWatch(this.name, this.#context.ask, this.#context.clock);
+      watch.once((result) => {
+        if (result.ok) resolve(result.view);
+        else reject(result.error);
+      });
+    }).catch(rethrow);
+  }
+
+  get #handles() {
+    const { logger, verify, pool } = this.#context;
+    return { logger, verify, ttlMs: pool.ttlMs, pool };
+  }
+}
+
+const thrownBy = (run: () => void): { readonly error: unknown } | undefined => {
+  try {
+    run();
+    return undefined;
+  } catch (error) {
+    return { error };
+  }
+};
+
+const known = ['value', 'lead', 'signal', 'again', 'retryDelay', 'onError', 'owner'];
+
+const checkRunOptions = (options: RunOptions) => {
+  checkKeys(options, known, 'run');
+  const { value = '', lead, signal, again = true, retryDelay = retryDelayMsDefault, onError, owner } = options;
+  if (typeof lead !== 'function') throw wrongType('lead must be a function');
+  if (typeof again !== 'boolean') throw wrongType('again must be a boolean');
+  if (onError !== undefined && typeof onError !== 'function') throw wrongType('onError must be a function');
+  if (typeof retryDelay !== 'number') throw wrongType('retryDelay must be a number of milliseconds');
+  if (!(retryDelay >= 1 && retryDelay <= retryDelayMsMax)) {
+    throw outOfRange(`retryDelay must be 1 to ${retryDelayMsMax} milliseconds, not ${retryDelay}`);
+  }
+  return {
+    value: checkValue(value),
+    lead: bindContext(lead),
+    signal: checkSignal(signal),
+    again,
+    retryDelayMs: retryDelay,
+    onError: onError && bindContext(onError),
+    owner: owner === undefined ? undefined : checkOwner(owner),
+  };
+};

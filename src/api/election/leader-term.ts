@@ -1,0 +1,44 @@
+import { BoundAbortController, isAbortOf } from '../../platform/index.ts';
+import type { Leadership } from './leadership.ts';
+
+/** The function that does the work of a leader. `stop` aborts when the work must end. */
+export type Lead = (leadership: Leadership, stop: AbortSignal) => Promise<unknown> | unknown;
+
+/** One term of leadership: runs the work, and tells it when to end. */
+export class LeaderTerm {
+  readonly #leadership: Leadership;
+  readonly #lead: Lead;
+  readonly #stop = new BoundAbortController();
+
+  constructor(leadership: Leadership, lead: Lead) {
+    this.#leadership = leadership;
+    this.#lead = lead;
+  }
+
+  /**
+   * Runs the work. Calls `ended` once, asynchronously, when the work has ended. The error of the work is passed on,
+   * except one that `stop` itself caused.
+   */
+  run(ended: (failure?: { readonly error: unknown }) => void): void {
+    const { signal } = this.#leadership;
+    const lost = (): void => this.stop(signal.reason);
+    if (signal.aborted) lost();
+    else signal.addEventListener('abort', lost, { once: true });
+    // The work is not started if the term was lost or stopped in the meantime.
+    const work = async (): Promise<unknown> => {
+      const isOver = this.#leadership.loss !== undefined || this.#stop.signal.aborted;
+      return isOver ? undefined : this.#lead(this.#leadership, this.#stop.signal);
+    };
+    Promise.resolve()
+      .then(work)
+      .then(
+        () => ended(),
+        (error: unknown) => (isAbortOf(this.#stop.signal, error) ? ended() : ended({ error })),
+      );
+  }
+
+  /** Tells the work to end. Only the reason of the first call counts. */
+  stop(reason: unknown): void {
+    this.#stop.abort(reason);
+  }
+}

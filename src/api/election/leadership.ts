@@ -1,0 +1,82 @@
+import { metadataBytesMax, validateMetadata } from '../../commands/index.ts';
+import { outOfRange, TimeoutError, wrongType } from '../../errors.ts';
+import { type OutageSource, timeoutError } from '../../gateway/index.ts';
+import { rethrow } from '../../platform/index.ts';
+import type { Hold } from '../../session/index.ts';
+import { cancellable, type SignalOptions, signalIn } from '../arguments/index.ts';
+import { type HandleContext, LockHandle } from '../locks/index.ts';
+
+/**
+ * One term of leadership: a handle of the election's exclusive lock, with a value that observers see. It ends with
+ * `resign`, disposal or loss. On a loss, `signal` aborts before another process can be elected.
+ */
+export class Leadership extends LockHandle {
+  readonly #hold: Hold;
+  readonly #ttlMs: number;
+  readonly #pool: OutageSource | undefined;
+  #value: string;
+
+  /** Internal: use `Election.campaign` or `Election.run`. */
+  constructor(hold: Hold, context: HandleContext, value: string) {
+    super(hold, context);
+    this.#hold = hold;
+    this.#ttlMs = context.ttlMs;
+    this.#pool = context.pool;
+    this.#value = value;
+  }
+
+  /** The value that the cluster confirmed last: that of the campaign, or of the latest successful `proclaim`. */
+  get value(): string {
+    return this.#value;
+  }
+
+  /** @internal */
+  protected override get shown(): Readonly<Record<string, unknown>> {
+    return { ...super.shown, value: this.value };
+  }
+
+  /**
+   * Changes the value that observers see. Resolves when the cluster has applied this value, or a later one of the same
+   * leadership. Only one change is in flight at a time. Of several values that are proclaimed meanwhile, only the last
+   * is sent, so observers see values in order.
+   *
+   * Rejects with `LOCK_LOST` if the leadership is lost, with `NOT_HELD` if it was resigned, and with `TIMEOUT` if the
+   * cluster does not confirm the change within one session TTL. After the outcome `unknown` the change may still be
+   * applied. Throws a TypeError or RangeError immediately for a value that is not well-formed text of at most 1,024
+   * bytes of UTF-8.
+   */
+  proclaim(value: string, options?: SignalOptions): Promise<void> {
+    const checked = checkValue(value);
+    const call = { signal: signalIn(options), what: 'proclaim', outcome: 'unknown' } as const;
+    return cancellable(call, () => this.#proclaim(checked)).catch(rethrow);
+  }
+
+  /** Releases the leadership, so that the next candidate is elected. The same as `release`. */
+  resign(options?: SignalOptions): Promise<void> {
+    return this.release(options);
+  }
+
+  #proclaim(value: string): Promise<void> {
+    return new Promise<void>((resolve, reject) => {
+      this.#hold.proclaim({ value, limitMs: this.#ttlMs }, (error) => {
+        if (error instanceof TimeoutError) {
+          return reject(timeoutError(error.message, error.outcome, this.#pool?.outage));
+        }
+        if (error === undefined) resolve();
+        else reject(error);
+      });
+    }).then(() => {
+      this.#value = value;
+    });
+  }
+}
+
+/**
+ * Returns a valid value of a leadership. Throws a TypeError or RangeError that says what is wrong with it otherwise.
+ */
+export const checkValue = (value: unknown): string => {
+  const bad = validateMetadata(value);
+  if (bad === undefined && typeof value === 'string') return value;
+  const text = `the value of a leadership must be at most ${metadataBytesMax} bytes of well-formed text; this is ${bad}`;
+  throw typeof value === 'string' && bad?.startsWith('too long') === true ? outOfRange(text) : wrongType(text);
+};

@@ -1,0 +1,142 @@
+import { wrongType } from '../../errors.ts';
+import { bindContext, type Logger, report } from '../../platform/index.ts';
+
+export interface ListenerListOptions {
+  /** The object that has the listeners, for messages: `a handle`. */
+  readonly owner: string;
+  /** The events that it emits. */
+  readonly events: readonly string[];
+  readonly logger: Logger;
+  /** The subject of a log message about a listener that threw, such as `{ lock: 'x' }`. */
+  readonly about: () => Readonly<Record<string, unknown>>;
+  /** Called when an event has its first listener, or has lost its last one. */
+  readonly changed?: ((event: string, hasListeners: boolean) => void) | undefined;
+}
+
+/** A function with any arguments. */
+export type AnyListener = (...args: never) => void;
+
+interface Entry {
+  readonly listener: AnyListener;
+  readonly isOnce: boolean;
+}
+
+interface BoundEntry extends Entry {
+  /** Calls the listener in the async context in which it was added. */
+  readonly call: (args: readonly unknown[]) => void;
+}
+
+interface FinalEvent {
+  readonly args: readonly unknown[];
+  /** The listeners that have been called. One that adds itself again would otherwise be called without end. */
+  readonly told: WeakSet<AnyListener>;
+}
+
+/** `events.once` and `events.on` of Node listen to it on every emitter. No object of this package emits it. */
+const errorEvent = 'error';
+
+/**
+ * The listeners of one object. Each runs in the async context in which it was added. Exceptions of a listener are logged,
+ * and the others still run.
+ */
+export class ListenerList {
+  readonly #options: ListenerListOptions;
+  readonly #entries = new Map<string, readonly BoundEntry[]>();
+  /** The events that were emitted for good. */
+  #final: Map<string, FinalEvent> | undefined;
+
+  constructor(options: ListenerListOptions) {
+    this.#options = options;
+  }
+
+  /** Adding the same function again has no effect. */
+  add(event: string | symbol, entry: Entry, isFirst = false): void {
+    const name = this.#check(event);
+    if (typeof entry.listener !== 'function') throw wrongType('a listener must be a function');
+    const entries = this.#of(name);
+    if (entries.some(({ listener }) => listener === entry.listener)) return;
+    const call = bindContext((args: readonly unknown[]) => Reflect.apply(entry.listener, undefined, args));
+    const bound: BoundEntry = { ...entry, call };
+    this.#entries.set(name, isFirst ? [bound, ...entries] : [...entries, bound]);
+    if (entries.length === 0) this.#options.changed?.(name, true);
+    const final = this.#final?.get(name);
+    if (final === undefined) return;
+    void Promise.resolve().then(() => {
+      if (this.#of(name).includes(bound)) this.#tell(name, bound, final);
+    });
+  }
+
+  remove(event: string | symbol, listener: unknown): void {
+    const name = this.#check(event);
+    const entries = this.#of(name);
+    const rest = entries.filter((entry) => entry.listener !== listener);
+    if (rest.length === entries.length) return;
+    this.#entries.set(name, rest);
+    if (rest.length === 0) this.#options.changed?.(name, false);
+  }
+
+  /** Without an event: all listeners of all events. */
+  removeAll(event?: string | symbol): void {
+    for (const name of event === undefined ? this.names : [this.#check(event)]) {
+      for (const { listener } of this.#of(name)) this.remove(name, listener);
+    }
+  }
+
+  /** Returns whether the event had listeners. */
+  emit(event: string | symbol, args: readonly unknown[]): boolean {
+    const name = this.#check(event);
+    const entries = this.#of(name);
+    for (const entry of entries) this.#call(name, entry, args);
+    return entries.length > 0;
+  }
+
+  /**
+   * Emits an event that stands for a final state. Only the first call counts. A listener that is added later is called as
+   * well, from a microtask, unless it is removed before. No listener is called twice.
+   */
+  emitForGood(event: string, args: readonly unknown[]): void {
+    this.#final ??= new Map();
+    if (this.#final.has(event)) return;
+    const final: FinalEvent = { args, told: new WeakSet() };
+    this.#final.set(event, final);
+    for (const entry of this.#of(event)) this.#tell(event, entry, final);
+  }
+
+  /** The listeners of an event, in the order of their calls. */
+  listenersOf(event: string | symbol): readonly AnyListener[] {
+    return this.#of(this.#check(event)).map(({ listener }) => listener);
+  }
+
+  /** The events that have listeners. */
+  get names(): readonly string[] {
+    return [...this.#entries].filter(([, entries]) => entries.length > 0).map(([name]) => name);
+  }
+
+  #tell(name: string, entry: BoundEntry, { args, told }: FinalEvent): void {
+    if (told.has(entry.listener)) return;
+    told.add(entry.listener);
+    this.#call(name, entry, args);
+  }
+
+  #call(name: string, { listener, isOnce, call }: BoundEntry, args: readonly unknown[]): void {
+    if (isOnce) this.remove(name, listener);
+    try {
+      call(args);
+    } catch (err) {
+      const { logger, owner, about } = this.#options;
+      const text = `a listener of ${owner} threw`;
+      report(logger, { level: 'error', text, err, about: { ...about(), event: name } });
+    }
+  }
+
+  #of(name: string): readonly BoundEntry[] {
+    return this.#entries.get(name) ?? [];
+  }
+
+  #check(event: string | symbol): string {
+    const { events, owner } = this.#options;
+    if (typeof event === 'string' && (events.includes(event) || event === errorEvent)) return event;
+    const given = typeof event === 'string' ? JSON.stringify(event) : String(event);
+    throw wrongType(`${owner} emits ${events.join(', ')}, not ${given}`);
+  }
+}

@@ -1,0 +1,301 @@
+import type { HoldName, Part } from '../../commands/index.ts';
+import {
+  CancelledError,
+  type LockLostError,
+  type LockOutcome,
+  outOfRange,
+  ShuttingDownError,
+  TimeoutError,
+  wrongType,
+} from '../../errors.ts';
+import { type Failure, type OutageSource, timeoutError, withOutage } from '../../gateway/index.ts';
+import { acquireChannel } from '../../metrics/index.ts';
+import { type Logger, reasonOf, rethrow, whenAborted } from '../../platform/index.ts';
+import {
+  type AbandonReason,
+  type AcquireOutcome,
+  type AcquireParams,
+  type AcquireRequest,
+  type Hold,
+  maxHoldMargin,
+  type NotGranted,
+  type SessionPool,
+} from '../../session/index.ts';
+import type { QueryOptions } from '../queries/index.ts';
+import { type AcquireOptions, type CheckedOptions, checkAcquireOptions } from './acquire-options.ts';
+import type { OwnerScope } from './owner-scope.ts';
+import { notifyWhenQueued } from './queue-position.ts';
+import { traceAcquire, traceUse } from './tracing.ts';
+import { accountOf } from './wait-text.ts';
+
+export interface LockContext {
+  readonly pool: SessionPool;
+  readonly logger: Logger;
+  /** Monotonic time in milliseconds. */
+  readonly now: () => number;
+  /** Has the owner set by `withOwner`. */
+  readonly scope: OwnerScope;
+  /** Asks the cluster whether a hold is current. */
+  readonly verify: Verify;
+}
+
+/** For each outcome of a request that was given up, a text that explains it. */
+type OutcomeTexts = Readonly<Record<LockOutcome, string>>;
+
+/** What `awaitGrant` needs to know of a request. */
+export interface AwaitContext {
+  /** How error messages name the lock: `lock "x"`. */
+  readonly shown: () => string;
+  readonly signal: AbortSignal | undefined;
+  readonly now: () => number;
+  /** Knows why the cluster did not answer in time. */
+  readonly pool: OutageSource;
+  /** Explains the outcome of a request that was given up. Default: the texts for an acquire. */
+  readonly ends?: OutcomeTexts | undefined;
+}
+
+/** The locks to acquire, and how to make their handle. */
+export interface AcquireTarget<H> {
+  readonly name: string;
+  /** Absent: the exclusive lock `name`. */
+  readonly parts?: readonly Part[] | undefined;
+  /** How error messages name the lock: `lock "x"`. */
+  readonly shown: () => string;
+  readonly handleOf: (hold: Hold, others: readonly Hold[]) => H;
+}
+
+/** Acquires and waits as the options say. Wrong options throw synchronously. */
+export function acquireHandle<H>(
+  context: LockContext,
+  target: AcquireTarget<H>,
+  options: AcquireOptions | undefined,
+): Promise<H> {
+  const asked = checkAcquireOptions(options);
+  const waits = asked.timeout !== 0;
+  const limitMs = waits ? asked.timeout : context.pool.ttlMs;
+  return acquire(context, target, { asked, waits, limitMs }).then(
+    (handle) => {
+      if (handle !== null) return handle;
+      const text = `${target.shown()} is held or waited for by others, and no time was given to wait`;
+      return refuseWithHolders(context, target, text);
+    },
+    (error: unknown) => {
+      // A caller that has waited behind others of this process has no request of its own that would know the holder.
+      const isUnexplained =
+        error instanceof TimeoutError && error.outcome === 'not-applied' && error.cause === undefined;
+      if (isUnexplained && error.holders.length === 0) return refuseWithHolders(context, target, error.message);
+      return rethrow(error);
+    },
+  );
+}
+
+/** Asks who holds the locks, for at most 10 ms, and rejects with that. */
+async function refuseWithHolders<H>(
+  { pool }: LockContext,
+  { name, parts }: AcquireTarget<H>,
+  why: string,
+): Promise<never> {
+  const { text, holders } = accountOf(await pool.holdersOf(parts?.map((part) => part.name) ?? [name]));
+  throw new TimeoutError(`${why}${text}`, { holders });
+}
+
+/**
+ * Makes one attempt, which resolves to `null` if the lock is held or has waiters. Wrong options throw synchronously.
+ */
+export function tryAcquireHandle<H>(
+  context: LockContext,
+  target: AcquireTarget<H>,
+  options: AcquireOptions | undefined,
+): Promise<H | null> {
+  const asked = checkAcquireOptions(options);
+  const limitMs = asked.timeout || context.pool.ttlMs;
+  return acquire(context, target, { asked, waits: false, limitMs }).catch(rethrow);
+}
+
+interface WaitPolicy {
+  readonly asked: CheckedOptions;
+  readonly waits: boolean;
+  /** In milliseconds. An attempt that does not queue always has a limit, or it would hang without a quorum. */
+  readonly limitMs: number | undefined;
+}
+
+/** Every acquire runs this, so it copies nothing, and its objects always have the same properties. */
+function acquire<H>(
+  { pool, logger, now, scope }: LockContext,
+  { name, parts, shown, handleOf }: AcquireTarget<H>,
+  { asked, waits, limitMs }: WaitPolicy,
+): Promise<H | null> {
+  const { signal, owner = scope.owner, reentrant, localHandOff, hold, guard, onQueued: listener } = asked;
+  if (reentrant && parts !== undefined) throw wrongType('reentrant is for exclusive locks, acquired one by one');
+  if (localHandOff && parts !== undefined) throw wrongType('localHandOff is for exclusive locks, acquired one by one');
+  if (reentrant && owner === undefined) throw wrongType('reentrant needs an owner, by option or withOwner');
+  if (hold?.holdMsMax !== undefined) checkHoldMs(hold.holdMsMax, pool.ttlMs);
+  if (asked.fenced !== undefined) return Promise.reject(asked.fenced);
+  const onQueued = listener === undefined ? undefined : notifyWhenQueued(listener, name, logger);
+  const options = asked.isTransferable ? { ...hold, secret: asked.secret ?? pool.newSecret() } : hold;
+  const isPlain = parts === undefined && owner === undefined && options === undefined;
+  const request: AcquireRequest = isPlain
+    ? { kind: 'acquire', name, mode: 'X', waits }
+    : { kind: 'acquire-all', parts: parts ?? exclusive(name), waits, owner, reenters: reentrant, options };
+  const params: AcquireParams = { request, guard, onQueued, limitMs };
+  // The cluster must answer for each of these itself: it compares owners, checks guards and counts the queue.
+  const isOwn = owner !== undefined || guard !== undefined || hold?.queueLengthMax !== undefined;
+  const subject = { shown, signal, now, pool, handleOf, isShared: localHandOff && waits && !isOwn };
+  if (!acquireChannel.hasSubscribers) return grant(subject, params);
+  return traceAcquire(pool, params, (traced) => grant(subject, traced));
+}
+
+const grant = <H>(
+  subject: AwaitContext &
+    Pick<LockContext, 'pool'> &
+    Pick<AcquireTarget<H>, 'handleOf'> & {
+      /** Whether callers of this process have the hold in turns. */
+      readonly isShared: boolean;
+    },
+  params: AcquireParams,
+): Promise<H | null> =>
+  awaitGrant(
+    subject,
+    (done: (outcome: AcquireOutcome) => void, startedAt) =>
+      subject.isShared
+        ? subject.pool.acquireShared(params, done, startedAt)
+        : subject.pool.acquire(params, done, startedAt),
+    ({ hold, others }) => subject.handleOf(hold, others),
+  );
+
+function checkHoldMs(ms: number, ttlMs: number): void {
+  const min = 2 * maxHoldMargin(0, ttlMs);
+  if (ms < min) throw outOfRange(`maxHold must be ${min} milliseconds or more under this session TTL, not ${ms}`);
+}
+
+const exclusive = (name: string): readonly Part[] => [{ name, mode: 'X', permits: 1, limit: 0 }];
+
+/**
+ * Starts a request and waits for its outcome: resolves to what `seenBy` makes of the grant, or to `null` if the lock is
+ * busy. Withdraws the request when the signal aborts. If the signal has aborted already, the request is not started.
+ */
+export function awaitGrant<G extends { readonly kind: 'granted' }, H>(
+  { shown, signal, now, pool, ends = outcomeText }: AwaitContext,
+  start: (
+    done: (outcome: G | NotGranted) => void,
+    startedAt: number,
+  ) => { readonly giveUp: (why: AbandonReason) => void },
+  seenBy: (granted: G) => H,
+): Promise<H | null> {
+  const startedAt = now();
+  if (signal?.aborted === true) {
+    return Promise.reject(
+      new CancelledError(`acquiring ${shown()} was aborted by its signal before it began`, { cause: reasonOf(signal) }),
+    );
+  }
+  return new Promise((resolve, reject) => {
+    let started: { readonly giveUp: (why: AbandonReason) => void } | undefined;
+    let forget: (() => void) | undefined;
+    const settle = (outcome: G | NotGranted): void => {
+      forget?.();
+      switch (outcome.kind) {
+        case 'granted':
+          return resolve(seenBy(outcome));
+        case 'busy':
+          return resolve(null);
+        case 'given-up':
+          return reject(givenUpError({ shown, pool, ends }, outcome, now() - startedAt));
+        case 'failed':
+          return reject(outcome.error);
+        default:
+          outcome satisfies never;
+      }
+    };
+    if (signal !== undefined) {
+      forget = whenAborted(signal, () => started?.giveUp({ kind: 'abort', reason: reasonOf(signal) }));
+    }
+    started = start(settle, startedAt);
+  });
+}
+
+/** Sorts out the arguments of `use` and `useAll`, whose options are optional. Throws a TypeError without a function. */
+export function scopeOf<O extends AcquireOptions, H, T>(
+  first: O | undefined | Scope<H, T>,
+  second: Scope<H, T> | undefined,
+): { readonly options: O | undefined; readonly fn: Scope<H, T> } {
+  const fn = typeof first === 'function' ? first : second;
+  if (typeof first === 'function' && second !== undefined) {
+    throw wrongType('use and useAll take the options before the function');
+  }
+  if (typeof fn !== 'function')
+    throw wrongType('use and useAll need a function to run, after the options if there are any');
+  return { options: typeof first === 'function' ? undefined : first, fn };
+}
+
+/** The function that `use` runs while the lock is held. */
+export type Scope<H, T> = (handle: H) => Promise<T> | T;
+
+/** A handle of one or several locks. */
+interface Releasable extends AsyncDisposable {
+  readonly name: string;
+  /** @internal */
+  readonly holds: readonly Hold[];
+  /** @internal */
+  readonly loss: LockLostError | undefined;
+  release(): Promise<void>;
+}
+
+/** Runs `fn`, and releases the handle in any case. See `DistributedLock.use`. */
+export async function runWhileHeld<H extends Releasable, T>(handle: H, fn: Scope<H, T>, logger: Logger): Promise<T> {
+  let result: T;
+  try {
+    throwIfLost(handle);
+    result = await traceUse(handle, fn);
+  } catch (error) {
+    await handle[Symbol.asyncDispose]();
+    throw error;
+  }
+  try {
+    await handle.release();
+  } catch (error) {
+    if (!(error instanceof TimeoutError)) throw error;
+    // The lock was certainly held until the release: otherwise the error would be a `LockLostError`.
+    logger.warn({ err: error, lock: handle.name }, 'the release of a lock is not confirmed yet');
+  }
+  // Only the first release of a handle rejects, and `fn` may have made that one.
+  throwIfLost(handle);
+  return result;
+}
+
+function throwIfLost({ loss }: Releasable): void {
+  if (loss !== undefined) throw loss;
+}
+
+function givenUpError(
+  { shown, pool, ends }: Required<Pick<AwaitContext, 'shown' | 'pool'>> & { readonly ends: OutcomeTexts },
+  { why, outcome, wait, isUnsent, isUngranted, isUnanswered }: Extract<NotGranted, { readonly kind: 'given-up' }>,
+  waitedMs: number,
+): TimeoutError | CancelledError | ShuttingDownError {
+  if (why.kind === 'closing') return new ShuttingDownError('this node or client is closing', { outcome });
+  const waited = `after ${Math.round(waitedMs)} ms (${isUnsent ? unsentText : ends[outcome]})`;
+  // If the cluster confirmed that the request has ended, it was reachable, and the lock was merely busy.
+  const outage = isUnsent || isUngranted || outcome === 'unknown' ? pool.outage : undefined;
+  if (why.kind === 'timeout') {
+    const { text, ...account } = accountOf(outcome === 'applied' ? undefined : wait);
+    // Without a cause, the error would say that the lock was busy.
+    const cause = outage ?? (isUnsent ? noSession : isUnanswered ? unanswered : undefined);
+    return timeoutError(`${shown()} was not acquired in time, given up ${waited}${text}`, outcome, cause, account);
+  }
+  const text = withOutage(`acquiring ${shown()} was aborted by its signal ${waited}`, outage);
+  return new CancelledError(text, { outcome, cause: why.reason });
+}
+
+const unsentText = 'the cluster has not been asked yet';
+
+const noSession: Failure = { code: 'CONNECTION', text: 'the cluster has not opened a session for this process yet' };
+
+const unanswered: Failure = { code: 'CONNECTION', text: 'the cluster has not answered the request in time' };
+
+const outcomeText: OutcomeTexts = {
+  'not-applied': 'the request is out of the queue',
+  applied: 'it was granted at the same moment and is given back',
+  unknown: 'the cluster has not confirmed it yet; it is withdrawn in the background',
+};
+
+/** Asks the cluster whether a hold is current. */
+export type Verify = (hold: HoldName, options: QueryOptions) => Promise<boolean>;

@@ -1,0 +1,152 @@
+import { LockLostError } from '../../errors.ts';
+import { BoundAbortController, type Logger } from '../../platform/index.ts';
+import type { Hold } from '../../session/index.ts';
+import type { SignalOptions } from '../arguments/index.ts';
+import type { QueryOptions } from '../queries/index.ts';
+import type { AcquireTarget, LockContext } from './acquire.ts';
+import { LockHandle } from './handle.ts';
+import { type LockRequest, partsOf } from './lock-requests.ts';
+import { ReaderWriterHandle } from './reader-writer-handle.ts';
+import { awaitRelease, releaseOver } from './release-wait.ts';
+import { SemaphoreHandle } from './semaphore.ts';
+
+/** The handle of one lock of several: the same as from the `acquire` of that lock. */
+export type PartHandle = LockHandle | ReaderWriterHandle | SemaphoreHandle;
+
+/**
+ * The handle of several locks that were granted together by `acquireAll`. It counts as held while all of its locks are
+ * held. If one lock is lost, the composite is lost, but the other locks stay held until they are released.
+ */
+export class CompositeHandle implements AsyncDisposable {
+  /** One handle for each name, in the order in which the names first appeared in the request. */
+  readonly parts: readonly PartHandle[];
+  readonly #logger: Logger;
+  #abort: BoundAbortController | undefined;
+  #release: Promise<void> | undefined;
+
+  /** Use `acquireAll` or `tryAcquireAll` to get a handle. */
+  constructor(parts: readonly PartHandle[], logger: Logger) {
+    this.parts = parts;
+    this.#logger = logger;
+  }
+
+  /** @internal */
+  get holds(): readonly Hold[] {
+    return this.parts.flatMap(({ holds }) => holds);
+  }
+
+  /** @internal */
+  get loss(): LockLostError | undefined {
+    return this.parts.find(({ loss }) => loss !== undefined)?.loss;
+  }
+
+  /** The names of all locks, separated by commas, for messages. */
+  get name(): string {
+    return this.parts.map(({ name }) => name).join(', ');
+  }
+
+  /** The handle of the lock with this name, which has its own `fencingToken`; undefined if there is none. */
+  part(name: string): PartHandle | undefined {
+    return this.parts.find((part) => part.name === name);
+  }
+
+  /**
+   * Aborts when the first of the locks is lost. The reason is its `LockLostError`. Never aborts because of a release.
+   */
+  get signal(): AbortSignal {
+    if (this.#abort === undefined) {
+      const abort = new BoundAbortController();
+      for (const { signal } of this.parts) {
+        if (signal.aborted) abort.abort(signal.reason);
+        else signal.addEventListener('abort', () => abort.abort(signal.reason), { once: true });
+      }
+      this.#abort = abort;
+    }
+    return this.#abort.signal;
+  }
+
+  /** Whether all locks are held. Compares clocks at the call, so it is right even after the event loop was blocked. */
+  get isHeld(): boolean {
+    return this.parts.every((part) => part.isHeld);
+  }
+
+  /** Throws a `LockLostError` if one of the locks is not held. */
+  assertHeld(): void {
+    for (const part of this.parts) part.assertHeld();
+  }
+
+  /**
+   * Milliseconds for which all locks are certainly held if no heartbeat is acknowledged any more; 0 if one is not held.
+   */
+  remaining(): number {
+    return Math.min(...this.parts.map((part) => part.remaining()));
+  }
+
+  /** Asks the cluster whether all holds are current. See `LockHandle.verify`. */
+  async verify(options: QueryOptions = {}): Promise<boolean> {
+    const answers = await Promise.all(this.parts.map((part) => part.verify(options)));
+    return answers.every((isCurrent) => isCurrent);
+  }
+
+  /**
+   * Releases all locks. Resolves when the cluster has applied that. Rejects after all releases have ended if one of
+   * them failed: with the `LockLostError` of a lock that was lost before, otherwise with a `TimeoutError` of outcome
+   * `unknown`. Further calls return the same promise while the release is under way, and resolve after it. `signal`
+   * ends only the wait: the locks are released in any case.
+   */
+  release(options?: SignalOptions): Promise<void> {
+    this.#release ??= this.#releaseAll();
+    return awaitRelease(this.#release, this, options);
+  }
+
+  /**
+   * For `await using`: releases like `release`, but logs errors and never rejects, so that it cannot hide an error of
+   * the block.
+   */
+  async [Symbol.asyncDispose](): Promise<void> {
+    try {
+      await this.release();
+    } catch (error) {
+      this.#logger.warn({ err: error, locks: this.name }, 'some locks were not released in an orderly way');
+    }
+  }
+
+  async #releaseAll(): Promise<void> {
+    const outcomes = await Promise.allSettled(this.parts.map((part) => part.release()));
+    this.#release = releaseOver;
+    const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
+    const first: unknown = errors.find((error) => error instanceof LockLostError) ?? errors[0];
+    if (errors.length > 0) throw first;
+  }
+}
+
+/** Makes one target of all requested locks. Throws if a request is invalid. */
+export function multiLockTarget(
+  context: LockContext,
+  requests: readonly LockRequest[],
+): AcquireTarget<CompositeHandle> {
+  const parts = partsOf(requests);
+  return {
+    name: parts[0]?.name ?? '',
+    parts,
+    shown: () => `${parts.map(({ name }) => JSON.stringify(name)).join(', ')} together`,
+    handleOf: (hold, others) =>
+      new CompositeHandle(
+        [hold, ...others].map((each) => handleOf(each, context)),
+        context.logger,
+      ),
+  };
+}
+
+/** Makes the handle for a hold of any kind of lock. */
+export function handleOf(hold: Hold, context: LockContext): PartHandle {
+  const { logger, verify, pool } = context;
+  switch (hold.mode) {
+    case 'X':
+      return new LockHandle(hold, { logger, verify, ttlMs: pool.ttlMs, pool });
+    case 'S':
+      return new SemaphoreHandle(hold, context);
+    default:
+      return new ReaderWriterHandle(hold, context);
+  }
+}

@@ -1,0 +1,349 @@
+import { type InspectOptions, inspect } from 'node:util';
+import { type ForcedBy, type LockKindName, LockLostError } from '../../errors.ts';
+import { type OutageSource, timeoutError } from '../../gateway/index.ts';
+import { BoundAbortController, inspected, type Logger, withCallerStack } from '../../platform/index.ts';
+import type { Hold, HoldListener, ReleaseOutcome } from '../../session/index.ts';
+import type { SignalOptions } from '../arguments/index.ts';
+import { EventSource, ListenerList } from '../listeners/index.ts';
+import type { QueryOptions } from '../queries/index.ts';
+import type { AcquireTarget, LockContext, Verify } from './acquire.ts';
+import { awaitRelease, releaseOver } from './release-wait.ts';
+
+/** The events of a handle, with the arguments of their listeners. */
+export interface HandleEvents {
+  /**
+   * A heartbeat is overdue, or the clocks jumped. The lock is lost in `remainingMs` unless a heartbeat is acknowledged.
+   */
+  readonly jeopardy: readonly [remainingMs: number];
+  /** A heartbeat was acknowledged after `jeopardy`. */
+  readonly recovered: readonly [remainingMs: number];
+  /**
+   * An administrator asks the holder to release the lock soon. Nothing is enforced. Emitted at most once for each
+   * request, and not at all if this process is disconnected at that moment.
+   */
+  readonly revokeRequested: readonly [by: ForcedBy];
+  /**
+   * A request waits for the lock, or was waiting when the first listener was added. Emitted again only after the queue
+   * was empty, after an upgrade, and when this process connects to another node. Delivery is best effort: a
+   * disconnected process misses it. An upgrade of this handle itself does not count as a waiter.
+   */
+  readonly contended: readonly [];
+  /**
+   * The lock is lost for good. `signal` has aborted just before. Each listener is called once, also if it is added after
+   * the loss.
+   */
+  readonly lost: readonly [error: LockLostError];
+}
+
+/** The name of an event of a handle. */
+export type HandleEvent = keyof HandleEvents;
+
+/** A listener of a handle. Exceptions that it throws are logged, or emitted as process warnings without a logger. */
+export type HandleListener<E extends HandleEvent> = (...args: HandleEvents[E]) => void;
+
+export interface HandleContext {
+  readonly logger: Logger;
+  readonly ttlMs: number;
+  readonly verify: Verify;
+  /** Knows why the cluster did not answer in time. */
+  readonly pool: OutageSource;
+}
+
+const events: readonly HandleEvent[] = ['jeopardy', 'recovered', 'revokeRequested', 'contended', 'lost'];
+
+/** The events of a handle. Created only when `signal` or a listener is used, because most handles live for a moment. */
+class HandleEmitter implements HoldListener {
+  readonly listeners: ListenerList;
+  readonly #abort = new BoundAbortController();
+
+  constructor(hold: Hold, logger: Logger) {
+    this.listeners = new ListenerList({
+      owner: 'a lock handle',
+      events,
+      logger,
+      about: () => ({ lock: hold.name }),
+      changed: (event, hasListeners) => {
+        if (event !== 'contended') return;
+        if (hasListeners) hold.watch();
+        else hold.unwatch();
+      },
+    });
+    if (hold.loss !== undefined) this.lost(hold.loss);
+    hold.listen(this);
+  }
+
+  get signal(): AbortSignal {
+    return this.#abort.signal;
+  }
+
+  jeopardy(remainingMs: number): void {
+    this.listeners.emit('jeopardy', [remainingMs]);
+  }
+
+  recovered(remainingMs: number): void {
+    this.listeners.emit('recovered', [remainingMs]);
+  }
+
+  revokeRequested(by: ForcedBy): void {
+    this.listeners.emit('revokeRequested', [by]);
+  }
+
+  contended(): void {
+    this.listeners.emit('contended', []);
+  }
+
+  lost(error: LockLostError): void {
+    this.#abort.abort(error);
+    this.listeners.emitForGood('lost', [error]);
+  }
+}
+
+/**
+ * One held lock. The hold ends when it is released or disposed of, or when it is lost. Pass `fencingToken` to the
+ * resource that the lock protects, and let the resource reject lower tokens: nothing else stops a process that was
+ * paused at the wrong moment and continues after its lock was lost.
+ */
+export class LockHandle extends EventSource<HandleEvents> implements AsyncDisposable {
+  readonly #hold: Hold;
+  readonly #context: HandleContext;
+  #emitter: HandleEmitter | undefined;
+  #release: Promise<void> | undefined;
+  /** A loss that only the answer to the release has shown. */
+  #lossAtRelease: LockLostError | undefined;
+
+  /** Use `acquire` or `tryAcquire` to get a handle. */
+  constructor(hold: Hold, context: HandleContext) {
+    super();
+    this.#hold = hold;
+    this.#context = context;
+  }
+
+  /** @internal */
+  get holds(): readonly Hold[] {
+    return [this.#hold];
+  }
+
+  /**
+   * Why the lock was lost before it was released, if that is known. Compares the clocks, like `isHeld`.
+   * @internal
+   */
+  get loss(): LockLostError | undefined {
+    return this.#hold.isHeld ? undefined : (this.#hold.loss ?? this.#lossAtRelease);
+  }
+
+  /** @internal */
+  get isPassedOn(): boolean {
+    return this.#hold.isPassedOn;
+  }
+
+  get name(): string {
+    return this.#hold.name;
+  }
+
+  /** The kind of the lock. */
+  get kind(): LockKindName {
+    return 'exclusive';
+  }
+
+  /**
+   * The fencing token: a safe integer, higher than that of every earlier grant of any lock in the cluster. An upgrade
+   * changes it.
+   */
+  get fencingToken(): number {
+    return this.#hold.token;
+  }
+
+  /**
+   * The number of this holder under its fencing token: 1, and more only if the lock was handed on within this process with
+   * `localHandOff`. Of two handles with the same token, the one with the higher turn is the later one.
+   */
+  get turn(): number {
+    return this.#hold.turn;
+  }
+
+  /** When this process learned of the grant, by its wall clock. For display only. */
+  get acquiredAt(): Date {
+    return new Date(this.#hold.acquiredAt);
+  }
+
+  /** The `metadata` given to the acquire. */
+  get metadata(): string | undefined {
+    return this.#hold.options?.metadata;
+  }
+
+  /**
+   * The ticket with which another process can take the hold over; see `LockProvider.attachLock`. Undefined unless the
+   * lock was acquired with `transferable`, `sticky` or `secret`. Treat it like a password: it stays valid as long as
+   * the hold exists, also after others have attached it.
+   */
+  get ticket(): HoldTicket | undefined {
+    const secret = this.#hold.options?.secret;
+    return secret === undefined ? undefined : { name: this.#hold.name, secret };
+  }
+
+  /**
+   * Aborts with a `LockLostError` when the lock is lost. That is before the lock can be granted to another process,
+   * unless it was released by force, stolen or taken over. It never aborts because of a release. Exceptions of abort
+   * listeners are uncaught exceptions, as for every `AbortSignal`.
+   */
+  get signal(): AbortSignal {
+    return this.#ensureEmitter().signal;
+  }
+
+  /**
+   * Whether the lock is certainly held. Compares clocks at the call, so it is right even after the event loop was
+   * blocked.
+   */
+  get isHeld(): boolean {
+    return this.#hold.isHeld;
+  }
+
+  /** Throws a `LockLostError` unless `isHeld` is true. */
+  assertHeld(): void {
+    if (this.#hold.isHeld) return;
+    throw this.#hold.loss ?? new LockLostError(this.#notHeldText(), { reason: 'session' });
+  }
+
+  /**
+   * Milliseconds for which the lock is certainly held if no heartbeat is acknowledged any more; 0 if it is not held.
+   */
+  remaining(): number {
+    return this.#hold.remainingMs;
+  }
+
+  /**
+   * Asks the cluster whether this hold is current. Resolves to false also if the handle was lost or released before the
+   * answer arrived. Rejects like `LockProvider.verify`.
+   */
+  async verify(options: QueryOptions = {}): Promise<boolean> {
+    const { name, token } = this.#hold;
+    const isCurrent = await this.#context.verify({ name, token }, options);
+    // `isHeld` notices a passed deadline. It is also false when the clocks have jumped, but then the lock is not lost.
+    return isCurrent && (this.#hold.isHeld || (this.#hold.loss === undefined && this.#release === undefined));
+  }
+
+  /**
+   * Releases the lock: `isHeld` is false at once. Resolves when the cluster has applied the release. Rejects with a
+   * `LockLostError` if the lock was lost before, and with a `TimeoutError` of outcome `unknown` if the cluster did not
+   * confirm within one session TTL; the release then continues in the background. Further calls return the same promise
+   * while it is under way, and resolve after it. `signal` ends only the wait: the lock is released in any case.
+   */
+  release(options?: SignalOptions): Promise<void> {
+    this.#release ??= new Promise<ReleaseOutcome>((resolve) => this.#hold.release(resolve)).then((outcome) => {
+      this.#release = releaseOver;
+      this.#report(outcome);
+    });
+    return awaitRelease(this.#release, this, options);
+  }
+
+  /**
+   * For `await using`: releases like `release`, but logs errors and never rejects, so that it cannot hide an error of
+   * the block.
+   */
+  async [Symbol.asyncDispose](): Promise<void> {
+    try {
+      await this.release();
+    } catch (error) {
+      this.#context.logger.warn({ err: error, lock: this.name }, 'a lock was not released in an orderly way');
+    }
+  }
+
+  /**
+   * Adds a listener; adding the same function again has no effect. Exceptions of a listener are logged, or emitted as
+   * process warnings without a logger, and other listeners still run. Throws a TypeError for an unknown event or if
+   * `listener` is not a function.
+   */
+  override on<E extends HandleEvent>(event: E, listener: HandleListener<E>): this {
+    return super.on(event, listener);
+  }
+
+  /** Removes a listener. Throws a TypeError for an unknown event. */
+  override off<E extends HandleEvent>(event: E, listener: HandleListener<E>): this {
+    return super.off(event, listener);
+  }
+
+  /** @internal */
+  protected override get listenerList(): ListenerList {
+    return this.#ensureEmitter().listeners;
+  }
+
+  /**
+   * What `console.log` shows.
+   * @internal
+   */
+  protected get shown(): Readonly<Record<string, unknown>> {
+    const { name, fencingToken } = this;
+    return { name, fencingToken, state: this.#state };
+  }
+
+  /** @internal */
+  [inspect.custom](depth: number, options: InspectOptions): string {
+    return inspected(this, this.shown, depth, options);
+  }
+
+  get #state(): string {
+    const { isHeld, loss } = this.#hold;
+    if (loss !== undefined) return `lost (${loss.reason})`;
+    if (this.#release !== undefined) return 'released';
+    return isHeld ? 'held' : 'in doubt';
+  }
+
+  #ensureEmitter(): HandleEmitter {
+    this.#emitter ??= new HandleEmitter(this.#hold, this.#context.logger);
+    return this.#emitter;
+  }
+
+  #report(outcome: ReleaseOutcome): void {
+    switch (outcome.kind) {
+      case 'released':
+        return;
+      case 'lost':
+        this.#lossAtRelease = outcome.error;
+        throw withCallerStack(outcome.error);
+      case 'unknown':
+        throw timeoutError(
+          `the release of lock ${JSON.stringify(this.name)} was not confirmed within ${this.#context.ttlMs} ms; ${this.#unreleasedText()}`,
+          'unknown',
+          this.#context.pool.outage,
+        );
+      default:
+        outcome satisfies never;
+    }
+  }
+
+  #unreleasedText(): string {
+    if (this.#hold.options?.sticky !== true) return 'it continues in the background';
+    return 'it continues in the background until the session ends. It is sticky: then attach it and release it again';
+  }
+
+  #notHeldText(): string {
+    const why =
+      this.#release === undefined
+        ? 'the clocks jumped and no heartbeat has been acknowledged since'
+        : 'it was released';
+    return `lock ${JSON.stringify(this.name)} (token ${this.fencingToken}) is not held: ${why}`;
+  }
+}
+
+/**
+ * Names a hold and authorizes taking it over with `attachLock`. From `LockHandle.ticket`. It has plain values, so it
+ * can be sent as JSON.
+ */
+export interface HoldTicket {
+  /** The name of the lock. */
+  readonly name: string;
+  /** 32 hex digits. */
+  readonly secret: string;
+  /**
+   * The fencing token that the hold must still have. Then the ticket works once, because attaching the hold changes its
+   * token. If absent, a ticket that is delivered twice lets the second process take the lock from the first.
+   */
+  readonly token?: number | undefined;
+}
+
+/** The exclusive lock with this name, which the caller has checked. */
+export const exclusiveTarget = (name: string, { logger, pool, verify }: LockContext): AcquireTarget<LockHandle> => ({
+  name,
+  shown: () => `lock ${JSON.stringify(name)}`,
+  handleOf: (hold) => new LockHandle(hold, { logger, verify, ttlMs: pool.ttlMs, pool }),
+});

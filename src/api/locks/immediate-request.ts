@@ -1,0 +1,24 @@
+import type { Answer } from '../../commands/index.ts';
+import { withCallerStack } from '../../platform/index.ts';
+import type { ImmediateOutcome, SessionPool } from '../../session/index.ts';
+import { cancellable } from '../arguments/index.ts';
+
+/**
+ * Sends a request that never waits in a queue, and resolves to its answer. Rejects after one session TTL at the latest,
+ * or when the signal aborts; a request that has not been sent by then never is. `what` names the request in the
+ * message of a `CancelledError`.
+ */
+export function answerTo(
+  pool: SessionPool,
+  params: Parameters<SessionPool['run']>[0],
+  { signal, what }: { readonly signal: AbortSignal | undefined; readonly what: string },
+): Promise<Answer> {
+  let request: ReturnType<SessionPool['run']> | undefined;
+  return cancellable({ signal, what, outcome: () => request?.withdraw() ?? 'unknown' }, async () => {
+    const outcome = await new Promise<ImmediateOutcome>((resolve) => {
+      request = pool.run(params, resolve);
+    });
+    if (outcome.ok) return outcome.answer;
+    throw withCallerStack(outcome.error);
+  });
+}

@@ -1,0 +1,277 @@
+import { types } from 'node:util';
+import { FencedError, LockError, LockLostError, outOfRange, wrongType } from '../../errors.ts';
+import type { Consistency } from '../../gateway/index.ts';
+import { type Clock, type Logger, reasonOf, whenAborted } from '../../platform/index.ts';
+import { checkKeys, checkSignal } from '../arguments/index.ts';
+import type { LockInspection } from '../queries/index.ts';
+import { runWhileHeld } from './acquire.ts';
+import { type AcquireOptions, checkTimeout } from './acquire-options.ts';
+import type { LockHandle } from './handle.ts';
+import type { DistributedLock } from './lock.ts';
+import type { DistributedRegister } from './register.ts';
+import { TickWait, type TickWaitDeps } from './tick-wait.ts';
+
+/** Options of `oncePerTick`. */
+export interface TickOptions extends Pick<AcquireOptions, 'timeout' | 'signal'> {
+  /**
+   * When a slot counts as done, which decides what happens if the work throws or its process dies. `start`: before the
+   * work, so it runs at most once, and perhaps not to its end. `end`: after the work, so it runs at least once: another
+   * process that waits for the slot repeats it.
+   */
+  readonly at: 'start' | 'end';
+  /**
+   * What a call does while the job still runs for another slot, in any process. `wait`: it runs afterwards. `skip`: it
+   * resolves with `ran: false`, and its slot is not recorded as done. Default: `wait`.
+   */
+  readonly overlap?: 'wait' | 'skip' | undefined;
+}
+
+/** The key of an option that only the adapters give: a function to call when the slot is recorded as done. */
+export const onRecorded: unique symbol = Symbol('onRecorded');
+
+/** The options that the adapters can give. */
+export interface AdapterTickOptions extends TickOptions {
+  readonly [onRecorded]?: () => void;
+}
+
+/** `ran`: false if the slot was done already, or was skipped. `value` is what the work has returned. */
+export type TickResult<T> = { readonly ran: true; readonly value: T } | { readonly ran: false };
+
+/** What a scheduled job uses. The lock and the register have the name of the job. */
+export interface TickParts extends TickWaitDeps {
+  readonly lock: DistributedLock;
+  /** See `SlotRecord`. */
+  readonly register: DistributedRegister;
+  readonly inspectLock: () => Promise<LockInspection>;
+  readonly logger: Logger;
+}
+
+/** How often a call that waits for the lock looks whether it is still needed, in milliseconds. */
+const pollMs = 1_000;
+
+/** How often a call looks whether the doubt about its lock has ended, in milliseconds. */
+const doubtPollMs = 10;
+
+/**
+ * The newest slots that are done. One number would not do: a process may get the lock for a later slot first, and the earlier
+ * one must still run.
+ */
+class SlotRecord {
+  readonly #name: string;
+  readonly done: readonly number[];
+
+  /** `text`: the value of the register, which has the slots in base 36. */
+  constructor(name: string, text: string | undefined) {
+    this.#name = name;
+    this.done = text === undefined ? [] : text.split(',').map((slot) => Number.parseInt(slot, 36));
+    if (text === undefined || text.split(',').some((slot) => /^[0-9a-z]{8,11}$/.test(slot))) return;
+    const found = `oncePerTick keeps its slots in the register ${JSON.stringify(name)}, which has another value`;
+    throw outOfRange(`${found}: give the job another name, or delete the register`);
+  }
+
+  /** Throws for a slot before all that are remembered, because either answer could be wrong. */
+  has(slot: number): boolean {
+    if (this.done.length >= slotsMax && slot < Math.min(...this.done)) {
+      throw outOfRange(
+        `slot ${new Date(slot).toISOString()} is before the newest ${slotsMax} that job ${JSON.stringify(this.#name)} ` +
+          'remembers, so it may or may not have run: check whether this process was paused or its clock is behind',
+      );
+    }
+    return this.done.includes(slot);
+  }
+
+  with(slot: number): string {
+    const newest = [...this.done, slot].sort((a, b) => b - a).slice(0, slotsMax);
+    return newest.map((each) => each.toString(36)).join(',');
+  }
+}
+
+const slotsMax = 100;
+
+/** Earlier slots are most likely in seconds. */
+const slotMin = Date.UTC(2000, 0);
+
+/** See `Provider.oncePerTick`. */
+export async function oncePerTick<T>(
+  parts: TickParts,
+  slot: Date | number,
+  work: (handle: LockHandle) => T | Promise<T>,
+  options: AdapterTickOptions,
+): Promise<TickResult<T>> {
+  const due = checkSlot(slot);
+  const { at, timeout = Number.POSITIVE_INFINITY, signal, overlap } = checkTickOptions(options);
+  if (typeof work !== 'function') throw wrongType('oncePerTick(name, slot, work): work must be a function');
+  const wait = new TickWait(parts, parts.lock.name, timeout, signal);
+  const turn = await awaitTurn({ ...parts, due, at, signal, skips: overlap === 'skip', wait }).finally(() =>
+    wait.end(),
+  );
+  if (turn === undefined) return { ran: false };
+  const { handle, record } = turn;
+  const markDone = (): Promise<void> => writeRecord(parts.register, record.with(due), handle).then(options[onRecorded]);
+  const run = async (): Promise<TickResult<T>> => {
+    if (at === 'start') await markDone();
+    while (!handle.isHeld) await restInDoubt(handle, parts.clock);
+    const value = await work(handle);
+    if (at === 'end') await markDone();
+    return { ran: true, value };
+  };
+  return await runWhileHeld(handle, run, parts.logger);
+}
+
+/** Returns the options of `oncePerTick`, or throws a TypeError or RangeError that says what is wrong. */
+export function checkTickOptions(options: TickOptions | undefined): TickOptions {
+  checkKeys(options ?? {}, ['at', 'timeout', 'signal', 'overlap'], 'oncePerTick');
+  // The time that remains until a deadline can be negative or a fraction.
+  if (typeof options?.timeout !== 'number' || Number.isNaN(options.timeout)) checkTimeout(options?.timeout);
+  checkSignal(options?.signal);
+  if (![undefined, 'wait', 'skip'].includes(options?.overlap)) throw wrongType("overlap must be 'wait' or 'skip'");
+  if (options?.at === 'start' || options?.at === 'end') return options;
+  throw wrongType("oncePerTick needs the option at: 'start' runs a job at most once, and 'end' at least once");
+}
+
+/** One call of `oncePerTick`. */
+interface Tick extends TickParts {
+  readonly due: number;
+  readonly at: TickOptions['at'];
+  readonly signal: AbortSignal | undefined;
+  readonly skips: boolean;
+  readonly wait: TickWait;
+}
+
+/** The right to run a slot: the lock, and a record that was read under it and lacks the slot. */
+interface Turn {
+  readonly handle: LockHandle;
+  readonly record: SlotRecord;
+}
+
+/** Undefined if the slot is done or skipped. Tries again after errors that may pass. */
+async function awaitTurn(tick: Tick): Promise<Turn | undefined> {
+  const { wait, signal } = tick;
+  for (;;) {
+    const isLastAttempt = wait.isStopped;
+    try {
+      const handle = await acquireIfNeeded(tick);
+      return handle && (await confirmTurn(tick, handle));
+    } catch (error) {
+      if (isLastAttempt || signal?.aborted === true || !mayPass(error) || wait.isOver) throw error;
+      await wait.rest();
+      if (wait.isOver) throw error;
+    }
+  }
+}
+
+async function acquireIfNeeded(tick: Tick): Promise<LockHandle | undefined> {
+  const { lock, clock, wait, signal, skips, due } = tick;
+  if (await wait.limit(() => isNeedless(tick, 'local'))) return undefined;
+  const waiting = waitUnless(() => isNeedless(tick, 'linearizable'), clock, signal);
+  try {
+    const metadata = skips ? metadataOf(due) : undefined;
+    return await lock.acquire({ timeout: wait.leftMs, signal: waiting.signal, metadata });
+  } catch (error) {
+    if (waiting.signal.aborted && signal?.aborted !== true) return undefined;
+    throw error;
+  } finally {
+    waiting.end();
+  }
+}
+
+/** The former holder may have run the slot. Releases the lock unless it returns a turn. */
+async function confirmTurn(tick: Tick, handle: LockHandle): Promise<Turn | undefined> {
+  const { wait, due } = tick;
+  try {
+    const record = await wait.limit(() => readRecord(tick, 'linearizable'));
+    if (record.has(due)) {
+      const release = handle[Symbol.asyncDispose]();
+      await wait.limit(() => release).catch(() => undefined);
+      return undefined;
+    }
+    while (!handle.isHeld) await wait.limit(() => restInDoubt(handle, tick.clock));
+    return { handle, record };
+  } catch (error) {
+    // Not awaited, because without a leader that would take a session TTL.
+    void handle[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+/**
+ * Waits a moment for a lock that is not certainly held, and rejects if it is lost. After a suspend of the machine, the
+ * answer that was just read can be older than the grant to another process. The next heartbeat tells.
+ */
+async function restInDoubt({ loss }: LockHandle, clock: Clock): Promise<void> {
+  if (loss !== undefined) throw loss;
+  await new Promise<void>((resolve) => clock.after(doubtPollMs, resolve));
+}
+
+/**
+ * A holder for the same slot is no reason to skip it: if that one fails, this call must be there to repeat the work. Nor is a
+ * holder for a slot whose work has ended, such as a waiter that has died.
+ */
+async function isNeedless(tick: Tick, consistency: Consistency): Promise<boolean> {
+  const record = await readRecord(tick, consistency);
+  if (record.has(tick.due)) return true;
+  if (!tick.skips) return false;
+  const harmless = [tick.due, ...(tick.at === 'end' ? record.done : [])].map(metadataOf);
+  return (await tick.inspectLock()).holders.some(({ metadata }) => !harmless.some((text) => text === metadata));
+}
+
+const metadataOf = (slot: number): string => `slot ${slot}`;
+
+const readRecord = async ({ register }: TickParts, consistency: Consistency): Promise<SlotRecord> =>
+  new SlotRecord(register.name, (await register.get({ consistency }))?.value);
+
+/** If the write fails because the lock is lost, it rejects with that loss, as `use` does. */
+async function writeRecord(register: DistributedRegister, text: string, handle: LockHandle): Promise<void> {
+  try {
+    await register.set(text, { guard: handle });
+  } catch (error) {
+    if (error instanceof FencedError || handle.signal.aborted) await handle.release();
+    throw error;
+  }
+}
+
+/**
+ * A signal for the acquire, which aborts with that of the caller, or when the call is needless. Until then the call keeps its
+ * place in the queue: if it gave that up to look, later slots could overtake it without end.
+ */
+function waitUnless(
+  isNeedless: () => Promise<boolean>,
+  clock: Clock,
+  signal: AbortSignal | undefined,
+): { readonly signal: AbortSignal; end(): void } {
+  const stop = new AbortController();
+  if (signal?.aborted === true) stop.abort(reasonOf(signal));
+  const forget = signal?.aborted === false ? whenAborted(signal, () => stop.abort(reasonOf(signal))) : undefined;
+  let isEnded = false;
+  const poll = async (): Promise<void> => {
+    // The read is repeated under the lock, where its error counts.
+    const needless = await isNeedless().catch(() => false);
+    if (isEnded) return;
+    if (needless) stop.abort();
+    else timer = clock.after(pollMs, () => void poll());
+  };
+  let timer = clock.after(pollMs, () => void poll());
+  const end = (): void => {
+    isEnded = true;
+    timer.cancel();
+    forget?.();
+  };
+  return { signal: stop.signal, end };
+}
+
+/**
+ * The cluster does not answer, as during a change of its leader. All processes meet that at the same time, so
+ * if each gave up, nobody would run the job.
+ */
+const mayPass = (error: unknown): boolean =>
+  error instanceof LockError && (error.retryable || error instanceof LockLostError);
+
+function checkSlot(slot: unknown): number {
+  const ms = types.isDate(slot) ? slot.getTime() : slot;
+  if (typeof ms !== 'number')
+    throw wrongType('slot must be the scheduled time, as a Date or in milliseconds since 1970');
+  if (!Number.isSafeInteger(ms)) throw outOfRange(`slot must be a valid time, in whole milliseconds, not ${ms}`);
+  if (ms < slotMin)
+    throw outOfRange(`slot ${ms} is before the year 2000: expected milliseconds since 1970, not seconds`);
+  return ms;
+}

@@ -1,0 +1,128 @@
+import { permitsMax } from '../../commands/index.ts';
+import { outOfRange, wrongType } from '../../errors.ts';
+import type { Hold } from '../../session/index.ts';
+import {
+  type AcquireTarget,
+  acquireHandle,
+  type LockContext,
+  runWhileHeld,
+  type Scope,
+  scopeOf,
+  tryAcquireHandle,
+} from './acquire.ts';
+import { type AcquireOptions, copyOptions } from './acquire-options.ts';
+import { LockHandle } from './handle.ts';
+
+/** Options for acquiring permits of a semaphore. */
+export interface SemaphoreOptions extends AcquireOptions {
+  /** How many permits to acquire, all or none: 1 to the semaphore's `maxCount`. Default: 1. */
+  readonly permits?: number | undefined;
+}
+
+/** Held permits of a semaphore, which are released together. */
+export class SemaphoreHandle extends LockHandle {
+  readonly #hold: Hold;
+
+  /** Use `acquire` or `tryAcquire` to get a handle. */
+  constructor(hold: Hold, { logger, pool, verify }: LockContext) {
+    super(hold, { logger, verify, ttlMs: pool.ttlMs, pool });
+    this.#hold = hold;
+  }
+
+  override get kind(): 'semaphore' {
+    return 'semaphore';
+  }
+
+  /** The number of held permits. */
+  get permits(): number {
+    return this.#hold.permits;
+  }
+
+  /** @internal */
+  protected override get shown(): Readonly<Record<string, unknown>> {
+    return { ...super.shown, permits: this.permits };
+  }
+}
+
+/**
+ * A lock with a name and `maxCount` permits, of which each holder has one or more. Creating this object sends nothing
+ * to the cluster. All requests wait in one queue, in order of arrival, so a request for many permits is not overtaken
+ * by later ones for few. Not reentrant.
+ *
+ * All processes must use the same `maxCount`. While the semaphore is held or has waiters, and always after its limit
+ * was changed, a request with another one is refused with a `SemaphoreLimitError`.
+ */
+export class DistributedSemaphore {
+  readonly name: string;
+  /** The total number of permits. */
+  readonly maxCount: number;
+  readonly #context: LockContext;
+
+  /** Use `createSemaphore`, which checks the name and the count. */
+  constructor(name: string, maxCount: number, context: LockContext) {
+    this.name = name;
+    this.maxCount = maxCount;
+    this.#context = context;
+  }
+
+  /**
+   * Acquires permits, and waits until enough are free and all earlier requests have been granted. Resolves and rejects
+   * like `DistributedLock.acquire`. Throws a RangeError synchronously unless `permits` is 1 to `maxCount`.
+   */
+  acquire(options?: SemaphoreOptions): Promise<SemaphoreHandle> {
+    const { permits, rest } = this.#split(options);
+    return acquireHandle(this.#context, this.#target(permits), rest);
+  }
+
+  /** Makes one attempt. Resolves to `null` if too few permits are free or other requests wait. */
+  tryAcquire(options?: SemaphoreOptions): Promise<SemaphoreHandle | null> {
+    const { permits, rest } = this.#split(options);
+    return tryAcquireHandle(this.#context, this.#target(permits), rest);
+  }
+
+  /** Holds permits while `fn` runs. See `DistributedLock.use`. */
+  use<T>(fn: Scope<SemaphoreHandle, T>): Promise<T>;
+  use<T>(options: SemaphoreOptions | undefined, fn: Scope<SemaphoreHandle, T>): Promise<T>;
+  use<T>(first: SemaphoreOptions | undefined | Scope<SemaphoreHandle, T>, second?: Scope<SemaphoreHandle, T>) {
+    const { options, fn } = scopeOf(first, second);
+    return this.acquire(options).then((handle) => runWhileHeld(handle, fn, this.#context.logger));
+  }
+
+  #split(options: SemaphoreOptions | undefined): {
+    readonly permits: number;
+    readonly rest: AcquireOptions | undefined;
+  } {
+    // A value that is not an object is rejected with the other options.
+    if (typeof options !== 'object' || options === null) return { permits: 1, rest: options };
+    const { permits = 1, ...rest } = copyOptions(options, ['permits']);
+    return { permits: checkPermits(permits, this), rest };
+  }
+
+  #target(permits: number): AcquireTarget<SemaphoreHandle> {
+    const { name, maxCount } = this;
+    return {
+      name,
+      parts: [{ name, mode: 'S', permits, limit: maxCount }],
+      shown: () => `semaphore ${JSON.stringify(name)} (${permits} of ${maxCount} permits)`,
+      handleOf: (hold) => new SemaphoreHandle(hold, this.#context),
+    };
+  }
+}
+
+/** Returns the number of permits. Throws a TypeError or RangeError unless it is 1 to the semaphore's `maxCount`. */
+export const checkPermits = (
+  permits: unknown,
+  { name, maxCount }: { readonly name: string; readonly maxCount: number },
+): number => {
+  if (typeof permits !== 'number') throw wrongType(`permits must be a number, not ${typeof permits}`);
+  if (Number.isInteger(permits) && permits >= 1 && permits <= maxCount) return permits;
+  const shown = `semaphore ${JSON.stringify(name)}`;
+  throw outOfRange(`permits must be a whole number from 1 to ${maxCount}, all that ${shown} has, not ${permits}`);
+};
+
+/** Returns the total number of permits. Throws a TypeError or RangeError unless a semaphore can have that many. */
+export const checkMaxCount = (maxCount: unknown): number => {
+  if (typeof maxCount !== 'number') throw wrongType(`maxCount must be a number, not ${typeof maxCount}`);
+  if (Number.isInteger(maxCount) && maxCount >= 1 && maxCount <= permitsMax) return maxCount;
+  throw outOfRange(`maxCount must be a whole number from 1 to ${permitsMax}, not ${maxCount}`);
+};

@@ -1,0 +1,151 @@
+import { ConnectionError, NotReadyError, wrongType } from '../../errors.ts';
+import { type BackupPage, backupPageOf, type Consistency, type Query } from '../../gateway/index.ts';
+import { type Clock, loadPart, systemRandom } from '../../platform/index.ts';
+import { checkKeys, type SignalOptions } from '../arguments/index.ts';
+import { decodeStatus } from '../queries/index.ts';
+import type { Administration } from './administration.ts';
+
+/** Options of `backup`. */
+export interface BackupOptions extends SignalOptions {
+  /**
+   * `linearizable` (default): a quorum confirms that everything acknowledged before the call is in the backup. `local`:
+   * what the serving node has, also without a quorum.
+   */
+  readonly consistency?: Consistency | undefined;
+}
+
+/** Options of `restore` and `unseal`. */
+export interface RestoreOptions extends SignalOptions {
+  /**
+   * Whether the cluster stays sealed until no process of the lost cluster can rely on its locks any more: for the longest
+   * session TTL in the backup, at least 10 seconds. `unseal` waits 10 seconds. Default true. Use false only if all these processes have ended.
+   */
+  readonly wait?: boolean | undefined;
+  /** Called once with the milliseconds that are left to wait, when everything is restored. */
+  readonly onWait?: ((ms: number) => void) | undefined;
+}
+
+/** The default session TTL, in milliseconds. */
+const usualTtlMs = 10_000;
+
+/** How many lines are checked before other work of the process has its turn. */
+const linesPerTurn = 250;
+
+/** How often a backup is begun anew because the node that was asked is gone. */
+const attemptsMax = 5;
+
+/** Only these calls need the lock table. */
+const loadFormat = (): Promise<typeof import('../../backup/index.ts')> =>
+  loadPart(() => import('../../backup/index.ts'), 'src/backup/index.js');
+
+type Ask = (query: Query) => Promise<{ readonly value: unknown }>;
+
+/** Fills a new cluster from a backup, or opens it without one. Serves one call. */
+export class Restorer {
+  readonly #administration: Administration;
+  readonly #clock: Clock;
+  readonly #ask: Ask;
+
+  constructor(administration: Administration, clock: Clock, ask: Ask) {
+    this.#administration = administration;
+    this.#clock = clock;
+    this.#ask = ask;
+  }
+
+  async restore(lines: Iterable<string> | AsyncIterable<string>, options: RestoreOptions): Promise<void> {
+    checkKeys(options, ['wait', 'onWait', 'signal'], 'restore');
+    const { wait = true, onWait } = options;
+    if (typeof wait !== 'boolean') throw wrongType('restore({ wait }) must be true or false');
+    if (typeof lines === 'string') throw wrongType('restore(lines): expected the lines one by one, not one string');
+    const { readBackup, restoreParts } = await loadFormat();
+    const backup = await readBackup(this.#withPauses(lines));
+    const until = this.#clock.now() + backup.head.sessionTtlMax;
+    const moment = { restore: systemRandom.hex(16), nowMs: this.#clock.wall() };
+    for (const part of restoreParts(backup, moment)) await this.#administration.restorePart(part);
+    if (wait) await this.#wait(until, onWait);
+    await this.#administration.unseal(moment.restore);
+  }
+
+  /** Without a backup, the session TTL of the lost cluster is unknown, so the default one counts. */
+  async unseal(options: RestoreOptions): Promise<void> {
+    checkKeys(options, ['wait', 'onWait', 'signal'], 'unseal');
+    const { wait = true, onWait } = options;
+    if (typeof wait !== 'boolean') throw wrongType('unseal({ wait }) must be true or false');
+    const { isSealed } = decodeStatus((await this.#ask({ kind: 'status' })).value);
+    if (wait && isSealed === true) await this.#wait(this.#clock.now() + usualTtlMs, onWait);
+    await this.#administration.unseal();
+  }
+
+  async #wait(until: number, onWait: RestoreOptions['onWait']): Promise<void> {
+    const leftMs = Math.ceil(until - this.#clock.now());
+    if (leftMs <= 0) return;
+    onWait?.(leftMs);
+    await this.#administration.pause(leftMs);
+  }
+
+  /** A node in this process must go on while a large backup is checked. */
+  async *#withPauses(lines: Iterable<string> | AsyncIterable<string>): AsyncGenerator<string, undefined> {
+    let count = 0;
+    for await (const line of lines) {
+      this.#administration.assertWanted();
+      yield line;
+      count += 1;
+      if (count % linesPerTurn === 0) await new Promise<void>((resolve) => this.#clock.soon(resolve));
+    }
+  }
+}
+
+/** Reads a backup from a cluster. */
+export class BackupReader {
+  readonly #clock: Clock;
+  readonly #ask: Ask;
+
+  constructor(clock: Clock, ask: Ask) {
+    this.#clock = clock;
+    this.#ask = ask;
+  }
+
+  async *lines(consistency: Consistency): AsyncGenerator<string, undefined> {
+    const clusterId = await this.#clusterId();
+    const pages = await this.#allPages(consistency);
+    if ((await this.#clusterId()) !== clusterId)
+      throw new ConnectionError('the cluster was restored meanwhile: try again');
+    const [first] = pages;
+    const { backupLines, headOf } = await loadFormat();
+    const head = headOf(first, { clusterId, writtenMs: this.#clock.wall() });
+    const facts = pages.flatMap((page) => page.facts);
+    yield* backupLines(head, facts);
+  }
+
+  async #clusterId(): Promise<string> {
+    const { clusterId } = decodeStatus((await this.#ask({ kind: 'status' })).value);
+    if (clusterId !== undefined) return clusterId;
+    throw new NotReadyError('the node that was asked belongs to no cluster yet');
+  }
+
+  /** A client can change to another node at any time, which does not know the pages of the former one. */
+  async #allPages(consistency: Consistency): Promise<readonly [BackupPage, ...BackupPage[]]> {
+    for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
+      const pages = await this.#pages(consistency);
+      if (pages !== undefined) return pages;
+    }
+    throw new ConnectionError('the client changed to another node again and again: try again');
+  }
+
+  async #pages(consistency: Consistency): Promise<readonly [BackupPage, ...BackupPage[]] | undefined> {
+    const backup = systemRandom.hex(16);
+    const ask = async (from: number): Promise<BackupPage | undefined> =>
+      backupPageOf((await this.#ask({ kind: 'backup', backup, from, consistency })).value);
+    const first = await ask(0);
+    if (first === undefined) return undefined;
+    const pages: [BackupPage, ...BackupPage[]] = [first];
+    let from = first.facts.length;
+    for (let last = first; last.hasMore; from += last.facts.length) {
+      const next = await ask(from);
+      if (next === undefined) return undefined;
+      pages.push(next);
+      last = next;
+    }
+    return pages;
+  }
+}

@@ -1,0 +1,144 @@
+import type { FleetConnection, FleetRole } from '../../client/fleet/index.ts';
+import type { LockError } from '../../errors.ts';
+import { errorFor, type Failure, type NodeStatus } from '../../gateway/index.ts';
+import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
+import type { Clock, Logger, Random } from '../../platform/index.ts';
+import { SessionPool } from '../../session/index.ts';
+import type { SignalOptions } from '../arguments/index.ts';
+import type { GraceOptions } from './cluster-provider.ts';
+import { Provider } from './provider.ts';
+import type { ProviderEvents } from './provider-events.ts';
+
+/** The event of a `FleetProvider` that other providers do not have, with the arguments of its listeners. */
+export type FleetEvents = Pick<ProviderEvents, 'role'>;
+
+/** A listener of a `FleetProvider`. */
+export type FleetListener<E extends keyof FleetEvents> = (...args: FleetEvents[E]) => void;
+
+/** Starts and stops the nodes of a process, and has its files and health checks. */
+export interface FleetHost {
+  reload(): Promise<void>;
+  drain(): void;
+  /** The process has begun to close. */
+  retire?(): void;
+}
+
+/** What `FleetProvider` needs in addition to its connection. */
+export interface FleetProviderParts {
+  readonly connection: FleetConnection;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly label: string;
+  readonly sessionTtl: number;
+  readonly closeTimeout: number;
+  /** Stops the node of this process, if it hosts one, and closes the connection. Never rejects. */
+  readonly shutDown: (leftMs: number) => Promise<void>;
+  /** Absent if the process has neither files nor health checks. */
+  readonly host?: FleetHost | undefined;
+}
+
+/**
+ * A provider of locks for processes that sometimes host a node and sometimes use that of another process. Locks survive
+ * the change.
+ */
+export class FleetProvider extends Provider {
+  readonly #connection: FleetConnection;
+  readonly #measured: MetricsSource;
+  readonly #label: string;
+  readonly #host: FleetHost | undefined;
+  readonly #failed: Promise<LockError | RangeError>;
+
+  /** Internal: use `Holdfast.open`. */
+  constructor(parts: FleetProviderParts) {
+    const { connection, clock, random, logger, label, sessionTtl, closeTimeout, shutDown } = parts;
+    const { gateway } = connection;
+    const outage = (): Failure | undefined => connection.outage;
+    // Not a home session: it must survive the node of this process.
+    const pool = new SessionPool({ gateway, clock, random, ttlMs: sessionTtl, label, isHome: false, logger, outage });
+    const { source, remove } = addSource({
+      ...{ type: 'client', name: label, sessions: pool },
+      clusterId: () => gateway.clusterId,
+      node: () => connection.node?.figures(),
+    });
+    const end = async (leftMs: number): Promise<void> => {
+      await shutDown(leftMs);
+      remove();
+    };
+    super({ gateway, pool, clock, logger, closeTimeout, shutDown: end });
+    pool.metrics.provider = this;
+    this.#connection = connection;
+    this.#measured = source;
+    this.#label = label;
+    this.#host = parts.host;
+    this.#failed = new Promise((resolve) => {
+      connection.watcher = {
+        changed: (role) => this.emit('role', role),
+        failed: (failure) => {
+          this.fail(failure);
+          const reason = errorFor(failure);
+          resolve(reason);
+          this.emit('failed', reason);
+        },
+      };
+    });
+  }
+
+  /** Whether this process hosts the node at the moment (`host`), or uses that of another process (`client`). */
+  get role(): FleetRole {
+    return this.#connection.role;
+  }
+
+  /**
+   * Resolves to the status of the node that serves this process. At once if this process hosts it. After a failure it
+   * rejects with the reason, like every call.
+   */
+  async status(options?: SignalOptions): Promise<NodeStatus> {
+    const node = this.hasFailed ? undefined : this.#connection.node;
+    return node?.status() ?? (await this.askStatus(options));
+  }
+
+  /**
+   * Returns the metrics of the locks of this process as text, and those of the node while this process hosts it. Throws a
+   * TypeError for an unknown format. See docs/metrics.md.
+   */
+  metrics(format?: MetricsFormat): string {
+    return metricsText(this.#measured, format);
+  }
+
+  /**
+   * Resolves with the reason if this process hosted the node, and the node has stopped by itself, for example because its
+   * disk failed. From then on every call rejects with this reason. The promise stays pending otherwise.
+   */
+  whenFailed(): Promise<LockError | RangeError> {
+    return this.#failed;
+  }
+
+  /**
+   * Reads the files of the options `tls` and `auth` at once, which otherwise happens every 10 seconds. If they are wrong,
+   * the former ones stay in force, and the reason is logged. With `shared`, only the host of the node uses such files.
+   */
+  async reload(): Promise<void> {
+    await this.#host?.reload();
+  }
+
+  /**
+   * Lets `/readyz` answer 503 from now on, while this process goes on serving. Call it some seconds before `close`, so that
+   * load balancers choose other processes in time. With `shared`, it has an effect while this process hosts the node.
+   */
+  drain(): void {
+    this.#host?.drain();
+  }
+
+  /** Releases all locks and closes the node of this process if it has one, at once or after a `gracePeriod`. Never rejects. */
+  override close(options: GraceOptions = {}): Promise<void> {
+    const closed = super.close(options);
+    this.#host?.retire?.();
+    return closed;
+  }
+
+  /** @internal */
+  protected override get shown(): Readonly<Record<string, unknown>> {
+    return { label: this.#label, role: this.role };
+  }
+}

@@ -1,0 +1,91 @@
+import type { RemoteGateway } from '../../client/index.ts';
+import { errorFor, type NodeStatus } from '../../gateway/index.ts';
+import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
+import type { Clock, Random } from '../../platform/index.ts';
+import { SessionPool } from '../../session/index.ts';
+import type { ClientSettings } from '../../settings.ts';
+import type { SignalOptions } from '../arguments/index.ts';
+import { Provider } from './provider.ts';
+
+/** What `HoldfastClient` needs in addition to its gateway. */
+interface ClientParts extends Pick<ClientSettings, 'label' | 'sessionTtl' | 'closeTimeout' | 'logger'> {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly shutDown: () => void;
+}
+
+/**
+ * A client without a node of its own. It offers the same locks over the network, through any node that can serve it.
+ */
+export class HoldfastClient extends Provider {
+  readonly #measured: MetricsSource;
+  readonly #label: string;
+  readonly #gateway: RemoteGateway;
+
+  /** Internal: use `Holdfast.connect`. */
+  constructor(gateway: RemoteGateway, parts: ClientParts) {
+    const { sessionTtl, label, closeTimeout, logger, clock, random, shutDown } = parts;
+    const pool = new SessionPool({
+      gateway,
+      clock,
+      random,
+      ttlMs: sessionTtl,
+      label,
+      isHome: false,
+      logger,
+      outage: () => gateway.delay,
+      stoppedBy: () => gateway.dismissal,
+    });
+    const { source, remove } = addSource({
+      ...{ type: 'client', name: label, sessions: pool, node: undefined },
+      clusterId: () => gateway.clusterId,
+    });
+    const end = async (): Promise<void> => {
+      shutDown();
+      remove();
+    };
+    super({ gateway, pool, clock, logger, closeTimeout, shutDown: end });
+    this.#measured = source;
+    this.#label = label;
+    this.#gateway = gateway;
+    pool.metrics.provider = this;
+    this.#watchConnection(gateway);
+  }
+
+  /**
+   * Returns the metrics of the locks of this client as text. Throws a TypeError for an unknown format. See
+   * docs/metrics.md.
+   */
+  metrics(format?: MetricsFormat): string {
+    return metricsText(this.#measured, format);
+  }
+
+  /** Resolves to the status of the node that serves this client, including its view of the cluster. */
+  status(options?: SignalOptions): Promise<NodeStatus> {
+    return this.askStatus(options);
+  }
+
+  /** @internal */
+  protected override get shown(): Readonly<Record<string, unknown>> {
+    const { nodeId, endpoint } = this.#gateway.server ?? {};
+    const state = this.isClosed ? 'closed' : nodeId === undefined ? 'disconnected' : 'connected';
+    return { label: this.#label, state, ...(nodeId === undefined ? {} : { nodeId, endpoint }) };
+  }
+
+  #watchConnection(gateway: RemoteGateway): void {
+    let former = gateway.server;
+    let isConnected = former !== undefined;
+    gateway.whenServed = (server) => {
+      if (server === undefined) {
+        isConnected = false;
+        this.emit('disconnected', errorFor(gateway.failure));
+        return;
+      }
+      const last = former;
+      former = server;
+      if (!isConnected) this.emit('connected', server);
+      isConnected = true;
+      if (last !== undefined && last.nodeId !== server.nodeId) this.emit('nodeChanged', server, last);
+    };
+  }
+}

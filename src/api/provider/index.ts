@@ -1,0 +1,25 @@
+/**
+ * The API that nodes and clients have in common, and the providers that use a connection. It imports no node, so
+ * programs that only connect do not load one.
+ */
+
+export type { ServingNode } from '../../client/index.ts';
+export {
+  type AddMemberOptions,
+  Administration,
+  type ClusterMember,
+  type MemberPolicy,
+  membersIn,
+  type RaiseTokensOptions,
+  type RemoveMemberOptions,
+} from './administration.ts';
+export type { BackupOptions, RestoreOptions } from './backups.ts';
+export type { GraceOptions } from './cluster-provider.ts';
+export { connect } from './connect.ts';
+export { type FleetEvents, type FleetListener, FleetProvider } from './fleet-provider.ts';
+export { HoldfastClient } from './holdfast-client.ts';
+export type { HoldfastProvider } from './holdfast-provider.ts';
+export type { LockProvider } from './lock-provider.ts';
+export { opening } from './opening.ts';
+export { Provider } from './provider.ts';
+export type { ProviderEvents } from './provider-events.ts';

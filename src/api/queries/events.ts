@@ -1,0 +1,181 @@
+import { z } from 'zod';
+import { EventsLostError, outOfRange, wrongType } from '../../errors.ts';
+import {
+  type ClusterEvent,
+  type EventPosition,
+  type EventsAnswer,
+  type EventsQuery,
+  wholeEntry,
+} from '../../gateway/index.ts';
+import { checkKeys, checkSignal, checkWhole } from '../arguments/index.ts';
+import { Reader, type ReaderSource } from './reader.ts';
+import { decode } from './views.ts';
+
+export type { ClusterEvent, EventPosition };
+
+/** Options of `provider.events`. */
+export interface EventOptions {
+  /** Only events of locks whose names start with this text, at most 512 characters. Default: all events. */
+  readonly prefix?: string | undefined;
+  /**
+   * Only events after this position: an event that was read before, or the `appliedIndex` of a view. An index stands
+   * for the end of its log entry. Default: events that happen from now on.
+   */
+  readonly after?: EventPosition | number | undefined;
+  /** Ends the iterator. The next step rejects with a `CancelledError` whose `cause` is the reason of the signal. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Yields each event of the cluster once, in the order of the log. The iterator reads one page at a time and does not
+ * make nodes keep events, so a reader that is too slow gets an `EventsLostError`. After an error, which is thrown once,
+ * and after `return`, the iterator is done.
+ */
+export interface ClusterEvents extends AsyncIterableIterator<ClusterEvent, undefined>, AsyncDisposable {
+  /** Ends the iterator. A pending step resolves as done. */
+  return(): Promise<IteratorReturnResult<undefined>>;
+  [Symbol.asyncIterator](): ClusterEvents;
+}
+
+type Ask = (query: EventsQuery) => Promise<unknown>;
+
+const prefixCharsMax = 512;
+
+/** The pages of `provider.events`, one at a time. */
+class EventPages implements ReaderSource<ClusterEvent> {
+  readonly #ask: Ask;
+  readonly #prefix: string;
+  #after: EventPosition | undefined;
+  #page: readonly ClusterEvent[] = [];
+  #at = 0;
+  /** The pending query. */
+  #asking: Promise<void> | undefined;
+
+  constructor(ask: Ask, { prefix, after }: { readonly prefix: string; readonly after: EventPosition | undefined }) {
+    this.#ask = ask;
+    this.#prefix = prefix;
+    this.#after = after;
+  }
+
+  /** The first query fixes the start position: events that happen after this call must not be missed. */
+  begin(): void {
+    this.#asking = this.#turnPage();
+    // Its error is thrown by the first `next`.
+    this.#asking.catch(() => undefined);
+  }
+
+  async next(): Promise<ClusterEvent> {
+    for (;;) {
+      const event = this.#page[this.#at];
+      if (event !== undefined) {
+        this.#at += 1;
+        return event;
+      }
+      this.#asking ??= this.#turnPage();
+      const asking = this.#asking;
+      this.#asking = undefined;
+      await asking;
+    }
+  }
+
+  close(): void {
+    this.#page = [];
+  }
+
+  async #turnPage(): Promise<void> {
+    const query = { kind: 'events', prefix: this.#prefix, after: this.#after } as const;
+    const answer = decodeEvents(await this.#ask(query));
+    if ('firstIndex' in answer) throw lost(answer.firstIndex);
+    this.#page = answer.events;
+    this.#at = 0;
+    this.#after = answer.next;
+  }
+}
+
+/** Implements the iterator of `provider.events`. */
+export class EventReader extends Reader<ClusterEvent> implements ClusterEvents {
+  /** Throws a TypeError or RangeError for wrong options. A rejection of `ask` ends the iterator with that error. */
+  constructor(ask: Ask, options: EventOptions) {
+    const checked = checkEventOptions(options);
+    const pages = new EventPages(ask, checked);
+    super(pages, 'these events', checked.signal);
+    if (checked.after === undefined && checked.signal?.aborted !== true) pages.begin();
+  }
+}
+
+const lost = (firstIndex: number): EventsLostError =>
+  new EventsLostError(
+    `events before log index ${firstIndex} are not kept any more: see what is held with list(), and begin anew`,
+    { firstIndex },
+  );
+
+const checkEventOptions = (
+  options: EventOptions,
+): { readonly prefix: string; readonly after: EventPosition | undefined; readonly signal: AbortSignal | undefined } => {
+  checkKeys(options, ['prefix', 'after', 'signal']);
+  const { prefix = '', after, signal } = options;
+  if (typeof prefix !== 'string') throw wrongType('prefix must be a string');
+  if (prefix.length > prefixCharsMax) {
+    throw outOfRange(`prefix must have at most ${prefixCharsMax} characters, not ${prefix.length}`);
+  }
+  return { prefix, after: after === undefined ? undefined : checkPosition(after), signal: checkSignal(signal) };
+};
+
+const checkPosition = (after: EventPosition | number): EventPosition => {
+  if (typeof after === 'number') return { index: checkWhole(after, 'after'), place: wholeEntry };
+  if (typeof after !== 'object' || after === null) {
+    throw wrongType('after must be a log index, or have an index and a place as events have');
+  }
+  return { index: checkWhole(after.index, 'after.index'), place: checkWhole(after.place, 'after.place') };
+};
+
+const position = { index: z.number(), place: z.number() };
+const happened = { ...position, time: z.number() };
+const lock = { ...happened, name: z.string(), session: z.number() };
+
+const by = z.object({ session: z.number(), actor: z.string(), reason: z.string() });
+
+const lockMode = z.enum(['X', 'R', 'U', 'W', 'S']);
+
+const clusterEvent = z.discriminatedUnion('kind', [
+  z.object({ ...lock, kind: z.enum(['granted', 'released']), token: z.number() }),
+  z.object({ ...lock, kind: z.literal('orphaned'), token: z.number() }),
+  z.object({
+    ...lock,
+    kind: z.literal('lost'),
+    token: z.number(),
+    reason: z.enum(['overdue', 'handed-over']).optional(),
+    by: by.exactOptional(),
+  }),
+  z.object({ ...lock, kind: z.literal('revoke-requested'), token: z.number(), by }),
+  z.object({ ...lock, kind: z.literal('converted'), had: z.number(), token: z.number(), mode: lockMode }),
+  z.object({ ...lock, kind: z.literal('proclaimed'), token: z.number(), metadata: z.string() }),
+  z.object({ ...lock, kind: z.enum(['queued', 'cancelled']), sequence: z.number() }),
+  z.object({
+    ...happened,
+    kind: z.literal('session-opened'),
+    session: z.number(),
+    label: z.string(),
+    node: z.string().nullable(),
+    ttlMs: z.number(),
+  }),
+  z.object({
+    ...happened,
+    kind: z.literal('session-ended'),
+    session: z.number(),
+    end: z.enum(['closed', 'expired', 'superseded', 'unknown']),
+    by: by.exactOptional(),
+  }),
+  z.object({
+    ...happened,
+    kind: z.literal('membership'),
+    members: z.array(z.object({ id: z.string(), address: z.string(), voter: z.boolean() })),
+  }),
+]);
+
+const eventsAnswer = z.union([
+  z.object({ events: z.array(clusterEvent), next: z.object(position) }),
+  z.object({ firstIndex: z.number() }),
+]);
+
+export const decodeEvents = (value: unknown): EventsAnswer => decode(eventsAnswer, value);

@@ -1,0 +1,195 @@
+import { z } from 'zod';
+import {
+  comparedPart,
+  type HolderView,
+  type LockSummary,
+  type LockView,
+  listMax,
+  type RegisterView,
+  type SessionView,
+  type WaiterView,
+} from '../../commands/index.ts';
+import { BackendError, outOfRange, wrongType } from '../../errors.ts';
+import type { Consistency, NodeStatus } from '../../gateway/index.ts';
+import { checkKeys, checkSignal, type SignalOptions } from '../arguments/index.ts';
+
+export type { Consistency, HolderView, LockSummary, LockView, NodeStatus, SessionView, WaiterView };
+
+/** Options of every read. */
+export interface QueryOptions extends SignalOptions {
+  /**
+   * `linearizable` (default): a quorum confirms the answer, so it includes everything acknowledged before the call.
+   * `local`: the serving node answers immediately from its own lock table, which may be older; `appliedIndex` says as
+   * of when.
+   */
+  readonly consistency?: Consistency | undefined;
+}
+
+/** Options of `provider.list`. */
+export interface ListOptions extends QueryOptions {
+  /** Only locks whose names start with this text. Default: all locks. */
+  readonly prefix?: string | undefined;
+  /**
+   * Maximum number of locks, 1 to 10,000. Default 1,000. A remote client reads more than 1,000 in several pages. Each
+   * page has the requested consistency, and `appliedIndex` is the lowest of all pages.
+   */
+  readonly limit?: number | undefined;
+  /** Only names after this one, in code unit order. For the next page, pass the last name of the previous one. */
+  readonly after?: string | undefined;
+}
+
+/** The log index at which an answer is valid. */
+export interface AsOf {
+  readonly appliedIndex: number;
+}
+
+/** The holders and waiters of one lock. */
+export interface LockInspection extends Omit<LockView, 'kind'>, AsOf {
+  /** Null if the name is neither held nor waited for. It can then be used as any kind of lock. */
+  readonly kind: LockView['kind'] | null;
+}
+
+/** Locks that are held, sorted by name in code unit order. */
+export interface LockList extends AsOf {
+  readonly locks: readonly LockSummary[];
+}
+
+/** All sessions of the cluster, sorted by id. */
+export interface SessionList extends AsOf {
+  readonly sessions: readonly SessionView[];
+}
+
+/** The options of a read, with defaults. */
+export interface CheckedQueryOptions {
+  readonly consistency: Consistency;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Throws a TypeError for wrong options. `others`: names of options beyond those of every read. */
+export const checkQueryOptions = (options: QueryOptions, others: readonly string[] = []): CheckedQueryOptions => {
+  checkKeys(options, ['consistency', ...others, 'signal']);
+  const consistency = options.consistency ?? 'linearizable';
+  const signal = checkSignal(options.signal);
+  if (consistency === 'linearizable' || consistency === 'local') return { consistency, signal };
+  throw wrongType(`consistency must be "linearizable" or "local", not ${JSON.stringify(consistency)}`);
+};
+
+/** Fills in the defaults. Throws a TypeError or RangeError for wrong options. */
+export const checkListOptions = (
+  options: ListOptions,
+): CheckedQueryOptions & { readonly prefix: string; readonly limit: number; readonly after: string | undefined } => {
+  const { consistency, signal } = checkQueryOptions(options, ['prefix', 'limit', 'after']);
+  const { prefix = '', limit = 1_000, after } = options;
+  if (typeof prefix !== 'string') throw wrongType('prefix must be a string');
+  if (after !== undefined && typeof after !== 'string') throw wrongType('after must be a string');
+  if (typeof limit !== 'number') throw wrongType(`limit must be a number, not ${JSON.stringify(limit)}`);
+  if (!Number.isInteger(limit) || limit < 1 || limit > listMax) {
+    throw outOfRange(`limit must be a whole number from 1 to ${listMax}, not ${limit}`);
+  }
+  // Nodes up to release 0.2.0 end the connection at a long text.
+  return { prefix: comparedPart(prefix), limit, after: after && comparedPart(after), consistency, signal };
+};
+
+const who = {
+  session: z.number(),
+  label: z.string(),
+  node: z.string().nullable(),
+  mode: z.enum(['X', 'R', 'U', 'W', 'S']),
+  permits: z.number(),
+  owner: z.string().nullable(),
+  // Nodes of earlier versions do not send these two fields.
+  metadata: z.string().nullable().default(null),
+  sticky: z.boolean().default(false),
+  since: z.number(),
+};
+const summary = {
+  name: z.string(),
+  kind: z.enum(['exclusive', 'reader-writer', 'semaphore']),
+  limit: z.number().nullable(),
+  holders: z.array(z.object({ ...who, entries: z.number(), token: z.number() })),
+  waiting: z.number(),
+  // Nodes of earlier versions do not send this field.
+  lockDelay: z.number().nullable().default(null),
+};
+const lockView = z.object({
+  ...summary,
+  queue: z.array(z.object({ ...who, position: z.number(), sequence: z.number() })),
+});
+const sessionView = z.object({
+  session: z.number(),
+  label: z.string(),
+  node: z.string().nullable(),
+  ttlMs: z.number(),
+  openedAt: z.number(),
+  holds: z.number(),
+  waiters: z.number(),
+});
+const levelRange = z.object({ min: z.number(), max: z.number() });
+const nodeStatus = z.object({
+  nodeId: z.string(),
+  clusterId: z.string().optional(),
+  role: z.enum(['leader', 'follower', 'candidate', 'learner', 'blank', 'quarantined', 'failed', 'stopped']),
+  term: z.number(),
+  leader: z.string().optional(),
+  commitIndex: z.number(),
+  appliedIndex: z.number(),
+  members: z.array(
+    z.object({
+      id: z.string(),
+      address: z.string(),
+      voter: z.boolean(),
+      observer: z.boolean().optional(),
+      matchIndex: z.number().optional(),
+      silentMs: z.number().optional(),
+      levels: levelRange.optional(),
+    }),
+  ),
+  reason: z.string().optional(),
+  level: z.number().optional(),
+  memberPolicy: z
+    .object({ voters: z.enum(['auto', 'manual']), replaceDead: z.boolean(), deadAfter: z.number() })
+    .optional(),
+  levels: levelRange.optional(),
+  isSealed: z.boolean().optional(),
+  isDiskLow: z.boolean().optional(),
+  time: z.number().optional(),
+  accessRules: z.string().optional(),
+  succeeds: z.array(z.string()).optional(),
+  founders: z.array(z.string()).optional(),
+  firstToken: z.number().optional(),
+});
+
+/**
+ * Validates an answer. A node of another version may send a form that this version does not know, which is reported as
+ * an error.
+ * @internal
+ */
+export const decode = <T extends z.ZodType>(schema: T, value: unknown): z.infer<T> => {
+  const result = schema.safeParse(value);
+  if (result.success) return result.data;
+  throw new BackendError('the node answered in a form that this version does not know', { cause: result.error });
+};
+
+/** Returns undefined if the name is neither held nor waited for. */
+export const decodeLock = (value: unknown): LockView | undefined => decode(lockView.nullable(), value) ?? undefined;
+
+export const decodeLocks = (value: unknown): readonly LockSummary[] => decode(z.array(z.object(summary)), value);
+
+export const decodeSessions = (value: unknown): readonly SessionView[] => decode(z.array(sessionView), value);
+
+export const decodeFlag = (value: unknown): boolean => decode(z.boolean(), value);
+
+const registerView = z.object({ value: z.string(), version: z.number(), token: z.number() });
+
+export const decodeRegister = (value: unknown): RegisterView | null => decode(registerView.nullable(), value);
+
+export const decodeStatus = (value: unknown): NodeStatus => {
+  const { clusterId, leader, reason, members, ...rest } = decode(nodeStatus, value);
+  return {
+    ...rest,
+    clusterId,
+    leader,
+    reason,
+    members: members.map(({ matchIndex, ...member }) => ({ ...member, matchIndex })),
+  };
+};

@@ -1,0 +1,128 @@
+import { randomBytes } from 'node:crypto';
+import { createReadStream, fsync } from 'node:fs';
+import { type FileHandle, open, realpath, rename, stat, unlink } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { lineCharsMax } from '../../backup/index.ts';
+import { decodedChunks } from '../../platform/files/index.ts';
+import { CommandFailure, codeOf, exitCodes, usageFailure } from '../output/exit-codes.ts';
+import { outputFailure, outputTaken } from '../output/output.ts';
+
+/** In place of a file: standard output for `backup`, and standard input for `restore`. */
+export const standardStream = '-';
+
+/** Writes the lines to standard output. Unlike other output, a backup is useless if its reader stops early. */
+export async function printBackup(lines: readonly string[]): Promise<void> {
+  for (const block of blocksOf(lines)) process.stdout.write(block);
+  if (await outputTaken()) return;
+  const reason = outputFailure()?.message ?? 'its reader has closed the pipe';
+  throw new CommandFailure(exitCodes.output, `the backup was not written completely: ${reason}`);
+}
+
+/**
+ * Writes the lines to a file that only its owner can read. They are written beside it and synced first, so a failure or
+ * a power loss leaves the former file as it was.
+ */
+export async function writeBackupFile(path: string, lines: readonly string[]): Promise<void> {
+  const target = await targetOf(path);
+  const temporary = `${target}.${randomBytes(6).toString('hex')}.part`;
+  try {
+    await writeNew(temporary, lines);
+    await rename(temporary, target);
+    await syncDirectory(dirname(target));
+  } catch (error) {
+    await unlink(temporary).catch(() => undefined);
+    const reason = codeOf(error) === 'ENOENT' ? `the directory ${dirname(target)} does not exist` : messageOf(error);
+    throw new CommandFailure(exitCodes.output, `the backup was not written: ${reason}`, { cause: error });
+  }
+}
+
+/**
+ * The lines of a backup as they were written. Editors, terminals and Windows change the encoding and the line ends of a
+ * copy, and add blank lines at its end. The checksum still covers all content.
+ */
+export async function* linesOfFile(path: string): AsyncGenerator<string, undefined> {
+  let blanks = 0;
+  for await (const found of rawLines(path)) {
+    const line = found.length > lineCharsMax ? found : found.trimEnd();
+    if (line === '') blanks += 1;
+    else {
+      for (; blanks > 0; blanks -= 1) yield '';
+      yield line;
+    }
+  }
+}
+
+async function* rawLines(path: string): AsyncGenerator<string, undefined> {
+  let rest = '';
+  try {
+    for await (const chunk of decodedChunks(path === standardStream ? process.stdin : createReadStream(path))) {
+      const parts = `${rest}${chunk}`.split('\n');
+      rest = parts.pop() ?? '';
+      yield* parts;
+      // The reader of the lines refuses such a line, and names it.
+      if (rest.length > lineCharsMax) break;
+    }
+  } catch (error) {
+    if (!isFileError(error)) throw error;
+    throw usageFailure(`expected a file that holdfast backup has written: ${error.message}`);
+  }
+  if (rest !== '') yield rest;
+}
+
+async function writeNew(path: string, lines: readonly string[]): Promise<void> {
+  const file = await open(path, 'wx', 0o600);
+  try {
+    for (const block of blocksOf(lines)) await file.appendFile(block);
+    await sync(file);
+  } finally {
+    await file.close();
+  }
+}
+
+const blockChars = 1024 * 1024;
+
+/**
+ * The text in pieces. The last line break is a piece of its own: if standard output is a file, Node.js ignores that a
+ * write was cut short by a full disk, and only the next write fails.
+ */
+function* blocksOf(lines: readonly string[]): Generator<string, undefined> {
+  let block = '';
+  for (const [at, line] of lines.entries()) {
+    block += at === 0 ? line : `\n${line}`;
+    if (block.length < blockChars) continue;
+    yield block;
+    block = '';
+  }
+  yield block;
+  yield '\n';
+}
+
+/** Under Yarn's Plug'n'Play a `FileHandle` cannot sync, and under the permission model of Node.js nothing else can. */
+const sync = (file: FileHandle): Promise<void> =>
+  promisify(fsync)(file.fd).catch((error) =>
+    codeOf(error) === 'ERR_ACCESS_DENIED' ? file.sync() : Promise.reject(error),
+  );
+
+/** Follows links, so that a link to the newest backup stays one. A device must not be replaced by a file. */
+async function targetOf(path: string): Promise<string> {
+  const found = await stat(path).catch(() => undefined);
+  if (found === undefined) return resolve(path);
+  if (!found.isFile()) throw usageFailure(`${path}: expected the name of a file, got something else`);
+  return realpath(path);
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  const directory = await open(path, 'r');
+  try {
+    await sync(directory);
+  } finally {
+    await directory.close();
+  }
+}
+
+/** Only the message, because a stack trace does not help with a full disk. */
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+export const isFileError = (error: unknown): error is NodeJS.ErrnoException =>
+  error instanceof Error && 'syscall' in error;

@@ -1,0 +1,96 @@
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { backupLines, headOf, readBackup } from '../../backup/index.ts';
+import { type ClientFlags, connectToRead, connectWith } from '../common/connect.ts';
+import { CommandFailure, codeOf, exitCodes, usageFailure } from '../output/exit-codes.ts';
+import { print, printError, printJson } from '../output/output.ts';
+import { isFileError, linesOfFile, messageOf, printBackup, standardStream, writeBackupFile } from './backup-file.ts';
+
+export interface BackupFlags extends ClientFlags {
+  readonly json?: boolean;
+  /** Takes what the connected node has, without a quorum. */
+  readonly local?: boolean;
+  /** Reads the data of a stopped node, without a connection. */
+  readonly dataDir?: string;
+}
+
+/** Writes a backup of the cluster to a file, or to standard output. */
+export async function backUp(path: string, flags: BackupFlags): Promise<void> {
+  const { dataDir } = flags;
+  if (path === standardStream && process.stdout.isTTY) {
+    throw usageFailure(
+      'a backup contains secrets, so it is not shown on a terminal: name a file, or redirect the output',
+    );
+  }
+  await keep(path, dataDir === undefined ? await linesOfCluster(flags) : await linesOnDisk(dataDir, path), flags);
+}
+
+async function linesOfCluster(flags: BackupFlags): Promise<readonly string[]> {
+  const lines: string[] = [];
+  await using client = await connectToRead(flags);
+  for await (const line of client.backup({ consistency: flags.local === true ? 'local' : 'linearizable' })) {
+    lines.push(line);
+  }
+  return lines;
+}
+
+/** Only this needs the modules of a node. */
+async function linesOnDisk(dataDir: string, path: string): Promise<readonly string[]> {
+  const { backupOfStoppedNode } = await import('../../host/embedded/index.ts');
+  const near = path === standardStream ? join(tmpdir(), 'backup') : path;
+  const { clusterId, page } = await backupOfStoppedNode(dataDir, near).catch((cause: unknown) => {
+    // Errors about the data have a code of the library. Those of the system are about the place for their copy.
+    if (!isFileError(cause)) throw cause;
+    const reason = codeOf(cause) === 'ENOENT' ? 'does not exist' : `cannot be written to (${codeOf(cause)})`;
+    throw new CommandFailure(exitCodes.output, `the backup was not written: the directory ${dirname(near)} ${reason}`);
+  });
+  return [...backupLines(headOf(page, { clusterId, writtenMs: Date.now() }), page.facts)];
+}
+
+/** Checks that the lines can be restored, writes them, and says what they contain. */
+async function keep(path: string, lines: readonly string[], { json }: { readonly json?: boolean }): Promise<void> {
+  const { head, facts } = await readBackup(lines).catch((cause: unknown) => {
+    const text = `this backup could not be restored, so it was not written: ${messageOf(cause)}`;
+    throw new CommandFailure(exitCodes.internal, text, { cause });
+  });
+  if (path === standardStream) return await printBackup(lines);
+  await writeBackupFile(path, lines);
+  const count = (wanted: string): number => facts.filter(({ kind }) => kind === wanted).length;
+  const counts = { registers: count('register'), limits: count('limit'), holds: count('hold') };
+  const { clusterId, term, index, time } = head;
+  if (json === true) return printJson({ file: path, clusterId, term, index, time, ...counts });
+  const { registers, limits, holds } = counts;
+  print(
+    `${path}: ${registers} registers, ${limits} limits of semaphores and ${holds} sticky holds at term ${term}, index ${index}`,
+  );
+}
+
+export type UnsealFlags = RestoreFlags;
+
+export interface RestoreFlags extends ClientFlags {
+  readonly json?: boolean;
+  /** False: no process of the lost cluster is running any more. */
+  readonly wait: boolean;
+}
+
+/** Fills a new cluster from a backup, and unseals it. */
+export async function restore(path: string, flags: RestoreFlags): Promise<void> {
+  if (path === standardStream && process.stdin.isTTY) {
+    throw usageFailure('expected a backup on standard input, got a terminal; a file named - is written ./-');
+  }
+  await using client = await connectWith(flags);
+  await client.restore(linesOfFile(path), { wait: flags.wait, onWait });
+  if (flags.json === true) printJson({ restored: path });
+  else print(`the cluster is restored from ${path === standardStream ? 'standard input' : path}, and open`);
+}
+
+const onWait = (ms: number): void =>
+  printError(`the cluster opens in ${Math.ceil(ms / 1_000)} s, when no holder of a lost cluster is left`);
+
+/** Opens a sealed cluster without a backup. */
+export async function openSealed(flags: UnsealFlags): Promise<void> {
+  await using client = await connectWith(flags);
+  await client.unseal({ wait: flags.wait, onWait });
+  if (flags.json === true) printJson({ isSealed: false });
+  else print('the cluster is open');
+}

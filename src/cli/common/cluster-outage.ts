@@ -1,0 +1,16 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import type { HoldfastClient } from '../../api/provider/index.ts';
+
+/** The connected node answers this from its memory, or it does not answer. */
+const answerMsMax = 1_000;
+
+/** Why the cluster grants nothing at the moment, and what to do about it. Undefined if it can, or does not answer. */
+export async function clusterOutage(client: HoldfastClient): Promise<string | undefined> {
+  const status = await Promise.race([client.status().catch(() => undefined), pause(answerMsMax)]);
+  if (status?.isSealed === true) {
+    return 'the cluster is sealed and grants nothing: run "holdfast restore", or "holdfast unseal"';
+  }
+  return status === undefined || status.leader !== undefined ? undefined : withoutMajority;
+}
+
+export const withoutMajority = 'the cluster has no leader: "holdfast status" says why, and what to do';

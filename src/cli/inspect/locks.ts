@@ -1,0 +1,114 @@
+import type { HolderView, LockSummary, LockView, SessionView } from '../../commands/index.ts';
+import { type ClientFlags, connectToRead } from '../common/connect.ts';
+import { columns } from '../output/columns.ts';
+import { holderText } from '../output/holder-text.ts';
+import { print, printError, printJson, printTable } from '../output/output.ts';
+import { ago } from '../output/times.ts';
+import { showWaits } from './waits.ts';
+
+export interface LocksFlags extends ClientFlags {
+  readonly json?: boolean;
+  /** Answers from the lock table of the connected node, without a quorum. */
+  readonly local?: boolean;
+  readonly prefix?: string;
+  /** Only locks that others wait for, with the longest wait first. */
+  readonly waiting?: boolean;
+  readonly after?: string;
+  readonly limit: number;
+}
+
+const consistencyOf = (flags: { readonly local?: boolean }): 'local' | 'linearizable' =>
+  flags.local === true ? 'local' : 'linearizable';
+
+/** Prints the held locks by name. With a name, prints that lock and its queue. */
+export async function showLocks(name: string | undefined, flags: LocksFlags): Promise<void> {
+  await using client = await connectToRead(flags);
+  const consistency = consistencyOf(flags);
+  if (name !== undefined) {
+    const lock = await client.inspect(name, { consistency });
+    if (flags.json === true) printJson(lock);
+    else print(isFree(lock) ? `nobody holds ${JSON.stringify(name)}` : lockText(lock));
+    return;
+  }
+  if (flags.waiting === true) return await showWaits(client, flags, consistency);
+  const { prefix = '', limit, after } = flags;
+  const list = await client.list({ prefix, limit, after, consistency });
+  if (flags.json === true) printJson(list);
+  else {
+    const empty = prefix === '' && after === undefined ? 'no locks held' : 'no such locks held';
+    printTable(columns(lockHead, list.locks.flatMap(rowsOf)), { isEmpty: list.locks.length === 0, empty });
+  }
+  // If the page is full, there may be more locks.
+  if (list.locks.length === limit) printError(`only the first ${limit} locks are shown; see --limit and --after`);
+}
+
+/** Prints the sessions of the cluster. */
+export async function showSessions(flags: Omit<LocksFlags, 'prefix' | 'limit' | 'after'>): Promise<void> {
+  await using client = await connectToRead(flags);
+  const list = await client.sessions({ consistency: consistencyOf(flags) });
+  if (flags.json === true) printJson(list);
+  else {
+    const table = columns(
+      ['SESSION', 'LABEL', 'NODE', 'TTL', 'OPENED', 'HOLDS', 'WAITS'],
+      list.sessions.map(sessionRow),
+    );
+    printTable(table, { isEmpty: list.sessions.length === 0, empty: 'no open sessions' });
+  }
+}
+
+const lockHead = ['LOCK', 'MODE', 'HOLDER', 'NODE', 'TOKEN', 'SINCE', 'WAITING'] as const;
+
+const isFree = ({ holders, waiting, lockDelay }: Omit<LockView, 'kind'>): boolean =>
+  holders.length + waiting === 0 && lockDelay === null;
+
+const rowsOf = (lock: Omit<LockSummary, 'kind'>): readonly (readonly string[])[] =>
+  lock.lockDelay === null ? holderRows(lock) : [...holderRows(lock), delayRow(lock)];
+
+/** The row for a name whose lock delay has not passed yet. */
+const delayRow = ({ name, lockDelay, waiting }: Omit<LockSummary, 'kind'>): readonly string[] => [
+  name,
+  'in delay',
+  `nobody for ${lockDelay} ms`,
+  ...['', '', ''],
+  String(waiting),
+];
+
+const holderRows = ({ name, limit, holders, waiting }: Omit<LockSummary, 'kind'>): readonly (readonly string[])[] =>
+  holders.map(({ label, session, node, token, since, ...how }) => [
+    name,
+    modeText(how, limit),
+    holderText({ label, session }),
+    node ?? '',
+    String(token),
+    ago(since),
+    String(waiting),
+  ]);
+
+function lockText(lock: Omit<LockView, 'kind'>): string {
+  const held = columns(lockHead, rowsOf(lock));
+  if (lock.queue.length === 0) return held;
+  const waiters = lock.queue.map(({ position, label, session, node, since, ...how }) => [
+    String(position),
+    modeText(how, lock.limit),
+    holderText({ label, session }),
+    node ?? '',
+    ago(since),
+  ]);
+  return `${held}\n\n${columns(['POSITION', 'MODE', 'WAITER', 'NODE', 'SINCE'], waiters)}`;
+}
+
+/** Describes the mode or the permits of a hold or waiter. */
+const modeText = ({ mode, permits }: Pick<HolderView, 'mode' | 'permits'>, limit: number | null): string =>
+  mode === 'S' ? `${permits} of ${limit}` : modeWords[mode];
+
+const modeWords = { X: 'exclusive', R: 'read', U: 'upgradeable', W: 'write' } as const;
+
+const sessionRow = ({ session, label, node, ttlMs, openedAt, holds, waiters }: SessionView): readonly string[] => [
+  String(session),
+  label,
+  node ?? '',
+  `${ttlMs / 1_000} s`,
+  ago(openedAt),
+  String(holds),
+  String(waiters),
+];

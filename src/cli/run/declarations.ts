@@ -1,0 +1,152 @@
+import { type Command, Option } from 'commander';
+import { durationFlag } from '../common/duration.ts';
+import { addClientFlags, addJson, count, durationOption, type End } from '../common/flags.ts';
+import type { LocksFlags } from '../inspect/locks.ts';
+import type { OperatorFlags, ReleaseFlags } from '../inspect/release.ts';
+import type { ElectFlags } from './elect.ts';
+import type { LockFlags } from './lock.ts';
+
+// Commands that hold locks or end the holds of others. Their modules are loaded only when the command is used.
+
+const ttlDefaultMs = 10_000;
+const retryDelayMs = 1_000;
+
+/** The same limit as in the library, which is not loaded just for the help text. */
+const permitsMax = 2 ** 31 - 1;
+
+export function addLock(root: Command, end: End): void {
+  const command = root
+    .command('lock')
+    .description('run a command while holding one or several locks; end it before another process can get one of them')
+    .argument('<name>', 'the name of the lock; with several names, all of them are acquired at once')
+    .argument('<command...>', 'after --: the command and its arguments')
+    .addOption(new Option('--shared', 'hold the lock together with other readers (reader-writer lock)'))
+    .addOption(new Option('--write', 'hold the lock alone, as a writer (reader-writer lock)').conflicts('shared'))
+    .addOption(
+      new Option('--semaphore <count>', 'hold permits of a semaphore with this many permits in total')
+        .argParser(count('--semaphore', permitsMax))
+        .conflicts(['shared', 'write']),
+    )
+    .option('--permits <count>', 'number of permits to hold; default 1', count('--permits', permitsMax))
+    .option('--owner <text>', 'the owner for deadlock detection; a request that would cause a deadlock ends with 75')
+    .option('--timeout <duration>', 'how long to wait for the lock; default: no limit', durationFlag('--timeout'))
+    .addOption(durationOption('--ttl', 'how long the lock outlives this process', ttlDefaultMs))
+    .option(
+      '--grace <duration>',
+      'from SIGTERM to SIGKILL; default a fifth of --ttl, at most 2s',
+      durationFlag('--grace'),
+    )
+    .option('--quiet', 'on a terminal, do not report the wait for the lock and its grant')
+    .option('--json', 'report acquired, released and lost locks as JSON lines on standard error')
+    .usage('[options] <name...> -- <command...>')
+    .addHelpText('after', lockHelp)
+    .action(async (name: string, words: readonly string[], flags: LockFlags) => {
+      const [{ runUnderLock }, { splitWords }] = await Promise.all([import('./lock.ts'), import('./lock-kind.ts')]);
+      const { names, command: guarded } = splitWords([name, ...words], process.argv);
+      end(await runUnderLock(names, guarded, flags));
+    });
+  addClientFlags(command);
+}
+
+const lockHelp = `
+Without --shared, --write or --semaphore, the lock is exclusive. All processes must use a name for
+the same kind of lock: if some use --shared, the others use --write. With several names, all locks
+are of the same kind.
+
+The command finds in its environment
+  HOLDFAST_LOCK_NAME         the name of the lock; of several, the first
+  HOLDFAST_LOCK_TOKEN        its fencing token; pass it to the protected resource
+  HOLDFAST_LOCKS             all of them, as JSON: [{"name":"a","token":7},{"name":"b","token":8}]
+  HOLDFAST_LOCK_DEADLINE_MS  until when the lock is held if no further heartbeat succeeds, in
+                             milliseconds since 1970 by the clock of this host
+
+The command runs in its own process group. A watchdog process ends the group if heartbeats fail
+(SIGTERM, and SIGKILL at the deadline), if the lock is lost, or if holdfast is killed or stopped.
+Processes that the command leaves in its group are ended before the lock is released. If perl is
+installed, the command can use the terminal, as ssh and sudo need. The watchdog cannot end processes
+that leave the group, and cannot act if it is killed or the host is suspended. Fencing tokens
+protect against these cases.`;
+
+export function addElect(root: Command, end: End): void {
+  const command = root
+    .command('elect')
+    .description('run a command while this process leads an election, and campaign again when it ends')
+    .argument('<name>', 'the election')
+    .argument('[command...]', 'after --: the command and its arguments')
+    .option('--value <text>', 'a value that all participants see, such as the address of the leader; default: empty')
+    .option('--once', 'end after one term, with the exit code of the command')
+    .option('--observe', 'only print the leader and each change, until interrupted')
+    .addOption(durationOption('--ttl', 'how long the leadership outlives this process', ttlDefaultMs))
+    .option(
+      '--grace <duration>',
+      'from SIGTERM to SIGKILL; default a fifth of --ttl, at most 2s',
+      durationFlag('--grace'),
+    )
+    .addOption(durationOption('--retry-delay', 'minimum time between two campaigns', retryDelayMs))
+    .option('--quiet', 'on a terminal, do not report the wait for the leadership and its begin')
+    .option(
+      '--json',
+      'print JSON lines: with --observe the leader, otherwise the progress of each term on standard error',
+    )
+    .usage('[options] <name> -- <command...>')
+    .addHelpText('after', electHelp)
+    .action(async (name: string, words: readonly string[], flags: ElectFlags) => {
+      const { elect } = await import('./elect.ts');
+      end(await elect(name, words, flags));
+    });
+  addClientFlags(command);
+}
+
+const electHelp = `
+The command finds HOLDFAST_LOCK_NAME, HOLDFAST_LOCK_TOKEN, HOLDFAST_LOCK_DEADLINE_MS and
+HOLDFAST_ELECTION_VALUE in its environment, and is supervised as under holdfast lock: it is ended
+before another process can lead. When it has ended, holdfast resigns, and campaigns again after
+--retry-delay, or later if the command failed.
+
+A signal ends the campaign. If the command is running, it gets the signal, and holdfast resigns when
+the command has ended, and exits with its code. With --once, exit code 76 means that the leadership
+was lost and the command was killed.`;
+
+export function addSessions(root: Command, end: End): void {
+  const command = root
+    .command('sessions')
+    .description('show the sessions of all nodes and clients, or close one of them')
+    .option('--local', 'read the table of the connected node, without asking a quorum')
+    .option(
+      '--close <session>',
+      'close this session at once and release its locks; its process can open another session',
+      count('--close', Number.MAX_SAFE_INTEGER),
+    )
+    .action(async ({ close, ...flags }: LocksFlags & OperatorFlags & { readonly close?: number }) => {
+      if (close !== undefined) {
+        const { closeSession } = await import('../inspect/release.ts');
+        return end(await closeSession(close, flags));
+      }
+      const { showSessions } = await import('../inspect/locks.ts');
+      await showSessions(flags);
+    });
+  addClientFlags(addJson(addOperatorFlags(command)));
+}
+
+export function addRelease(root: Command, end: End): void {
+  const command = root
+    .command('release')
+    .description('release a lock of another process by force; see docs/administration.md')
+    .argument('<name>', 'the lock')
+    .option(
+      '--force',
+      'required without --ask: the holder may still be working, and may notice the loss after another process has the lock',
+    )
+    .option('--ask', 'only ask the holder, whose program may listen for "revokeRequested"')
+    .option('--token <token>', 'only the hold with this fencing token', count('--token', Number.MAX_SAFE_INTEGER))
+    .action(async (name: string, flags: ReleaseFlags) => {
+      const { releaseLock } = await import('../inspect/release.ts');
+      end(await releaseLock(name, flags));
+    });
+  addClientFlags(addJson(addOperatorFlags(command)));
+}
+
+const addOperatorFlags = (command: Command): Command =>
+  command
+    .option('--actor <text>', 'who does this, for the log and the affected holder; default user@host')
+    .option('--reason <text>', 'the reason; default: none');

@@ -1,0 +1,195 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { createInterface } from 'node:readline';
+import { Readable, Writable } from 'node:stream';
+import { setTimeout as pause } from 'node:timers/promises';
+import { programFile } from '../common/own-package.ts';
+import { watchdogEnvironment } from '../watchdog/environment.ts';
+import { jobVariable } from '../watchdog/job-processes.ts';
+import {
+  controlPipe,
+  type Deadline,
+  deadlineIn,
+  type ForwardedSignal,
+  lineOf,
+  reportIn,
+  reportsPipe,
+  type WatchdogCommand,
+  type WatchdogReport,
+} from '../watchdog/protocol.ts';
+import { ForeignGroup } from '../watchdog/supervised-group.ts';
+import type { TerminalUse } from './terminal.ts';
+import { TerminalJob } from './terminal-job.ts';
+
+/** The state of the lock that a command runs under. A `LockHandle` has these members. */
+export interface Lease {
+  /** False while the lock is lost or in doubt. The deadline is not extended then. */
+  readonly isHeld: boolean;
+  /** Aborts when the lock is lost. */
+  readonly signal: AbortSignal;
+  /** Milliseconds for which the lock remains held if no further heartbeat is acknowledged. */
+  remaining(): number;
+}
+
+export interface SupervisedRun {
+  readonly command: string;
+  readonly args: readonly string[];
+  /** The complete environment of the command. */
+  readonly environment: NodeJS.ProcessEnv;
+  /** Milliseconds before the deadline at which the process group gets SIGTERM. It gets SIGKILL at the deadline. */
+  readonly graceMs: number;
+  /** Interval in milliseconds at which the deadline of the watchdog is extended. */
+  readonly pollIntervalMs: number;
+  /** How the command uses the terminal. Undefined: it runs in a session of its own, without a terminal. */
+  readonly terminal?: TerminalUse | undefined;
+}
+
+export type SupervisedEnd =
+  | Exclude<WatchdogReport, { kind: 'started' }>
+  /** The watchdog ended unexpectedly, so the command was killed. */
+  | { readonly kind: 'unguarded' };
+
+/** Time limit for the helper process to return the terminal. */
+const terminalBackMs = 500;
+
+const startCommandFor = (run: SupervisedRun, deadline: Deadline): WatchdogCommand & { kind: 'run' } => {
+  const { command, args, environment, graceMs } = run;
+  return { kind: 'run', command, args, environment, graceMs, deadline };
+};
+
+/** A command that runs under a lock. A watchdog process ends it before the lock can be granted to another process. */
+export class SupervisedCommand {
+  /** Resolves when the whole process group has ended. Never rejects. */
+  readonly ended: Promise<SupervisedEnd>;
+  readonly #lease: Lease;
+  readonly #control: Writable;
+  readonly #interval: NodeJS.Timeout;
+  readonly #job: TerminalJob | undefined;
+  readonly #jobId: string = randomUUID();
+  /** Commands for the watchdog that wait until it has a process group to watch. */
+  readonly #early: WatchdogCommand[] = [];
+  #isGuarding = false;
+  #deadline: Deadline;
+  #pid: number | undefined;
+  #end: SupervisedEnd | undefined;
+
+  constructor(lease: Lease, run: SupervisedRun) {
+    this.#lease = lease;
+    const watchdog = startWatchdog();
+    this.#control = controlPipeOf(watchdog);
+    const reports = reportsOf(watchdog);
+    this.#deadline = deadlineIn(() => lease.remaining());
+    this.#job = run.terminal === undefined ? undefined : this.#onTerminal(run, run.terminal);
+    if (this.#job === undefined) this.#begin(startCommandFor(run, this.#deadline));
+    this.#interval = setInterval(this.#extend, run.pollIntervalMs);
+    lease.signal.addEventListener('abort', this.#lose, { once: true });
+    if (lease.signal.aborted) this.#lose();
+    createInterface({ input: reports }).on('line', (line) => this.#take(reportIn(line)));
+    this.ended = new Promise((resolve) => {
+      // The exit event of the watchdog is not used, because its last report may still be in the pipe at that time.
+      reports.once('close', () => resolve(this.#concluded()));
+    });
+  }
+
+  /** Passes a signal to the command. Ignored if the command has ended. */
+  forward(signal: ForwardedSignal): void {
+    this.#toWatchdog({ kind: 'signal', signal });
+  }
+
+  /**
+   * Starts the command as a child of this process. The watchdog cannot start it, because it runs in another session,
+   * and a process group cannot change its session.
+   */
+  #onTerminal(run: SupervisedRun, use: TerminalUse): TerminalJob {
+    const job = this.#jobId;
+    return new TerminalJob(
+      use,
+      { ...run, environment: { ...run.environment, [jobVariable]: job } },
+      {
+        waits: (pid) => this.#begin({ kind: 'guard', pid, job, graceMs: run.graceMs, deadline: this.#deadline }),
+        exited: ({ code, signal }) => this.#toWatchdog({ kind: 'exited', code, signal }),
+        failed: (code, text) => {
+          this.#end = { kind: 'failed', code, text };
+          this.#toWatchdog({ kind: 'exited', code: undefined, signal: undefined });
+        },
+        unavailable: () => this.#begin(startCommandFor(run, this.#deadline)),
+      },
+    );
+  }
+
+  #begin(message: WatchdogCommand & { kind: 'run' | 'guard' }): void {
+    this.#isGuarding = true;
+    for (const each of [message, ...this.#early]) this.#send(each);
+  }
+
+  #toWatchdog(message: WatchdogCommand): void {
+    if (this.#isGuarding) this.#send(message);
+    else this.#early.push(message);
+  }
+
+  readonly #extend = (): void => {
+    if (!this.#lease.isHeld) return;
+    const deadline = deadlineIn(() => this.#lease.remaining());
+    if (deadline.monotonicMs <= this.#deadline.monotonicMs + 1) return;
+    this.#deadline = deadline;
+    this.#send({ kind: 'extend', deadline });
+  };
+
+  readonly #lose = (): void => this.#toWatchdog({ kind: 'lost' });
+
+  #send(message: WatchdogCommand): void {
+    if (this.#control.writable) this.#control.write(lineOf(message));
+  }
+
+  #take(report: WatchdogReport): void {
+    if (report.kind === 'started') {
+      this.#pid = report.pid;
+      if (!this.#lease.signal.aborted) this.#job?.startCommand();
+    } else if (this.#end === undefined || report.kind !== 'exited') this.#end = report;
+  }
+
+  async #concluded(): Promise<SupervisedEnd> {
+    const end = this.#conclude();
+    this.#job?.close();
+    // Wait until the terminal is returned, so that later messages can be printed.
+    if (this.#job !== undefined) await Promise.race([this.#job.over, pause(terminalBackMs)]);
+    return end;
+  }
+
+  #conclude(): SupervisedEnd {
+    clearInterval(this.#interval);
+    this.#control.destroy();
+    this.#lease.signal.removeEventListener('abort', this.#lose);
+    if (this.#end !== undefined) return this.#end;
+    if (this.#pid !== undefined) new ForeignGroup({ pid: this.#pid, job: this.#jobId }).signal('SIGKILL');
+    return { kind: 'unguarded' };
+  }
+}
+
+/**
+ * Starts the watchdog in a session of its own, so that signals from the terminal and the end of this process do not
+ * affect it.
+ */
+function startWatchdog(): ChildProcess {
+  return spawn(process.execPath, [programFile('watchdog/main.js')], {
+    detached: true,
+    stdio: ['inherit', 'inherit', 'inherit', 'pipe', 'pipe'],
+    env: watchdogEnvironment(process.env),
+  });
+}
+
+function controlPipeOf(watchdog: ChildProcess): Writable {
+  const control = watchdog.stdio[controlPipe];
+  if (!(control instanceof Writable)) throw new Error('there is no pipe to the watchdog');
+  // The watchdog has ended. The end of its reports is handled elsewhere.
+  control.on('error', () => control.destroy());
+  return control;
+}
+
+function reportsOf(watchdog: ChildProcess): Readable {
+  const reports = watchdog.stdio[reportsPipe];
+  if (!(reports instanceof Readable)) throw new Error('there is no pipe from the watchdog');
+  reports.on('error', () => reports.destroy());
+  watchdog.on('error', () => reports.destroy());
+  return reports;
+}

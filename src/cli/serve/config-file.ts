@@ -1,0 +1,29 @@
+import { FileError, jsonFileAt } from '../../platform/files/index.ts';
+import { usageFailure } from '../output/exit-codes.ts';
+
+/** The settings of a configuration file, with their positions. */
+export interface ConfigFile {
+  readonly values: ReadonlyMap<string, unknown>;
+  /** Says where a name is first repeated in an object, if any does. */
+  readonly repetition: string | undefined;
+  /** Returns `FILE: line 3, column 5`, the start of a setting's value. */
+  whereIs(key: string): string;
+}
+
+/** Reads a JSON object. Comments and a trailing comma are allowed. */
+export function configFileAt(path: string): ConfigFile {
+  try {
+    const file = jsonFileAt(path, 'configuration file');
+    // For editors: see holdfast.schema.json.
+    const { $schema, ...values } = file.value;
+    return {
+      values: new Map(Object.entries(values)),
+      repetition: file.repetition,
+      whereIs: (key) => file.whereIs([key]),
+    };
+  } catch (error) {
+    const text = error instanceof Error ? error.message : String(error);
+    const why = error instanceof FileError ? text : `${path}: cannot be read as a JSON configuration file: ${text}`;
+    throw usageFailure(why);
+  }
+}

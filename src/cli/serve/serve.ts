@@ -1,0 +1,215 @@
+import { constants } from 'node:os';
+import { setTimeout as pause } from 'node:timers/promises';
+import { type LoggerOptions, pino, stdTimeFunctions } from 'pino';
+import type { FleetProvider } from '../../api/provider/index.ts';
+import { Holdfast, HoldfastNode } from '../../holdfast.ts';
+import type { HoldfastOptions } from '../../options.ts';
+import { addressIn } from '../common/address.ts';
+import { shellPath } from '../common/home-path.ts';
+import type { NameOf } from '../common/typed-names.ts';
+import { codeOf, exitCodeFor, exitCodes, messageFor, usageFailure } from '../output/exit-codes.ts';
+import { printError } from '../output/output.ts';
+import { endProcess } from '../output/process-end.ts';
+import { openDashboard } from './dashboard-server.ts';
+import { askHealth, healthUrl } from './health-request.ts';
+import { LogOutput } from './log-output.ts';
+import { ServeReport } from './report.ts';
+import type { ServeSettings } from './settings.ts';
+import { startErrorText } from './start-error.ts';
+import { SystemdNotifier } from './systemd-notifier.ts';
+import { type NodeLog, TerminalLog } from './terminal-log.ts';
+
+/**
+ * How long a starting node waits for a leader before it exits. After a power failure, the first node may have to wait
+ * long for the others, so it must not give up within seconds.
+ */
+const readyTimeoutMs = 3_600_000;
+
+export interface ServeStyle {
+  /** Prints JSON lines on a terminal as well, and nothing on standard error. */
+  readonly json: boolean;
+  /** For messages about wrong settings. */
+  readonly nameOf: NameOf;
+  /** Logged before the node starts. */
+  readonly warnings: readonly string[];
+}
+
+/** Runs a node until a signal or a failure ends it, and returns the exit code. */
+export async function serve(settings: ServeSettings, { json, nameOf, warnings }: ServeStyle): Promise<number> {
+  const output = new LogOutput();
+  try {
+    if (process.stdout.isTTY && !json) {
+      // A terminal can be paused by Ctrl+S. Writing through `output` does not wait for it.
+      const log = new TerminalLog((text) => void output.stream.write(text), settings.logLevel);
+      for (const warning of warnings) log.warn({}, warning);
+      return await serving(settings, { logger: log, printMessage: (text) => log.tell(text), nameOf, isTerminal: true });
+    }
+    const printMessage = json ? () => undefined : printError;
+    const logger = jsonLogger(settings, output);
+    for (const warning of warnings) logger.warn({}, warning);
+    return await serving(settings, { logger, printMessage, nameOf, isTerminal: false });
+  } finally {
+    await output.end();
+  }
+}
+
+function jsonLogger(settings: ServeSettings, output: LogOutput): NodeLog {
+  const options: LoggerOptions = {
+    level: settings.logLevel,
+    base: { node: settings.nodeId },
+    timestamp: stdTimeFunctions.isoTime,
+    formatters: { level: (level) => ({ level }) },
+  };
+  return pino(options, output.stream);
+}
+
+type ServedProcess = HoldfastNode | FleetProvider;
+
+type OpenSettings = Omit<HoldfastOptions, 'join'> &
+  Pick<ServeSettings, 'nodeId' | 'listen' | 'join' | 'founders' | 'discover' | 'founded'>;
+
+interface ServeOutput {
+  /** Writes to standard output. */
+  readonly logger: NodeLog;
+  readonly printMessage: (text: string) => void;
+  readonly nameOf: NameOf;
+  /** Standard output is a terminal, and its reader a person. */
+  readonly isTerminal: boolean;
+}
+
+async function serving(settings: ServeSettings, outputs: ServeOutput): Promise<number> {
+  const { logger, printMessage } = outputs;
+  const signals = new StopSignals(logger);
+  const { logLevel: _ours, ui, drain, leaveOnStop, checkpointEntries, keptEntries, keptEvents, ...forNode } = settings;
+  const { nodeId } = settings;
+  let running: ServedProcess | undefined;
+  // On a terminal the signal means that the terminal is closed, and ends the process.
+  if (!process.stdin.isTTY) process.on('SIGHUP', () => void running?.reload());
+  if (settings.join === 'auto' && leaveOnStop) {
+    throw usageFailure('--leave-on-stop: not with --join auto, where founders stay and all others leave by themselves');
+  }
+  const limits = { checkpointEntries, keptEntries, keptEvents };
+  const opening = open({ ...forNode, limits, logger, readyTimeout: readyTimeoutMs });
+  const node = await Promise.race([opening, signals.first]).catch((error: unknown) =>
+    refused(error, settings, outputs),
+  );
+  if (typeof node === 'number') return node;
+  // The node has not joined the cluster yet, so there is no leadership to hand over. Its disk is in the same state as
+  // after a crash.
+  if (node === undefined) return 0;
+  running = node;
+  const closeDashboard = await openDashboard(node, ui, logger);
+  const report =
+    outputs.isTerminal && node instanceof HoldfastNode
+      ? new ServeReport(node, settings, (text) => logger.info({}, text))
+      : undefined;
+  if (report === undefined) logger.info({ status: await node.status() }, `node ${nodeId} is ready`);
+  const systemd = new SystemdNotifier({
+    environment: process.env,
+    isHealthy: () => isAlive(settings),
+    warn: (err, message) => logger.warn({ err }, message),
+  });
+  void systemd.ready();
+  // PM2 with `wait_ready`, and any other program that has forked this one, waits for this message.
+  process.send?.('ready', undefined, undefined, () => undefined);
+  const drained = signals.first.then(async () => {
+    void systemd.stopping();
+    await serveOn(node, { nodeId, drain }, logger);
+    return undefined;
+  });
+  const failure = await Promise.race([drained, node.whenFailed()]);
+  report?.close();
+  if (failure !== undefined) {
+    if (!outputs.isTerminal) logger.fatal({ err: failure }, `node ${nodeId} has failed`);
+    printMessage(messageFor(failure));
+    await closeDashboard();
+    await node.close();
+    return codeForNode(failure);
+  }
+  logger.info({}, `node ${nodeId} hands over and closes; a second signal ends it at once`);
+  await closeDashboard();
+  await (node instanceof HoldfastNode ? node.close({ leave: leaveOnStop }) : node.close());
+  await systemd.close();
+  logger.info({}, `node ${nodeId} is closed`);
+  return 0;
+}
+
+/**
+ * Serves for some more time after a stop signal. `/readyz` answers 503 meanwhile, so load balancers choose other nodes
+ * before this one closes.
+ */
+async function serveOn(
+  node: ServedProcess,
+  { nodeId, drain: ms = 0 }: Pick<ServeSettings, 'nodeId' | 'drain'>,
+  logger: NodeLog,
+): Promise<void> {
+  if (ms === 0) return;
+  logger.info({}, `node ${nodeId} serves on for ${ms} ms, and /readyz answers 503`);
+  node.drain();
+  await pause(ms);
+}
+
+/** Opens a node, or a process that hosts one when the cluster needs it. */
+async function open({ join, founders, discover, founded, members, ...options }: OpenSettings): Promise<ServedProcess> {
+  if (join !== 'auto') {
+    if (founded) throw usageFailure('--founded: expected --join auto as well; with --members, --join has that effect');
+    if (founders === undefined && discover === undefined) return Holdfast.open({ ...options, members, join });
+    throw usageFailure('--founders, --discover: expected --join auto as well');
+  }
+  if (members !== undefined) throw usageFailure('--members: with --join auto, name these nodes in --founders');
+  if (founders === undefined) throw usageFailure('--founders: expected the nodes that found the cluster');
+  return Holdfast.open({ ...options, join, founders, discover, founded });
+}
+
+/** Time limit for the node's answer to its own health check. */
+const aliveMsMax = 5_000;
+
+/**
+ * Whether `/livez` of this process answers 200. Without a known health port, the question alone shows that the event loop
+ * is not blocked.
+ */
+async function isAlive({ healthListen }: ServeSettings): Promise<boolean> {
+  const address = addressIn(healthListen ?? '');
+  if (address === undefined || address.port === 0) return true;
+  const answer = await askHealth(healthUrl(address, 'livez'), aliveMsMax).catch(() => undefined);
+  return answer?.code === 200;
+}
+
+/** Reports why the node cannot start, and returns the exit code. */
+function refused(error: unknown, settings: ServeSettings, outputs: ServeOutput): number {
+  const { logger, printMessage, nameOf, isTerminal } = outputs;
+  // A wrong option is a mistake of the user, so it is logged without a stack trace.
+  const context = codeOf(error) === 'INVALID_ARGUMENT' ? { reason: messageFor(error) } : { err: error };
+  if (!isTerminal) logger.fatal(context, `node ${settings.nodeId} cannot start`);
+  printMessage(startErrorText(error, settings, nameOf));
+  if (codeOf(error) === 'QUARANTINED') printMessage(recoveryHint(settings));
+  return codeForNode(error);
+}
+
+/** For a node, `BACKEND` means that its own disk has failed. For a client, it means that a remote node has failed. */
+const codeForNode = (error: unknown): number => (codeOf(error) === 'BACKEND' ? exitCodes.dataDir : exitCodeFor(error));
+
+function recoveryHint({ nodeId, dataDir, join }: ServeSettings): string {
+  const steps = `the rest of the cluster goes on without this node. To bring it back: holdfast wipe ${shellPath(dataDir)} --yes, start it again`;
+  // A fleet replaces a blank member by itself.
+  return join === 'auto' ? steps : `${steps},\nthen holdfast replace ${nodeId} --endpoints <a node that serves>`;
+}
+
+/** SIGTERM and SIGINT: the first signal closes the node, the second ends the process immediately. */
+class StopSignals {
+  readonly first: Promise<undefined>;
+
+  constructor(logger: NodeLog) {
+    this.first = new Promise((resolve) => {
+      let count = 0;
+      const take = (signal: NodeJS.Signals): void => {
+        count += 1;
+        logger.info({ signal }, `got ${signal}`);
+        if (count > 1) endProcess(128 + constants.signals[signal]);
+        resolve(undefined);
+      };
+      process.on('SIGTERM', take);
+      process.on('SIGINT', take);
+    });
+  }
+}

@@ -1,0 +1,66 @@
+import { settingKeys, variableName } from '../common/setting-names.ts';
+import { printError } from '../output/output.ts';
+
+/** A variable that begins with `HOLDFAST_`, and that no command reads. */
+export interface UnknownVariable {
+  /** A known variable has almost this name. Otherwise it may belong to the user's own program. */
+  readonly isMisspelt: boolean;
+  /** It never contains the value, which may be a secret. */
+  readonly warning: string;
+}
+
+/** Variables that holdfast reads. */
+const settings = [...settingKeys, 'config', 'endpoints', 'token', 'tokenFile'].map(variableName);
+
+/** Variables that `lock` and `elect` set for their program, which may call holdfast again. */
+const exported = ['lockName', 'lockToken', 'locks', 'lockDeadlineMs', 'electionValue', 'job'].map(variableName);
+
+/** Finds the variables that look like settings, but have no effect. */
+export function unknownVariables(environment: NodeJS.ProcessEnv): readonly UnknownVariable[] {
+  return Object.entries(environment)
+    .filter(([name]) => /^HOLDFAST_/i.test(name) && !settings.includes(name) && !exported.includes(name))
+    .filter(([name, value = '']) => !isServiceLink(name, value))
+    .map(([name]) => {
+      const meant = closestTo(name.toUpperCase());
+      const advice = meant === undefined ? 'see docs/configuration.md for the variables' : `did you mean ${meant}?`;
+      return { isMisspelt: meant !== undefined, warning: `${name} is not a setting, and is ignored: ${advice}` };
+    });
+}
+
+/** Prints a warning on standard error for each variable that has almost the name of a setting. */
+export function warnOfMisspeltVariables(environment: NodeJS.ProcessEnv): void {
+  for (const { isMisspelt, warning } of unknownVariables(environment)) if (isMisspelt) printError(warning);
+}
+
+/**
+ * Kubernetes tells each pod the addresses of the services in its namespace. For services named `holdfast` and
+ * `holdfast-ui`, it sets `HOLDFAST_SERVICE_HOST`, `HOLDFAST_UI_PORT=tcp://10.0.0.5:80`, `HOLDFAST_PORT_7400_TCP_ADDR`
+ * and so on.
+ */
+const isServiceLink = (name: string, value: string): boolean =>
+  /_SERVICE_(?:HOST|PORT)(?:_|$)|_PORT_\d+_(?:TCP|UDP|SCTP)(?:_|$)/.test(name) ||
+  (name.endsWith('_PORT') && /^(?:tcp|udp|sctp):\/\//.test(value));
+
+/** The setting that differs by one or two letters, or else by words at the end, as in `HOLDFAST_AUTH_FILE`. */
+function closestTo(name: string): string | undefined {
+  const [nearest] = settings.toSorted((a, b) => editDistance(a, name) - editDistance(b, name));
+  // Among short names, two letters are the difference between unrelated words.
+  const editsMax = name.length > 'HOLDFAST_'.length + 3 ? 2 : 1;
+  if (nearest !== undefined && editDistance(nearest, name) <= editsMax) return nearest;
+  const shorter = settings.filter((known) => name.startsWith(`${known}_`)).toSorted((a, b) => b.length - a.length);
+  return shorter[0] ?? settings.find((known) => known.startsWith(`${name}_`));
+}
+
+/** The Levenshtein distance: how many letters must be added, removed or replaced. */
+function editDistance(from: string, to: string): number {
+  let previous = Array.from({ length: to.length + 1 }, (_, at) => at);
+  for (const [row, letter] of [...from].entries()) {
+    const current = [row + 1];
+    for (const [at, other] of [...to].entries()) {
+      const replaced = (previous[at] ?? 0) + (letter === other ? 0 : 1);
+      current.push(Math.min(replaced, (previous[at + 1] ?? 0) + 1, (current[at] ?? 0) + 1));
+    }
+    previous = current;
+  }
+  return previous.at(-1) ?? 0;
+}

@@ -1,0 +1,230 @@
+import { FleetConnection } from '../../client/fleet/index.ts';
+import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
+import { errorFor, type Failure } from '../../gateway/index.ts';
+import type { MetricsFormat } from '../../metrics/index.ts';
+import { asError, failureOf } from '../../node/index.ts';
+import {
+  systemClock as clock,
+  keepProcessAlive,
+  limitOpening,
+  messageOf,
+  systemRandom as random,
+  type Timer,
+} from '../../platform/index.ts';
+import type { CheckedNode, Health } from '../../server/index.ts';
+import { connectClient } from '../../transport/index.ts';
+import { healthOf, lockFor, measuredNode, memberDataIn, NodeHost, resetDataDir } from '../embedded/index.ts';
+import { probe } from './ask-status.ts';
+import { ClusterSearch } from './cluster-search.ts';
+import { discovererOf } from './discovery.ts';
+import { JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';
+import type { JoiningSettings } from './joining-settings.ts';
+import type { LocalNode } from './local-node.ts';
+
+/** Founders wait some seconds for members of an existing cluster, so a first start is slow only after this. Milliseconds. */
+const warnAfterMs = 20_000;
+
+/** The resources of a process with `join: 'auto'`: its connection, its node at times, and its health checks. */
+export class JoiningHost {
+  readonly connection: FleetConnection;
+  readonly #settings: JoiningSettings;
+  readonly #joining: JoiningProcess;
+  readonly #fileWatches: readonly (Timer | undefined)[];
+  readonly #release = keepProcessAlive();
+  readonly #health: Health | undefined;
+  #closing: Promise<void> | undefined;
+  /** Makes the text of `/metrics`. */
+  metrics: (format: MetricsFormat) => string = () => '';
+
+  constructor(settings: JoiningSettings) {
+    const { own, founders } = settings;
+    const { nodeId, logger, insecure, sessionTtl } = own;
+    const certificates = own.tls?.certificates;
+    const tls = certificates && { certificates: () => certificates.current };
+    this.#fileWatches = [certificates?.watch({ clock, logger }, () => undefined), own.access.watch({ clock, logger })];
+    const dialling = { clock, random, logger, label: nodeId, insecure, tls };
+    this.#settings = settings;
+    this.connection = new FleetConnection({
+      ...dialling,
+      pingIntervalMs: Math.min(1_000, sessionTtl / 10),
+      whyNeverServed: () => this.#whyNeverServed,
+    });
+    const search = new ClusterSearch({
+      ...{ founders, random, discover: discovererOf(settings.discover, { clock, logger }) },
+      probe: (address, done) => probe(address, { ...dialling, dial: connectClient }, done),
+    });
+    this.#joining = new JoiningProcess({
+      nodeId,
+      isFounder: Object.hasOwn(founders, nodeId),
+      mayFound: !settings.isFounded,
+      clock,
+      random,
+      logger,
+      connection: this.connection,
+      search,
+      readData: (done) => void memberDataIn(own.dataDir).then(done, () => done('unreadable')),
+      start: starterOf(settings),
+      setAside: (done) => void setAside(own).then(done),
+    });
+    this.#health = healthOf(
+      own,
+      () => this.#checked(),
+      (format) => this.metrics(format),
+    );
+  }
+
+  /**
+   * Resolves when a node serves this process, or with `waitForLeader: false`, when the search for one has begun. After a
+   * failure everything is closed again.
+   */
+  async open(): Promise<void> {
+    try {
+      await this.#health?.listen().catch((cause: unknown) => {
+        throw new ConnectionError(`healthListen: ${messageOf(cause)}`, { cause });
+      });
+      if (!this.#settings.own.waitForLeader) return this.#searchInBackground();
+      const failure = await this.#served();
+      if (failure !== undefined) throw failure;
+    } catch (error) {
+      await this.close(0);
+      throw error;
+    }
+  }
+
+  /** Reads the files of certificates and permissions again, for the process as a client and for its node. */
+  async reload(): Promise<void> {
+    const { tls, access, logger } = this.#settings.own;
+    await Promise.all([tls?.certificates.reload({ clock, logger }), access.reload({ logger })]);
+  }
+
+  drain(): void {
+    this.#health?.retire();
+  }
+
+  retire(): void {
+    this.drain();
+  }
+
+  /** Stops the node of this process, if it has one, and closes everything. Never rejects. */
+  close(leftMs: number): Promise<void> {
+    this.#closing ??= this.#close(leftMs);
+    return this.#closing;
+  }
+
+  async #close(leftMs: number): Promise<void> {
+    await new Promise<void>((resolve) => this.#joining.close(leftMs, resolve));
+    this.connection.gateway.close();
+    for (const watch of this.#fileWatches) watch?.cancel();
+    await this.#health?.close();
+    this.#release();
+  }
+
+  /** A process that has never found a cluster may listen on no other port, so its health checks say what it waits for. */
+  #checked(): CheckedNode {
+    const { checked } = this.#joining;
+    const reason = this.#whyNeverServed?.text;
+    return reason === undefined ? checked : { ...checked, status: () => ({ ...checked.status(), reason }) };
+  }
+
+  /** Undefined before the first search has ended, and once a cluster was found. */
+  get #whyNeverServed(): Failure | undefined {
+    const { node, gateway } = this.connection;
+    if (node !== undefined || gateway.clusterId !== undefined || this.#joining.lastSearch === undefined)
+      return undefined;
+    return { code: 'NOT_READY', text: whyNot(this.#settings, this.#joining, gateway.delay) };
+  }
+
+  /** What would have made `open` reject, such as a port that is in use, ends the provider instead. */
+  #searchInBackground(): void {
+    let isOpening = true;
+    this.connection.gateway.start(() => {
+      isOpening = false;
+    });
+    this.#joining.start((failure) => {
+      if (!isOpening) return;
+      isOpening = false;
+      this.#settings.own.logger.error({ code: failure.code }, `this process cannot join: ${failure.text}`);
+      this.connection.fail(failure);
+      // Not within this call, because the search goes on after it.
+      clock.soon(() => void this.close(0));
+    });
+  }
+
+  #served(): Promise<Error | undefined> {
+    const { readyTimeout, signal, logger, nodeId: label } = this.#settings.own;
+    const reason = (ms: number): LockError =>
+      new NotReadyError(
+        `no cluster after ${ms} ms: ${whyNot(this.#settings, this.#joining, this.connection.gateway.delay)}`,
+      );
+    return new Promise((resolve) => {
+      const timer = limitOpening({ clock, logger, readyTimeout, signal, label, reason, warnAfterMs }, resolve);
+      const finish = (failure?: Failure): void => {
+        timer.cancel();
+        resolve(failure && errorFor(failure));
+      };
+      this.connection.gateway.start(() => finish());
+      // Later, the process goes on as a client.
+      this.#joining.start(finish);
+    });
+  }
+}
+
+async function setAside({ dataDir, logger }: JoiningSettings['own']): Promise<void> {
+  try {
+    await resetDataDir(dataDir);
+  } catch (err) {
+    logger.error({ err }, 'the data of the former member could not be moved aside');
+  }
+}
+
+const starterOf =
+  (settings: JoiningSettings): JoiningProcessDeps['start'] =>
+  (how, failed, done) => {
+    const founds = how.kind === 'found';
+    const members = founds ? settings.founders : { ...settings.founders, ...how.members };
+    const start = async (): Promise<LocalNode> => {
+      const forNode = { ...settings.node({ founds, members }), healthListen: undefined };
+      const host = await NodeHost.start(forNode, await lockFor(forNode));
+      host.onFailed = failed;
+      return localNode(host, settings.own.nodeId);
+    };
+    start().then(
+      (node) => done({ ok: true, node }),
+      (error: unknown) => done({ ok: false, failure: failureOf(asError(error)) }),
+    );
+  };
+
+function localNode(host: NodeHost, name: string): LocalNode {
+  const { node } = measuredNode(host, { name, sessions: undefined });
+  return {
+    service: host.service,
+    runtime: host.runtime,
+    get outage() {
+      return host.outage;
+    },
+    status: () => host.runtime.status(),
+    figures: () => node?.(),
+    stop: (leftMs, done) => void host.shutDown(leftMs).then(done),
+  };
+}
+
+/** Says what was found, and what to do next. */
+function whyNot(
+  { own, founders, isFounded }: JoiningSettings,
+  { lastSearch, outage: ownOutage }: JoiningProcess,
+  outage: Failure | undefined,
+): string {
+  const names = Object.keys(founders).join(', ');
+  if (lastSearch?.foreign !== undefined) return `${lastSearch.foreign.text}: give all processes the same founders`;
+  if (ownOutage !== undefined) return ownOutage.text;
+  if (lastSearch?.cluster !== undefined) return outage?.text ?? 'the cluster was found, but does not serve yet';
+  const found = `no cluster was found at the founders (${names}) and ${lastSearch?.discovered ?? 0} discovered addresses`;
+  if (isFounded) {
+    const remedy = 'start its members. If their disks are lost for good, start all founders once without that option';
+    return `${found}, and the option founded (--founded) forbids a new one: ${remedy}`;
+  }
+  if (Object.hasOwn(founders, own.nodeId)) {
+    return `${found}. A new one is founded when all founders run with empty data directories and reach each other: start them`;
+  }
+  return `${found}. Only these founders can found one, and ${own.nodeId} is none: start processes with their node ids, or correct founders`;
+}

@@ -1,0 +1,379 @@
+import type { FleetConnection } from '../../client/fleet/index.ts';
+import { invariant } from '../../commands/index.ts';
+import { type Failure, leaveCluster } from '../../gateway/index.ts';
+import type { Clock, Logger, Random, Timer } from '../../platform/index.ts';
+import type { CheckedNode } from '../../server/index.ts';
+import { ClusterFollower } from './cluster-follower.ts';
+import type { ClusterSearch, SearchResult } from './cluster-search.ts';
+import { jittered } from './jitter.ts';
+import type { LocalNode, StartNode } from './local-node.ts';
+import { type OwnData, replacedBy, successorOfData } from './own-data.ts';
+import { PlaceRequest } from './place-request.ts';
+import { RivalWatch } from './rival-watch.ts';
+
+export interface JoiningProcessDeps {
+  readonly nodeId: string;
+  readonly isFounder: boolean;
+  /** False with the option `founded`. Only founders ever found a cluster. */
+  readonly mayFound: boolean;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly connection: FleetConnection;
+  readonly search: ClusterSearch;
+  readonly readData: (done: (data: OwnData) => void) => void;
+  /** `failed` is called if the node stops by itself later. */
+  readonly start: (
+    how: StartNode,
+    failed: (failure: Failure) => void,
+    done: (
+      outcome: { readonly ok: true; readonly node: LocalNode } | { readonly ok: false; readonly failure: Failure },
+    ) => void,
+  ) => void;
+  /** Moves the data of a former member aside, so that the next node is blank. */
+  readonly setAside: (done: () => void) => void;
+}
+
+/** How often this process looks at its situation, in milliseconds. */
+const pollMs = 200;
+
+/** The pause before the first request for a place: a random time up to this, in milliseconds. So a fleet does not ask at once. */
+const firstAskMs = 5_000;
+
+/** The pause after a refusal: a random time from half of this to one and a half of it, in milliseconds. */
+const askAgainMs = 300_000;
+
+/** How long a node waits to be admitted before its process asks for a place again, in milliseconds. */
+const renewMs = 5_000;
+
+/** How long a node may be without a leader before its process uses others, in milliseconds. Elections are shorter. */
+const graceMs = 3_000;
+
+/** The pause after a node has failed, in milliseconds. It doubles with each failure in a row. */
+const failureMs = { min: 1_000, max: 60_000 } as const;
+
+/** Failures after which it makes sense to ask again soon. A new cluster gives no places before it has recorded its founders. */
+const passing: ReadonlySet<Failure['code']> = new Set(['CONNECTION', 'OVERLOADED', 'NOT_READY', 'SHUTTING_DOWN']);
+
+interface Hosting {
+  readonly how: StartNode['kind'];
+  readonly hadData: boolean;
+  node: LocalNode | undefined;
+  isStopping: boolean;
+  /** Called when the start has ended, well or not. */
+  started: () => void;
+}
+
+/**
+ * Decides which node a process uses, and whether it hosts one. Exists once for each process with `join: 'auto'`.
+ *
+ * - A member starts its node again, unless another cluster has taken the place of its own. A founder without data starts one
+ *   that founds a cluster with the other founders, but only while no cluster is found, and never with `founded`.
+ * - Any other process uses the cluster as a client, and hosts a node if the leader has a place for it.
+ */
+export class JoiningProcess {
+  readonly #deps: JoiningProcessDeps;
+  readonly #place: PlaceRequest;
+  readonly #rivals: RivalWatch;
+  readonly #follower: ClusterFollower;
+  #hosting: Hosting | undefined;
+  /** How many nodes this process has started. */
+  #starts = 0;
+  /** Whether one of those starts has succeeded, and no other process has taken the data directory since. */
+  #hasHosted = false;
+  #timer: Timer | undefined;
+  #askAt = 0;
+  #servedAt = Number.NEGATIVE_INFINITY;
+  /** This process has no data, although it is a founder or listed among the members. */
+  #isMissed = false;
+  /** The number of members when this process was refused. */
+  #membersThen = 0;
+  /** Undefined until the data directory was looked at. */
+  #data: OwnData | undefined;
+  /** The store has refused the data, because they are damaged. */
+  #isDamaged = false;
+  /** The last failure of a node of this process, since one has served. */
+  #failure: Failure | undefined;
+  #failures = 0;
+  #hostAt = 0;
+  #refused: (failure: Failure) => void = () => undefined;
+  #isClosed = false;
+
+  constructor(deps: JoiningProcessDeps) {
+    this.#deps = deps;
+    this.#place = new PlaceRequest(deps);
+    this.#rivals = new RivalWatch(deps);
+    this.#follower = new ClusterFollower(deps, () => this.#hosting?.node?.runtime.isReady === true);
+  }
+
+  /** `refused` is called if the options of this process are wrong, for example because the port is in use. */
+  start(refused: (failure: Failure) => void = () => undefined): void {
+    this.#refused = refused;
+    this.#askAt = this.#deps.clock.now() + jittered(this.#deps.random, firstAskMs, 0);
+    this.#readData();
+  }
+
+  /** The last search for a cluster, for error messages. */
+  get lastSearch(): SearchResult | undefined {
+    return this.#follower.lastSearch;
+  }
+
+  /** The node of this process, from its start on. */
+  get node(): LocalNode | undefined {
+    return this.#hosting?.node;
+  }
+
+  /** Why this process hosts no node although it tries. */
+  get outage(): Failure | undefined {
+    return this.#failure ?? this.#hosting?.node?.outage;
+  }
+
+  /**
+   * What the health checks look at. A founder or listed member is ready only when its node has its place, although other nodes
+   * may serve it long before: a platform restarts the next process at that signal.
+   */
+  get checked(): CheckedNode {
+    const { connection, nodeId, isFounder } = this.#deps;
+    const runtime = this.#hosting?.node?.runtime;
+    if (runtime !== undefined && connection.node !== undefined) return runtime;
+    const { outage, view } = connection.gateway;
+    const leader = outage === undefined ? view?.leader : undefined;
+    const reason = (outage ?? this.outage)?.text;
+    return {
+      status: () => ({ nodeId, role: 'client', leader, term: 0, appliedIndex: 0, reason }),
+      isReady: outage === undefined,
+      hasPlace: !isFounder && !this.#isListed,
+      isDiskLow: false,
+      writeMs: runtime?.writeMs ?? 0,
+    };
+  }
+
+  /**
+   * Stops the node of this process, if it has one. Shortly after `leftMs`, `done` is called at the latest. A member that is no
+   * founder may never come back under the same name, so it leaves the cluster first.
+   */
+  close(leftMs: number, done: () => void): void {
+    const { clock, connection, logger, isFounder, nodeId } = this.#deps;
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    this.#follower.close();
+    // Data that this process could not open may belong to another process with its name, whose node must stay.
+    const mayBeMember = this.#hasHosted || (this.#isListed && this.#data === 'none');
+    if (isFounder || !mayBeMember || leftMs === 0) return this.#closeNode(leftMs, done);
+    const until = clock.now() + leftMs;
+    const leaving = { nodeId, gateway: connection.gateway, outage: () => connection.gateway.outage, clock, logger };
+    leaveCluster(leaving, leftMs / 2, () => this.#closeNode(Math.max(0, until - clock.now()), done));
+  }
+
+  #closeNode(leftMs: number, done: () => void): void {
+    const hosting = this.#hosting;
+    if (hosting === undefined) return void this.#deps.clock.soon(done);
+    if (hosting.node !== undefined) return hosting.node.stop(leftMs, done);
+    let isDone = false;
+    const end = (): void => {
+      if (!isDone) done();
+      isDone = true;
+    };
+    this.#deps.clock.after(leftMs, end);
+    hosting.started = () => (hosting.node === undefined ? end() : hosting.node.stop(leftMs, end));
+  }
+
+  /** Whether the cluster has a member with the name of this process. */
+  get #isListed(): boolean {
+    return this.#follower.members.some(({ id }) => id === this.#deps.nodeId);
+  }
+
+  #readData(): void {
+    this.#deps.readData((data) => {
+      this.#data = data;
+      this.#act();
+    });
+  }
+
+  #act(): void {
+    if (this.#isClosed) return;
+    this.#timer?.cancel();
+    this.#timer = this.#deps.clock.after(pollMs, () => this.#act());
+    const hosting = this.#hosting?.isStopping === false ? this.#hosting : undefined;
+    if (hosting?.node !== undefined) this.#compare(hosting, hosting.node);
+    if (hosting?.node?.runtime.isReady === true) return this.#serve(hosting.node);
+    if (this.#deps.clock.now() - this.#servedAt < graceMs) return;
+    const ownCluster = typeof this.#data === 'object' ? this.#data.clusterId : undefined;
+    this.#follower.follow(ownCluster, (result) => this.#searched(result));
+    if (this.#hosting === undefined) this.#considerHosting();
+    else this.#considerGivingUp(this.#hosting);
+  }
+
+  /** The node can serve, so this process uses it. */
+  #serve(node: LocalNode): void {
+    const { refusalOfFounders } = node.runtime;
+    if (refusalOfFounders !== undefined) this.#refused(refusalOfFounders);
+    const { role, clusterId, members } = node.status();
+    this.#deps.search.remember(members.map(({ address }) => address));
+    if (clusterId !== undefined) this.#data = { clusterId };
+    this.#isMissed = false;
+    this.#failure = undefined;
+    this.#failures = 0;
+    this.#servedAt = this.#deps.clock.now();
+    this.#deps.connection.host(node, role === 'learner' ? 'standby' : 'voter');
+  }
+
+  #compare(hosting: Hosting, node: LocalNode): void {
+    this.#rivals.compare(node, node.runtime.isReady ? [] : (this.#follower.lastSearch?.related ?? []), (failure) => {
+      if (this.#hosting === hosting && !this.#isClosed) this.#failed(hosting, failure);
+    });
+  }
+
+  #searched({ foreign }: SearchResult): void {
+    if (foreign?.isRelated === true) {
+      this.#refused({ code: 'WRONG_CLUSTER', text: `${foreign.text}: give all processes the same founders` });
+    }
+    this.#act();
+  }
+
+  #considerHosting(): void {
+    const { clock, random } = this.#deps;
+    const { cluster, lastSearch, members } = this.#follower;
+    if (this.#data === undefined || clock.now() < this.#hostAt) return;
+    if (this.#data !== 'none') return this.#considerReturning(this.#data);
+    // A blank directory is quarantined, too, if it is an old copy.
+    if (this.#isDamaged) return this.#follower.isServed ? this.#replaceData() : undefined;
+    if (cluster === undefined) {
+      // A foreign cluster may be the cluster of this fleet, with other options. Two clusters would be worse than none.
+      const isAlone = lastSearch !== undefined && lastSearch.foreign === undefined;
+      if (this.#founds && isAlone) this.#host({ kind: 'found' });
+      return;
+    }
+    if (!this.#isMissed && (this.#isListed || this.#deps.isFounder)) {
+      this.#isMissed = true;
+      this.#askAt = clock.now();
+    }
+    if (members.length < this.#membersThen) {
+      this.#membersThen = members.length;
+      this.#askAt = Math.min(this.#askAt, clock.now() + jittered(random, firstAskMs, 0));
+    }
+    if (clock.now() >= this.#askAt) this.#ask(members.length, () => this.#host(this.#joining));
+  }
+
+  /** This process was a member. */
+  #considerReturning(data: Exclude<OwnData, 'none'>): void {
+    const { search } = this.#deps;
+    const { cluster, lastSearch, isServed } = this.#follower;
+    const isOurs = data === 'unreadable' || data.clusterId === cluster?.clusterId;
+    if (isServed && isOurs) return this.#isDamaged ? this.#replaceData() : this.#host(this.#joining);
+    if (this.#isDamaged || lastSearch === undefined) return;
+    const successor = successorOfData(data, lastSearch.related, search.founders, this.#rivals.own);
+    if (successor === undefined) return this.#host(this.#founds ? { kind: 'found' } : this.#joining);
+    this.#report({ code: 'WRONG_CLUSTER', text: replacedBy(successor) });
+  }
+
+  /** The cluster goes on, so it can send this process all data again. */
+  #replaceData(): void {
+    this.#data = undefined;
+    this.#deps.setAside(() => {
+      this.#isDamaged = false;
+      this.#readData();
+    });
+  }
+
+  /** A node that is not admitted asks for a place again, and one that would found a cluster joins the one that exists. */
+  #considerGivingUp(hosting: Hosting): void {
+    const { clock, search } = this.#deps;
+    if (hosting.node === undefined || hosting.isStopping) return;
+    const { role, reason = '', clusterId } = hosting.node.status();
+    if (role === 'quarantined') return this.#failed(hosting, { code: 'QUARANTINED', text: reason });
+    if (hosting.hadData || clusterId !== undefined) return;
+    const { otherClustersAt } = hosting.node.runtime;
+    if (this.#follower.cluster === undefined && otherClustersAt.length > 0) search.remember(otherClustersAt);
+    // The cluster that it wanted to join is lost. A founder must be free to found another one.
+    if (hosting.how === 'join' && this.#follower.cluster === undefined) return this.#stop(hosting);
+    if (this.#follower.cluster === undefined && this.#follower.lastSearch?.foreign === undefined) return;
+    if (hosting.how === 'found') return this.#stop(hosting);
+    if (clock.now() >= this.#askAt) this.#ask(0, () => undefined);
+  }
+
+  get #founds(): boolean {
+    return this.#deps.isFounder && this.#deps.mayFound;
+  }
+
+  get #joining(): StartNode {
+    const { members } = this.#follower;
+    return { kind: 'join', members: Object.fromEntries(members.map(({ id, address }) => [id, address])) };
+  }
+
+  /** Asks the leader for a place. */
+  #ask(members: number, admitted: () => void): void {
+    const { clock, logger, random } = this.#deps;
+    const [hosting, starts] = [this.#hosting, this.#starts];
+    this.#place.ask((failure) => {
+      // An answer can take seconds. If a node was started or stopped meanwhile, the question is obsolete.
+      if (this.#isClosed || this.#hosting !== hosting || this.#starts !== starts) return;
+      const isFull = failure !== undefined && !passing.has(failure.code);
+      this.#askAt = clock.now() + (isFull ? jittered(random, 1.5 * askAgainMs, 1 / 3) : renewMs);
+      // Its place must be filled in any case, also if the leader knows no such requests.
+      if (failure === undefined || this.#isListed) return admitted();
+      logger.debug({ reason: failure.text }, 'this process has no place for a node');
+      if (!isFull) return;
+      this.#membersThen = members;
+      if (hosting !== undefined) this.#stop(hosting);
+    });
+  }
+
+  #host(how: StartNode): void {
+    invariant(this.#hosting === undefined, 'a process hosts one node at a time');
+    const hadData = this.#data !== 'none';
+    const hosting: Hosting = { how: how.kind, hadData, node: undefined, isStopping: false, started: () => undefined };
+    this.#hosting = hosting;
+    this.#starts += 1;
+    const failed = (failure: Failure): void => {
+      if (this.#hosting === hosting && !this.#isClosed) this.#failed(hosting, failure);
+    };
+    this.#deps.start(how, failed, (outcome) => {
+      if (outcome.ok) hosting.node = outcome.node;
+      this.#hasHosted = outcome.ok || (this.#hasHosted && outcome.failure.code !== 'DATA_DIR_IN_USE');
+      hosting.started();
+      if (outcome.ok && !this.#isClosed) this.#compare(hosting, outcome.node);
+      if (outcome.ok || this.#isClosed) return;
+      // Another process of this node has not ended yet.
+      if (outcome.failure.code !== 'DATA_DIR_IN_USE') this.#refused(outcome.failure);
+      failed(outcome.failure);
+    });
+  }
+
+  /** The process goes on as a client, and tries again later. */
+  #failed(hosting: Hosting, failure: Failure): void {
+    const { clock, setAside } = this.#deps;
+    this.#report(failure);
+    this.#hostAt = clock.now() + Math.min(failureMs.max, failureMs.min * 2 ** Math.min(this.#failures, 10));
+    this.#failures += 1;
+    this.#servedAt = Number.NEGATIVE_INFINITY;
+    this.#isDamaged = failure.code === 'QUARANTINED';
+    this.#stop(hosting, (done) => (failure.code === 'REMOVED' ? setAside(done) : done()));
+  }
+
+  /** Each reason is logged once. */
+  #report(failure: Failure): void {
+    if (failure.text === this.#failure?.text) return;
+    this.#failure = failure;
+    const context = { code: failure.code, reason: failure.text };
+    this.#deps.logger.error(context, 'this process hosts no node at the moment, and uses others');
+  }
+
+  #stop(hosting: Hosting, next: (done: () => void) => void = (done) => done()): void {
+    if (hosting.isStopping) return;
+    hosting.isStopping = true;
+    const isInUse = this.#deps.connection.node !== undefined;
+    const former = this.#follower.cluster;
+    if (isInUse) this.#deps.connection.connect({ endpoints: former?.endpoints ?? [] });
+    const end = (): void =>
+      next(() => {
+        if (this.#hosting !== hosting) return;
+        this.#hosting = undefined;
+        this.#data = undefined;
+        this.#follower.searchAgain(isInUse);
+        this.#readData();
+      });
+    if (hosting.node === undefined) end();
+    else hosting.node.stop(1_000, end);
+  }
+}

@@ -1,0 +1,15 @@
+import type { HostedNode } from '../../client/fleet/index.ts';
+import type { Runtime } from '../../node/index.ts';
+import type { CheckedNode } from '../../server/index.ts';
+
+/** A node in this process, from its start on. */
+export interface LocalNode extends HostedNode {
+  readonly runtime: Pick<Runtime, keyof CheckedNode | 'otherClustersAt' | 'isUnused' | 'refusalOfFounders'>;
+  /** Hands leadership over and closes everything. Calls `done` shortly after `leftMs` at the latest. */
+  stop(leftMs: number, done: () => void): void;
+}
+
+/** How a node starts: it founds a cluster with the other founders, or joins the one of these members. */
+export type StartNode =
+  | { readonly kind: 'found' }
+  | { readonly kind: 'join'; readonly members: Readonly<Record<string, string>> };

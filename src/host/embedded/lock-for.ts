@@ -1,0 +1,32 @@
+import { type DirectoryLock, lockDataDir, networkFileSystem } from '../../../storage/index.ts';
+import { errorFor } from '../../gateway/index.ts';
+import { asError, failureOf } from '../../node/index.ts';
+import type { NodeSettings } from '../../settings.ts';
+import { removeHostRecord } from './host-record.ts';
+
+type DirectorySettings = Pick<NodeSettings, 'dataDir' | 'dataDirTimeout' | 'allowNetworkFileSystem' | 'logger'>;
+
+/** Locks the data directory of a node, and waits for it while it is in use, until `signal` aborts. Rejects with a `LockError`. */
+export async function lockFor(settings: DirectorySettings, signal?: AbortSignal): Promise<DirectoryLock> {
+  const { dataDir, dataDirTimeout, allowNetworkFileSystem, logger } = settings;
+  const network = allowNetworkFileSystem ? undefined : await networkFileSystem(dataDir);
+  if (network !== undefined) {
+    const remedy = 'use a local disk, or set allowNetworkFileSystem if its locks are reliable';
+    logger.warn({ dataDir }, `the data directory is on ${network}, where two nodes may open it at once: ${remedy}`);
+  }
+  try {
+    const waits = (reason: string): void => logger.info({ reason }, `waits up to ${dataDirTimeout} ms for ${dataDir}`);
+    const lock = await lockDataDir(dataDir, { waitMs: dataDirTimeout, waits, signal });
+    // Processes that share a node must see that this one does not.
+    await removeHostRecord(dataDir).catch(() => undefined);
+    return lock;
+  } catch (error) {
+    const failure = failureOf(asError(error));
+    throw errorFor(
+      failure.code === 'DATA_DIR_IN_USE' ? { ...failure, text: `${failure.text}. ${sharingAdvice}` } : failure,
+    );
+  }
+}
+
+/** What processes do that all need the node of one directory. The command line has no such option. */
+export const sharingAdvice = 'To share its node, set shared: true in all processes';

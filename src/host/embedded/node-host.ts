@@ -1,0 +1,397 @@
+import { createServer } from 'node:net';
+import { chainOf, type DirectoryLock, LevelStore } from '../../../storage/index.ts';
+import { knownLevels } from '../../commands/index.ts';
+import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
+import { errorFor, type Failure, type NodeStatus, withOutage } from '../../gateway/index.ts';
+import { type HeapFigures, type Histogram, type MetricsFormat, metricsText } from '../../metrics/index.ts';
+import { type ApplyTrace, defaultNodeLimits, type NodeLimits, Runtime, type StartOutcome } from '../../node/index.ts';
+import {
+  type Clock,
+  keepProcessAlive,
+  limitOpening,
+  messageOf,
+  type Random,
+  systemClock,
+  systemRandom,
+  type Timer,
+} from '../../platform/index.ts';
+import { type Health, LockService } from '../../server/index.ts';
+import type { NodeSettings } from '../../settings.ts';
+import {
+  type Address,
+  type ClientAcceptor,
+  formatAddress,
+  GrpcTransport,
+  TransportError,
+} from '../../transport/index.ts';
+import { healthOf } from './health-checks.ts';
+import { lockFor } from './lock-for.ts';
+import { currentHeap, type MeasuredHost, measuredNode } from './measured-node.ts';
+import { PeerFailures } from './peer-failures.ts';
+import { ProcessWatch } from './process-watch.ts';
+import { openTrace } from './trace-file.ts';
+
+/** Address of a node that does not listen. Nobody can connect to it. */
+const nowhere = '127.0.0.1:0';
+
+/**
+ * Minimum time for closing the store, even if `closeTimeout` is used up. Otherwise the lock on its directory could
+ * remain.
+ */
+const storeCloseMs = 500;
+
+/** The environment of an embedded node: real disks and sockets, or simulated ones. */
+export interface NodeEnvironment extends MeasuredHost {
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Why this node cannot reach the cluster at the moment; undefined if it can. */
+  readonly outage: Failure | undefined;
+  /** Called when the node has stopped by itself. It does not start again. */
+  set onFailed(listener: (failure: Failure) => void);
+  /** Lets health checks report that the node is about to close. Clients stay. */
+  drain(): void;
+  /** Announces that the node is about to close. */
+  retire(): void;
+  /** Reads the files of certificates and permissions again. Never rejects. */
+  reload(): Promise<void>;
+  /** Hands over leadership and closes everything, shortly after `leftMs` at the latest. Never rejects. */
+  shutDown(leftMs: number): Promise<void>;
+}
+
+interface Port {
+  close(): Promise<void>;
+}
+
+interface HostParts {
+  readonly lock: DirectoryLock;
+  readonly listen: Address | undefined;
+  readonly journal: ApplyTrace | undefined;
+}
+
+/** Longer than other members of a cluster need to find a restarted node. */
+const foundsAfterMs = 1_000;
+
+/** A node in this process with its resources: store, transport, client service and health checks. */
+export class NodeHost implements NodeEnvironment {
+  readonly clock: Clock = systemClock;
+  readonly random: Random = systemRandom;
+  readonly runtime: Runtime;
+  readonly #settings: NodeSettings;
+  readonly #service: LockService;
+  readonly #health: Health | undefined;
+  readonly #release = keepProcessAlive();
+  readonly #listen: Address | undefined;
+  readonly #trace: ApplyTrace | undefined;
+  readonly #peers = new PeerFailures();
+  readonly #watch: ProcessWatch;
+  #transport: GrpcTransport | undefined;
+  readonly #morePorts: Port[] = [];
+  #fileWatches: readonly (Timer | undefined)[] = [];
+  #isClosing = false;
+  #closedPorts: Promise<void> | undefined;
+  #listening: Promise<unknown> = Promise.resolve();
+  #onFailed: (failure: Failure) => void = () => undefined;
+  /** Makes the text of `/metrics`. The owner of the node replaces it, to add the metrics of its locks. */
+  metrics: (format: MetricsFormat) => string;
+
+  /** Where others reach this node. */
+  get #address(): string {
+    return this.#settings.advertise ?? shown(this.#listen) ?? nowhere;
+  }
+
+  /** The port in `listen` must not be 0. The host closes the lock and the trace file. */
+  private constructor(settings: NodeSettings, parts: HostParts) {
+    const { clock } = this;
+    const { listen, journal } = parts;
+    const { nodeId, dataDir, members, join, timings, logger } = settings;
+    this.#settings = settings;
+    this.#listen = listen;
+    this.#trace = journal;
+    this.#watch = new ProcessWatch({ clock, logger, pauseMs: timings.electionTimeout });
+    this.#service = new LockService({ clock, logger, access: settings.access, node: () => this.runtime });
+    this.runtime = new Runtime({
+      nodeId,
+      store: new LevelStore({
+        ...{ dataDir, nodeId, levelMax: knownLevels.max, lock: { close: () => this.#unlock(parts.lock) } },
+        after: (ms, fire) => clock.after(ms, fire),
+        reserveBytes: nodeLimits(settings).diskFreeBytesMin,
+        postponed: (reason) => logger.warn({}, reason),
+      }),
+      chainOf,
+      transport: (handlers) => this.#open(handlers),
+      clock,
+      random: this.random,
+      members,
+      joins: join,
+      hasTimedTokens: true,
+      isSealed: settings.sealed,
+      avoidsLeadership: settings.avoidLeadership,
+      founders: settings.founders,
+      accessRules: () => settings.access.digest,
+      // No peer can know an address that the system has just chosen.
+      foundsAfterMs: settings.listen === undefined || settings.listen.port === 0 ? 0 : foundsAfterMs,
+      address: this.#address,
+      timings,
+      limits: nodeLimits(settings),
+      logger,
+      onFailed: (failure) => this.#onFailed(failure),
+      observer: journal,
+    });
+    const measured = measuredNode(this, { name: nodeId, sessions: undefined });
+    this.metrics = (format) => metricsText(measured, format);
+    this.#health = healthOf(
+      settings,
+      () => this.runtime,
+      (format) => this.metrics(format),
+    );
+  }
+
+  /**
+   * Opens all resources and, with `waitForLeader`, waits until the node can serve. After a failure everything is closed
+   * again. The directory is locked first, so that a node that waits for it disturbs no other process.
+   */
+  static async open(settings: NodeSettings): Promise<NodeHost> {
+    const host = await NodeHost.start(settings, await lockFor(settings, settings.signal));
+    try {
+      await (settings.waitForLeader ? host.#ready() : host.#notFailed());
+    } catch (error) {
+      await host.shutDown(0);
+      throw error;
+    }
+    return host;
+  }
+
+  /**
+   * Opens all resources of a node whose directory is locked, and does not wait for a leader. After a failure everything is
+   * closed again, also the lock.
+   */
+  static async start(settings: NodeSettings, lock: DirectoryLock): Promise<NodeHost> {
+    const { nodeId, dataDir, listen, healthListen, journal, logger } = settings;
+    const addresses = { listen: shown(listen), health: shown(healthListen) };
+    logger.info({ dataDir, ...addresses, pid: process.pid }, `node ${nodeId} starts`);
+    let host: NodeHost;
+    try {
+      const bound = await withPort(settings.listen);
+      const trace = journal === undefined ? undefined : openTrace(journal, logger);
+      host = new NodeHost(settings, { lock, listen: bound, journal: trace });
+    } catch (error) {
+      await lock.close();
+      throw error;
+    }
+    try {
+      await host.#start();
+    } catch (error) {
+      await host.shutDown(0);
+      throw error;
+    }
+    return host;
+  }
+
+  /** Accepts the sessions of clients. */
+  get service(): ClientAcceptor {
+    return this.#service;
+  }
+
+  get outage(): Failure | undefined {
+    return leaderlessness(this.runtime.status(), this.#peerOutage);
+  }
+
+  get loopDelays(): Histogram {
+    return this.#watch.delays;
+  }
+
+  get certificateExpiresAt(): number | undefined {
+    return this.#settings.tls?.certificates.current.expiresAt;
+  }
+
+  get heap(): HeapFigures {
+    return currentHeap();
+  }
+
+  /** Called when the node has stopped by itself. It does not start again. */
+  set onFailed(listener: (failure: Failure) => void) {
+    this.#onFailed = listener;
+  }
+
+  drain(): void {
+    this.#health?.retire();
+  }
+
+  /** Announces that the node is about to close: health checks report it, and clients change to another node. */
+  retire(): void {
+    this.#health?.retire();
+    this.#service.close();
+  }
+
+  /** Hands over leadership and closes everything, shortly after `leftMs` at the latest. Never rejects. */
+  async shutDown(leftMs: number): Promise<void> {
+    this.retire();
+    for (const watch of this.#fileWatches) watch?.cancel();
+    this.#isClosing = true;
+    const deadlineMs = Math.max(leftMs, storeCloseMs);
+    await new Promise<void>((resolve) => this.runtime.stop({ deadlineMs }, resolve));
+    await this.#closePorts();
+    this.#trace?.close();
+    this.#watch.close();
+    this.#release();
+  }
+
+  /** The next node of this directory needs the same ports, and starts as soon as it gets the lock. */
+  async #unlock(lock: DirectoryLock): Promise<void> {
+    if (this.#isClosing) await this.#closePorts();
+    await lock.close();
+  }
+
+  /** Closes this as well before the directory is unlocked. */
+  closeFirst(port: Port): void {
+    this.#morePorts.push(port);
+  }
+
+  #closePorts(): Promise<void> {
+    const ports = [this.#transport, this.#health, ...this.#morePorts];
+    this.#closedPorts ??= Promise.all(ports.map((port) => port?.close())).then(() => undefined);
+    return this.#closedPorts;
+  }
+
+  /** Reads the files of certificates and permissions again. Wrong ones are logged, and the former ones stay in force. */
+  async reload(): Promise<void> {
+    const { tls, access, logger } = this.#settings;
+    await Promise.all([tls?.certificates.reload({ clock: this.clock, logger }), access.reload({ logger })]);
+  }
+
+  async #start(): Promise<void> {
+    const { tls, access, logger, insecure } = this.#settings;
+    if (access.hasRules && this.#listen !== undefined && (tls === undefined || insecure)) {
+      const remedy = tls === undefined ? 'set the option tls' : 'remove the option insecure when all nodes use TLS';
+      logger.warn({}, `the rules of the option auth can be evaded without encryption: ${remedy}`);
+    }
+    // A process that takes over a shared node has read the files long ago.
+    await this.reload();
+    this.#fileWatches = [
+      tls?.certificates.watch({ clock: this.clock, logger }, () => this.#transport?.renewCertificates()),
+      access.watch({ clock: this.clock, logger }),
+    ];
+    if (this.#health !== undefined) await this.#bind(this.#health.listen(), 'healthListen');
+    await settled((done) => this.runtime.start(done));
+    await this.#bind(this.#listening, 'listen');
+  }
+
+  #open(handlers: ConstructorParameters<typeof GrpcTransport>[0]['handlers']): GrpcTransport {
+    const { nodeId, insecure, tls, logger } = this.#settings;
+    this.#transport = new GrpcTransport({
+      listen: this.#listen === undefined ? undefined : formatAddress(this.#listen),
+      selfNodeId: nodeId,
+      handlers: this.#peers.observe(handlers),
+      clients: this.#service,
+      clock: this.clock,
+      logger,
+      insecure,
+      tls: tls && { certificates: () => tls.certificates.current, nodeNames: tls.nodeNames },
+    });
+    this.#listening = this.#transport.listen();
+    // `#start` awaits this promise later and gets its error. Until then a rejection must not count as unhandled.
+    this.#listening.catch(() => undefined);
+    return this.#transport;
+  }
+
+  async #bind(listening: Promise<unknown>, what: string): Promise<void> {
+    try {
+      await listening;
+    } catch (cause) {
+      const text = messageOf(cause);
+      throw new ConnectionError(cause instanceof TransportError ? text : `${what}: ${text}`, { cause });
+    }
+  }
+
+  #ready(): Promise<void> {
+    const { readyTimeout, signal, logger, nodeId: label } = this.#settings;
+    const reason = (ms: number): Error => this.notReady(ms);
+    return new Promise((resolve, reject) => {
+      const timer = limitOpening({ clock: this.clock, logger, readyTimeout, signal, label, reason }, reject);
+      this.runtime.whenReady((outcome) => {
+        timer.cancel();
+        if (outcome.ok) resolve();
+        else reject(errorFor(outcome.failure));
+      });
+    });
+  }
+
+  /** Rejects if the node has ended already, for example because it found its data damaged. */
+  #notFailed(): Promise<void> {
+    return settled((done) => {
+      this.runtime.whenReady(done);
+      done({ ok: true });
+    });
+  }
+
+  /** The error for a caller who has waited for so long. */
+  notReady(readyTimeout: number): LockError {
+    const { nodeId, role, leader } = this.runtime.status();
+    const behind = role === 'leader' ? 'has not caught up with its log' : `follows ${leader} and has not caught up`;
+    const seen = leader === undefined ? 'knows no leader' : behind;
+    const own = this.#settings.members?.[nodeId];
+    const isElsewhere = role === 'blank' && own !== undefined && own !== this.#address;
+    const where = isElsewhere ? `, and others look for it at ${own} but it is at ${this.#address}` : '';
+    const text = `node ${nodeId} is not ready after ${readyTimeout} ms: it is ${role} and ${seen}${where}`;
+    const outage = this.#peerOutage;
+    return new NotReadyError(withOutage(text, outage), outage === undefined ? {} : { cause: errorFor(outage) });
+  }
+
+  get #peerOutage(): Failure | undefined {
+    const { nodeId, members } = this.runtime.status();
+    const first = Object.entries(this.#settings.members ?? {});
+    const known = members.length === 0 ? first : members.map(({ id, address }) => [id, address] as const);
+    return this.#peers.failureOf(Object.fromEntries(known.filter(([id]) => id !== nodeId)));
+  }
+}
+
+/**
+ * Returns why a running node cannot serve requests: it knows no leader. The reasons of its peers are added if known.
+ */
+export const leaderlessness = (
+  { nodeId, role, leader }: NodeStatus,
+  peers: Failure | undefined,
+): Failure | undefined =>
+  leader === undefined
+    ? { code: 'NOT_READY', text: withOutage(`node ${nodeId} is ${role} and knows no leader`, peers) }
+    : undefined;
+
+const shown = (address: Address | undefined): string | undefined => address && formatAddress(address);
+
+const settled = (start: (done: (outcome: StartOutcome) => void) => void): Promise<void> =>
+  new Promise((resolve, reject) => {
+    start((outcome) => {
+      if (outcome.ok) resolve();
+      else reject(errorFor(outcome.failure));
+    });
+  });
+
+/** Replaces port 0 by a free port, because the node must know its own address before it starts. */
+const withPort = async (listen: Address | undefined): Promise<Address | undefined> => {
+  if (listen === undefined || listen.port !== 0) return listen;
+  return new Promise((resolve, reject) => {
+    const server = createServer();
+    server.once('error', (cause) =>
+      reject(new ConnectionError(`cannot listen on ${listen.host}: ${cause.message}`, { cause })),
+    );
+    // Without `exclusive`, the workers of node:cluster would share one port.
+    server.listen({ host: listen.host, port: 0, exclusive: true }, () => {
+      const bound = server.address();
+      const port = bound !== null && typeof bound === 'object' ? bound.port : 0;
+      server.close(() => resolve({ host: listen.host, port }));
+    });
+  });
+};
+
+/** The next host of a shared node executes the entries after the last checkpoint, while all processes wait. */
+const sharedCheckpointEntries = 512;
+
+const nodeLimits = ({ limits: asked, shared }: NodeSettings): NodeLimits => ({
+  ...defaultNodeLimits,
+  openRequestsMax: asked.openRequests ?? defaultNodeLimits.openRequestsMax,
+  diskFreeBytesMin: asked.freeDiskBytes ?? defaultNodeLimits.diskFreeBytesMin,
+  checkpointEntries:
+    asked.checkpointEntries ?? (shared ? sharedCheckpointEntries : defaultNodeLimits.checkpointEntries),
+  keptEntries: asked.keptEntries ?? defaultNodeLimits.keptEntries,
+  keptEvents: asked.keptEvents ?? defaultNodeLimits.keptEvents,
+});

@@ -1,0 +1,67 @@
+import { nodeIdOf } from '../../../raft/index.ts';
+import type { Failure } from '../../gateway/index.ts';
+import type { PeerHandlers, Rejection } from '../../transport/index.ts';
+
+/** Failures of the connection to one peer since it was last established. */
+interface PeerFailure {
+  /** Why the peer refused this node. */
+  readonly byPeer?: string | undefined;
+  /** Why this node refused the peer. */
+  readonly byUs?: string | undefined;
+  /** Result of the last connection attempt. `refused`: the host answered that nothing listens on the port. */
+  readonly dial?: 'refused' | 'failed';
+}
+
+/** Records why peers are unreachable. A node that finds no leader reports this in its errors. */
+export class PeerFailures {
+  readonly #failures = new Map<string, PeerFailure>();
+  readonly #linked = new Set<string>();
+
+  /** Wraps the handlers to record failures. */
+  observe(handlers: PeerHandlers): PeerHandlers {
+    return {
+      hello: () => handlers.hello(),
+      judge: (hello, weDialled) => handlers.judge(hello, weDialled),
+      receive: (from, packet) => handlers.receive(from, packet),
+      linkUp: (member, hello) => {
+        this.#linked.add(nodeIdOf(member));
+        this.#failures.delete(nodeIdOf(member));
+        handlers.linkUp(member, hello);
+      },
+      linkDown: (nodeId, member, wasRefused) => {
+        this.#linked.delete(nodeId);
+        this.#failures.set(nodeId, { ...this.#failures.get(nodeId), dial: wasRefused ? 'refused' : 'failed' });
+        handlers.linkDown(nodeId, member, wasRefused);
+      },
+      refused: (nodeId, rejection) => {
+        this.#refused(nodeId, rejection);
+        handlers.refused(nodeId, rejection);
+      },
+    };
+  }
+
+  #refused(nodeId: string, { by, text }: Rejection): void {
+    const { byPeer, byUs } = this.#failures.get(nodeId) ?? {};
+    this.#failures.set(nodeId, by === 'peer' ? { byPeer: text, byUs } : { byPeer, byUs: text });
+  }
+
+  /** Describes the failures of the given peers (address by node id). Returns undefined if all are connected. */
+  failureOf(peers: Readonly<Record<string, string>>): Failure | undefined {
+    const known = Object.entries(peers).flatMap(([nodeId, address]) => {
+      if (this.#linked.has(nodeId)) return [];
+      const failure = this.#failures.get(nodeId) ?? {};
+      return [{ text: textOf(`${nodeId} (${address})`, failure), failure: failure }];
+    });
+    if (known.length === 0) return undefined;
+    const wasAnswered = known.some(({ failure }) => failure.byPeer !== undefined || failure.byUs !== undefined);
+    return { code: wasAnswered ? 'NOT_READY' : 'CONNECTION', text: known.map(({ text }) => text).join('; ') };
+  }
+}
+
+const textOf = (peer: string, { byPeer, byUs, dial }: PeerFailure): string => {
+  if (byPeer === undefined && byUs === undefined && dial === undefined) return `${peer}: no answer yet`;
+  const unreached = dial === 'refused' ? 'nobody listens there' : 'no connection';
+  if (byPeer === undefined && byUs === undefined) return `${peer}: ${unreached}`;
+  const refusal = byPeer === undefined ? `is refused: ${byUs}` : `refuses: ${byPeer}`;
+  return dial === undefined ? `${peer} ${refusal}` : `${peer}: ${unreached}; it was reached before: ${refusal}`;
+};

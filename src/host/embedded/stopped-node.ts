@@ -1,0 +1,32 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { copyDataDir, LevelStore } from '../../../storage/index.ts';
+import { knownLevels } from '../../commands/index.ts';
+import { BackendError, DataDirInUseError } from '../../errors.ts';
+import { readStoredBackup, type StoredBackup } from '../../node/index.ts';
+import { messageOf } from '../../platform/index.ts';
+
+/**
+ * Reads a backup from the data directory of a stopped node, without changing its data. A copy of the data is read, which
+ * is written beside `near` and removed again. Rejects with `DATA_DIR_IN_USE` while a process has the directory open, and
+ * with `BACKEND` if its data is damaged.
+ */
+export async function backupOfStoppedNode(dataDir: string, near: string): Promise<StoredBackup> {
+  const copy = await mkdtemp(join(dirname(near), '.holdfast-copy-'));
+  try {
+    const { nodeId } = await new Promise<{ readonly nodeId: string }>((resolve, reject) =>
+      copyDataDir(dataDir, copy, (outcome) => (outcome.ok ? resolve(outcome.value) : reject(outcome.error))),
+    );
+    const store = new LevelStore({ dataDir: copy, nodeId, levelMax: knownLevels.max });
+    return await new Promise<StoredBackup>((resolve, reject) =>
+      readStoredBackup(store, (outcome) => (outcome.ok ? resolve(outcome.value) : reject(outcome.error))),
+    );
+  } catch (error) {
+    const isInUse = typeof error === 'object' && error !== null && 'code' in error && error.code === 'DATA_DIR_IN_USE';
+    // Messages about the copy must name the directory that was given.
+    const text = messageOf(error).replaceAll(copy, dataDir);
+    throw new (isInUse ? DataDirInUseError : BackendError)(text, { cause: error });
+  } finally {
+    await rm(copy, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,157 @@
+import type { DirectoryLock } from '../../../storage/index.ts';
+import type { HostedNode } from '../../client/fleet/index.ts';
+import type { Failure, NodeStatus } from '../../gateway/index.ts';
+import { LockService } from '../../server/index.ts';
+import type { NodeSettings } from '../../settings.ts';
+import { LocalServer } from '../../transport/index.ts';
+import {
+  type HostRecord,
+  measuredNode,
+  NodeHost,
+  readHostRecord,
+  removeHostRecord,
+  writeHostRecord,
+} from '../embedded/index.ts';
+import { newSocketPath, removeOldSockets } from './socket-path.ts';
+
+/**
+ * The time in which this process hosts the shared node, from the lock of the directory until its end. Processes on this
+ * machine connect to the socket, and may do what the code in this process may do.
+ */
+export class HostTerm implements HostedNode {
+  readonly service: LockService;
+  readonly #host: NodeHost;
+  readonly #settings: NodeSettings;
+  readonly #socket: string;
+  /** The latest write of the record. After the directory is unlocked, there must be none. */
+  #recordWritten: Promise<void> = Promise.resolve();
+  #server: LocalServer | undefined;
+  #isOver = false;
+
+  private constructor(settings: NodeSettings, host: NodeHost, socket: string) {
+    const { clock } = host;
+    this.#settings = settings;
+    this.#host = host;
+    this.#socket = socket;
+    this.service = new LockService({ clock, logger: settings.logger, node: () => host.runtime });
+    host.closeFirst({ close: () => this.#end() });
+  }
+
+  /** Starts the node. `lock` is closed when it has ended or cannot be started. Rejects with the reason. */
+  static async begin(settings: NodeSettings, given: DirectoryLock): Promise<HostTerm> {
+    const { dataDir } = settings;
+    let socket: string;
+    let lock = given;
+    try {
+      const last = await readHostRecord(dataDir);
+      // First of all, because the other processes try to lock the directory until they see it.
+      await writeHostRecord(dataDir, recordOf(settings, { isBlank: true }));
+      lock = withoutRecord(dataDir, given);
+      await removeOldSockets(dataDir, last?.socket);
+      socket = await newSocketPath(dataDir);
+    } catch (error) {
+      await lock.close();
+      throw error;
+    }
+    const term = new HostTerm(settings, await NodeHost.start(settings, lock), socket);
+    try {
+      await term.#serve();
+    } catch (error) {
+      await term.close(0);
+      throw error;
+    }
+    return term;
+  }
+
+  get outage(): Failure | undefined {
+    return this.#host.outage;
+  }
+
+  status(): NodeStatus {
+    return this.#host.runtime.status();
+  }
+
+  readonly figures: HostedNode['figures'] = () =>
+    measuredNode(this.#host, { name: this.#settings.nodeId, sessions: undefined }).node?.();
+
+  /** Called when the node has stopped by itself. */
+  set onFailed(listener: (failure: Failure) => void) {
+    this.#host.onFailed = listener;
+  }
+
+  /** Calls `done` when the node can serve, or with the reason if it has ended before. */
+  whenReady(done: (failure: Failure | undefined) => void): void {
+    this.#host.runtime.whenReady((outcome) => done(outcome.ok ? undefined : outcome.failure));
+  }
+
+  /** Why the node does not serve after so many milliseconds. */
+  notReady(ms: number): Error {
+    return this.#host.notReady(ms);
+  }
+
+  drain(): void {
+    this.#host.drain();
+  }
+
+  reload(): Promise<void> {
+    return this.#host.reload();
+  }
+
+  /** Sends the other processes away, hands over leadership, and unlocks the directory at the end. Never rejects. */
+  close(leftMs: number): Promise<void> {
+    this.service.close();
+    return this.#host.shutDown(leftMs);
+  }
+
+  async #serve(): Promise<void> {
+    const { clock } = this.#host;
+    const { logger } = this.#settings;
+    this.#server = new LocalServer({ path: this.#socket, clients: this.service, clock, logger });
+    await this.#server.listen();
+    this.#tell();
+    await this.#recordWritten;
+    this.#host.runtime.whenReady(({ ok }) => {
+      if (!ok || this.#isOver) return;
+      this.service.announce();
+      this.#tell();
+    });
+  }
+
+  #tell(): void {
+    const isBlank = this.status().clusterId === undefined;
+    const record = recordOf(this.#settings, { isBlank, socket: this.#socket });
+    this.#recordWritten = this.#recordWritten.then(() => writeHostRecord(this.#settings.dataDir, record));
+    this.#recordWritten.catch((err: unknown) =>
+      this.#settings.logger.error({ err }, 'other processes cannot find this node'),
+    );
+  }
+
+  /** Before the directory is unlocked, because its files belong to the next host afterwards. */
+  async #end(): Promise<void> {
+    this.#isOver = true;
+    await this.#recordWritten.catch(() => undefined);
+    await this.#server?.close();
+    await removeOldSockets(this.#settings.dataDir, this.#socket).catch(() => undefined);
+  }
+}
+
+/** Removes the record before the directory is unlocked, also if the node could not be started. */
+function withoutRecord(dataDir: string, lock: DirectoryLock): DirectoryLock {
+  let closing: Promise<void> | undefined;
+  return {
+    close: () => {
+      closing ??= removeHostRecord(dataDir)
+        .catch(() => undefined)
+        .then(() => lock.close());
+      return closing;
+    },
+  };
+}
+
+const recordOf = (
+  { nodeId, members, join, sealed }: NodeSettings,
+  { isBlank, socket }: { readonly isBlank: boolean; readonly socket?: string },
+): Omit<HostRecord, 'directory'> => ({
+  ...{ pid: process.pid, nodeId, socket },
+  founding: isBlank ? { members, join, sealed } : undefined,
+});

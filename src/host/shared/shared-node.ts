@@ -1,0 +1,283 @@
+import { type DirectoryLock, lockDataDir, networkFileSystem, StorageError } from '../../../storage/index.ts';
+import { FleetConnection } from '../../client/fleet/index.ts';
+import { DataDirInUseError, LockError, wrongType } from '../../errors.ts';
+import { errorFor, type Failure, type FailureCode, failureCodes } from '../../gateway/index.ts';
+import {
+  type Clock,
+  keepProcessAlive,
+  limitOpening,
+  messageOf,
+  systemClock,
+  systemRandom,
+} from '../../platform/index.ts';
+import type { NodeSettings } from '../../settings.ts';
+import { type HostRecord, readHostRecord, sharingAdvice } from '../embedded/index.ts';
+import { contradictionWith } from './contradiction.ts';
+import { HostTerm } from './host-term.ts';
+import { isRunning } from './is-running.ts';
+
+/** Between two attempts to host the node or to find its host, in milliseconds: a random time. */
+const pauseMs = { min: 20, max: 100 };
+
+/** The same after the node could not be started here, for example because its port is in use. */
+const retryMs = 1_000;
+
+/**
+ * How long a process relies on the record of a host that is alive, in milliseconds. An attempt to lock the directory costs
+ * more than reading the record, and many processes may wait. But the record may be wrong, for example in a container.
+ */
+const trustMs = 1_000;
+
+/** How long `close` waits for a node that is being started, even if no time is left. Milliseconds. */
+const startMs = 500;
+
+/** Failures that no later attempt to host the node can avoid, in this process or in another one. */
+const finalCodes: ReadonlySet<FailureCode> = new Set(['INVALID_ARGUMENT', 'QUARANTINED', 'REMOVED', 'CORRUPT_STORAGE']);
+
+/** How long the directory may be in use without a word from its host. Then its node is not shared. */
+const silentMs = 2_000;
+
+/**
+ * One node for all processes that open the same data directory. The process that gets the lock of the directory hosts the
+ * node, and the others are its clients. If the host ends, each of them tries to get the lock.
+ */
+export class SharedNode {
+  readonly connection: FleetConnection;
+  readonly #settings: NodeSettings;
+  readonly #clock: Clock = systemClock;
+  readonly #release = keepProcessAlive();
+  #term: HostTerm | undefined;
+  /** The host that this process uses. */
+  #followed: HostRecord | undefined;
+  #search: Promise<void> | undefined;
+  /** Ends the pause between two attempts. */
+  #wake: (() => void) | undefined;
+  /** Ends the call of `open`. Undefined after that. */
+  #refuse: ((error: unknown) => void) | undefined;
+  /** With `waitForLeader: false`: ends the call of `open` with success. */
+  #hostIsKnown: () => void = () => undefined;
+  #silentSince: number | undefined;
+  #triedAt = Number.NEGATIVE_INFINITY;
+  /** Closed, or failed for good. This process never hosts the node again. */
+  #isOver = false;
+  #isDrained = false;
+
+  constructor(settings: NodeSettings) {
+    const { nodeId, sessionTtl, logger } = settings;
+    this.#settings = settings;
+    this.connection = new FleetConnection({
+      ...{ clock: this.#clock, random: systemRandom, logger, label: nodeId, insecure: true },
+      pingIntervalMs: Math.min(1_000, sessionTtl / 10),
+      lost: () => this.#findHost(),
+    });
+  }
+
+  /**
+   * Resolves when a node serves this process, or with `waitForLeader: false`, when a node runs that this process may use.
+   * After a failure everything is closed again.
+   */
+  async open(): Promise<void> {
+    try {
+      await this.#refuseNetwork();
+      await new Promise<void>((resolve, reject) => {
+        const { readyTimeout, signal, logger, nodeId: label } = this.#settings;
+        const reason = (ms: number): Error => this.#notReady(ms);
+        const timer = limitOpening({ clock: this.#clock, logger, readyTimeout, signal, label, reason }, reject);
+        this.#refuse = (error) => {
+          timer.cancel();
+          reject(error);
+        };
+        const opened = (): void => {
+          timer.cancel();
+          this.#refuse = undefined;
+          resolve();
+        };
+        if (!this.#settings.waitForLeader) this.#hostIsKnown = opened;
+        this.connection.gateway.start(opened);
+        this.#findHost();
+      });
+    } catch (error) {
+      await this.close(0);
+      throw error;
+    }
+  }
+
+  /** Reads the files of the node again, if this process hosts it. A later host reads them at its start. */
+  async reload(): Promise<void> {
+    await this.#term?.reload();
+  }
+
+  /** Lets `/readyz` fail whenever this process hosts the node. */
+  drain(): void {
+    this.#isDrained = true;
+    this.#term?.drain();
+  }
+
+  /** Ends the node if this process hosts it, so that another process can take over. Never rejects. */
+  async close(leftMs: number): Promise<void> {
+    this.#isOver = true;
+    this.#wake?.();
+    const until = this.#clock.now() + leftMs;
+    const late = new Promise<void>((resolve) => void this.#clock.after(Math.max(leftMs, startMs), resolve));
+    // A node that is being started must not be left behind. If it takes longer, it ends as soon as it has started.
+    await Promise.race([this.#search, late]);
+    await this.#term?.close(Math.max(0, until - this.#clock.now()));
+    this.connection.gateway.close();
+    this.#release();
+  }
+
+  async #refuseNetwork(): Promise<void> {
+    const { dataDir, allowNetworkFileSystem, logger } = this.#settings;
+    const network = allowNetworkFileSystem ? undefined : await networkFileSystem(dataDir);
+    if (network === undefined) return;
+    const why = `${dataDir} is on ${network}, whose locks may let in two processes at once`;
+    const text = `${why}: use a local disk, or set allowNetworkFileSystem if they are reliable`;
+    if (network === 'NFS' || network === 'SMB') throw wrongType(`dataDir: ${text}`);
+    // Release 0.2.0 accepted the others, and its programs must keep working.
+    logger.warn({ dataDir }, text);
+  }
+
+  /** Looks for a host, or becomes it, until a node serves this process. */
+  #findHost(): void {
+    if (this.#isOver || this.#term !== undefined || this.#search !== undefined) return;
+    this.#triedAt = this.#clock.now();
+    this.#search = this.#untilServed().finally(() => {
+      this.#search = undefined;
+    });
+  }
+
+  async #untilServed(): Promise<void> {
+    while (!this.#isOver && this.#term === undefined && !this.connection.gateway.isConnected) {
+      const waitMs = await this.#attempt().catch((error: unknown) => this.#failed(error));
+      if (this.#term === undefined && !this.#isOver) await this.#pause(waitMs);
+    }
+  }
+
+  #pause(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+      this.#clock.after(ms, resolve);
+    });
+  }
+
+  /** Returns how long to wait before the next attempt. */
+  async #attempt(): Promise<number> {
+    const { dataDir } = this.#settings;
+    const sinceMs = this.#clock.now() - this.#triedAt;
+    const host = sinceMs < trustMs ? await readHostRecord(dataDir) : undefined;
+    // After a restart of a container, this process often has the id of the former host.
+    if (host !== undefined && host.pid !== process.pid && isRunning(host.pid)) {
+      this.#follow(host);
+      // A killed host loses its connections a moment before it is gone.
+      return sinceMs < pauseMs.max ? pause() / 4 : pause();
+    }
+    this.#triedAt = this.#clock.now();
+    const lock = await lockDataDir(dataDir, { waitMs: 0 }).catch((error: unknown) => {
+      if (error instanceof StorageError && error.code === 'DATA_DIR_IN_USE') return error;
+      throw error;
+    });
+    if (lock instanceof StorageError) {
+      const found = await readHostRecord(dataDir);
+      if (found === undefined) this.#refuseUnshared(lock);
+      else this.#follow(found);
+      return pause();
+    }
+    if (this.#isOver) await lock.close();
+    else await this.#host(lock);
+    return 0;
+  }
+
+  async #host(lock: DirectoryLock): Promise<void> {
+    const term = await HostTerm.begin(this.#settings, lock);
+    if (this.#isOver) return term.close(0);
+    this.#term = term;
+    if (this.#isDrained) term.drain();
+    this.connection.host(term);
+    term.whenReady((failure) => {
+      if (failure !== undefined) return void this.#abandon(term, failure);
+      term.onFailed = (failure) => this.#ended(failure);
+      // Until now, the node may have refused its own process, which tries less and less often.
+      this.connection.host(term);
+    });
+    this.#hostIsKnown();
+  }
+
+  /** The node has failed before it could serve. It must have ended before the next attempt, here or elsewhere. */
+  async #abandon(term: HostTerm, failure: Failure): Promise<void> {
+    if (this.#isOver) return;
+    const waitMs = this.#failed(errorFor(failure));
+    this.#followed = undefined;
+    this.connection.connect({ endpoints: [], isFixed: true });
+    await term.close(0);
+    this.#term = undefined;
+    this.#clock.after(waitMs, () => this.#findHost());
+  }
+
+  /** Uses the node of the process that has the directory. */
+  #follow(record: HostRecord): void {
+    this.#silentSince = undefined;
+    // A process with wrong options may fail to start the node. Only one that opens it is refused for that.
+    const isHost = record.socket !== undefined || this.#refuse !== undefined;
+    const contradiction = isHost ? contradictionWith(record, this.#settings) : undefined;
+    if (contradiction !== undefined) throw wrongType(contradiction);
+    const isKnown = record.socket === this.#followed?.socket;
+    this.#followed = record;
+    if (record.socket === undefined || isKnown) return;
+    this.connection.connect({ endpoints: [`unix:${record.socket}`], isFixed: true });
+    this.#hostIsKnown();
+  }
+
+  /** Only for a process that opens the node. Later, the other one may end again. */
+  #refuseUnshared({ message, cause }: StorageError): void {
+    if (this.#refuse === undefined) return;
+    this.#silentSince ??= this.#clock.now();
+    if (this.#clock.now() - this.#silentSince < Math.max(silentMs, this.#settings.dataDirTimeout)) return;
+    throw new DataDirInUseError(`${message}. ${sharingAdvice}`, { cause });
+  }
+
+  /** The node has stopped by itself. Another process may start it again, but not this one. */
+  #ended(failure: Failure): void {
+    void this.#term?.close(0);
+    this.#fail(failure);
+  }
+
+  /** This process can serve no locks any more, and leaves the node to others. */
+  #fail(failure: Failure): void {
+    this.#isOver = true;
+    this.#refuse?.(errorFor(failure));
+    this.connection.fail(failure);
+  }
+
+  /** Returns how long to wait before the next attempt. */
+  #failed(error: unknown): number {
+    if (this.#isOver) return 0;
+    const failure = failureFor(error);
+    const isTyped = error instanceof LockError || failure.code === 'INVALID_ARGUMENT';
+    if (this.#refuse !== undefined) this.#refuse(isTyped ? error : errorFor(failure, { cause: error }));
+    else if (finalCodes.has(failure.code)) this.#fail(failure);
+    else this.#settings.logger.warn({ err: error }, 'this process could not take over the node, and tries again');
+    return retryMs;
+  }
+
+  #notReady(ms: number): Error {
+    if (this.#term !== undefined) return this.#term.notReady(ms);
+    const { failure } = this.connection.gateway;
+    const text = this.#followed === undefined ? 'its node has not started' : silence(this.#followed, failure);
+    return errorFor({ ...failure, text: `not connected after ${ms} ms: ${text}` });
+  }
+}
+
+const pause = (): number => pauseMs.min + Math.random() * (pauseMs.max - pauseMs.min);
+
+function silence({ pid, socket }: HostRecord, { text }: Failure): string {
+  const found =
+    socket === undefined
+      ? 'is still starting the shared node'
+      : `hosts the shared node, and does not serve this process: ${text}`;
+  return `process ${pid} ${found}. If it is paused or hangs, continue it or end it: then another process takes over`;
+}
+
+function failureFor(error: unknown): Failure {
+  const given = typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined;
+  return { code: failureCodes.find((code) => code === given) ?? 'BACKEND', text: messageOf(error) };
+}

@@ -1,0 +1,86 @@
+import type { EventPosition, EventsAnswer, EventsPage, EventsQuery, QueryOutcome } from '../../gateway/index.ts';
+import type { Clock } from '../../platform/index.ts';
+import type { EventBuffer } from './event-buffer.ts';
+
+interface EventPoll {
+  readonly prefix: string;
+  /** No event up to this position matches. */
+  after: EventPosition;
+  readonly buffer: EventBuffer;
+  readonly done: (outcome: QueryOutcome) => void;
+  /** Cancels the timer and the listener. */
+  release: (() => void) | undefined;
+}
+
+/**
+ * How long a poll waits for an event. An empty answer moves the reader's position on, and frees polls of lost readers.
+ */
+const longPollMs = 2_000;
+
+/** The most polls that wait. More are refused at once. */
+const openMax = 10_000;
+
+/**
+ * Answers queries for events by long polling: as soon as there is a matching event. A reader has no state here between
+ * two queries. It sends its position, and has missed what was dropped from the buffer meanwhile.
+ */
+export class EventPolls {
+  readonly #clock: Clock;
+  readonly #open = new Set<EventPoll>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  ask({ prefix, after }: EventsQuery, buffer: EventBuffer, done: (outcome: QueryOutcome) => void): void {
+    if (this.#open.size >= openMax) {
+      const failure = { code: 'OVERLOADED', text: `${openMax} readers wait for events already` } as const;
+      return this.#clock.soon(() => done({ ok: false, failure }));
+    }
+    const answer = after === undefined ? { events: [], next: buffer.head } : buffer.read(after, prefix);
+    const poll: EventPoll = { prefix, after: after ?? buffer.head, buffer, done, release: undefined };
+    this.#open.add(poll);
+    if (after === undefined || !isEmpty(answer))
+      return this.#clock.soon(() => this.#settle(poll, this.#outcomeOf(answer, buffer)));
+    poll.after = answer.next;
+    const timer = this.#clock.after(longPollMs, () => this.#settle(poll, this.#outcomeOf(this.#read(poll), buffer)));
+    const stop = buffer.whenMore(() => this.#check(poll));
+    poll.release = () => {
+      timer.cancel();
+      stop();
+    };
+  }
+
+  /** Ends all polls with this failure. */
+  close(outcome: QueryOutcome & { readonly ok: false }): void {
+    for (const poll of [...this.#open]) this.#settle(poll, outcome);
+  }
+
+  #check(poll: EventPoll): void {
+    const answer = this.#read(poll);
+    if (isEmpty(answer)) poll.after = answer.next;
+    else this.#settle(poll, this.#outcomeOf(answer, poll.buffer));
+  }
+
+  #outcomeOf(answer: EventsAnswer, buffer: EventBuffer): QueryOutcome {
+    return { ok: true, value: notLaterThan(Math.round(this.#clock.wall()), answer), appliedIndex: buffer.head.index };
+  }
+
+  #read({ after, prefix, buffer }: EventPoll): EventsAnswer {
+    return buffer.read(after, prefix);
+  }
+
+  #settle(poll: EventPoll, outcome: QueryOutcome): void {
+    if (!this.#open.delete(poll)) return;
+    poll.release?.();
+    poll.done(outcome);
+  }
+}
+
+const isEmpty = (answer: EventsAnswer): answer is EventsPage => 'events' in answer && answer.events.length === 0;
+
+/** Limits event times to the present: a leader whose clock is ahead gives its events a time in the future. */
+const notLaterThan = (present: number, answer: EventsAnswer): EventsAnswer => {
+  if (!('events' in answer) || answer.events.every(({ time }) => time <= present)) return answer;
+  return { ...answer, events: answer.events.map((event) => ({ ...event, time: Math.min(event.time, present) })) };
+};

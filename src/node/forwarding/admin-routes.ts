@@ -1,0 +1,92 @@
+import type { Core } from '../../../raft/index.ts';
+import { levelOfMessage } from '../../commands/index.ts';
+import type { AdminOutcome, AdminRequest, Failure } from '../../gateway/index.ts';
+import type { Driver, RequestSource } from '../driver/driver.ts';
+import type { LeaderServices } from '../leader/leader-services.ts';
+import { levelsOf, membersBelow, upgradePending } from '../levels/level-support.ts';
+import type { RuntimeOptions } from '../options.ts';
+import type { PeerRegistry } from '../peers/peer-registry.ts';
+import type { ReadBarriers } from '../requests/read-barriers.ts';
+import type { Forwarder } from './forwarder.ts';
+
+type Done = (outcome: AdminOutcome) => void;
+
+export interface AdminRoutesDeps {
+  readonly options: RuntimeOptions;
+  readonly core: Core;
+  readonly driver: Driver;
+  readonly reads: ReadBarriers;
+  readonly members: PeerRegistry;
+  readonly leader: LeaderServices;
+  readonly forwarder: Forwarder;
+}
+
+const noLeader: Failure = { code: 'CONNECTION', text: 'no leader is known' };
+
+/** Requests after which nobody reads the table of this node. One that has left could not even catch up. */
+const unread: ReadonlySet<AdminRequest['kind']> = new Set(['join', 'leave', 'restore', 'transfer']);
+
+/**
+ * Takes the requests of administrators to the leader. A follower reports a success only when it has caught up, so that its
+ * `status` shows the change. It waits at most an election timeout for that, because the change is made in any case.
+ */
+export class AdminRoutes implements RequestSource {
+  readonly #deps: AdminRoutesDeps;
+  /** Successes that wait for the next turn. */
+  readonly #confirmed: (() => void)[] = [];
+
+  constructor(deps: AdminRoutesDeps) {
+    this.#deps = deps;
+  }
+
+  replace(nodeId: string, done: Done): void {
+    const { role, leader } = this.#deps.core;
+    if (role === 'leader') return this.#deps.leader.replace(nodeId, done);
+    if (leader === undefined) return this.#fail(done, noLeader);
+    this.#deps.forwarder.sendReplace(leader, nodeId, this.#whenCaughtUp(done));
+  }
+
+  /** Forwards only to a leader that announces that it knows such requests: others would drop it without an answer. */
+  administer(request: AdminRequest, done: Done): void {
+    const { core, members, forwarder } = this.#deps;
+    const { role, leader, configuration } = core;
+    if (role === 'leader') return this.#deps.leader.administer(request, done);
+    if (leader === undefined) return this.#fail(done, noLeader);
+    const hello = members.introductionOf(leader);
+    const level = levelOfMessage('adminRequests', request.kind);
+    if (hello === undefined) return this.#fail(done, { code: 'CONNECTION', text: 'the leader is not connected' });
+    if (levelsOf(hello).max < level) {
+      return this.#fail(done, upgradePending(level, membersBelow(level, configuration, members)));
+    }
+    forwarder.sendAdmin(leader, request, unread.has(request.kind) ? done : this.#whenCaughtUp(done));
+  }
+
+  flush(now: number): void {
+    if (this.#confirmed.length === 0) return;
+    const { reads } = this.#deps;
+    for (const report of this.#confirmed.splice(0)) {
+      reads.ask(now, (read) => (read.ok ? reads.whenApplied(read.index, report) : report()));
+    }
+  }
+
+  #whenCaughtUp(done: Done): Done {
+    const { options, driver } = this.#deps;
+    return (outcome) => {
+      if (!outcome.ok) return done(outcome);
+      let isReported = false;
+      const report = (): void => {
+        if (isReported) return;
+        isReported = true;
+        timer.cancel();
+        done(outcome);
+      };
+      const timer = options.clock.after(options.timings.electionTimeout, report);
+      this.#confirmed.push(report);
+      driver.wake();
+    };
+  }
+
+  #fail(done: Done, failure: Failure): void {
+    this.#deps.options.clock.soon(() => done({ ok: false, failure }));
+  }
+}

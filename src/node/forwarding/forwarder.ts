@@ -1,0 +1,350 @@
+import type { CoreStatus, MemberId } from '../../../raft/index.ts';
+import {
+  type Command,
+  commandTuple,
+  nameBytesMax,
+  parseCommand,
+  type UnguardedCommand,
+  valueBytesMax,
+  withoutGuard,
+} from '../../commands/index.ts';
+import {
+  type AdminOutcome,
+  type AdminRequest,
+  adminCells,
+  adminRequestOf,
+  failureCodes,
+  type SessionHeartbeat,
+} from '../../gateway/index.ts';
+import type { Clock } from '../../platform/index.ts';
+import type { PeerTransport, Value } from '../../transport/index.ts';
+import type { ProposalBatcher } from '../leader/proposal-batcher.ts';
+import type { SessionDeadlines } from '../leader/session-deadlines.ts';
+import type { ProcessAddress } from '../peers/peer-addresses.ts';
+import type { PendingRequest, PendingRequests, Receipt } from '../requests/pending-requests.ts';
+import type { ReadBarriers } from '../requests/read-barriers.ts';
+import type { WaitingMembers } from '../requests/waiting-followers.ts';
+import { PendingAdminRequests } from './admin-requests.ts';
+import { DelayedAcknowledgements, type ForwardedHeartbeat } from './delayed-acknowledgements.ts';
+import type { RevocationIndexes } from './revocation-indexes.ts';
+
+/** Handles messages between nodes other than Raft: requests from followers, and answers from the leader. */
+export interface ForwardHandlers {
+  /** Has what this node forwards, and gets the leader's answers. */
+  readonly requests: Pick<PendingRequests, 'takeOutbox' | 'takeBeats' | 'receipt' | 'beatsAcknowledged'>;
+  /** Get what other nodes have forwarded. `wake` is called afterwards. */
+  readonly proposals: Pick<ProposalBatcher, 'take'>;
+  readonly deadlines: Pick<SessionDeadlines, 'beat'>;
+  readonly waiting: Pick<WaitingMembers, 'forwarded'>;
+  readonly reads: Pick<ReadBarriers, 'whenApplied'>;
+  readonly revocations: Pick<RevocationIndexes, 'of'>;
+  wake(): void;
+  replace(nodeId: string, done: (outcome: AdminOutcome) => void): void;
+  administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void;
+  /** A follower has met a member at another address than that in the configuration. */
+  address(process: ProcessAddress): void;
+  /** A peer sent a message that no version of Holdfast sends. */
+  malformed(from: MemberId, reason: string): void;
+}
+
+/** The most batches that wait for a receipt. Older ones are forgotten; their requests are sent again after a time. */
+const openBatchesMax = 1_024;
+
+/**
+ * The size limit of a forwarded batch, counted in names of locks. A name has up to 512 bytes, and a request for several
+ * locks has several.
+ */
+const batchNamesMax = 2_048;
+
+/** The options of a hold are at most as large as this many names. */
+const optionNames = 3;
+
+/** The actor and reason of an admin request are at most as large as this many names. */
+const adminNameCount = 2;
+
+const namesPerValue = valueBytesMax / nameBytesMax;
+
+const receipts: readonly Receipt[] = ['accepted', 'try-there', 'slow-down'];
+
+/** Sends commands and heartbeats to the leader in batches. Forwarded commands are never forwarded again. */
+export class Forwarder {
+  readonly #transport: Pick<PeerTransport, 'send'>;
+  readonly #handlers: ForwardHandlers;
+  readonly #batches = new Map<number, readonly PendingRequest[]>();
+  readonly #adminRequests: PendingAdminRequests;
+  readonly #acknowledgements: DelayedAcknowledgements;
+  /** By peer: batches that were accepted, and whose receipts have not been sent yet. */
+  readonly #accepted = new Map<MemberId, number[]>();
+  #nextId = 1;
+
+  constructor(transport: Pick<PeerTransport, 'send'>, clock: Clock, handlers: ForwardHandlers) {
+    this.#transport = transport;
+    this.#adminRequests = new PendingAdminRequests(clock);
+    this.#handlers = handlers;
+    this.#acknowledgements = new DelayedAcknowledgements(handlers.reads, (beat) =>
+      handlers.requests.beatsAcknowledged([beat]),
+    );
+  }
+
+  /**
+   * Forwards the new requests and heartbeats of this node, unless it leads. Without a leader they are dropped, and
+   * `PendingRequests` repeats the requests.
+   */
+  flush(_now: number, { role, leader }: Pick<CoreStatus, 'role' | 'leader'>): void {
+    if (role === 'leader') return;
+    const outbox = this.#handlers.requests.takeOutbox();
+    const beats = this.#handlers.requests.takeBeats();
+    if (leader === undefined) return;
+    if (outbox.length > 0) this.sendCommands(leader, outbox);
+    if (beats.length > 0) this.sendBeats(leader, beats);
+  }
+
+  sendCommands(to: MemberId, pendingRequests: readonly PendingRequest[]): void {
+    for (const batch of batchesOf(pendingRequests)) {
+      const id = this.#takeId();
+      this.#batches.set(id, batch);
+      forgetOldest(this.#batches, openBatchesMax);
+      this.#send(to, false, ['commands', id, batch.map(({ command }) => commandTuple(command))]);
+    }
+  }
+
+  sendBeats(to: MemberId, beats: readonly SessionHeartbeat[]): void {
+    this.#send(to, false, ['beats', beats.map(beatTuple)]);
+  }
+
+  sendReplace(to: MemberId, nodeId: string, done: (outcome: AdminOutcome) => void): void {
+    const id = this.#takeId();
+    this.#adminRequests.add(id, to, done);
+    this.#send(to, false, ['replace', id, nodeId]);
+  }
+
+  /** Only for a leader that announces the level of this message. */
+  sendAdmin(to: MemberId, request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
+    const id = this.#takeId();
+    this.#adminRequests.add(id, to, done);
+    this.#send(to, false, ['admin', id, adminCells(request)]);
+  }
+
+  /**
+   * Sent as a message of its own, because a leader of an older version drops any message that contains an unknown kind.
+   */
+  sendAddress(to: MemberId, { member, run, address }: ProcessAddress): void {
+    this.#send(to, false, ['address', member, run, address]);
+  }
+
+  /**
+   * Sends the receipts of accepted batches. Once per heartbeat interval is enough: they only keep the peer from
+   * repeating requests that take long, and most requests have their outcome before that.
+   */
+  sendReceipts(): void {
+    for (const [to, ids] of this.#accepted) {
+      const packets = ids.map((id) => ({ kind: 'forward', isReply: true, body: receiptOf(id, 'accepted') }) as const);
+      this.#transport.send(to, packets);
+    }
+    this.#accepted.clear();
+  }
+
+  /** Fails all admin requests, because the leader has changed or this node stops. */
+  failAdminRequests(text: string): void {
+    this.#adminRequests.failAll(text);
+  }
+
+  /** The connection to this peer broke, so its answers may be lost. */
+  unreachable(peer: MemberId): void {
+    this.#adminRequests.unreachable(peer);
+  }
+
+  receive(from: MemberId, body: Value): void {
+    const reason = Array.isArray(body) ? this.#receiveTuple(from, body) : 'it is not a tuple';
+    if (reason !== undefined) this.#handlers.malformed(from, reason);
+  }
+
+  /** Returns why the message is malformed, or undefined if it is not. */
+  #receiveTuple(from: MemberId, tuple: readonly unknown[]): string | undefined {
+    const [kind, second, third, fourth, fifth] = tuple;
+    switch (kind) {
+      case 'commands':
+        return this.#receiveCommands(from, second, third);
+      case 'beats':
+        return this.#receiveBeats(second, (beats) => {
+          this.#handlers.deadlines.beat(beats, (acked) => this.#acknowledge(from, acked));
+          this.#handlers.wake();
+        });
+      case 'beat-acks':
+        return this.#receiveBeats(second, (beats) => {
+          for (const beat of beats) this.#acknowledgements.receive(beat);
+        });
+      case 'receipt':
+        return this.#receiveReceipt(second, third);
+      case 'replace':
+        return this.#receiveReplace(from, second, third);
+      case 'admin':
+        return this.#receiveAdmin(from, second, Array.isArray(third) ? adminRequestOf(third) : undefined);
+      case 'address':
+        return this.#receiveAddress(second, third, fourth);
+      case 'replaced':
+        return this.#receiveReplaced(second, third, [fourth, fifth]);
+      default:
+        return `its kind is ${String(kind).slice(0, 32)}`;
+    }
+  }
+
+  #receiveCommands(from: MemberId, id: unknown, tuples: unknown): string | undefined {
+    if (!isCounter(id) || !Array.isArray(tuples) || tuples.length > batchNamesMax)
+      return 'its commands are not a batch';
+    const commands: Command[] = [];
+    for (const tuple of tuples) {
+      const command = parseCommand(tuple);
+      // The whole batch is refused. A malformed command in the log would stop every node, at each restart again.
+      if (command.kind === 'malformed') return command.reason;
+      // The leader raises the level itself, after it has checked all members.
+      if (command.kind === 'raise-level') return 'it raises the level';
+      commands.push(command);
+    }
+    this.#handlers.waiting.forwarded(from, commands);
+    const answer = (receipt: Receipt): void => {
+      if (receipt === 'accepted') this.#acceptedFrom(from, id);
+      else this.#send(from, true, receiptOf(id, receipt));
+    };
+    this.#handlers.proposals.take(commands, answer, from);
+    this.#handlers.wake();
+    return undefined;
+  }
+
+  #acknowledge(to: MemberId, beats: readonly SessionHeartbeat[]): void {
+    const rows = beats.map((beat) => {
+      const index = this.#handlers.revocations.of(beat.session);
+      return index === undefined ? beatTuple(beat) : [...beatTuple(beat), index];
+    });
+    this.#send(to, true, ['beat-acks', rows]);
+  }
+
+  #receiveBeats(rows: unknown, use: (beats: readonly ForwardedHeartbeat[]) => void): string | undefined {
+    if (!Array.isArray(rows)) return 'its heartbeats are not a list';
+    const beats: ForwardedHeartbeat[] = [];
+    for (const row of rows) {
+      if (!Array.isArray(row)) return 'a heartbeat in it is not a pair';
+      const [session, counter, index]: readonly unknown[] = row;
+      if (!isCounter(session) || !isCounter(counter)) return 'a heartbeat in it has no session or counter';
+      if (index !== undefined && !isCounter(index)) return 'a heartbeat in it has an invalid index';
+      beats.push({ session, counter, revokedUntil: index ?? 0 });
+    }
+    use(beats);
+    return undefined;
+  }
+
+  #receiveReceipt(id: unknown, code: unknown): string | undefined {
+    const receipt = typeof code === 'number' ? receipts[code] : undefined;
+    if (!isCounter(id) || receipt === undefined) return 'it is not a receipt';
+    const pendingRequests = this.#batches.get(id);
+    this.#batches.delete(id);
+    if (pendingRequests !== undefined) this.#handlers.requests.receipt(pendingRequests, receipt);
+    else this.#adminRequests.accepted(id);
+    return undefined;
+  }
+
+  #receiveReplace(from: MemberId, id: unknown, nodeId: unknown): string | undefined {
+    if (!isCounter(id) || typeof nodeId !== 'string') return 'it names no node';
+    this.#send(from, true, receiptOf(id, 'accepted'));
+    this.#handlers.replace(nodeId, (outcome) => this.#answer(from, id, outcome));
+    return undefined;
+  }
+
+  #receiveAdmin(from: MemberId, id: unknown, request: AdminRequest | undefined): string | undefined {
+    if (!isCounter(id) || request === undefined) return 'its request is unknown';
+    this.#send(from, true, receiptOf(id, 'accepted'));
+    this.#handlers.administer(request, (outcome) => this.#answer(from, id, outcome));
+    return undefined;
+  }
+
+  #answer(to: MemberId, id: number, outcome: AdminOutcome): void {
+    const { text, code } = outcome.ok ? { text: '', code: null } : outcome.failure;
+    this.#send(to, true, ['replaced', id, outcome.ok, text, code]);
+  }
+
+  #receiveAddress(member: unknown, run: unknown, address: unknown): string | undefined {
+    if (typeof member !== 'string' || !isCounter(run) || typeof address !== 'string') return 'it is not an address';
+    this.#handlers.address({ member, run, address });
+    return undefined;
+  }
+
+  #receiveReplaced(id: unknown, isDone: unknown, [text, code]: readonly unknown[]): string | undefined {
+    if (!isCounter(id) || typeof isDone !== 'boolean' || typeof text !== 'string') return 'it is not an answer';
+    // A leader of another version may use an unknown code. Its text is still shown.
+    const known = failureCodes.find((candidate) => candidate === code) ?? 'INVALID_ARGUMENT';
+    this.#adminRequests.answered(id, isDone ? { ok: true } : { ok: false, failure: { code: known, text } });
+    return undefined;
+  }
+
+  #acceptedFrom(peer: MemberId, id: number): void {
+    const ids = this.#accepted.get(peer);
+    if (ids === undefined) this.#accepted.set(peer, [id]);
+    else ids.push(id);
+  }
+
+  #takeId(): number {
+    const id = this.#nextId;
+    this.#nextId += 1;
+    return id;
+  }
+
+  #send(to: MemberId, isReply: boolean, body: Value): void {
+    this.#transport.send(to, [{ kind: 'forward', isReply, body }]);
+  }
+}
+
+const receiptOf = (id: number, receipt: Receipt): Value => ['receipt', id, receipts.indexOf(receipt)];
+
+const beatTuple = (beat: SessionHeartbeat): readonly [number, number] => [beat.session, beat.counter];
+
+const isCounter = (value: unknown): value is number =>
+  typeof value === 'number' && Number.isSafeInteger(value) && value > 0;
+
+/** Removes the first keys, which are the oldest: a `Map` keeps the order of insertion. */
+function forgetOldest<T>(open: Map<number, T>, max: number): void {
+  for (const id of open.keys()) {
+    if (open.size <= max) return;
+    open.delete(id);
+  }
+}
+
+/** An upper bound of the size of a command, counted in names. */
+function namesIn(command: Command): number {
+  const asked = withoutGuard(command);
+  const own = ownNames(asked);
+  return command.kind === 'guarded' ? own + 1 : own;
+}
+
+function ownNames(asked: UnguardedCommand): number {
+  switch (asked.kind) {
+    case 'acquire-all':
+      return asked.parts.length + (asked.options === undefined ? 0 : optionNames);
+    case 'proclaim':
+      return 1 + optionNames;
+    case 'write':
+      return 1 + namesPerValue;
+    case 'force-release':
+    case 'request-revoke':
+    case 'end-session':
+    case 'steal':
+      return 1 + adminNameCount;
+    default:
+      return 1;
+  }
+}
+
+/** Splits the requests into batches that fit into a message, and keeps their order. */
+function* batchesOf(pendingRequests: readonly PendingRequest[]): Iterable<readonly PendingRequest[]> {
+  let from = 0;
+  let names = 0;
+  for (const [at, { command }] of pendingRequests.entries()) {
+    const more = namesIn(command);
+    if (names + more > batchNamesMax) {
+      yield pendingRequests.slice(from, at);
+      from = at;
+      names = 0;
+    }
+    names += more;
+  }
+  if (from < pendingRequests.length) yield pendingRequests.slice(from);
+}

@@ -1,0 +1,37 @@
+import type { LogIndex } from '../../../raft/index.ts';
+import type { SessionId, TableEvent } from '../../commands/index.ts';
+import type { Applier, TableListener } from '../state/applier.ts';
+
+/**
+ * For each session, a log index after which none of its holds was revoked. The records of the table cannot tell that:
+ * any release of the token removes one, even if the holder does not know of the revocation and has further entries.
+ */
+export class RevocationIndexes implements TableListener {
+  readonly #applier: Pick<Applier, 'head' | 'table'>;
+  readonly #indexes = new Map<SessionId, LogIndex>();
+
+  constructor(applier: Pick<Applier, 'head' | 'table'>) {
+    this.#applier = applier;
+    this.loaded();
+  }
+
+  /** Undefined if the session has nothing to learn. */
+  of(session: SessionId): LogIndex | undefined {
+    return this.#indexes.get(session);
+  }
+
+  /** The table comes from a checkpoint or snapshot, which does not say when a hold was revoked. */
+  loaded(): void {
+    const { head, table } = this.#applier;
+    this.#indexes.clear();
+    for (const { session } of table.views.sessions()) {
+      if (table.views.mayBeUnaware(session)) this.#indexes.set(session, head.position.index);
+    }
+  }
+
+  onEvent(event: TableEvent): void {
+    // The head is the entry before the one that is being executed.
+    if (event.kind === 'lost') this.#indexes.set(event.session, this.#applier.head.position.index + 1);
+    else if (event.kind === 'session-ended') this.#indexes.delete(event.session);
+  }
+}

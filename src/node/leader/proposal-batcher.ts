@@ -1,0 +1,167 @@
+import type { Core, MemberId, ProposalAnswer } from '../../../raft/index.ts';
+import type { CommandFilter } from '../../commands/index.ts';
+import { type Command, commandTuple, levelOfTuple, parseCommand } from '../../commands/index.ts';
+import type { RuntimeOptions } from '../options.ts';
+import type { PendingRequests, Receipt } from '../requests/pending-requests.ts';
+import { encodeBatch } from '../state/batch-codec.ts';
+import type { EnqueueDelay } from './enqueue-delay.ts';
+import { mayRevoke } from './revocations.ts';
+
+/** Receives the leader's answer to commands. */
+export type ReceiptHandler = (receipt: Receipt) => void;
+
+/** The most commands in one log entry. More are split into several entries. */
+const batchCommandsMax = 4_096;
+
+/** An upper bound of the encoded size of a command, without its strings and without values beyond `covered.values`. */
+const commandBytes = 64;
+
+/** How many values `commandBytes` includes, and the size of each further value. */
+const covered = { values: 8, bytesBeyond: 9 };
+
+interface GatheredCommand {
+  readonly command: Command;
+  readonly handler: ReceiptHandler;
+  /** The follower that has forwarded the command. */
+  readonly from: MemberId | undefined;
+}
+
+export interface ProposalBatcherDeps {
+  readonly core: Core;
+  readonly options: Pick<RuntimeOptions, 'clock' | 'logger' | 'limits'>;
+  /** Has the requests of the sessions that are attached to this node. */
+  readonly requests: Pick<PendingRequests, 'takeOutbox' | 'receipt'>;
+  readonly enqueueDelay: Pick<EnqueueDelay, 'delays'>;
+  /** The feature level of the cluster. */
+  readonly level: () => number;
+  /** The commands that their senders must repeat later; undefined if all are accepted at the moment. */
+  readonly refused: () => CommandFilter | undefined;
+  /** The commands that wait here for a later turn; undefined if none does. */
+  readonly delayed: () => CommandFilter | undefined;
+}
+
+/** Gathers the commands of a turn, and proposes them together in as few log entries as possible. */
+export class ProposalBatcher {
+  readonly #deps: ProposalBatcherDeps;
+  readonly #answered = new Map<number, ReceiptHandler[]>();
+  #waiting: GatheredCommand[] = [];
+  #nextId = 1;
+
+  constructor(deps: ProposalBatcherDeps) {
+    this.#deps = deps;
+  }
+
+  /** Adds the commands of sessions, if this node leads and accepts them. Of the calls of `handler`, the last one counts. */
+  take(commands: readonly Command[], handler: ReceiptHandler, from?: MemberId): void {
+    if (this.#deps.core.role !== 'leader') return handler('try-there');
+    const isRefused = this.#deps.refused();
+    const accepted = isRefused === undefined ? commands : commands.filter((command) => !isRefused(command));
+    this.add(accepted, handler, from);
+    // This may come before or after the receipt for the accepted commands. In both cases the refused ones are sent
+    // again later.
+    if (accepted.length < commands.length) handler('slow-down');
+  }
+
+  /** Adds commands. `handler` is called once for each log entry that contains some of them. */
+  add(commands: readonly Command[], handler: ReceiptHandler, from?: MemberId): void {
+    for (const command of commands) this.#waiting.push({ command, handler, from });
+  }
+
+  get isEmpty(): boolean {
+    return this.#waiting.length === 0;
+  }
+
+  /** Reserves an id for another kind of proposal, whose answer comes in the same way. */
+  takeId(): number {
+    const id = this.#nextId;
+    this.#nextId += 1;
+    return id;
+  }
+
+  /** Proposes the gathered commands, and if this node leads, its own requests. Call it within a turn. */
+  flush(now: number): void {
+    const { core, requests, enqueueDelay } = this.#deps;
+    const own = core.role === 'leader' ? requests.takeOutbox() : [];
+    if (own.length > 0) {
+      const commands = own.map(({ command }) => command);
+      this.take(commands, (receipt) => requests.receipt(own, receipt));
+    }
+    if (!this.isEmpty && !enqueueDelay.delays(this.#waiting, now)) this.#propose(now);
+  }
+
+  #propose(now: number): void {
+    const { clock, logger, limits } = this.#deps.options;
+    const stamp = Math.round(clock.wall());
+    const level = this.#deps.level();
+    const mustWait = this.#deps.delayed();
+    let tuples: (readonly unknown[])[] = [];
+    let handlers: ReceiptHandler[] = [];
+    let awaitedBy: MemberId[] = [];
+    let leaderCommitsFirst = false;
+    let bytes = 0;
+    const propose = (): void => {
+      if (tuples.length === 0) return;
+      const id = this.takeId();
+      this.#answered.set(id, handlers);
+      const payload = encodeBatch(stamp, tuples);
+      this.#deps.core.step({ kind: 'propose', id, payload, awaitedBy, leaderCommitsFirst }, now);
+      tuples = [];
+      handlers = [];
+      awaitedBy = [];
+      leaderCommitsFirst = false;
+      bytes = 0;
+    };
+    const later: GatheredCommand[] = [];
+    for (const each of this.#waiting) {
+      const { command, handler, from } = each;
+      if (mustWait?.(command) === true) {
+        later.push(each);
+        continue;
+      }
+      const tuple = commandTuple(command);
+      const checked = parseCommand(tuple);
+      // Requests are checked where they are made. If one gets here nevertheless, it alone fails: in the log, it would stop
+      // every node at each start.
+      if (checked.kind === 'malformed') {
+        logger.error({ command: command.kind, reason: checked.reason }, 'a malformed command was not executed');
+        handler('slow-down');
+        continue;
+      }
+      // Nodes that do not know the command would stop at it. A new leader may not have applied the raise yet.
+      if (command.kind !== 'raise-level' && levelOfTuple(tuple) > level) {
+        handler('slow-down');
+        continue;
+      }
+      const size = sizeOf(tuple);
+      if (tuples.length >= batchCommandsMax || bytes + size > limits.batchBytesMax) propose();
+      leaderCommitsFirst ||= mayRevoke(command);
+      tuples.push(tuple);
+      if (handlers.at(-1) !== handler) handlers.push(handler);
+      if (from !== undefined && !awaitedBy.includes(from)) awaitedBy.push(from);
+      bytes += size;
+    }
+    propose();
+    this.#waiting = later;
+  }
+
+  /** Returns whether the answer belongs to an entry of this batcher. */
+  answered(answer: ProposalAnswer): boolean {
+    const handlers = this.#answered.get(answer.id);
+    if (handlers === undefined) return false;
+    this.#answered.delete(answer.id);
+    const receipt = receiptOf(answer);
+    for (const handler of handlers) handler(receipt);
+    return true;
+  }
+}
+
+function receiptOf(answer: ProposalAnswer): Receipt {
+  if (answer.kind === 'accepted') return 'accepted';
+  return answer.reason === 'not-leader' ? 'try-there' : 'slow-down';
+}
+
+function sizeOf(tuple: readonly unknown[]): number {
+  let size = commandBytes + Math.max(0, tuple.length - covered.values) * covered.bytesBeyond;
+  for (const field of tuple) if (typeof field === 'string') size += field.length * 3;
+  return size;
+}

@@ -1,0 +1,53 @@
+import { type Configuration, type MemberId, membersOf, nodeIdOf } from '../../../raft/index.ts';
+import { firstLevel, type LevelRange } from '../../commands/index.ts';
+import type { Failure } from '../../gateway/index.ts';
+import type { Hello, Refused } from '../../transport/index.ts';
+
+/** What a node announces that does not know of levels: release 0.1.0. */
+const unannounced: LevelRange = { min: firstLevel, max: firstLevel };
+
+/** The levels of the node that introduced itself. */
+export const levelsOf = ({ levels = unannounced }: Pick<Hello, 'levels'>): LevelRange => levels;
+
+/** A member that may not know a level. */
+export interface MemberBelow {
+  readonly nodeId: string;
+  readonly isConnected: boolean;
+}
+
+/**
+ * The members that may not know this level. Only introductions on connections that are open now
+ * count: a member that is not connected may have been started with an earlier version since.
+ */
+export function membersBelow(
+  level: number,
+  configuration: Configuration,
+  members: { readonly self: MemberId; introductionOf(member: MemberId): Hello | undefined },
+): readonly MemberBelow[] {
+  return membersOf(configuration).flatMap(({ id }) => {
+    if (id === members.self) return [];
+    const hello = members.introductionOf(id);
+    if (hello !== undefined && levelsOf(hello).max >= level) return [];
+    return [{ nodeId: nodeIdOf(id), isConnected: hello !== undefined }];
+  });
+}
+
+/** The failure of a request that needs a higher level than the cluster can have at the moment. Nothing was changed. */
+export function upgradePending(level: number, below: readonly MemberBelow[]): Failure {
+  const reasons = below.map(
+    ({ nodeId, isConnected }) =>
+      `${nodeId} ${isConnected ? 'runs an earlier version of holdfast' : 'is not connected'}`,
+  );
+  const text = `this needs feature level ${level} on every member, but ${reasons.join(', and ')}`;
+  return { code: 'UPGRADE_PENDING', text: `${text}: upgrade and start all nodes, then try again` };
+}
+
+/** Why a node cannot be in a cluster of this level; undefined if it can. */
+export function refusalOfLevels(hello: Hello, level: number): Refused | undefined {
+  const { min, max } = levelsOf(hello);
+  if (min <= level && level <= max) return undefined;
+  const knows =
+    max < level ? `only up to level ${max}: install a newer` : `only from level ${min} on: install an earlier`;
+  const text = `the cluster is at feature level ${level}, and node ${hello.nodeId} knows ${knows} release of holdfast on it`;
+  return { code: 'PROTOCOL', text };
+}

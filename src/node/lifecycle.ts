@@ -1,0 +1,400 @@
+import type { Restored } from '../../raft/index.ts';
+import type { Genesis, Opened, RowConsumer } from '../../storage/index.ts';
+import { type Founders, firstLevel, knownLevels } from '../commands/index.ts';
+import type { Failure } from '../gateway/index.ts';
+import { Table } from '../table/index.ts';
+import type { PeerTransport } from '../transport/index.ts';
+import { Admission } from './admission.ts';
+import { beginningIn, type LoggedBeginning } from './bootstrap/bootstrap-in-log.ts';
+import { startsIn } from './bootstrap/logged-starts.ts';
+import { failureOf, NewerFormatError, recoveryOf } from './failure.ts';
+import { NewerRows } from './levels/newer-rows.ts';
+import type { RuntimeOptions } from './options.ts';
+import { recordStart } from './own-start.ts';
+import { warnOfOtherMembers } from './peers/first-members.ts';
+import { LostCluster } from './peers/lost-cluster.ts';
+import { PeerRegistry } from './peers/peer-registry.ts';
+import { Replica } from './replica.ts';
+import type { ContentionWatches } from './requests/contention-watches.ts';
+import type { PendingRequests } from './requests/pending-requests.ts';
+import type { Queries } from './requests/queries.ts';
+import { TableLoader } from './state/table-loader.ts';
+import { StatusWatchers } from './status/status-watchers.ts';
+
+export type StartOutcome = { readonly ok: true } | { readonly ok: false; readonly failure: Failure };
+
+type Done = (outcome: StartOutcome) => void;
+
+type Phase = 'new' | 'opening' | 'blank' | 'forming' | 'member' | 'quarantined' | 'failed' | 'stopped';
+
+/** The parts that keep the open requests of this node's sessions. */
+export interface RequestTrackers {
+  readonly pendingRequests: PendingRequests;
+  readonly queries: Queries;
+  readonly watches: ContentionWatches;
+}
+
+/** Members of a cluster that has lost its majority give up their data after so many times the longest session. */
+const lostClusterTtls = 12;
+
+/** How often a leader that stops checks whether another member has taken over, in milliseconds. */
+const handOverPollMs = 10;
+
+/** A node from the opening of its store to its end: blank, then a member, or else quarantined, failed or stopped. */
+export class NodeLifecycle {
+  readonly statusWatchers: StatusWatchers;
+  readonly #options: RuntimeOptions;
+  readonly #pendingRequests: PendingRequests;
+  readonly #queries: Queries;
+  readonly #watches: ContentionWatches;
+  readonly #joined: (replica: Replica) => void;
+  readonly #boot: string;
+  #readyWaiters: Done[] = [];
+  #phase: Phase = 'new';
+  #failure: Failure | undefined;
+  #members: PeerRegistry | undefined;
+  #admission: Admission | undefined;
+  #transport: PeerTransport | undefined;
+  #replica: Replica | undefined;
+  #hasBegun = false;
+  /** This process has formed its cluster together with the other first members. */
+  #isFounder = false;
+  #isStoreClosed = false;
+  readonly #closeWaiters: (() => void)[] = [];
+  #logged: LoggedBeginning | undefined;
+  #lostCluster: LostCluster | undefined;
+
+  /** `joined` is called once, when the node becomes a member. */
+  constructor(
+    options: RuntimeOptions,
+    { pendingRequests, queries, watches }: RequestTrackers,
+    joined: (replica: Replica) => void,
+  ) {
+    this.statusWatchers = new StatusWatchers(options.clock);
+    this.#joined = joined;
+    this.#options = options;
+    this.#pendingRequests = pendingRequests;
+    this.#queries = queries;
+    this.#watches = watches;
+    this.#boot = options.random.hex(16);
+  }
+
+  get phase(): Phase {
+    return this.#phase;
+  }
+
+  /** Why this node does not serve any more; undefined if it does. */
+  get failure(): Failure | undefined {
+    return this.#failure;
+  }
+
+  /** Why this node does not serve any more, or what it waits for while it is blank. */
+  get reason(): string | undefined {
+    return this.#phase === 'blank' ? this.#admission?.blankReason : this.#failure?.text;
+  }
+
+  get isRefusedAsRemoved(): boolean {
+    return this.#admission?.isRefusedAsRemoved === true;
+  }
+
+  get members(): PeerRegistry | undefined {
+    return this.#members;
+  }
+
+  /** What the stored log adds to the lock table, until the node has caught up. */
+  get logged(): LoggedBeginning | undefined {
+    return this.#hasBegun ? undefined : this.#logged;
+  }
+
+  /**
+   * Whether this node can serve: it is a member, has caught up once, and knows a leader. False while its disk hangs,
+   * because answers come from its table, which may then not advance. Remote clients use another node in that case;
+   * embedded sessions have to wait.
+   */
+  get isReady(): boolean {
+    return this.#hasBegun && this.#phase === 'member' && this.#serves();
+  }
+
+  #serves(): boolean {
+    const replica = this.#replica;
+    return replica?.status.leader !== undefined && replica.driver.writeMs <= this.#options.timings.diskStallTimeout;
+  }
+
+  start(done: Done): void {
+    this.#phase = 'opening';
+    const table = new TableLoader(this.#options.limits.table);
+    const newer = new NewerRows();
+    const take: RowConsumer = (rows) => {
+      newer.check(rows);
+      table.add(rows);
+    };
+    this.#options.store.open(take, (outcome) => {
+      if (this.#phase !== 'opening') return;
+      if (!outcome.ok) return this.#refuse(outcome.error, done);
+      // Only the rows of a member have been read completely and verified.
+      const found = outcome.value.kind === 'member' ? newer.found : undefined;
+      if (found !== undefined) return this.#refuse(new NewerFormatError(found), done);
+      this.#opened(outcome.value, table, done);
+    });
+  }
+
+  whenReady(done: Done): void {
+    if (this.#failure !== undefined) return done({ ok: false, failure: this.#failure });
+    if (this.#hasBegun) return done({ ok: true });
+    this.#readyWaiters.push(done);
+  }
+
+  stop(deadlineMs: number, done: () => void): void {
+    const { clock, timings } = this.#options;
+    const giveUpAt = clock.now() + deadlineMs;
+    const replica = this.#replica;
+    const leads = this.#phase === 'member' && replica?.status.role === 'leader' && replica.hasPeers;
+    if (replica === undefined || !leads) return this.#halt(giveUpAt, done);
+    replica.transfer();
+    // At most for an election timeout: after that, the other members elect a leader by themselves.
+    const handOverUntil = Math.min(giveUpAt, clock.now() + timings.electionTimeout);
+    const check = (): void => {
+      const isOver = replica.status.role !== 'leader' || clock.now() >= handOverUntil || this.#phase !== 'member';
+      if (isOver) this.#halt(giveUpAt, done);
+      else clock.after(handOverPollMs, check);
+    };
+    check();
+  }
+
+  /** Fails the start, and leaves the data unchanged. */
+  #refuse(error: Error, done: Done): void {
+    const failure = failureOf(error);
+    this.#phase = 'failed';
+    this.#endEverything(failure);
+    this.#closeStore();
+    done({ ok: false, failure });
+  }
+
+  #opened(opened: Opened, table: TableLoader, done: Done): void {
+    const { nodeId, address, clock, logger, members: given, levels = knownLevels } = this.#options;
+    const { joins, isSealed, founders } = this.#options;
+    const first = given ?? { [nodeId]: address };
+    const self = { boot: this.#boot, address, first, joins, isSealed, founders, levels };
+    const members = new PeerRegistry(opened.identity, self, {
+      configuration: () => this.#replica?.configuration,
+      runOf: (id) => this.#replica?.applier.table.views.runOf(id),
+      commitIndex: () => this.#replica?.status.commitIndex ?? 0,
+      leader: () => this.#replica?.status.leader,
+      isQuarantined: () => this.#phase === 'quarantined',
+      level: () => this.#replica?.applier.table.level ?? firstLevel,
+      // The members of a lost cluster give up when they notice that.
+      now: founders && (() => clock.now()),
+    });
+    this.#members = members;
+    if (opened.kind === 'quarantined') this.#quarantine(opened.reason);
+    const form = (genesis: Genesis): void => this.#form(genesis);
+    this.#lostCluster = founders && this.#watch(founders);
+    const admission = new Admission({
+      members,
+      logger,
+      replica: () => (this.#phase === 'member' ? this.#replica : undefined),
+      form,
+      moved: () => clock.soon(() => this.#clusterChanged()),
+      outlived: (text) => this.#quarantineAndFail(text),
+      lostCluster: this.#lostCluster,
+      removed: (text) => this.#removed(text),
+      now: () => clock.now(),
+      graceMs: 2 * this.#options.timings.electionTimeout,
+    });
+    this.#admission = admission;
+    this.#transport = this.#options.transport(admission);
+    if (opened.kind === 'member') this.#load(opened.restored, table);
+    if (opened.kind === 'blank') {
+      this.#phase = 'blank';
+      // Only the members know whether it is new, or has lost its disk. Their refusals name the command.
+      const waitsFor = joins === true ? 'its cluster to admit it' : 'all first members to meet';
+      logger.info({ nodeId, members: self.first }, `this node is blank: it waits for ${waitsFor}`);
+      this.#setPeers();
+      // If this node was a member of a cluster and has lost its disk, the other members contact it meanwhile.
+      clock.after(this.#options.foundsAfterMs ?? 0, () => this.#phase === 'blank' && admission.considerAlone());
+    }
+    done({ ok: true });
+  }
+
+  #load(restored: Restored, stored: TableLoader): void {
+    warnOfOtherMembers(this.#options.members, restored, this.#options.logger);
+    const table = stored.finish();
+    if (table.ok && table.value.founders === undefined) this.#logged = beginningIn(restored.entries);
+    if (table.ok) this.#join(restored, table.value);
+    // The rows have passed their checksums and are not from a newer version, but do not form a valid table.
+    else this.#quarantine(table.error.message);
+  }
+
+  #form(genesis: Genesis): void {
+    if (this.#phase !== 'blank') return;
+    this.#phase = 'forming';
+    this.#options.store.form(genesis, (outcome) => {
+      if (this.#phase !== 'forming') return;
+      if (!outcome.ok) return this.#fail(failureOf(outcome.error));
+      this.#members?.formed(outcome.value.identity);
+      this.#options.logger.info({ clusterId: genesis.clusterId }, 'this node is a member of a cluster now');
+      this.#isFounder = genesis.configuration.voters.length > 0;
+      this.#join(outcome.value.restored, new Table(this.#options.limits.table));
+    });
+  }
+
+  #join(restored: Restored, table: Table): void {
+    const members = this.#members;
+    const transport = this.#transport;
+    if (members === undefined || transport === undefined) return;
+    this.#replica = new Replica(
+      {
+        options: this.#options,
+        store: this.#options.store,
+        transport,
+        members,
+        isFounder: this.#isFounder,
+        loggedFounders: this.#logged?.founders,
+        pendingRequests: this.#pendingRequests,
+        queries: this.#queries,
+        watches: this.#watches,
+        changed: () => this.#clusterChanged(),
+        statusWatchers: this.statusWatchers,
+        failed: (error) => this.#fail(failureOf(error)),
+      },
+      restored,
+      table,
+    );
+    members.logged(startsIn(restored));
+    this.#phase = 'member';
+    this.#joined(this.#replica);
+    const { nodeId: node, incarnation, run } = members.identity;
+    this.#options.observer?.began(this.#replica.status, restored, run);
+    const started = { kind: 'started', node, incarnation, run, boot: this.#boot } as const;
+    const deps = {
+      replica: this.#replica,
+      pendingRequests: this.#pendingRequests,
+      statusWatchers: this.statusWatchers,
+    };
+    recordStart(started, { ...deps, logger: this.#options.logger }, (isCurrent) => this.#begun(isCurrent));
+    this.#clusterChanged();
+    this.#replica.start();
+  }
+
+  #begun(isCurrent: boolean): void {
+    if (!isCurrent) {
+      const what = `the cluster knows a later run of node ${this.#options.nodeId}`;
+      return this.#quarantineAndFail(`${what}: this data directory is an old copy, or the node was replaced`);
+    }
+    this.#hasBegun = true;
+    this.#notifyReady({ ok: true });
+  }
+
+  #notifyReady(outcome: StartOutcome): void {
+    const waiters = this.#readyWaiters;
+    this.#readyWaiters = [];
+    this.statusWatchers.notify();
+    for (const waiter of waiters) waiter(outcome);
+  }
+
+  /** The leader, the members or an address have changed. */
+  #clusterChanged(): void {
+    this.#setPeers();
+    this.statusWatchers.notify();
+  }
+
+  #setPeers(): void {
+    if (this.#members !== undefined) this.#transport?.setPeers(this.#members.peers());
+  }
+
+  #quarantine(reason: string): void {
+    const { nodeId, logger } = this.#options;
+    this.#phase = 'quarantined';
+    const text = `node ${nodeId} is quarantined and takes no part: ${reason}. ${recoveryOf(this.#options)}`;
+    logger.error({ reason }, text);
+    this.#endEverything({ code: 'QUARANTINED', text });
+  }
+
+  /**
+   * A peer knows a later run of this data directory, so this is an old copy. The quarantine is permanent: each start
+   * raises the run of the copy, which would otherwise pass for the newest one day.
+   */
+  #quarantineAndFail(reason: string): void {
+    if (this.#failure !== undefined) return;
+    const { nodeId, store } = this.#options;
+    store.quarantine(reason, () => {});
+    const text = `${reason}; node ${nodeId} is quarantined from now on. ${recoveryOf(this.#options)}`;
+    this.#fail({ code: 'CORRUPT_STORAGE', text });
+  }
+
+  /** A member says that the cluster goes on without this node. */
+  #removed(reason: string): void {
+    if (this.#phase !== 'member') return;
+    const { nodeId } = this.#options;
+    const remedy =
+      'its data are of no more use. To let it join again, start it with --join and an empty data directory';
+    this.#fail({ code: 'REMOVED', text: `node ${nodeId} was removed from its cluster (${reason}); ${remedy}` });
+  }
+
+  /** Only clusters with founders are founded anew by themselves. All others wait for their disks. */
+  #watch({ ttlMax }: Founders): LostCluster {
+    return new LostCluster({
+      ...{ clock: this.#options.clock, graceMs: lostClusterTtls * ttlMax },
+      membership: () => (this.#phase === 'member' ? this.#replica?.status : undefined),
+      clusterId: () => this.#members?.identity.clusterId,
+      addressesOf: (nodeId) => this.#members?.addressesOf(nodeId) ?? [],
+      lost: (failure) => this.#fail(failure),
+      leaderless: (text) => this.#options.logger.error({}, text),
+    });
+  }
+
+  /** The addresses of nodes of other clusters that this node has met lately. */
+  get otherClustersAt(): readonly string[] {
+    return [...(this.#members?.claimedFrom ?? []), ...(this.#lostCluster?.othersAt ?? [])];
+  }
+
+  #fail(failure: Failure): void {
+    if (this.#phase === 'failed' || this.#phase === 'stopped') return;
+    this.#phase = 'failed';
+    this.#failure = failure;
+    this.#options.logger.error({ code: failure.code }, failure.text);
+    // The owner of the handles ends them first and gives the reason. Closing the store may never finish on a failing
+    // disk.
+    this.#options.onFailed(failure);
+    this.#endEverything(failure);
+    this.#replica?.stop();
+    this.#closeStore();
+  }
+
+  #closeStore(): void {
+    this.#options.store.close(() => {
+      this.#isStoreClosed = true;
+      for (const waiter of this.#closeWaiters.splice(0)) waiter();
+    });
+  }
+
+  /** Ends all sessions and requests of this node, before anything else happens to it. */
+  #endEverything(failure: Failure): void {
+    this.#failure = failure;
+    this.#lostCluster?.close();
+    this.#pendingRequests.endAll({ ok: false, failure });
+    this.#queries.close({ ok: false, failure });
+    this.#notifyReady({ ok: false, failure });
+  }
+
+  #halt(giveUpAt: number, done: () => void): void {
+    const { clock, nodeId } = this.#options;
+    const isClosing = this.#phase === 'failed' || this.#phase === 'stopped';
+    if (!isClosing) {
+      this.#phase = 'stopped';
+      this.#endEverything({ code: 'SHUTTING_DOWN', text: `node ${nodeId} is shutting down` });
+      this.#replica?.stop();
+    }
+    if (this.#isStoreClosed) return clock.soon(done);
+    let isDone = false;
+    const finish = (): void => {
+      if (isDone) return;
+      isDone = true;
+      timer.cancel();
+      done();
+    };
+    const timer = clock.after(Math.max(0, giveUpAt - clock.now()), finish);
+    this.#closeWaiters.push(finish);
+    if (!isClosing) this.#closeStore();
+  }
+}

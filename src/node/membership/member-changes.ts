@@ -1,0 +1,352 @@
+import {
+  type CoreStatus,
+  type Member,
+  type MemberChange,
+  type MemberId,
+  memberId,
+  membersOf,
+  nodeIdOf,
+  type ProposalAnswer,
+  type Term,
+} from '../../../raft/index.ts';
+import type { Founders, MemberSettings } from '../../commands/index.ts';
+import {
+  type AdminOutcome,
+  type Failure,
+  type MemberRequest,
+  type MemberRole,
+  membersMax,
+} from '../../gateway/index.ts';
+import type { JoinRequest } from '../peers/join-requests.ts';
+import { chooseVoters } from './founder-rule.ts';
+import type { MemberProposals } from './member-proposals.ts';
+import { byPreference, isSettled, isSilent, namesOf, setVoters, standbysIn, type View } from './member-view.ts';
+import { votersFor } from './voter-keeper.ts';
+
+export interface MemberChangesDeps {
+  readonly status: () => CoreStatus;
+  readonly electionTimeout: number;
+  /** The blank node with this id that has asked to join. */
+  readonly joinRequestOf: (nodeId: string) => JoinRequest | undefined;
+  /** Whether the cluster has ever had a member with this id. */
+  readonly hasBeenMember: (nodeId: string) => boolean;
+  readonly settings: () => MemberSettings;
+  readonly founders: () => Founders | undefined;
+  readonly writeSettings: (settings: MemberSettings, done: (outcome: AdminOutcome) => void) => void;
+  readonly proposals: MemberProposals;
+}
+
+/** Nodes that leave ask for it themselves: see `LeaveRequests`. */
+export type ChangeRequest = Exclude<MemberRequest, { readonly kind: 'leave' }>;
+
+/** The members at a moment, as an open request sees them. */
+interface RequestView extends View, Pick<OpenRequest, 'present'> {
+  readonly waitedMs: number;
+}
+
+interface OpenRequest {
+  readonly request: ChangeRequest;
+  readonly key: string;
+  readonly term: Term;
+  /**
+   * The members at the start of the request. A node that joins meanwhile, perhaps again under the same name, is not meant
+   * by a removal.
+   */
+  readonly present: ReadonlySet<MemberId>;
+  readonly startedAt: number;
+  readonly done: ((outcome: AdminOutcome) => void)[];
+  isWriting: boolean;
+  /** The last proposal was refused for a reason that passes. */
+  isPaused: boolean;
+}
+
+/** What a request needs next: a change, other settings, nothing any more, or more time. */
+type Next = MemberChange | { readonly settings: MemberSettings } | Failure | 'done' | 'wait';
+
+/** The feature level that brought observers. */
+const observerLevel = 2;
+
+/** How long a node may take to ask for admission after it was named, in milliseconds. */
+const joinMsMax = 5_000;
+
+/** How long a request may take, in milliseconds. A new member has to fetch the table. */
+const msMax: Readonly<Record<ChangeRequest['kind'], number>> = {
+  add: 600_000,
+  remove: 30_000,
+  resize: 30_000,
+  policy: 30_000,
+};
+
+const invalid = (text: string): Failure => ({ code: 'INVALID_ARGUMENT', text });
+
+/**
+ * Changes the members at the request of administrators, at the leader. Each step follows from the configuration alone, so
+ * a request that is repeated at another leader goes on where the first one ended.
+ */
+export class MemberChanges {
+  readonly #deps: MemberChangesDeps;
+  #open: OpenRequest | undefined;
+  #led = false;
+  #leadsSince = 0;
+
+  constructor(deps: MemberChangesDeps) {
+    this.#deps = deps;
+  }
+
+  /** Call it only while this node leads. */
+  start(request: ChangeRequest, now: number, done: (outcome: AdminOutcome) => void): void {
+    const key = JSON.stringify(request);
+    if (this.#open?.key === key) {
+      this.#open.done.push(done);
+      return;
+    }
+    if (this.#open?.request.kind === 'add' && request.kind === 'remove') {
+      const { nodeIds } = this.#open.request;
+      if (request.nodeIds.some((nodeId) => nodeIds.includes(nodeId))) {
+        this.#end({ code: 'NOT_READY', text: 'the node was removed before it had joined' });
+      }
+    }
+    if (this.#open !== undefined) {
+      const text = 'another change of members is under way: see "holdfast members", and try again when it is complete';
+      done({ ok: false, failure: { code: 'OVERLOADED', text } });
+    } else {
+      const { term, configuration } = this.#deps.status();
+      const present = new Set(membersOf(configuration).map(({ id }) => id));
+      this.#open = {
+        request,
+        key,
+        term,
+        present,
+        startedAt: now,
+        done: [done],
+        isWriting: false,
+        isPaused: false,
+      };
+      this.#continue(now);
+    }
+  }
+
+  /** Whether new settings are on their way into the log. They can make a standby an observer. */
+  get isWritingSettings(): boolean {
+    return this.#open?.isWriting === true;
+  }
+
+  #answered(open: OpenRequest, change: MemberChange, answer: ProposalAnswer, now: number): void {
+    if (open !== this.#open || answer.kind === 'accepted') return;
+    switch (answer.reason) {
+      case 'change-in-progress':
+      case 'not-caught-up':
+      case 'overloaded':
+      case 'transferring':
+        open.isPaused = true;
+        return;
+      case 'no-new-quorum':
+        return this.#end(this.#lostQuorum(change, now));
+      case 'bad-change':
+        return this.#end(invalid('the members have changed meanwhile: see "holdfast members"'));
+      case 'not-leader':
+      case 'no-quorum':
+        return this.#end({ code: 'CONNECTION', text: 'the leader has no quorum: try again' });
+      default:
+        answer.reason satisfies never;
+    }
+  }
+
+  /** Call it at the end of each turn. */
+  turnEnded(leads: boolean, now: number): void {
+    if (leads && !this.#led) this.#leadsSince = now;
+    this.#led = leads;
+    if (this.#open?.isPaused === false) this.#continue(now);
+  }
+
+  /** Call it once per heartbeat interval. */
+  sweep(now: number): void {
+    if (this.#open === undefined) return;
+    this.#open.isPaused = false;
+    this.#continue(now);
+  }
+
+  /** This node stops. */
+  close(): void {
+    this.#end({ code: 'CONNECTION', text: 'this node has stopped: try again at another one' });
+  }
+
+  #continue(now: number): void {
+    const open = this.#open;
+    if (open === undefined || open.isWriting) return;
+    const status = this.#deps.status();
+    const next = isSettled(status)
+      ? this.#next(open.request, { ...status, now, waitedMs: now - open.startedAt, present: open.present })
+      : 'wait';
+    // The request may have removed the leader itself.
+    if (next === 'done') return this.#end(undefined);
+    if (status.role !== 'leader' || status.term !== open.term) {
+      return this.#end({ code: 'CONNECTION', text: 'the leader changed: try again' });
+    }
+    if (now - open.startedAt >= msMax[open.request.kind]) {
+      return this.#end({ code: 'NOT_READY', text: 'the change takes too long: see "holdfast members", and try again' });
+    }
+    if (next === 'wait' || !this.#deps.proposals.isIdle || !this.#knowsWhoIsSilent(status, now)) return;
+    if ('code' in next) return this.#end(next);
+    if ('settings' in next) return this.#write(open, next.settings);
+    const proposed = this.#deps.proposals.propose(next, (answer) => this.#answered(open, next, answer, now));
+    if (typeof proposed === 'object') this.#end(proposed);
+  }
+
+  /** A new leader has not heard of all members yet. After an election timeout, the others are silent. */
+  #knowsWhoIsSilent({ self, leads, progress }: CoreStatus, now: number): boolean {
+    if (!leads) return false;
+    return (
+      now - this.#leadsSince >= this.#deps.electionTimeout ||
+      progress.every(({ id, contactAt }) => id === self || contactAt >= this.#leadsSince)
+    );
+  }
+
+  #write(open: OpenRequest, settings: MemberSettings): void {
+    open.isWriting = true;
+    this.#deps.writeSettings(settings, (outcome) => {
+      open.isWriting = false;
+      if (!outcome.ok && this.#open === open) this.#end(outcome.failure);
+    });
+  }
+
+  #end(failure: Failure | undefined): void {
+    const open = this.#open;
+    this.#open = undefined;
+    for (const done of open?.done ?? []) done(failure === undefined ? { ok: true } : { ok: false, failure });
+  }
+
+  #next(request: ChangeRequest, view: RequestView): Next {
+    switch (request.kind) {
+      case 'add':
+        return this.#nextForAdd(request, view);
+      case 'remove':
+        return this.#nextForRemoval(request, view);
+      case 'resize':
+        return this.#nextForResize(request.voters, view);
+      case 'policy':
+        return this.#nextForPolicy(request);
+      default:
+        return request satisfies never;
+    }
+  }
+
+  #nextForAdd({ nodeIds, role }: ChangeRequest & { readonly kind: 'add' }, view: RequestView): Next {
+    const { configuration } = view;
+    const voter = role === 'voter' ? undefined : configuration.voters.find(({ id }) => nodeIds.includes(nodeIdOf(id)));
+    if (voter !== undefined)
+      return invalid(`${nodeIdOf(voter.id)} votes already: remove it before you add it as ${role}`);
+    const settings = this.#deps.settings();
+    const steps = [...new Set(nodeIds)].map((nodeId) => this.#nextForNewcomer(nodeId, role, view));
+    const obstacle = steps.find((step) => step === 'wait' || (typeof step === 'object' && 'code' in step));
+    if (obstacle !== undefined) return obstacle;
+    const others = settings.observers.filter((nodeId) => !nodeIds.includes(nodeId));
+    const observers = role === 'observer' ? [...others, ...nodeIds].sort() : others;
+    if (observers.length !== settings.observers.length) return { settings: { ...settings, observers } };
+    const step = steps.find((each) => each !== undefined);
+    if (step !== undefined) return step;
+    const learners = configuration.learners.filter(({ id }) => nodeIds.includes(nodeIdOf(id)));
+    if (role === 'voter') {
+      // With automatic voters, the number of members decides how many vote.
+      const present = configuration.voters.length + learners.length;
+      const wanted = settings.hasAutoVoters ? votersFor(present) - configuration.voters.length : learners.length;
+      if (wanted > 0 && learners.length > 0) return setVoters([...configuration.voters, ...learners.slice(0, wanted)]);
+    }
+    return learners.some(({ id }) => isSilent(id, view, this.#deps.electionTimeout)) ? 'wait' : 'done';
+  }
+
+  /** What is needed until the node is at least a learner; undefined if it is. */
+  #nextForNewcomer(nodeId: string, role: MemberRole, view: RequestView): Next | undefined {
+    const members = membersOf(view.configuration);
+    const member = members.find(({ id }) => nodeIdOf(id) === nodeId);
+    const joining = this.#deps.joinRequestOf(nodeId);
+    const isOther = joining !== undefined && member?.id !== memberId(nodeId, joining.incarnation);
+    if (member !== undefined) {
+      // Only a new data directory asks to join, so that of the member is lost.
+      if (!isOther || !isSilent(member.id, view, this.#deps.electionTimeout)) return undefined;
+      if (view.configuration.learners.some(({ id }) => id === member.id)) {
+        return { kind: 'remove-learner', member: member.id };
+      }
+      return invalid(`${nodeId} is a member whose data was lost: run "holdfast replace ${nodeId}"`);
+    }
+    if (members.length >= membersMax) {
+      return invalid(`the cluster has ${membersMax} members, which is the most: remove one before you add ${nodeId}`);
+    }
+    if (joining === undefined) {
+      if (view.waitedMs < joinMsMax) return 'wait';
+      return invalid(
+        `no blank node called ${nodeId} has asked to join: start it with --join and an empty data directory`,
+      );
+    }
+    if (role === 'observer' && joining.levelMax < observerLevel) {
+      return invalid(`${nodeId} runs an earlier version of holdfast, which has no observers: upgrade it first`);
+    }
+    return { kind: 'add-learner', member: { id: memberId(nodeId, joining.incarnation), address: joining.address } };
+  }
+
+  #nextForRemoval({ nodeIds, force }: ChangeRequest & { readonly kind: 'remove' }, view: RequestView): Next {
+    const { configuration } = view;
+    const members = membersOf(configuration);
+    const named = members.filter(({ id }) => nodeIds.includes(nodeIdOf(id)) && view.present.has(id));
+    const isMember = (nodeId: string): boolean => members.some(({ id }) => nodeIdOf(id) === nodeId);
+    const isKnown = (nodeId: string): boolean =>
+      isMember(nodeId) || this.#deps.hasBeenMember(nodeId) || this.#deps.joinRequestOf(nodeId) !== undefined;
+    const unknown = nodeIds.find((nodeId) => !isKnown(nodeId));
+    if (unknown !== undefined) return invalid(`no member is called ${unknown}: members are ${namesOf(members)}`);
+    const running = force ? undefined : named.find(({ id }) => !isSilent(id, view, this.#deps.electionTimeout));
+    if (running !== undefined) {
+      const name = nodeIdOf(running.id);
+      return invalid(`${name} is running: stop it first, or remove it nevertheless with --force (force: true)`);
+    }
+    const learner = configuration.learners.find(({ id }) => named.some((member) => member.id === id));
+    if (learner !== undefined) return { kind: 'remove-learner', member: learner.id };
+    if (named.length === 0) return 'done';
+    const others = configuration.voters.filter((voter) => !named.includes(voter));
+    if (others.length > 0) return setVoters(others);
+    return invalid('a cluster needs a voter: to end it, stop all nodes and delete their data directories');
+  }
+
+  #nextForResize(wanted: number, view: RequestView): Next {
+    const { voters } = view.configuration;
+    if (voters.length === wanted) return 'done';
+    const founders = this.#deps.founders();
+    const present = byPreference(voters, view, this.#deps.electionTimeout);
+    if (voters.length > wanted) return setVoters(chooseVoters(present, wanted, founders));
+    const learners = this.#standbys(view);
+    const missing = wanted - voters.length;
+    if (learners.length >= missing) return setVoters(chooseVoters([...voters, ...learners], wanted, founders));
+    const text = `${wanted} voters need ${missing - learners.length} more running members`;
+    return invalid(`${text}: start nodes with --join, and run "holdfast members add"`);
+  }
+
+  #nextForPolicy({ hasAutoVoters, replacesDead, deadAfterMs }: ChangeRequest & { readonly kind: 'policy' }): Next {
+    const settings = this.#deps.settings();
+    const next: MemberSettings = {
+      hasAutoVoters: hasAutoVoters ?? settings.hasAutoVoters,
+      replacesDead: replacesDead ?? settings.replacesDead,
+      deadAfterMs: deadAfterMs ?? settings.deadAfterMs,
+      observers: settings.observers,
+    };
+    const isSame =
+      next.hasAutoVoters === settings.hasAutoVoters &&
+      next.replacesDead === settings.replacesDead &&
+      next.deadAfterMs === settings.deadAfterMs;
+    return isSame ? 'done' : { settings: next };
+  }
+
+  /** Running members that replicate and may vote, the most up-to-date first. */
+  #standbys(view: View): readonly Member[] {
+    const { settings, electionTimeout } = this.#deps;
+    const running = standbysIn(view, settings()).filter(({ id }) => !isSilent(id, view, electionTimeout));
+    return byPreference(running, view, electionTimeout);
+  }
+
+  /** Names the voters without which the wanted set has no majority. */
+  #lostQuorum(change: MemberChange, now: number): Failure {
+    const status = this.#deps.status();
+    const wanted = change.kind === 'set-voters' ? change.voters : [];
+    const silent = wanted.filter((id) => isSilent(id, { ...status, now }, this.#deps.electionTimeout)).map(nodeIdOf);
+    const text = `the new voters would have no majority, because ${silent.join(' and ')} cannot be reached`;
+    return { code: 'NOT_READY', text: `${text}: start them first, or remove them as well` };
+  }
+}

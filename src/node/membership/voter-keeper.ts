@@ -1,0 +1,156 @@
+import {
+  type Configuration,
+  type Member,
+  type MemberChange,
+  type MemberId,
+  nodeIdOf,
+  waitingLearner,
+} from '../../../raft/index.ts';
+import { areEnoughFounders, chooseVoters, fleetVotersMin, isFounder, votersMax } from './founder-rule.ts';
+import { byPreference, namesOf, readyStandbysIn, setVoters, type View } from './member-view.ts';
+import type { VoterChangeDeps } from './voter-change-deps.ts';
+
+/** The shortest time between two changes, and between an election and the first one, in milliseconds. */
+const pauseMs = 60_000;
+
+/** The same for a cluster that its processes join by themselves. It grows and heals while they start. */
+const automaticPauseMs = 5_000;
+
+/** The pause after the core has refused a change, in milliseconds. It leaves room for other changes, which may help. */
+const retryMs = 1_000;
+
+interface Plan {
+  readonly change: MemberChange;
+  /** For the log. */
+  readonly reason: string;
+}
+
+/**
+ * The changes of voters that a leader makes by itself. It lists the useful ones, the most urgent first, and makes the first
+ * that the rules allow.
+ *
+ * Without founders, the number of voters never falls: a cluster that shrank while nodes were down could end with one node
+ * that decides alone, and only an administrator could make it grow again.
+ */
+export class VoterKeeper {
+  readonly #deps: VoterChangeDeps;
+  /** When this node began to lead, or last changed the voters. Undefined while it does not lead. */
+  #changedAt: number | undefined;
+  #retryAt = 0;
+  /** How far the learner of a replacement has come, and when. */
+  #newcomer: { readonly id: MemberId; readonly match: number; readonly at: number } | undefined;
+
+  constructor(deps: VoterChangeDeps) {
+    this.#deps = deps;
+  }
+
+  /** Call it once per heartbeat interval. */
+  sweep(now: number): void {
+    const { status, proposals, founders, logger } = this.#deps;
+    if (!status().leads) {
+      this.#changedAt = undefined;
+      this.#newcomer = undefined;
+      return;
+    }
+    this.#changedAt ??= now;
+    if (!proposals.isIdle) return;
+    const view: View = { ...status(), now };
+    const waiting = waitingLearner(view.configuration);
+    if (waiting !== undefined) return this.#watchReplacement(waiting, view);
+    this.#newcomer = undefined;
+    if (now < this.#retryAt) return;
+    if (now - this.#changedAt < (founders() === undefined ? pauseMs : automaticPauseMs)) return;
+    for (const { change, reason } of this.#plans(view)) {
+      const proposed = proposals.propose(change, (answer) => {
+        if (answer.kind !== 'accepted') {
+          this.#retryAt = now + retryMs;
+          return;
+        }
+        this.#changedAt = now;
+        logger.info({ index: answer.index }, reason);
+      });
+      if (typeof proposed === 'string') return;
+    }
+  }
+
+  /** No other change can begin during a replacement, so one is given up if its new node has ended or cannot write. */
+  #watchReplacement({ id }: Member, { progress, now }: View): void {
+    const { settings, silence, proposals, logger } = this.#deps;
+    const { match = 0, mode } = progress.find((peer) => peer.id === id) ?? {};
+    if (this.#newcomer?.id !== id || this.#newcomer.match !== match || mode === 'snapshot') {
+      this.#newcomer = { id, match, at: now };
+    }
+    const stuckMs = Math.max(silence.msOf(id, now), now - this.#newcomer.at);
+    if (stuckMs < settings().deadAfterMs) return;
+    proposals.propose({ kind: 'remove-learner', member: id }, (answer) => {
+      const text = `the replacement of ${nodeIdOf(id)} is given up: its new node has made no progress for ${seconds(stuckMs)}`;
+      if (answer.kind === 'accepted') logger.warn({ index: answer.index }, text);
+    });
+  }
+
+  *#plans(view: View): Generator<Plan> {
+    const standbys = readyStandbysIn(view, this.#deps.settings());
+    yield* this.#majorityForFounders(view, standbys);
+    yield* this.#withoutDeadVoter(view, standbys);
+    yield* this.#growth(view.configuration.voters, standbys);
+  }
+
+  /** A leader of release 0.2.0 can have given too many votes to other members. As many voters stay as possible. */
+  *#majorityForFounders(view: View, standbys: readonly Member[]): Generator<Plan> {
+    const founders = this.#deps.founders();
+    const { voters } = view.configuration;
+    if (areEnoughFounders(voters, founders)) return;
+    const candidates = [...byPreference(voters, view, this.#deps.electionTimeout), ...standbys];
+    for (let count = voters.length; count > 0; count -= 1) {
+      const chosen = chooseVoters(candidates, count, founders);
+      yield { change: setVoters(chosen), reason: `the voters are ${namesOf(chosen)} now: too few were founders` };
+    }
+  }
+
+  /**
+   * A standby takes the vote. In a fleet without one, the voter leaves unless it is a founder: its name may never return, and
+   * each dead voter is a failure that the others can no longer survive. The fleet grows again when a process joins.
+   */
+  *#withoutDeadVoter({ configuration: { voters }, now }: View, standbys: readonly Member[]): Generator<Plan> {
+    const { hasAutoVoters, replacesDead, deadAfterMs } = this.#deps.settings();
+    const founders = this.#deps.founders();
+    for (const dead of replacesDead ? voters : []) {
+      const silentMs = this.#deps.silence.msOf(dead.id, now);
+      if (silentMs < deadAfterMs) continue;
+      const others = voters.filter((voter) => voter !== dead);
+      const which = `${nodeIdOf(dead.id)}, which has been silent for ${seconds(silentMs)}`;
+      for (const standby of standbys) {
+        yield { change: setVoters([...others, standby]), reason: `${nodeIdOf(standby.id)} votes in place of ${which}` };
+      }
+      if (founders !== undefined && hasAutoVoters && !isFounder(dead, founders) && others.length >= fleetVotersMin) {
+        yield { change: setVoters(others), reason: `the cluster goes on without ${which}` };
+      }
+    }
+  }
+
+  *#growth(voters: readonly Member[], standbys: readonly Member[]): Generator<Plan> {
+    if (!this.#deps.settings().hasAutoVoters) return;
+    const founders = this.#deps.founders();
+    const most = Math.min(votersFor(voters.length + standbys.length), votersMax(founders));
+    for (let count = most; count > voters.length; count -= 2) {
+      const chosen = chooseVoters([...voters, ...standbys], count, founders);
+      if (voters.some((voter) => !chosen.includes(voter))) continue;
+      const names = chosen.filter((member) => !voters.includes(member)).map(({ id }) => nodeIdOf(id));
+      yield { change: setVoters(chosen), reason: `${names.join(' and ')} vote as well: the cluster has grown` };
+    }
+  }
+}
+
+/** The best number of voters for so many members that could vote. */
+export const votersFor = (members: number): number => (members < 3 ? 1 : members < 5 ? 3 : 5);
+
+/**
+ * The voters that become standbys when this joint configuration ends: those whose votes pass to nodes with other names. So a
+ * voter that was taken for dead can come back, whichever leader completes the change.
+ */
+export function demotedIn({ voters, outgoing }: Configuration): readonly Member[] {
+  if (voters.length !== outgoing.length) return [];
+  return outgoing.filter(({ id }) => !voters.some((voter) => nodeIdOf(voter.id) === nodeIdOf(id)));
+}
+
+const seconds = (ms: number): string => `${Math.round(ms / 1_000)} s`;

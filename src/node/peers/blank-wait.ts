@@ -1,0 +1,96 @@
+import type { Logger } from '../../platform/index.ts';
+import type { RefusalCode, Rejection } from '../../transport/index.ts';
+import { waitsForAgreement } from './founding-agreement.ts';
+import type { PeerRegistry } from './peer-registry.ts';
+
+interface BlankWaitDeps {
+  readonly members: Pick<PeerRegistry, 'identity' | 'isBlank' | 'own' | 'peers' | 'claimedFrom'>;
+  readonly logger: Logger;
+  readonly now: () => number;
+}
+
+/** A peer and its last refusal; undefined if it does not answer. */
+interface Answer {
+  readonly nodeId: string;
+  readonly address: string;
+  readonly refusal: Rejection | undefined;
+}
+
+/** A peer that has not refused this node for so long does not answer, in milliseconds. */
+const answerMs = 5_000;
+
+/** When the reason is logged first, and how often after that, in milliseconds. An ordinary start is over earlier. */
+const logMs = { first: 10_000, again: 60_000 };
+
+/** Says what a blank node waits for and what to do about it, from the answers of its peers. */
+export class BlankWait {
+  readonly #deps: BlankWaitDeps;
+  readonly #refusals = new Map<string, { readonly refusal: Rejection; readonly at: number }>();
+  #logAt: number;
+
+  constructor(deps: BlankWaitDeps) {
+    this.#deps = deps;
+    this.#logAt = deps.now() + logMs.first;
+  }
+
+  /** A sentence without its subject, which is this node. */
+  get reason(): string {
+    const { identity, own, claimedFrom } = this.#deps.members;
+    const answers = this.#answers();
+    const says = (code: RefusalCode): boolean => answers.some(({ refusal }) => refusal?.code === code);
+    if (says('OTHER_INCARNATION')) return this.#admission(`holdfast replace ${identity.nodeId}`);
+    if (says('UNKNOWN_MEMBER')) return this.#admission(`holdfast members add ${identity.nodeId}`);
+    if (own.joins === true) return this.#withoutMember(answers);
+    if (claimedFrom.length > 0) {
+      const remedy = 'start that cluster again, or restart this node if it is gone for good';
+      return `founds no cluster, because the members of one have dialled it from ${claimedFrom.join(', ')}: ${remedy}`;
+    }
+    const obstacles = answers.filter(({ nodeId, refusal }) => refusal?.text !== waitsForAgreement(nodeId));
+    return `waits until all first members run and reach each other${listOf(obstacles)}`;
+  }
+
+  /** An attempt to connect has failed; `rejection` is set if it was refused. Attempts follow each other all the time. */
+  attemptFailed(nodeId: string, rejection: Rejection | undefined): void {
+    const { members, logger } = this.#deps;
+    if (!members.isBlank) return;
+    const now = this.#deps.now();
+    // This node refuses all callers. That says nothing about why it is refused itself.
+    const isAnswer = rejection !== undefined && (rejection.by === 'peer' || rejection.code !== 'NOT_READY');
+    if (isAnswer) this.#refusals.set(nodeId, { refusal: rejection, at: now });
+    if (now < this.#logAt) return;
+    this.#logAt = now + logMs.again;
+    logger.warn({ nodeId: members.identity.nodeId }, `this node is still blank: it ${this.reason}`);
+  }
+
+  #answers(): readonly Answer[] {
+    const now = this.#deps.now();
+    for (const [nodeId, { at }] of this.#refusals) if (now - at >= answerMs) this.#refusals.delete(nodeId);
+    return this.#deps.members
+      .peers()
+      .map(({ nodeId, address }) => ({ nodeId, address, refusal: this.#refusals.get(nodeId)?.refusal }));
+  }
+
+  #admission(command: string): string {
+    return this.#deps.members.own.founders === undefined
+      ? `waits to be admitted: run "${command}"`
+      : 'waits until the leader admits it: if that lasts, check with "holdfast status" that there is one';
+  }
+
+  /** This node only joins, and no member answers. */
+  #withoutMember(answers: readonly Answer[]): string {
+    if (this.#deps.members.own.founders !== undefined) {
+      return `may not found a cluster, and reaches no member of one${listOf(answers)}`;
+    }
+    const flag = 'was started with --join (join: true), so it founds no cluster';
+    const areBlank = answers.length > 0 && answers.every(({ refusal }) => refusal?.code === 'NOT_READY');
+    const remedy = 'to begin a new cluster, as for a restore, start all first members without --join';
+    if (areBlank) return `${flag}, and all listed members are blank too: ${remedy}`;
+    return `${flag}, and reaches no member of one${listOf(answers)}: start the members; or, ${remedy}`;
+  }
+}
+
+const noteOn = ({ nodeId, address, refusal }: Answer): string =>
+  refusal?.text ?? `${nodeId} does not answer at ${address}`;
+
+const listOf = (answers: readonly Answer[]): string =>
+  answers.length === 0 ? '' : ` (${answers.map(noteOn).join('; ')})`;

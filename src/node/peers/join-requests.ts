@@ -1,0 +1,29 @@
+import type { Hello } from '../../transport/index.ts';
+import { levelsOf } from '../levels/level-support.ts';
+
+/** A blank node that tried to connect, and that is not a member. It can be admitted. */
+export interface JoinRequest {
+  readonly incarnation: string;
+  readonly address: string;
+  /** The highest feature level that the node knows. */
+  readonly levelMax: number;
+}
+
+/** The most blank nodes that are remembered. The oldest is dropped first. */
+const requestsMax = 1_000;
+
+/** The blank nodes that have asked to join, by their ids. */
+export class JoinRequests {
+  readonly #byNode = new Map<string, JoinRequest>();
+
+  of(nodeId: string): JoinRequest | undefined {
+    return this.#byNode.get(nodeId);
+  }
+
+  add(hello: Hello): void {
+    const { nodeId, incarnation, address } = hello;
+    this.#byNode.delete(nodeId);
+    this.#byNode.set(nodeId, { incarnation, address, levelMax: levelsOf(hello).max });
+    for (const oldest of this.#byNode.keys()) if (this.#byNode.size > requestsMax) this.#byNode.delete(oldest);
+  }
+}

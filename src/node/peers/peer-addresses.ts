@@ -1,0 +1,83 @@
+import { type MemberId, memberId, nodeIdOf } from '../../../raft/index.ts';
+import type { Hello } from '../../transport/index.ts';
+
+/** The address of one process of a member. A process has the same address for its whole life. */
+export interface ProcessAddress {
+  readonly member: MemberId;
+  /** The run of the process: how often its data directory has been started. */
+  readonly run: number;
+  readonly address: string;
+}
+
+/**
+ * The addresses of peers that this node has learned from handshakes and reports. Kept in memory only; the log has them
+ * as well.
+ */
+export class PeerAddresses {
+  /** By member: its newest known process. */
+  readonly #heard = new Map<MemberId, ProcessAddress>();
+  /** By node id: the hello received on the connection that this node has opened. */
+  readonly #connected = new Map<string, Hello>();
+
+  /** The last known address of a member. */
+  of(member: MemberId): string | undefined {
+    return this.#heard.get(member)?.address;
+  }
+
+  /** The last known addresses of all incarnations of a node, the most recently learned first. */
+  ofNode(nodeId: string): readonly string[] {
+    const lives = [...this.#heard.values()].filter(({ member }) => nodeIdOf(member) === nodeId);
+    return lives.reverse().map(({ address }) => address);
+  }
+
+  /** A process was accepted in a handshake. */
+  introduced(hello: Hello): void {
+    if (hello.address === '') return;
+    const { nodeId, incarnation, run, address } = hello;
+    const member = memberId(nodeId, incarnation);
+    if (this.#runOf(member) <= run) this.#remember({ member, run, address });
+  }
+
+  /**
+   * A peer reports the address of a process. Returns true if that is new; this node should then try to connect there.
+   */
+  reported(process: ProcessAddress): boolean {
+    if (this.#runOf(process.member) >= process.run) return false;
+    this.#remember(process);
+    return true;
+  }
+
+  connected(hello: Hello): void {
+    this.#connected.set(hello.nodeId, hello);
+  }
+
+  disconnected(nodeId: string): void {
+    this.#connected.delete(nodeId);
+  }
+
+  /**
+   * The hello of a member to which this node has an open connection. Undefined without a connection, and if a newer
+   * process of the member is known.
+   */
+  connectionTo(member: MemberId): Hello | undefined {
+    const hello = this.#connected.get(nodeIdOf(member));
+    if (hello === undefined || hello.run < this.#runOf(member)) return undefined;
+    return memberId(hello.nodeId, hello.incarnation) === member ? hello : undefined;
+  }
+
+  /** The newest known run of a member; 0 if none is known. */
+  #runOf(member: MemberId): number {
+    return this.#heard.get(member)?.run ?? 0;
+  }
+
+  #remember(process: ProcessAddress): void {
+    this.#heard.delete(process.member);
+    this.#heard.set(process.member, process);
+    for (const oldest of this.#heard.keys()) if (this.#heard.size > processesMax) this.#heard.delete(oldest);
+  }
+}
+
+/**
+ * The most members that are remembered, including former incarnations. The one learned longest ago is dropped first.
+ */
+const processesMax = 100;

@@ -1,0 +1,362 @@
+import {
+  type Answer,
+  abandonLevel,
+  abandons,
+  type Command,
+  type OpenSession,
+  type OperatorAction,
+  type Sequence,
+  type SessionEnd,
+  type SessionId,
+  type SessionRequest,
+  type Started,
+  type TableEvent,
+} from '../../commands/index.ts';
+import {
+  type OpenOutcome,
+  openFailures,
+  revokedHoldOf,
+  type SessionHeartbeat,
+  type SessionListener,
+} from '../../gateway/index.ts';
+import type { Clock } from '../../platform/index.ts';
+import type { Table } from '../../table/index.ts';
+
+/** A command that is sent repeatedly, with the same sequence number, until this node's own table has its outcome. */
+export interface PendingRequest {
+  readonly command: Command;
+  /**
+   * When to send it again. `Infinity` once the table has the request in a queue, so that only the final answer is
+   * missing.
+   */
+  due: number;
+  attempts: number;
+}
+
+interface Attachment {
+  readonly nonce: string;
+  listener: SessionListener;
+  readonly open: Map<Sequence, PendingRequest>;
+  /** The command that closes the session, once that was requested. */
+  closeRequest: PendingRequest | undefined;
+}
+
+interface SessionOpener {
+  readonly listener: SessionListener;
+  readonly done: (outcome: OpenOutcome) => void;
+}
+
+interface Opening {
+  readonly pending: PendingRequest;
+  /** In the order of the calls of `open`, which can differ from the order in which a client sent the requests. */
+  readonly openers: readonly SessionOpener[];
+}
+
+/** A leader's answer to a batch of commands. `try-there`: it is not the leader. `slow-down`: try again later. */
+export type Receipt = 'accepted' | 'try-there' | 'slow-down';
+
+const retryMs = { first: 250, accepted: 2_000, tryThere: 50, max: 4_000 };
+
+/**
+ * The open requests of all sessions attached to this node. Outcomes come only from the events of the local table, by
+ * session and sequence number. The answers of the leader only affect when a request is sent again.
+ */
+export class PendingRequests {
+  readonly #clock: Clock;
+  readonly #openMax: number;
+  readonly #level: () => number;
+  readonly #attached = new Map<SessionId, Attachment>();
+  readonly #openings = new Map<string, Opening>();
+  #started: { readonly pending: PendingRequest; readonly done: (isCurrent: boolean) => void } | undefined;
+  /** Whether the table has executed the command `started` of this process. */
+  #hasStarted = false;
+  #outbox: PendingRequest[] = [];
+  #beats: SessionHeartbeat[] = [];
+  #openCount = 0;
+
+  /** `level`: the feature level in this node's table. */
+  constructor(clock: Clock, openMax: number, level: () => number) {
+    this.#clock = clock;
+    this.#openMax = openMax;
+    this.#level = level;
+  }
+
+  /** Whether another request can be accepted. */
+  get hasRoom(): boolean {
+    return this.#openCount < this.#openMax;
+  }
+
+  /** Whether no request waits, and no session is being opened. */
+  get isEmpty(): boolean {
+    return this.#openCount === 0 && this.#openings.size === 0 && this.#started === undefined;
+  }
+
+  get hasOutbox(): boolean {
+    return this.#outbox.length > 0;
+  }
+
+  /**
+   * Attaches a listener. The former listener is told that the session is unknown here, so that it attaches again if its
+   * client is alive. That is needed because the last call may belong to an abandoned stream, whose messages can be read
+   * after those of its successor.
+   */
+  attach(session: SessionId, nonce: string, listener: SessionListener): void {
+    const known = this.#attached.get(session);
+    if (known === undefined) {
+      this.#attached.set(session, { nonce, listener, open: new Map(), closeRequest: undefined });
+      return;
+    }
+    const former = known.listener;
+    known.listener = listener;
+    if (former !== listener) former.ended('unknown');
+  }
+
+  /** Has no effect if another listener was attached since: a stream that closes late must not detach its successor. */
+  detach(session: SessionId, listener: SessionListener): void {
+    const attachment = this.#attached.get(session);
+    if (attachment === undefined || attachment.listener !== listener) return;
+    this.#openCount -= attachment.open.size;
+    this.#attached.delete(session);
+  }
+
+  listenerOf(session: SessionId): SessionListener | undefined {
+    return this.#attached.get(session)?.listener;
+  }
+
+  begin(command: Started, done: (isCurrent: boolean) => void): void {
+    this.#started = { pending: this.#issue(command), done };
+  }
+
+  open(command: OpenSession, listener: SessionListener, done: (outcome: OpenOutcome) => void): void {
+    const before = this.#openings.get(command.nonce)?.openers ?? [];
+    this.#openings.set(command.nonce, { pending: this.#issue(command), openers: [...before, { listener, done }] });
+  }
+
+  submit(request: SessionRequest): void {
+    const attachment = this.#attached.get(request.session);
+    if (attachment === undefined) return;
+    const known = attachment.open.get(request.sequence);
+    if (known === undefined) this.#openCount += 1;
+    attachment.open.set(request.sequence, this.#issue(request));
+  }
+
+  /** Heartbeats are sent once, in the next turn. */
+  beat(beat: SessionHeartbeat): void {
+    this.#beats.push(beat);
+  }
+
+  takeBeats(): readonly SessionHeartbeat[] {
+    const beats = this.#beats;
+    this.#beats = [];
+    return beats;
+  }
+
+  beatsAcknowledged(beats: readonly SessionHeartbeat[]): void {
+    for (const { session, counter } of beats) this.listenerOf(session)?.beatAcknowledged(counter);
+  }
+
+  forget(session: SessionId, sequence: Sequence): void {
+    if (this.#attached.get(session)?.open.delete(sequence) === true) this.#openCount -= 1;
+  }
+
+  /** The listener does not wait for this session any more. Others that opened it with the same nonce still do. */
+  forgetOpening(nonce: string, listener: SessionListener): void {
+    const opening = this.#openings.get(nonce);
+    if (opening === undefined) return;
+    const openers = opening.openers.filter((opener) => opener.listener !== listener);
+    if (openers.length === 0) this.#openings.delete(nonce);
+    else this.#openings.set(nonce, { ...opening, openers });
+  }
+
+  end(session: SessionId, isLost: boolean): void {
+    const attachment = this.#attached.get(session);
+    if (attachment === undefined || attachment.closeRequest !== undefined) return;
+    attachment.closeRequest = this.#issue({ kind: isLost ? 'abandon-session' : 'close', session });
+  }
+
+  /** The requests to send in this turn: new ones, and those that are due to be sent again. */
+  takeOutbox(): readonly PendingRequest[] {
+    const outbox = this.#outbox;
+    this.#outbox = [];
+    return outbox;
+  }
+
+  /**
+   * Sends requests again that are due. It looks at all requests, so call it once per heartbeat interval, not in each
+   * turn.
+   */
+  retry(now: number): void {
+    for (const pending of this.#unsettled()) {
+      if (pending.due <= now) this.#resend(pending);
+    }
+  }
+
+  /** Sends all requests to a new leader at once, because the former leader may not have committed them. */
+  resendAll(): void {
+    for (const pending of this.#unsettled()) {
+      if (pending.due !== Number.POSITIVE_INFINITY) this.#resend(pending);
+    }
+  }
+
+  receipt(pendingRequests: readonly PendingRequest[], receipt: Receipt): void {
+    const now = this.#clock.now();
+    for (const pending of pendingRequests) {
+      if (pending.due === Number.POSITIVE_INFINITY) continue;
+      if (receipt === 'accepted') pending.due = now + retryMs.accepted;
+      else if (receipt === 'try-there') pending.due = now + retryMs.tryThere;
+      else pending.due = now + backOff(pending.attempts);
+    }
+  }
+
+  /** Handles an event of the local table. */
+  onEvent(event: TableEvent): void {
+    switch (event.kind) {
+      case 'answered':
+        return this.#answered(event.session, event.sequence, event.answer);
+      case 'session-opened':
+        return this.#opened(event.nonce, event.session);
+      case 'session-refused':
+        return this.#refused(event.nonce, event.reason);
+      case 'session-ended':
+        return this.#ended(event.session, event.end, event.by);
+      case 'started':
+        if (this.#isOwnStart(event)) this.#begun(event.isCurrent);
+        return;
+      case 'lost':
+        return this.#holdRevoked(event);
+      case 'granted':
+      case 'released':
+      case 'converted':
+      case 'proclaimed':
+      case 'orphaned':
+      case 'delayed':
+        return;
+      case 'revoke-requested':
+        return this.listenerOf(event.session)?.revokeRequested({ name: event.name, token: event.token, by: event.by });
+      default:
+        event satisfies never;
+    }
+  }
+
+  /** The table was replaced by a snapshot. Outcomes that had no event are read from the new table. */
+  settleBy(table: Table, nodeId: string): void {
+    for (const nonce of [...this.#openings.keys()]) {
+      const opened = table.views.sessionOf(nonce);
+      if (opened !== undefined) this.#opened(nonce, opened.session);
+    }
+    for (const [session, attachment] of [...this.#attached]) {
+      if (table.views.session(session) === undefined || table.views.mayLackRevocations(session)) {
+        this.#ended(session, 'unknown');
+        continue;
+      }
+      // Revocations come first, as they do in the log: an answer `not-held` does not tell who ended the hold.
+      for (const revoked of table.views.takenFrom(session)) attachment.listener.holdRevoked(revoked);
+      for (const sequence of [...attachment.open.keys()]) {
+        const answer = table.views.answerOf(session, sequence);
+        if (answer !== undefined) this.#answered(session, sequence, answer);
+      }
+    }
+    const run = table.views.runOf(nodeId);
+    if (run !== undefined && this.#isOwnStart(run)) this.#begun(true);
+  }
+
+  /** The node stops. All sessions are told synchronously, before anything else happens to their locks. */
+  endAll(outcome: OpenOutcome & { readonly ok: false }): void {
+    const openings = [...this.#openings.values()];
+    const sessions = [...this.#attached.keys()];
+    this.#openings.clear();
+    this.#started = undefined;
+    for (const session of sessions) this.#ended(session, 'unknown');
+    for (const { openers } of openings) for (const { done } of openers) done(outcome);
+    this.#outbox = [];
+  }
+
+  #issue(command: Command): PendingRequest {
+    const pending: PendingRequest = { command, due: 0, attempts: 0 };
+    this.#resend(pending);
+    return pending;
+  }
+
+  #resend(pending: PendingRequest): void {
+    pending.due = this.#clock.now() + backOff(pending.attempts);
+    pending.attempts += 1;
+    // A leader of an earlier version would drop the whole batch, with the requests of other sessions.
+    if (abandons(pending.command) && this.#level() < abandonLevel) return;
+    // The table would take this process for an outdated one, and refuse its session.
+    if (isHomeOpening(pending.command) && !this.#hasStarted) return;
+    this.#outbox.push(pending);
+  }
+
+  *#unsettled(): Iterable<PendingRequest> {
+    if (this.#started !== undefined) yield this.#started.pending;
+    for (const opening of this.#openings.values()) yield opening.pending;
+    for (const attachment of this.#attached.values()) {
+      yield* attachment.open.values();
+      if (attachment.closeRequest !== undefined) yield attachment.closeRequest;
+    }
+  }
+
+  #answered(session: SessionId, sequence: Sequence, answer: Answer): void {
+    const attachment = this.#attached.get(session);
+    const pending = attachment?.open.get(sequence);
+    if (attachment === undefined || pending === undefined) return;
+    if (answer.kind === 'queued') {
+      pending.due = Number.POSITIVE_INFINITY;
+    } else {
+      attachment.open.delete(sequence);
+      this.#openCount -= 1;
+    }
+    attachment.listener.answered(sequence, answer);
+  }
+
+  #opened(nonce: string, session: SessionId): void {
+    for (const { listener, done } of this.#takeOpeners(nonce)) {
+      this.attach(session, nonce, listener);
+      done({ ok: true, session });
+    }
+  }
+
+  #refused(nonce: string, reason: (TableEvent & { readonly kind: 'session-refused' })['reason']): void {
+    for (const { done } of this.#takeOpeners(nonce)) done({ ok: false, failure: openFailures[reason] });
+  }
+
+  #takeOpeners(nonce: string): readonly SessionOpener[] {
+    const openers = this.#openings.get(nonce)?.openers ?? [];
+    this.#openings.delete(nonce);
+    return openers;
+  }
+
+  /**
+   * Only reports revocations. A hold that ended with its session, or by `maxHold`, has no `by`, and its holder learns
+   * that in another way.
+   */
+  #holdRevoked(event: TableEvent & { readonly kind: 'lost' }): void {
+    if (event.by === undefined) return;
+    this.listenerOf(event.session)?.holdRevoked(revokedHoldOf(event, event.by));
+  }
+
+  #ended(session: SessionId, end: SessionEnd, by?: OperatorAction): void {
+    const attachment = this.#attached.get(session);
+    if (attachment === undefined) return;
+    this.#openCount -= attachment.open.size;
+    this.#attached.delete(session);
+    attachment.listener.ended(end, by);
+  }
+
+  #isOwnStart({ incarnation, boot }: Pick<Started, 'incarnation' | 'boot'>): boolean {
+    const own = this.#started?.pending.command;
+    return own?.kind === 'started' && own.incarnation === incarnation && own.boot === boot;
+  }
+
+  #begun(isCurrent: boolean): void {
+    const started = this.#started;
+    this.#started = undefined;
+    this.#hasStarted = true;
+    for (const { pending } of this.#openings.values()) if (isHomeOpening(pending.command)) this.#resend(pending);
+    started?.done(isCurrent);
+  }
+}
+
+const isHomeOpening = (command: Command): boolean => command.kind === 'open' && command.home !== undefined;
+
+const backOff = (attempts: number): number => Math.min(retryMs.first * 2 ** Math.min(attempts, 8), retryMs.max);

@@ -1,0 +1,144 @@
+import { levelHold } from '../../commands/index.ts';
+import { type Query, type QueryOutcome, sealedCluster } from '../../gateway/index.ts';
+import type { Clock, Timer } from '../../platform/index.ts';
+import type { Table } from '../../table/index.ts';
+import { EventPolls } from '../events/event-polls.ts';
+import type { Applier } from '../state/applier.ts';
+import { BackupPages } from '../state/backup-pages.ts';
+import type { ReadBarriers } from './read-barriers.ts';
+
+type TableQuery = Exclude<Query, { readonly kind: 'status' | 'events' }>;
+
+interface PendingQuery {
+  readonly query: TableQuery;
+  readonly done: (outcome: QueryOutcome) => void;
+  /** Fails the query when its time limit has passed. */
+  readonly timer: Timer;
+}
+
+/** How long to wait before a refused read is repeated: there is no leader at the moment, or it has just changed. */
+const retryMs = 50;
+
+/** The most unanswered queries. More are refused at once. */
+const openMax = 10_000;
+
+/** Answers queries about the lock table. By default a quorum first confirms that the answer will be current. */
+export class Queries {
+  /** Queries for events, which need no quorum. */
+  readonly events: EventPolls;
+  readonly #backups: BackupPages;
+  readonly #clock: Clock;
+  readonly #timeoutMs: number;
+  readonly #open = new Set<PendingQuery>();
+  /** Unanswered queries for which no read is under way, with the time from which on they can be read. */
+  #waiting: { readonly asked: PendingQuery; readonly from: number }[] = [];
+
+  constructor(clock: Clock, timeoutMs: number) {
+    this.events = new EventPolls(clock);
+    this.#backups = new BackupPages(clock);
+    this.#clock = clock;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  ask(query: TableQuery, done: (outcome: QueryOutcome) => void): void {
+    if (this.#open.size >= openMax) {
+      const failure = { code: 'OVERLOADED', text: `${openMax} queries wait already` } as const;
+      return this.#clock.soon(() => done({ ok: false, failure }));
+    }
+    const timer = this.#clock.after(this.#timeoutMs, () => this.#settle(asked, tooLate));
+    const asked: PendingQuery = { query, done, timer };
+    this.#open.add(asked);
+    this.#waiting.push({ asked, from: this.#clock.now() });
+  }
+
+  /** Starts all queries that are due, with one read for all linearizable ones. Call it within a turn. */
+  flush(now: number, reads: ReadBarriers, applier: Applier): void {
+    if (this.#waiting.length > 0) this.#flushDue(now, reads, applier);
+  }
+
+  #flushDue(now: number, reads: ReadBarriers, applier: Applier): void {
+    if (!this.#waiting.some(({ from }) => from <= now)) return;
+    const due = this.#waiting.filter(({ asked, from }) => from <= now && this.#open.has(asked));
+    this.#waiting = this.#waiting.filter(({ from }) => from > now);
+    const answer = (asked: PendingQuery): void => {
+      const { table, head } = applier;
+      const { query } = asked;
+      if (table.isSealed && !isKnownWhileSealed(query)) return this.#settle(asked, sealed);
+      if (query.kind === 'backup' && query.from === 0 && isBehind(query, table)) return this.#settle(asked, behind);
+      const present = Math.round(this.#clock.wall());
+      const value = query.kind === 'backup' ? this.#backups.read(query, applier) : answerTo(query, table, present);
+      this.#settle(asked, { ok: true, value, appliedIndex: head.position.index });
+    };
+    const linearizable: PendingQuery[] = [];
+    for (const { asked } of due) {
+      if (asked.query.consistency === 'local') answer(asked);
+      else linearizable.push(asked);
+    }
+    if (linearizable.length === 0) return;
+    reads.ask(now, (outcome) => {
+      if (outcome.ok) return reads.whenApplied(outcome.index, () => linearizable.forEach(answer));
+      const from = this.#clock.now() + retryMs;
+      for (const asked of linearizable) this.#waiting.push({ asked, from });
+    });
+  }
+
+  /** Fails all unanswered queries. */
+  close(outcome: QueryOutcome & { readonly ok: false }): void {
+    for (const asked of [...this.#open]) this.#settle(asked, outcome);
+    this.events.close(outcome);
+    this.#backups.close();
+  }
+
+  #settle(asked: PendingQuery, outcome: QueryOutcome): void {
+    if (!this.#open.delete(asked)) return;
+    asked.timer.cancel();
+    asked.done(outcome);
+  }
+}
+
+const tooLate: QueryOutcome = {
+  ok: false,
+  failure: {
+    code: 'CONNECTION',
+    text: 'no leader with a quorum confirmed the read in time; ask with consistency "local" for this node\'s own view',
+  },
+};
+
+/** What a restore has not brought back yet must not look as if it had never been there. */
+const sealed: QueryOutcome = { ok: false, failure: sealedCluster };
+
+/**
+ * Whether this node may lag behind the beginning of its cluster. Its counters would then be those before a restore. A
+ * quorum has confirmed the others.
+ */
+const isBehind = ({ consistency }: Query & { readonly kind: 'backup' }, { seal, hasHadSessions }: Table): boolean =>
+  consistency === 'local' && seal.phase === 'none' && !hasHadSessions;
+
+const behind: QueryOutcome = {
+  ok: false,
+  failure: { code: 'CONNECTION', text: 'this node does not know of any session yet, so there is nothing to back up' },
+};
+
+/** Whether the level is held is not part of a backup. */
+const isKnownWhileSealed = (query: TableQuery): boolean =>
+  query.kind === 'sessions' || (query.kind === 'inspect' && query.name === levelHold.name);
+
+/** `present`: wall clock of this node, in milliseconds. */
+function answerTo(query: Exclude<TableQuery, { readonly kind: 'backup' }>, table: Table, present: number): unknown {
+  switch (query.kind) {
+    case 'inspect':
+      return table.views.inspect(query.name, present) ?? null;
+    case 'list':
+      return table.views.list({ prefix: query.prefix, limit: query.limit, after: query.after }, present);
+    case 'sessions':
+      return table.views.sessions(present);
+    case 'register':
+      return table.views.register(query.name) ?? null;
+    case 'verify':
+      return table.views.isCurrent(query);
+    case 'position':
+      return table.views.positionOf(query.session, query.sequence);
+    default:
+      return query satisfies never;
+  }
+}

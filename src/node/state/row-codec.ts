@@ -1,0 +1,37 @@
+import { createHash } from 'node:crypto';
+import { Packr } from 'msgpackr';
+import type { Row, RowChange } from '../../../storage/index.ts';
+import type { RowTuple, Table } from '../../table/index.ts';
+
+const packr = new Packr({ useRecords: false, variableMapSize: true, copyBuffers: true });
+
+/** msgpackr prepares each buffer that is new to it, which takes longer than to copy a small row into this one. */
+const scratch: Buffer = Buffer.alloc(256);
+
+/** Encodes a row of the table for the store. */
+export function rowChangeOf(row: RowTuple): RowChange {
+  const value = row.value === undefined ? undefined : new Uint8Array(packr.pack(row.value));
+  return { key: Buffer.from(row.key, 'utf8'), value };
+}
+
+/** Decodes a stored row. The table validates its contents. */
+export function rowTupleOf(row: Row): { readonly key: string; readonly value: unknown } {
+  const { length } = row.value;
+  const isSmall = length > 0 && length <= scratch.length;
+  if (isSmall) scratch.set(row.value);
+  const value: unknown = packr.unpack(isSmall ? scratch : row.value, length);
+  return { key: asBuffer(row.key).toString(), value };
+}
+
+const asBuffer = (bytes: Uint8Array): Buffer =>
+  bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
+/**
+ * A digest of the table: the SHA-256 over all rows in key order, in hex. Two nodes with equal tables have equal
+ * digests.
+ */
+export function digestOf(table: Table): string {
+  const hash = createHash('sha256');
+  for (const row of table.canonicalRows()) hash.update(packr.pack([row.key, row.value]));
+  return hash.digest('hex');
+}

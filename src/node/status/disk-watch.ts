@@ -1,0 +1,59 @@
+import { type Command, withoutGuard } from '../../commands/index.ts';
+import type { RuntimeOptions } from '../options.ts';
+
+/**
+ * Whether the disk has too little free space. A node that cannot write its log stops. Before that, it refuses commands
+ * that make the table grow; releases, expiries and all others continue.
+ */
+export function isDiskLow({ store, limits }: RuntimeOptions): boolean {
+  const free = store.bytesFree();
+  return free !== undefined && free < limits.diskFreeBytesMin;
+}
+
+interface DiskWatchDeps {
+  readonly options: RuntimeOptions;
+  /** Hands leadership to another member, which may have more space. */
+  readonly handOver: () => void;
+}
+
+/** Notices when the disk gets low and when it has space again, and logs each change once. */
+export class DiskWatch {
+  readonly #deps: DiskWatchDeps;
+  #isLow = false;
+
+  constructor(deps: DiskWatchDeps) {
+    this.#deps = deps;
+  }
+
+  /** Call it once per heartbeat interval. */
+  check(): void {
+    const { options, handOver } = this.#deps;
+    const isLow = isDiskLow(options);
+    if (isLow === this.#isLow) return;
+    this.#isLow = isLow;
+    const context = { freeBytes: options.store.bytesFree(), neededBytes: options.limits.diskFreeBytesMin };
+    if (!isLow) return options.logger.info(context, 'the disk has room again');
+    options.logger.warn(
+      context,
+      'the disk is almost full: no new locks and sessions through this node until it has room',
+    );
+    // Only once for each shortage: if all disks are full, leadership must not move around for ever.
+    handOver();
+  }
+}
+
+export function makesTableGrow(command: Command): boolean {
+  const asked = withoutGuard(command);
+  switch (asked.kind) {
+    case 'acquire':
+    case 'acquire-all':
+    case 'steal':
+    case 'limit':
+    case 'open':
+      return true;
+    case 'write':
+      return asked.value !== null;
+    default:
+      return false;
+  }
+}

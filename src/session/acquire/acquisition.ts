@@ -1,0 +1,230 @@
+import type { Answer, HoldName, RequestBody, Sequence } from '../../commands/index.ts';
+import type { LockError } from '../../errors.ts';
+import { type AcquiredKind, type AcquireEnd, heldKinds, type LockMetrics } from '../../metrics/index.ts';
+import type { Grant } from '../holds/grant.ts';
+import { GrantRequest } from '../holds/grant-request.ts';
+import type { Grants, GrantTerms, OpenRequest } from '../holds/grants.ts';
+import type { Hold } from '../holds/hold.ts';
+import { HoldView } from '../holds/hold-view.ts';
+import { type AcquireRequest, isRepeatable, nameOf, partsOf } from '../requests/acquire-request.ts';
+import { errorForAnswer } from '../requests/answer-errors.ts';
+import type { AskPosition, NotGranted, SessionTermination, WaitReport } from '../requests/reply-handler.ts';
+import type { RequestSession, SessionDeps } from '../requests/session-deps.ts';
+import { WaitSurvey } from './wait-survey.ts';
+
+export interface AcquireParams {
+  readonly request: AcquireRequest;
+  /** A hold that must be current when the cluster executes the request. It is not checked again at a later grant. */
+  readonly guard?: HoldName | undefined;
+  /** Called each time the cluster says that the request waits, with a function that asks for its queue position. */
+  readonly onQueued?: ((ask: AskPosition) => void) | undefined;
+  /** Milliseconds until the request is given up; absent: no limit. */
+  readonly limitMs: number | undefined;
+}
+
+type Granted<H> = { readonly kind: 'granted'; readonly hold: H; readonly others: readonly H[] };
+
+export type AcquireOutcome<H = Hold> = Granted<H> | NotGranted;
+
+export interface AcquiringSession extends RequestSession {
+  readonly grants: Grants;
+  resumeParked(): void;
+}
+
+export interface AcquisitionDeps extends Pick<SessionDeps, 'clock' | 'gateway' | 'changes'> {
+  /** Absent if the request stands for callers that are measured themselves. */
+  readonly metrics: LockMetrics | undefined;
+  /** The request waits for a session no longer. */
+  readonly left: (acquisition: Acquisition) => void;
+  /** The request needs another session. */
+  readonly again: (acquisition: Acquisition) => void;
+}
+
+/** One entry that the cluster has granted. */
+interface Entry {
+  readonly grant: Grant;
+  readonly terms: GrantTerms;
+}
+
+/** One acquire of one or several locks, a steal or a take-over. */
+export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSession> implements OpenRequest {
+  readonly request: AcquireRequest;
+  readonly #params: AcquireParams;
+  readonly #deps: AcquisitionDeps;
+  readonly #startedAt: number;
+  readonly #done: (outcome: AcquireOutcome<HoldView>) => void;
+  /** Those of the last grant, one for each lock. */
+  #entries: readonly Entry[] = none;
+
+  /** `startedAt`: when the caller asked for the lock, on the monotonic clock. `done` is called once. */
+  constructor(
+    params: AcquireParams,
+    deps: AcquisitionDeps,
+    startedAt: number,
+    done: (outcome: AcquireOutcome<HoldView>) => void,
+  ) {
+    super(deps.changes, params.limitMs);
+    this.request = params.request;
+    this.#params = params;
+    this.#deps = deps;
+    this.#startedAt = startedAt;
+    this.#done = done;
+  }
+
+  get names(): readonly string[] {
+    const { request } = this;
+    return request.kind === 'acquire-all' ? request.parts.map(({ name }) => name) : [request.name];
+  }
+
+  get needsTerms(): boolean {
+    return this.request.kind === 'take-over';
+  }
+
+  override queued(): void {
+    const { sent } = this;
+    const { onQueued } = this.#params;
+    if (sent !== undefined && !this.wasQueued) this.#deps.metrics?.queued();
+    super.queued();
+    if (sent === undefined || onQueued === undefined) return;
+    this.#deps.changes.tell(() => onQueued(this.#askPosition(sent.session, sent.sequence, 'linearizable')));
+  }
+
+  closing(): void {
+    this.giveUp({ kind: 'closing' });
+  }
+
+  override over(over: SessionTermination): void {
+    if (over.hasLapsed && isRepeatable(this.request) && this.restart()) this.#deps.again(this);
+    else super.over(over);
+  }
+
+  protected prepare({ grants }: AcquiringSession): RequestBody {
+    const { guard, request } = this.#params;
+    grants.setOpen(this, true);
+    return guard === undefined ? request : { kind: 'guarded', guard, request };
+  }
+
+  protected receive(session: AcquiringSession, answer: Answer): void {
+    const { request } = this;
+    const { grants } = session;
+    grants.setOpen(this, false);
+    if (request.kind === 'take-over') this.#deps.changes.tell(() => session.resumeParked());
+    if (answer.kind !== 'granted') return;
+    const enter = (name: string, at: number, terms: GrantTerms): Entry => ({
+      grant: grants.enter({ name, token: answer.token + at }, terms, this.#mayReenter),
+      terms,
+    });
+    this.#entries =
+      request.kind === 'acquire-all'
+        ? request.parts.map((part, at) =>
+            enter(part.name, at, {
+              mode: part.mode,
+              permits: part.permits,
+              owner: request.owner,
+              options: request.options,
+            }),
+          )
+        : [enter(request.name, 0, answer.terms ?? plainTerms[request.kind === 'steal' ? request.mode : 'X'])];
+  }
+
+  /**
+   * An entry of a hold whose maximum hold time has passed in this process is of no use:
+   *
+   *   1. The deadline of caller A passes, and its handle is lost.
+   *   2. Before the cluster ends the hold, caller B of the same owner enters it.
+   *
+   * B puts its entry back, and asks again after the next heartbeat. Callers that asked again at once could keep the hold
+   * alive by entering it in turns.
+   */
+  protected claim(session: AcquiringSession): AcquireOutcome<HoldView> | 'wait' | 'retry' {
+    const { request } = this;
+    if (this.#mayReenter && session.grants.isTakingOver(nameOf(request))) return 'wait';
+    for (const { grant } of this.#entries) grant.checkDeadline();
+    if (this.#entries.some(({ grant }) => grant.cause?.reason === 'overdue')) {
+      this.putBack();
+      return request.kind === 'acquire-all' && request.waits ? 'retry' : { kind: 'busy' };
+    }
+    const [hold, ...others] = this.#entries.map(({ grant, terms }) => new HoldView(grant, terms));
+    return hold === undefined ? 'retry' : { kind: 'granted', hold, others };
+  }
+
+  /** A hold that was taken over is not released, because its lock would then be free. */
+  protected putBack(): void {
+    for (const { grant, terms } of this.#entries) {
+      if (this.request.kind === 'take-over') grant.leaveUnused(terms.options);
+      else grant.putBack();
+    }
+  }
+
+  protected errorFor(refusal: Answer): LockError {
+    const { request, guard } = this.#params;
+    return errorForAnswer({ name: nameOf(request), parts: partsOf(request), guard }, refusal);
+  }
+
+  protected override causesOf(refusal: Answer): readonly string[] {
+    return this.request.kind === 'take-over' && refusal.kind === 'not-held' ? this.names : super.causesOf(refusal);
+  }
+
+  protected override survey(session: AcquiringSession, sequence: Sequence): WaitReport {
+    return new WaitSurvey(this.#deps.gateway, this.names, this.#askPosition(session, sequence, 'local'));
+  }
+
+  /** A grant was checked at this moment, so its time is known without another reading of the clock. */
+  protected report(outcome: AcquireOutcome<HoldView>): void {
+    const { metrics, clock } = this.#deps;
+    const kind = acquiredKind(this.request);
+    if (metrics !== undefined && kind !== undefined) {
+      const now = outcome.kind === 'granted' ? outcome.hold.since : clock.now();
+      measure(metrics, kind, outcome, now - this.#startedAt);
+    }
+    this.#done(outcome);
+  }
+
+  protected override settled(): void {
+    this.#deps.left(this);
+  }
+
+  /** A request that has waited in the queue starts a hold of its own. */
+  get #mayReenter(): boolean {
+    return this.request.kind === 'acquire-all' && this.request.reenters && !this.wasQueued;
+  }
+
+  #askPosition({ id }: AcquiringSession, sequence: Sequence, consistency: 'linearizable' | 'local'): AskPosition {
+    return (done) => this.#deps.gateway.query({ kind: 'position', session: id, sequence, consistency }, done);
+  }
+}
+
+const none: readonly Entry[] = [];
+
+const plainTerms: Readonly<Record<'X' | 'W', GrantTerms>> = {
+  X: { mode: 'X', permits: 1, owner: undefined, options: undefined },
+  W: { mode: 'W', permits: 1, owner: undefined, options: undefined },
+};
+
+/** The kind of lock for the metrics. Undefined for a steal or take-over, because these never wait in a queue. */
+export function acquiredKind(request: AcquireRequest): AcquiredKind | undefined {
+  if (request.kind === 'acquire') return 'exclusive';
+  if (request.kind !== 'acquire-all') return undefined;
+  const [first] = request.parts;
+  return request.parts.length === 1 && first !== undefined ? heldKinds[first.mode] : 'several';
+}
+
+/** Records the outcome of a call that has taken `ms` milliseconds. */
+export function measure(metrics: LockMetrics, kind: AcquiredKind, outcome: AcquireOutcome, ms: number): void {
+  metrics.acquires.observe(kind, endOf(outcome), ms);
+  if (outcome.kind === 'failed') metrics.refused('code' in outcome.error ? outcome.error.code : 'INVALID_ARGUMENT');
+}
+
+function endOf(outcome: AcquireOutcome): AcquireEnd {
+  switch (outcome.kind) {
+    case 'granted':
+    case 'busy':
+      return outcome.kind;
+    case 'given-up':
+      return outcome.why.kind === 'timeout' ? 'timeout' : 'cancelled';
+    case 'failed':
+      return 'outcome' in outcome.error && outcome.error.outcome !== 'not-applied' ? 'unknown' : 'refused';
+    default:
+      return outcome satisfies never;
+  }
+}

@@ -1,0 +1,223 @@
+import type { Answer, RequestBody, Sequence } from '../../commands/index.ts';
+import type { LockError, LockOutcome } from '../../errors.ts';
+import type { Timer } from '../../platform/index.ts';
+import type {
+  AbandonReason,
+  NotGranted,
+  ParkedRequest,
+  PendingCall,
+  ReplyHandler,
+  SessionTermination,
+  WaitReport,
+} from '../requests/reply-handler.ts';
+import type { RequestSession } from '../requests/session-deps.ts';
+import type { StateChanges } from '../state-changes.ts';
+
+/** How long a call that was given up waits to learn the outcome of its request, in milliseconds. */
+const answerMs = 10;
+
+type Stage<Session> =
+  | { readonly kind: 'unsent' | 'settled' }
+  /** `removals`: see `Leftovers`. */
+  | { readonly kind: 'sent'; readonly session: Session; readonly sequence: Sequence; readonly removals: number }
+  | { readonly kind: 'cancelling'; readonly session: Session; readonly why: AbandonReason }
+  /** Both are parked in the session: one to hand its grant to the caller, the other to ask again. */
+  | { readonly kind: 'granted' | 'retrying'; readonly session: Session };
+
+const unsent = { kind: 'unsent' } as const;
+const settled = { kind: 'settled' } as const;
+
+/**
+ * An acquire or an upgrade, from the call to its outcome:
+ *
+ *     unsent → sent → granted → settled
+ *
+ * A request that is given up while it is sent goes through `cancelling`. One whose answer rests on a hold that this
+ * process has lost is sent again, after `retrying` if the cluster may still have that hold.
+ *
+ * The caller gets a grant only while the session is certainly alive. No grant is left without a holder: one that the
+ * caller does not get is put back.
+ */
+export abstract class GrantRequest<Granted, Session extends RequestSession>
+  implements PendingCall, ReplyHandler, ParkedRequest
+{
+  /** Whether the cluster has said that the request waits, since it was last sent. */
+  protected wasQueued = false;
+  readonly #changes: StateChanges;
+  #stage: Stage<Session> = unsent;
+  #isReported = false;
+  /** The outcome if nothing is granted from now on. A request in a session that has lapsed may have been granted. */
+  #ungranted: LockOutcome = 'not-applied';
+  #timer: Timer | undefined;
+  #wait: WaitReport | undefined;
+
+  /** `limitMs`: milliseconds until the request is given up; absent: no limit. */
+  constructor(changes: StateChanges, limitMs: number | undefined) {
+    this.#changes = changes;
+    if (limitMs !== undefined) this.#timer = changes.after(limitMs, () => this.giveUp({ kind: 'timeout' }));
+  }
+
+  /** Makes the request that is about to be sent. */
+  protected abstract prepare(session: Session): RequestBody;
+  /** The cluster has answered for good. A grant must be remembered for `claim` or `putBack`. */
+  protected abstract receive(session: Session, answer: Answer): void;
+  /** Takes the grant for the caller. `wait`: not yet. `retry`: it was of no use, and was put back. */
+  protected abstract claim(session: Session): Granted | NotGranted | 'wait' | 'retry';
+  /** Undoes a grant that the caller does not get. */
+  protected abstract putBack(session: Session): void;
+  protected abstract errorFor(refusal: Answer): LockError;
+  /** Tells the caller the outcome. Called once. Cancelling and putting back may continue after that. */
+  protected abstract report(outcome: Granted | NotGranted): void;
+  /** Nothing more is sent or awaited. */
+  protected settled?(): void;
+  /** Finds out what the request waits for, when its time limit has passed. */
+  protected survey?(session: Session, sequence: Sequence): WaitReport;
+  /** The locks whose leftovers can have caused this refusal. */
+  protected causesOf(refusal: Answer): readonly string[] {
+    return refusal.kind === 'deadlock' ? refusal.cycle.map(({ lock }) => lock) : [];
+  }
+
+  /** Sends the request, unless it was given up. Returns whether it did. */
+  begin(session: Session): boolean {
+    if (this.#stage.kind !== 'unsent') return false;
+    this.wasQueued = false;
+    const sequence = session.ask(this.prepare(session), this);
+    if (session.isOpen) this.#stage = { kind: 'sent', session, sequence, removals: session.deps.leftovers.removals };
+    return true;
+  }
+
+  /** Fails a request that cannot be sent. */
+  refuse(errorOf: (outcome: LockOutcome) => LockError | RangeError): void {
+    if (this.#stage.kind === 'unsent') this.#settle({ kind: 'failed', error: errorOf(this.#ungranted) });
+  }
+
+  giveUp(why: AbandonReason): void {
+    this.#changes.make(() => {
+      const stage = this.#stage;
+      if (stage.kind === 'sent') return this.#cancel(stage.session, stage.sequence, why);
+      if (stage.kind === 'unsent') {
+        const isUnsent = this.#ungranted === 'not-applied';
+        return this.#settle({ kind: 'given-up', why, outcome: this.#ungranted, isUnsent });
+      }
+      if (stage.kind !== 'granted' && stage.kind !== 'retrying') return;
+      stage.session.unpark(this);
+      if (stage.kind === 'granted') this.putBack(stage.session);
+      this.#settle({ kind: 'given-up', why, outcome: stage.kind === 'granted' ? 'applied' : this.#ungranted });
+    });
+  }
+
+  /** Tells the caller of an error at once, and withdraws the request. */
+  fail(error: LockError): void {
+    this.#changes.make(() => {
+      if (this.#stage.kind !== 'cancelling') this.#settle({ kind: 'failed', error }, this.#stage);
+      this.giveUp({ kind: 'abort', reason: error });
+    });
+  }
+
+  queued(): void {
+    this.wasQueued = true;
+  }
+
+  answered(answer: Answer): void {
+    const stage = this.#stage;
+    if (stage.kind !== 'sent' && stage.kind !== 'cancelling') return;
+    const { session } = stage;
+    this.receive(session, answer);
+    if (stage.kind === 'cancelling') {
+      if (answer.kind === 'granted') this.putBack(session);
+      const outcome = answer.kind === 'granted' ? 'applied' : this.#ungranted;
+      return this.#settle(this.#givenUp(stage.why, outcome, answer.kind !== 'cancelled'));
+    }
+    if (answer.kind === 'granted') {
+      this.#stage = { kind: 'granted', session };
+      session.park(this);
+      return this.resume(false);
+    }
+    if (answer.kind === 'busy') return this.#settle({ kind: 'busy' });
+    const causes = this.causesOf(answer);
+    const { leftovers } = session.deps;
+    if (causes.some((name) => leftovers.has(name))) this.#retry(session);
+    else if (causes.length > 0 && leftovers.removals !== stage.removals) this.#askAgain(session);
+    else this.#settle({ kind: 'failed', error: this.errorFor(answer) });
+  }
+
+  /** Listeners that are told earlier can still withdraw the request: the grant is claimed only when it is its turn. */
+  resume(isHeartbeat: boolean): void {
+    if (this.#stage.kind === 'retrying' && !isHeartbeat) return;
+    this.#changes.tell(() => {
+      const stage = this.#stage;
+      if ((stage.kind !== 'granted' && stage.kind !== 'retrying') || !stage.session.isSure) return;
+      const claimed = stage.kind === 'granted' ? this.claim(stage.session) : 'ask';
+      if (claimed === 'wait') return;
+      stage.session.unpark(this);
+      if (claimed === 'ask') this.#askAgain(stage.session);
+      else if (claimed === 'retry') this.#retry(stage.session);
+      else if (this.#end(settled)) this.report(claimed);
+    });
+  }
+
+  over(over: SessionTermination): void {
+    const stage = this.#stage;
+    if (stage.kind === 'cancelling') return this.#settle(this.#givenUp(stage.why, 'unknown'));
+    const mayBeApplied = stage.kind === 'sent' || stage.kind === 'granted';
+    this.#settle({ kind: 'failed', error: over.refuse(mayBeApplied ? 'unknown' : this.#ungranted) });
+  }
+
+  /** The session has ended. Returns whether the request can begin again in another one. */
+  protected restart(): boolean {
+    if (this.#stage.kind === 'cancelling' || this.#stage.kind === 'settled') return false;
+    this.#stage = unsent;
+    this.#ungranted = 'unknown';
+    return true;
+  }
+
+  /** The request that is under way in the cluster, if any. */
+  protected get sent(): { readonly session: Session; readonly sequence: Sequence } | undefined {
+    return this.#stage.kind === 'sent' ? this.#stage : undefined;
+  }
+
+  #cancel(session: Session, sequence: Sequence, why: AbandonReason): void {
+    if (why.kind === 'timeout') this.#wait = this.survey?.(session, sequence);
+    this.#stage = { kind: 'cancelling', session, why };
+    this.#timer?.cancel();
+    this.#timer = this.#changes.after(answerMs, () => this.#settle(this.#givenUp(why, 'unknown'), this.#stage));
+    session.cancel(sequence);
+  }
+
+  #givenUp(why: AbandonReason, outcome: LockOutcome, isAnswered = false): NotGranted {
+    return {
+      kind: 'given-up',
+      why,
+      outcome,
+      wait: this.#wait,
+      isUnanswered: isAnswered || this.wasQueued ? undefined : true,
+    };
+  }
+
+  #retry(session: Session): void {
+    if (session.isClosing)
+      return this.#settle({ kind: 'given-up', why: { kind: 'closing' }, outcome: this.#ungranted });
+    this.#stage = { kind: 'retrying', session };
+    session.park(this);
+  }
+
+  #askAgain(session: Session): void {
+    this.#stage = unsent;
+    this.begin(session);
+  }
+
+  /** `stage`: the present one if the request goes on without its caller. */
+  #settle(outcome: NotGranted, stage: Stage<Session> = settled): void {
+    if (this.#end(stage)) this.#changes.tell(() => this.report(outcome));
+  }
+
+  /** Returns whether the caller has yet to be told. */
+  #end(stage: Stage<Session>): boolean {
+    const isFirst = !this.#isReported;
+    this.#isReported = true;
+    this.#stage = stage;
+    this.#timer?.cancel();
+    if (stage === settled) this.settled?.();
+    return isFirst;
+  }
+}

@@ -1,0 +1,304 @@
+import { type Answer, abandonLevel, type HoldName, type HoldOptions, type Mode } from '../../commands/index.ts';
+import type { ForcedBy } from '../../errors.ts';
+import type { Timer } from '../../platform/index.ts';
+import { type ReplyHandler, type TerminationCause, whenAnswered } from '../requests/reply-handler.ts';
+import type { RequestSession } from '../requests/session-deps.ts';
+import { unknownHold } from '../requests/termination-cause.ts';
+import { maxHoldMargin } from '../session-lease.ts';
+import type { Conversions, ConvertedGrant } from './conversion.ts';
+
+/** Who has ended a grant. After `holder`, the cluster still has the hold and must be told. */
+export type EndedBy = 'holder' | 'cluster' | 'session';
+
+export interface GrantWatcher {
+  /** A request waits for the lock. */
+  contended(): void;
+}
+
+/** One holder of a grant: a handle, a reentrant entry or a local turn. */
+export interface GrantView extends GrantWatcher {
+  readonly options: HoldOptions | undefined;
+  lose(cause: TerminationCause, by: EndedBy): void;
+  jeopardy(): void;
+  recovered(): void;
+  revokeRequested(by: ForcedBy): void;
+}
+
+/** Finds the grants of a session. */
+export interface GrantRegistry {
+  /** A view is held (1), or not held any more (-1). */
+  count(grant: Grant, change: 1 | -1): void;
+  /** Returns the grant that stood for a revocation of the new token, if one came first. */
+  moved(grant: Grant, from: number): Grant | undefined;
+  /** The cluster has no entry of this grant that this process knows of. */
+  emptied(grant: Grant): void;
+}
+
+const overdue: TerminationCause = { reason: 'overdue', text: 'its maximum hold has passed' };
+
+/**
+ * One hold of the cluster, from the first answer that grants it until the cluster has ended it. It keeps its identity
+ * through upgrades, and has one deadline and one way to be lost, `end`.
+ *
+ * The cluster counts one *entry* for each granted request, so more than one only for a reentrant lock. An entry is either
+ * put back, or used by a *view* until that is released or lost. Callers of one process can use an entry in turns.
+ */
+export class Grant implements ConvertedGrant {
+  readonly session: RequestSession;
+  readonly name: string;
+  /** As the holder may use it. */
+  mode: Mode = 'X';
+  conversions: Conversions | undefined;
+  readonly #registry: GrantRegistry;
+  #token: number;
+  #owner: string | undefined;
+  #entries = 0;
+  /** Entries that stay in the cluster without a view. */
+  #unused = 0;
+  readonly #held = new Set<GrantView>();
+  #watchers: Set<GrantWatcher> | undefined;
+  #cause: TerminationCause | undefined;
+  /** The holder has lost it, and the cluster does not know that yet. */
+  #isLeftover = false;
+  /** The longest lock delay and the shortest maximum hold time that the cluster may have for it. */
+  #delayMs = 0;
+  #holdMsMax = Number.POSITIVE_INFINITY;
+  /** How many held views have asked for a maximum hold time. */
+  #bounded = 0;
+  /** Whether the leader has confirmed that it counts a maximum hold time. */
+  #isCounted = false;
+  /** On the monotonic clock. The leader starts to count later, so the holder gives up first. */
+  #deadline: number | undefined;
+  /** Runs while there is a deadline and a held view. */
+  #timer: Timer | undefined;
+
+  constructor(session: RequestSession, registry: GrantRegistry, { name, token }: HoldName) {
+    this.session = session;
+    this.#registry = registry;
+    this.name = name;
+    this.#token = token;
+  }
+
+  get token(): number {
+    return this.#token;
+  }
+
+  /** The owner that can enter it again, if there is one. */
+  get owner(): string | undefined {
+    return this.#owner;
+  }
+
+  /** Why it was lost; undefined if it was not. */
+  get cause(): TerminationCause | undefined {
+    return this.#cause;
+  }
+
+  get views(): ReadonlySet<GrantView> {
+    return this.#held;
+  }
+
+  /** Milliseconds until its maximum hold time ends it; infinite without one. */
+  get remainingMs(): number {
+    return this.#deadline === undefined ? Number.POSITIVE_INFINITY : this.#deadline - this.session.deps.clock.now();
+  }
+
+  /** Whether closing the session would skip a lock delay. `isLost`: the views that are held count as lost. */
+  owesDelay(isLost: boolean): boolean {
+    return this.#delayMs > 0 && (this.#isLeftover || (isLost && this.#held.size > 0));
+  }
+
+  /** The cluster may have made the hold with these options. */
+  mayHave(options: HoldOptions | undefined): void {
+    this.#delayMs = Math.max(this.#delayMs, options?.delayMs ?? 0);
+    this.#holdMsMax = Math.min(this.#holdMsMax, options?.holdMsMax ?? Number.POSITIVE_INFINITY);
+  }
+
+  /** The cluster has granted a request with this token. Then comes `add`, `putBack` or `leaveUnused`. */
+  enter(mode: Mode, owner: string | undefined): void {
+    this.mode = mode;
+    this.#owner = mode === 'X' ? owner : undefined;
+    this.#entries += 1;
+  }
+
+  /** Lets a view use an entry. It is lost at once if the grant is. */
+  add(view: GrantView): void {
+    this.#held.add(view);
+    this.#registry.count(this, 1);
+    const holdMsMax = view.options?.holdMsMax;
+    if (holdMsMax !== undefined) this.#bounded += 1;
+    if (this.#cause !== undefined) return this.end(this.#cause, 'cluster');
+    const { clock, changes, ttlMs } = this.session.deps;
+    if (holdMsMax !== undefined && this.#deadline === undefined) {
+      const limitMs = Math.min(this.#holdMsMax, holdMsMax);
+      this.#deadline = clock.now() + limitMs - maxHoldMargin(limitMs, ttlMs);
+      if (Number.isFinite(this.#holdMsMax)) this.#reportStart();
+    }
+    if (this.#deadline !== undefined)
+      this.#timer ??= changes.after(this.remainingMs, () => this.end(overdue, 'holder'));
+  }
+
+  /** The view is not held any more. Its entry is not released: another view has it now, or the caller sees to it. */
+  remove(view: GrantView): void {
+    this.#held.delete(view);
+    this.#registry.count(this, -1);
+    if (view.options?.holdMsMax !== undefined) this.#bounded -= 1;
+    this.unwatch(view);
+    this.#trimDeadline();
+  }
+
+  /** Releases the entry of a view, under the token that the hold has when all upgrades are withdrawn. */
+  release(view: GrantView, handler: ReplyHandler): void {
+    this.remove(view);
+    this.conversions?.withdraw({ kind: 'abort', reason: 'the lock was released' });
+    this.#afterConversions(() => this.putBack(handler));
+  }
+
+  /** Releases an entry that no view uses. */
+  putBack(handler?: ReplyHandler): void {
+    const answered = (answer: Answer): void => {
+      this.noteAnswer(answer);
+      handler?.answered(answer);
+      this.#leave(1);
+    };
+    const over: ReplyHandler['over'] = (termination) => handler?.over(termination);
+    this.session.ask({ kind: 'release', name: this.name, token: this.#token }, { answered, over });
+  }
+
+  /** Nobody uses a hold that was taken over. It stays, because its ticket is valid, but its maximum hold time starts. */
+  leaveUnused(options: HoldOptions | undefined): void {
+    if (options?.holdMsMax !== undefined) {
+      this.end(overdue, 'holder');
+      this.#awaitLeader(1, options.holdMsMax);
+    } else if (this.#cause === undefined) this.#unused += 1;
+    else this.#leave(1);
+  }
+
+  /** Ends the grant if its deadline has passed, even if no timer could fire. */
+  checkDeadline(): void {
+    if (this.remainingMs <= 0) this.end(overdue, 'holder');
+  }
+
+  /**
+   * Learns from the answer to a request about this grant. A release makes the cluster forget the revocation of its token,
+   * so a refusal can be the only notice for the other views.
+   */
+  noteAnswer(answer: Answer): void {
+    if (answer.kind === 'released') return;
+    this.checkDeadline();
+    if (answer.kind === 'not-held' || answer.kind === 'session-expired')
+      this.end(this.#cause ?? unknownHold, 'cluster');
+  }
+
+  /** All views that are held are lost. For one that is being released, the answer to that release decides. */
+  end(cause: TerminationCause, by: EndedBy): void {
+    this.#cause ??= cause;
+    const lost = [...this.#held];
+    const entries = lost.length + this.#unused;
+    this.#unused = 0;
+    for (const view of lost) this.remove(view);
+    for (const view of lost) view.lose(cause, by);
+    if (by === 'holder') return this.#giveUp(entries);
+    this.#setLeftover(false);
+    this.#leave(entries);
+  }
+
+  /** An upgrade was granted with this token. */
+  moveTo(token: number): void {
+    const from = this.#token;
+    const isWatched = this.#watchers !== undefined;
+    if (isWatched) this.#tellGateway('unwatchHold');
+    this.#token = token;
+    if (isWatched) this.#tellGateway('watchHold');
+    const cause = this.#registry.moved(this, from)?.cause;
+    if (cause !== undefined) this.end(cause, 'cluster');
+    // The upgrade may have overtaken the report, which then names a token that no longer exists.
+    else if (this.#deadline !== undefined && !this.#isCounted) this.#reportStart();
+  }
+
+  /** Tells the watcher when a request waits for the lock, and soon if one waits already. */
+  watch(watcher: GrantWatcher): void {
+    this.#watchers = (this.#watchers ?? new Set()).add(watcher);
+    this.#tellGateway('watchHold');
+  }
+
+  unwatch(watcher: GrantWatcher): void {
+    if (this.#watchers?.delete(watcher) !== true || this.#watchers.size > 0) return;
+    this.#watchers = undefined;
+    this.#tellGateway('unwatchHold');
+  }
+
+  contended(): void {
+    for (const watcher of this.#watchers ?? []) watcher.contended();
+  }
+
+  #tellGateway(call: 'watchHold' | 'unwatchHold'): void {
+    this.session.deps.gateway[call](this.session.id, { name: this.name, token: this.#token });
+  }
+
+  #afterConversions(run: () => void): void {
+    if (this.conversions === undefined) run();
+    else this.conversions.afterwards(run);
+  }
+
+  /** The leader starts to count when it receives this. */
+  #reportStart(then?: (isCounting: boolean) => void): void {
+    const answered = ({ kind }: Answer): void => {
+      if (kind === 'begun') this.#isCounted = true;
+      else if (this.#owner !== undefined && !this.#isCounted) this.#holdMsMax = Number.POSITIVE_INFINITY;
+      this.checkDeadline();
+      this.#trimDeadline();
+      then?.(kind === 'begun');
+    };
+    this.session.ask({ kind: 'begun', name: this.name, token: this.#token }, { answered, over: () => undefined });
+  }
+
+  /** If only later entries have asked for a maximum hold time, the cluster has none, and the deadline goes with them. */
+  #trimDeadline(): void {
+    if (this.#bounded === 0 && !Number.isFinite(this.#holdMsMax)) this.#deadline = undefined;
+    if (this.#deadline !== undefined && this.#held.size > 0) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  /** Tells the cluster that the holder has lost these entries. A release would skip the lock delay. */
+  #giveUp(entries: number): void {
+    if (entries === 0) return;
+    this.#setLeftover(true);
+    this.#afterConversions(() => {
+      const { gateway, ttlMs } = this.session.deps;
+      if (this.#delayMs === 0) return this.#putBackAll(entries);
+      if (gateway.level < abandonLevel) return this.#awaitLeader(entries, ttlMs / 5);
+      const handler = whenAnswered(() => this.#leave(entries));
+      this.session.ask({ kind: 'abandon', name: this.name, token: this.#token }, handler);
+    });
+  }
+
+  /**
+   * Asks at this interval whether the leader has ended the hold at its maximum hold time. If the leader counts none, the
+   * lock delay is waited for here.
+   */
+  #awaitLeader(entries: number, intervalMs: number): void {
+    const { changes } = this.session.deps;
+    this.#reportStart((isCounting) => {
+      if (isCounting) changes.after(intervalMs, () => this.#awaitLeader(entries, intervalMs));
+      else changes.after(this.#isCounted ? 0 : this.#delayMs, () => this.#putBackAll(entries));
+    });
+  }
+
+  #putBackAll(entries: number): void {
+    for (let entry = 0; entry < entries; entry += 1) this.putBack();
+  }
+
+  #setLeftover(isLeftover: boolean): void {
+    this.#isLeftover = isLeftover;
+    if (isLeftover) this.session.deps.leftovers.add(this, [this.name]);
+    else this.session.deps.leftovers.remove(this);
+  }
+
+  #leave(entries: number): void {
+    this.#entries -= entries;
+    if (this.#entries > 0) return;
+    if (this.#isLeftover) this.#setLeftover(false);
+    this.#registry.emptied(this);
+  }
+}

@@ -1,0 +1,141 @@
+import type { HoldName, HoldTerms, RevokedHold, Sequence } from '../../commands/index.ts';
+import { type AcquireRequest, partsOf } from '../requests/acquire-request.ts';
+import type { SequenceTracker } from '../requests/sequence-tracker.ts';
+import type { RequestSession } from '../requests/session-deps.ts';
+import { revocationCause } from '../requests/termination-cause.ts';
+import { Grant, type GrantRegistry } from './grant.ts';
+
+/** A request that was sent, and has no final answer yet. */
+export interface OpenRequest {
+  readonly request: AcquireRequest;
+}
+
+/** What a request was granted, apart from name and token. */
+export type GrantTerms = Omit<HoldTerms, 'options'> & { readonly options: HoldTerms['options'] | undefined };
+
+/**
+ * The grants of one session, by token. Requests are executed and answered in any order, so the answer for a further entry
+ * can come when all others are gone, and a revocation can come before its grant. Such a grant is therefore remembered
+ * until all requests are answered that could have got its token.
+ */
+export class Grants implements GrantRegistry {
+  readonly #session: RequestSession;
+  readonly #sequences: Pick<SequenceTracker, 'mark' | 'last'>;
+  readonly #byToken = new Map<number, Grant>();
+  /** The grants that are held and that their owner can enter again, by name. */
+  readonly #enterable = new Map<string, Grant>();
+  /** Grants without entries, each with the last request that can have entered it. In the order of those requests. */
+  readonly #remembered = new Map<Grant, Sequence>();
+  /** The open requests that can give a hold a limit or a delay, by `keyOf`. */
+  readonly #open = new Map<string, Set<OpenRequest>>();
+  #held = 0;
+
+  constructor(session: RequestSession, sequences: Pick<SequenceTracker, 'mark' | 'last'>) {
+    this.#session = session;
+    this.#sequences = sequences;
+  }
+
+  /** Whether any view is held. */
+  get areHeld(): boolean {
+    return this.#held > 0;
+  }
+
+  get all(): readonly Grant[] {
+    return [...this.#byToken.values()];
+  }
+
+  get(token: number): Grant | undefined {
+    return this.#byToken.get(token);
+  }
+
+  isHeldBy(owner: string, name: string): boolean {
+    return this.#enterable.get(name)?.owner === owner;
+  }
+
+  /** Whether a take-over is open. Only its answer tells the terms of the hold, which an entry may have entered already. */
+  isTakingOver(name: string): boolean {
+    return this.#open.has(keyOf(name, undefined));
+  }
+
+  /** Notes that a request was sent, or that it has its final answer. */
+  setOpen(open: OpenRequest, isOpen: boolean): void {
+    for (const key of keysOf(open.request)) {
+      const requests = this.#open.get(key) ?? new Set();
+      if (isOpen) this.#open.set(key, requests.add(open));
+      else if (requests.delete(open) && requests.size === 0) this.#open.delete(key);
+    }
+  }
+
+  /**
+   * Counts an entry that the cluster has granted. `mayReenter`: it can be a further entry of a hold that is not known here
+   * yet. The hold then has the options of the request that was executed first, which can be any open one of this owner.
+   */
+  enter(hold: HoldName, { mode, owner, options }: GrantTerms, mayReenter: boolean): Grant {
+    const known = this.#byToken.get(hold.token);
+    const grant = known ?? this.#create(hold);
+    grant.enter(mode, owner);
+    if (known !== undefined) this.#remembered.delete(grant);
+    if (known === undefined || !mayReenter) grant.mayHave(options);
+    if (known !== undefined || !mayReenter) return grant;
+    for (const { request } of this.#open.get(keyOf(hold.name, owner)) ?? []) {
+      if (request.kind === 'acquire-all') grant.mayHave(request.options);
+    }
+    return grant;
+  }
+
+  /** The hold was released by force or taken over. */
+  revoke(revoked: RevokedHold): void {
+    const { name, token } = revoked;
+    const grant = this.#byToken.get(token) ?? this.#create(revoked);
+    // The release tells the cluster that this process knows, so that it can forget the revocation.
+    this.#session.ask({ kind: 'release', name, token });
+    grant.end(revocationCause(revoked), 'cluster');
+  }
+
+  /** Forgets the grants whose tokens can no longer arrive. */
+  sweep(): void {
+    if (this.#remembered.size === 0) return;
+    for (const [grant, last] of this.#remembered) {
+      if (last > this.#sequences.mark) return;
+      this.#remembered.delete(grant);
+      this.#byToken.delete(grant.token);
+    }
+  }
+
+  count(grant: Grant, change: 1 | -1): void {
+    this.#held += change;
+    if (grant.owner === undefined) return;
+    if (change === 1 && grant.cause === undefined) this.#enterable.set(grant.name, grant);
+    else if (grant.views.size === 0 && this.#enterable.get(grant.name) === grant) this.#enterable.delete(grant.name);
+  }
+
+  moved(grant: Grant, from: number): Grant | undefined {
+    const revoked = this.#byToken.get(grant.token);
+    if (revoked !== undefined) this.#remembered.delete(revoked);
+    this.#byToken.delete(from);
+    this.#byToken.set(grant.token, grant);
+    return revoked;
+  }
+
+  emptied(grant: Grant): void {
+    if (grant.owner === undefined && grant.cause === undefined) this.#byToken.delete(grant.token);
+    else if (!this.#remembered.has(grant)) this.#remembered.set(grant, this.#sequences.last);
+  }
+
+  #create(hold: HoldName): Grant {
+    const grant = new Grant(this.#session, this, hold);
+    this.#byToken.set(hold.token, grant);
+    return grant;
+  }
+}
+
+/** A take-over does not know the owner. Names have no control characters. */
+const keyOf = (name: string, owner: string | undefined): string => (owner === undefined ? name : `${name}\n${owner}`);
+
+const noKeys: readonly string[] = [];
+
+function keysOf(request: AcquireRequest): readonly string[] {
+  if (request.kind === 'take-over') return [keyOf(request.name, undefined)];
+  if (request.kind !== 'acquire-all' || request.owner === undefined || request.options === undefined) return noKeys;
+  return partsOf(request).map(({ name }) => keyOf(name, request.owner));
+}

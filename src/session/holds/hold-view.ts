@@ -1,0 +1,260 @@
+import type { Answer, HoldOptions, Mode } from '../../commands/index.ts';
+import { type ForcedBy, LockLostError } from '../../errors.ts';
+import type { PendingRelease } from '../pending-releases.ts';
+import { shownHold } from '../requests/answer-errors.ts';
+import type { PendingCall, ReleaseOutcome, ReplyHandler, TerminationCause } from '../requests/reply-handler.ts';
+import type { SessionDeps } from '../requests/session-deps.ts';
+import { unknownHold } from '../requests/termination-cause.ts';
+import { uptimeEveryMsAtGrant } from '../session-lease.ts';
+import { type ConversionOutcome, type ConversionParams, Conversions } from './conversion.ts';
+import type { EndedBy, Grant, GrantView } from './grant.ts';
+import type { GrantTerms } from './grants.ts';
+import type { Hold, HoldListener } from './hold.ts';
+import { type ProclaimCallback, type ProclaimParams, Proclamations } from './proclamations.ts';
+
+/** Passes a grant on among callers of this process. Implemented by `SharedHold`. */
+export interface HoldSharing {
+  /** The holder releases it while it is certainly held. Returns whether the next caller has it. */
+  passOn(): boolean;
+  /** The grant was lost, or goes back to the cluster. */
+  ended(): void;
+  revokeRequested(): void;
+  /** The handle begins to listen for `contended`. */
+  listened(): void;
+}
+
+type State =
+  | { readonly kind: 'held' | 'released' | 'passed-on' }
+  /** `wasSure`: the clocks showed that the lock was held until the release. */
+  | { readonly kind: 'releasing'; readonly wasSure: boolean; readonly done: (outcome: ReleaseOutcome) => void }
+  | { readonly kind: 'lost'; readonly error: LockLostError };
+
+const held = { kind: 'held' } as const;
+const released = { kind: 'released' } as const;
+
+const unconfirmed: TerminationCause = {
+  reason: 'deadline',
+  text: 'the clocks had jumped, and the cluster has not confirmed since that it was still held',
+};
+
+/** One holder's view of a grant. The layers above know it only as a `Hold`. */
+export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
+  readonly grant: Grant;
+  readonly permits: number;
+  readonly owner: string | undefined;
+  readonly options: HoldOptions | undefined;
+  readonly turn: number;
+  /** When this process learned of the grant, on the monotonic clock. */
+  readonly since: number;
+  sharing: HoldSharing | undefined;
+  readonly #deps: SessionDeps;
+  readonly #acquiredAt: number;
+  #state: State = held;
+  #listener: HoldListener | undefined;
+  #proclamations: Proclamations | undefined;
+  #isInJeopardy = false;
+
+  /** Uses an entry of the grant. Call it only while the session is certainly alive. */
+  constructor(grant: Grant, { permits, owner, options }: Omit<GrantTerms, 'mode'>, turn = 1) {
+    const { session } = grant;
+    this.grant = grant;
+    this.permits = permits;
+    this.owner = owner;
+    this.options = options;
+    this.turn = turn;
+    this.since = session.checkedAt;
+    this.#deps = session.deps;
+    this.#acquiredAt = this.#deps.clock.wall();
+    grant.add(this);
+  }
+
+  get name(): string {
+    return this.grant.name;
+  }
+
+  get token(): number {
+    return this.grant.token;
+  }
+
+  get mode(): Mode {
+    return this.grant.mode;
+  }
+
+  get acquiredAt(): number {
+    return Math.min(this.#acquiredAt, this.#deps.clock.wall());
+  }
+
+  get provider(): object | undefined {
+    return this.#deps.metrics.provider;
+  }
+
+  get loss(): LockLostError | undefined {
+    return this.#state.kind === 'lost' ? this.#state.error : undefined;
+  }
+
+  get isGone(): boolean {
+    return this.#state !== held;
+  }
+
+  get isPassedOn(): boolean {
+    return this.#state.kind === 'passed-on';
+  }
+
+  get isConverting(): boolean {
+    return this.grant.conversions?.areUnderWay === true;
+  }
+
+  get isBounded(): boolean {
+    return Number.isFinite(this.grant.remainingMs);
+  }
+
+  get isHeld(): boolean {
+    this.#deps.changes.make(() => this.#check());
+    return !this.isGone && this.grant.session.isSure;
+  }
+
+  get remainingMs(): number {
+    return this.isHeld ? Math.max(0, Math.min(this.grant.session.remainingMs, this.grant.remainingMs)) : 0;
+  }
+
+  listen(listener: HoldListener): void {
+    this.#listener = listener;
+    const { session } = this.grant;
+    // The caller gets the time to add all its listeners.
+    if (session.isInJeopardy) this.#deps.clock.soon(() => void (session.isInJeopardy && this.jeopardy()));
+  }
+
+  watch(): void {
+    if (this.isGone) return;
+    this.grant.watch(this);
+    this.sharing?.listened();
+  }
+
+  unwatch(): void {
+    this.grant.unwatch(this);
+  }
+
+  release(done: (outcome: ReleaseOutcome) => void): void {
+    const { changes, metrics, releases } = this.#deps;
+    changes.make(() => {
+      this.#check(uptimeEveryMsAtGrant);
+      const { grant, loss, sharing } = this;
+      if (this.isGone) return changes.tell(() => done(loss === undefined ? released : { kind: 'lost', error: loss }));
+      const { isSure, checkedAt } = grant.session;
+      metrics.released(grant.mode, checkedAt - this.since);
+      if (isSure && sharing?.passOn() === true) {
+        this.#state = { kind: 'passed-on' };
+        grant.remove(this);
+        return changes.tell(() => done(released));
+      }
+      this.#state = { kind: 'releasing', wasSure: isSure, done };
+      releases.add(this, checkedAt);
+      grant.release(this, this);
+      if (sharing !== undefined) changes.tell(() => sharing.ended());
+    });
+  }
+
+  convert(params: ConversionParams, done: (outcome: ConversionOutcome) => void): PendingCall {
+    this.grant.conversions ??= new Conversions(this.grant, this);
+    const { conversions } = this.grant;
+    return this.#deps.changes.make(() => conversions.add(params, done));
+  }
+
+  proclaim(params: ProclaimParams, done: ProclaimCallback): void {
+    this.#proclamations ??= new Proclamations(this);
+    this.#deps.changes.make(() => this.#proclamations?.add(params, done));
+  }
+
+  lose(cause: TerminationCause, by: EndedBy): void {
+    const isSticky = by === 'session' && this.options?.sticky === true;
+    const advice = isSticky ? '; it is sticky, so it stays held: attachLock(ticket) takes it over' : '';
+    const details = { reason: cause.reason, by: cause.by, outcome: 'not-applied' } as const;
+    const error = new LockLostError(`${shownHold(this)} is lost: ${cause.text}${advice}`, details);
+    this.#state = { kind: 'lost', error };
+    const { changes, metrics } = this.#deps;
+    const listener = this.#listener;
+    metrics.lost(this.mode, this.since, cause.reason);
+    changes.tell(() => {
+      listener?.lost(error);
+      metrics.publishLoss(this, error);
+    });
+    const { sharing } = this;
+    if (sharing !== undefined) changes.tell(() => sharing.ended());
+    this.grant.conversions?.lose(error);
+  }
+
+  /** The answer to its release. The grant has learned from it before. */
+  answered({ kind }: Answer): void {
+    if (kind === 'released') this.#settleRelease(released);
+    else if (kind === 'not-held' || kind === 'session-expired') this.#loseRelease(this.grant.cause ?? unknownHold);
+    else this.timedOut();
+  }
+
+  over(termination: TerminationCause): void {
+    const advice = '; it is sticky, so it may still be held: attach it and release it';
+    if (this.#revocation !== undefined) this.#loseRelease(this.#revocation);
+    else this.#loseRelease(termination, this.options?.sticky === true ? advice : '');
+  }
+
+  timedOut(): void {
+    const wasSure = this.#state.kind === 'releasing' && this.#state.wasSure;
+    const cause = this.#revocation ?? (wasSure ? undefined : unconfirmed);
+    if (cause === undefined) this.#settleRelease({ kind: 'unknown' });
+    else this.#loseRelease(cause);
+  }
+
+  jeopardy(): void {
+    if (this.#isInJeopardy || this.isGone || this.#listener === undefined) return;
+    this.#isInJeopardy = true;
+    this.#tell((listener) => listener.jeopardy(this.grant.session.remainingMs));
+  }
+
+  recovered(): void {
+    if (this.#isInJeopardy) this.#tell((listener) => listener.recovered(this.grant.session.remainingMs));
+    this.#isInJeopardy = false;
+  }
+
+  revokeRequested(by: ForcedBy): void {
+    this.sharing?.revokeRequested();
+    this.#tell((listener) => listener.revokeRequested?.(by));
+  }
+
+  contended(): void {
+    if (!this.isGone) this.#tell((listener) => listener.contended?.());
+  }
+
+  #check(uptimeAgeMsMax?: number): void {
+    if (this.isGone) return;
+    this.grant.session.check(uptimeAgeMsMax);
+    this.grant.checkDeadline();
+  }
+
+  /** An earlier listener may have released the hold. A loss is told after the events that came before it. */
+  #tell(call: (listener: HoldListener) => void): void {
+    const listener = this.#listener;
+    if (listener === undefined) return;
+    this.#deps.changes.tell(() => void ((!this.isGone || this.loss !== undefined) && call(listener)));
+  }
+
+  #loseRelease({ reason, text, by }: TerminationCause, advice = ''): void {
+    const message = `${shownHold(this)} was lost before its release: ${text}${advice}`;
+    this.#settleRelease({ kind: 'lost', error: new LockLostError(message, { reason, by, outcome: 'unknown' }) });
+  }
+
+  #settleRelease(outcome: ReleaseOutcome): void {
+    const state = this.#state;
+    if (state.kind !== 'releasing') return;
+    this.#state = released;
+    this.#deps.releases.remove(this);
+    this.#deps.changes.tell(() => {
+      if (outcome.kind === 'lost') this.#deps.metrics.lostInRelease(this, outcome.error);
+      state.done(outcome);
+    });
+  }
+
+  /** Who has ended the grant, if anybody. That may have been before the release. */
+  get #revocation(): TerminationCause | undefined {
+    const { cause } = this.grant;
+    return cause?.reason === 'forced' || cause?.reason === 'handed-over' ? cause : undefined;
+  }
+}

@@ -1,0 +1,94 @@
+import type { Answer, Attribution } from '../../commands/index.ts';
+import type { LockError, LockLostError, LockOutcome, LossReason } from '../../errors.ts';
+import type { QueryOutcome } from '../../gateway/index.ts';
+
+/** Why a hold or a session has ended. */
+export interface TerminationCause {
+  readonly reason: LossReason;
+  readonly text: string;
+  /** Who ended it; only if it was ended by force. */
+  readonly by?: Attribution | undefined;
+}
+
+/** Why a session has ended, and the error for requests that still waited in it. */
+export interface SessionTermination extends TerminationCause {
+  /** It has ended only because a fleet was silent for long, and held nothing. Its waits can go on in another session. */
+  readonly hasLapsed: boolean;
+  refuse(outcome: LockOutcome): LockError | RangeError;
+}
+
+/** A request that waits for something in a session. */
+export interface SessionWait {
+  /** The locks that it asks for, if any. */
+  readonly names?: readonly string[];
+  /** The session has ended. This is the last call. */
+  over(over: SessionTermination): void;
+  /** No more locks are granted to this process. Only requests for locks withdraw then. */
+  closing?(): void;
+}
+
+/** Receives the answers to one request. */
+export interface ReplyHandler extends SessionWait {
+  /** A token is not enough for it: it needs the terms of the hold, which only its own answer has. */
+  readonly needsTerms?: boolean;
+  /** The request has to wait. May be called repeatedly. */
+  queued?(): void;
+  /** The final answer. This is the last call. */
+  answered(answer: Answer): void;
+}
+
+/** A handler that calls `run` with the final answer, or without one if the session ends first. */
+export const whenAnswered = (run: (answer?: Answer) => void): ReplyHandler => ({ answered: run, over: () => run() });
+
+/** A request that cannot use its grant yet, or has to ask again. */
+export interface ParkedRequest extends SessionWait {
+  /** It may be able to go on, but asks again only after a heartbeat. It stays parked until it unparks itself. */
+  resume(isHeartbeat: boolean): void;
+}
+
+/** What a node knew of a request when it was refused or given up. It answers without a quorum, and perhaps too late. */
+export interface WaitReport {
+  /** The locks that are in use, without their queues, as the node has sent them. */
+  readonly locks: readonly unknown[];
+  /** 1 is the next to be granted. Undefined if it is not known, or if the request was not in a queue. */
+  readonly position: number | undefined;
+}
+
+/** Why a request was not granted. */
+export type NotGranted =
+  /** The lock is held or has waiters, and the request was made without `waits`. */
+  | { readonly kind: 'busy' }
+  | {
+      readonly kind: 'given-up';
+      readonly why: AbandonReason;
+      readonly outcome: LockOutcome;
+      readonly wait?: WaitReport | undefined;
+      /** The request was never sent, because there was no session yet. */
+      readonly isUnsent?: boolean;
+      /** The request was given up before the cluster had said that it waits, so the lock may have been free. */
+      readonly isUnanswered?: true | undefined;
+      /** The caller was to share a hold, and the cluster has not granted it yet. */
+      readonly isUngranted?: boolean;
+    }
+  | { readonly kind: 'failed'; readonly error: LockError | RangeError };
+
+/** Why a request was given up: its time limit has passed, the caller aborted it, or its provider is closing. */
+export type AbandonReason =
+  | { readonly kind: 'timeout' }
+  | { readonly kind: 'abort'; readonly reason: unknown }
+  | { readonly kind: 'closing' };
+
+/** The outcome of a release. `unknown`: not answered within a session TTL; the request continues after that. */
+export type ReleaseOutcome =
+  | { readonly kind: 'released' }
+  | { readonly kind: 'lost'; readonly error: LockLostError }
+  | { readonly kind: 'unknown' };
+
+/** Asks the cluster for the queue position of one request. */
+export type AskPosition = (done: (outcome: QueryOutcome) => void) => void;
+
+/** A call that waits for a grant. */
+export interface PendingCall {
+  /** Withdraws the request. Only the first reason counts. */
+  giveUp(why: AbandonReason): void;
+}

@@ -1,0 +1,55 @@
+import type { RequestBody, Sequence, SessionId } from '../../commands/index.ts';
+import type { Failure, Gateway } from '../../gateway/index.ts';
+import type { LockMetrics } from '../../metrics/index.ts';
+import type { Clock } from '../../platform/index.ts';
+import type { Leftovers } from '../leftovers.ts';
+import type { PendingReleases } from '../pending-releases.ts';
+import type { StateChanges } from '../state-changes.ts';
+import type { ParkedRequest, ReplyHandler } from './reply-handler.ts';
+
+/** What all sessions of a process share. */
+export interface SessionDeps {
+  readonly gateway: Gateway;
+  readonly clock: Clock;
+  readonly ttlMs: number;
+  readonly metrics: LockMetrics;
+  readonly changes: StateChanges;
+  readonly leftovers: Leftovers;
+  readonly releases: PendingReleases;
+  /** Why the cluster cannot be reached; undefined if it can. */
+  readonly outage?: (() => Failure | undefined) | undefined;
+  /**
+   * Why the node in this process has stopped, or why all nodes refuse this client. The gateway then reports sessions as
+   * unknown that may exist in the cluster.
+   */
+  readonly stoppedBy?: (() => Failure | undefined) | undefined;
+}
+
+/** A session, as its requests and grants see it. */
+export interface RequestSession {
+  readonly deps: SessionDeps;
+  readonly id: SessionId;
+  readonly isOpen: boolean;
+  /** Whether its process is granted no more locks. */
+  readonly isClosing: boolean;
+  /** Whether it was certainly alive at the last `check`, so that its holds count as held. */
+  readonly isSure: boolean;
+  /** Whether a heartbeat is overdue, or the clocks have jumped. */
+  readonly isInJeopardy: boolean;
+  /** When `check` was last called, on the monotonic clock. */
+  readonly checkedAt: number;
+  /** Milliseconds until its holds count as lost; negative after that. */
+  readonly remainingMs: number;
+  /**
+   * Compares the clocks, and ends the session if its deadline has passed. So it is called only at the start of a change
+   * of state. `uptimeAgeMsMax`: see `SessionLease.observe`.
+   */
+  check(uptimeAgeMsMax?: number): void;
+  /** Sends a request and returns its sequence number. After the end of the session, the request fails at once. */
+  ask(body: RequestBody, handler?: ReplyHandler): Sequence;
+  /** Withdraws a request. Its handler still gets a final answer, which can be a grant. */
+  cancel(sequence: Sequence): void;
+  /** Tells the request of each acknowledged heartbeat, and of the end of the session. */
+  park(request: ParkedRequest): void;
+  unpark(request: ParkedRequest): void;
+}

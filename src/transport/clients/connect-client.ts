@@ -1,0 +1,205 @@
+import type { X509Certificate } from 'node:crypto';
+import { connect } from 'node:net';
+import type { Client, Metadata } from '@grpc/grpc-js';
+import type { LevelRange } from '../../commands/index.ts';
+import type { Clock, Timer } from '../../platform/index.ts';
+import { type Address, isLoopback, parseAddress } from '../address.ts';
+import { decodeServerHello, encodeClientHello } from '../codec/handshake.ts';
+import { headersWith, levelsIn } from '../codec/levels-header.ts';
+import { addToken } from '../codec/token-header.ts';
+import { type ReachedAddress, reach } from '../dial/reach.ts';
+import { defaultTransportLimits, defaultTransportTiming, type TransportLimits } from '../limits.ts';
+import { cancelSoon, dial, dialLocally, type OutgoingCall, openClientStream } from '../streams/grpc.ts';
+import { isValidFor, shownNames } from '../tls/certificate-names.ts';
+import type { TlsSecurity } from '../tls/security.ts';
+import type { ClientChannel, ClientChannelHandlers, ClientHello, Refused, ServerHello } from '../transport.ts';
+import { SessionStream } from './session-stream.ts';
+
+export interface ConnectOptions {
+  /** `host:port` of a node, whose name is resolved at each call, or `unix:PATH` of a socket on this machine. */
+  readonly endpoint: string;
+  readonly hello: ClientHello;
+  readonly handlers: ClientChannelHandlers;
+  readonly clock: Clock;
+  /** Allows unencrypted connections to other machines. */
+  readonly insecure: boolean;
+  /** Encrypts the connection. */
+  readonly tls?: TlsSecurity | undefined;
+  /** Proves to the node who this client is. It is sent only over encrypted connections and on loopback. */
+  readonly token?: string | undefined;
+  /** Maximum time for each step until the node accepts the stream, in milliseconds. Default: 2,000. */
+  readonly dialTimeout?: number | undefined;
+  /** A step has succeeded, such as a TCP connect or a TLS handshake, and the time for the next one begins. */
+  readonly progressed?: (() => void) | undefined;
+  /** Counts the attempts at this endpoint. If its name has several addresses, each attempt begins with another one. */
+  readonly attempt?: number | undefined;
+  /** Interval of pings to a silent node, and the maximum time for each reply, in milliseconds. Default: 5,000. */
+  readonly keepalive?: number | undefined;
+  readonly limits?: Partial<TransportLimits> | undefined;
+  /** The node has accepted the stream. Messages that were sent earlier are transmitted at this point. */
+  readonly opened?: ((hello: ServerHello) => void) | undefined;
+}
+
+const keepaliveMs = 5_000;
+
+/**
+ * Opens one stream to one node, without reconnecting. The result is reported later and never during this call. `opened`
+ * is called when the node accepts. `handlers.closed` is called when the node cannot be reached in time, when it
+ * refuses, or when the stream ends. Calling `close` before `opened` aborts the attempt and discards all messages.
+ * Throws a `TransportError` (`INVALID_ADDRESS`) for an invalid endpoint.
+ */
+export function connectClient(options: ConnectOptions): ClientChannel {
+  const { endpoint } = options;
+  const local = endpoint.startsWith(localPrefix) ? endpoint.slice(localPrefix.length) : undefined;
+  return new Connecting(options, local ?? parseAddress(endpoint, 'endpoint')).channel;
+}
+
+const localPrefix = 'unix:';
+
+class Connecting {
+  readonly channel: SessionStream;
+  readonly #options: ConnectOptions;
+  readonly #limits: TransportLimits;
+  readonly #dialTimeout: number;
+  #limit: Timer | undefined;
+  #isOver = false;
+  #client: Client | undefined;
+  #call: OutgoingCall | undefined;
+  /** The levels of the node. Its headers arrive before its introduction. */
+  #levels: LevelRange | undefined;
+  #cancelProbe = (): void => undefined;
+
+  /** `target`: an address, or the path of a socket. */
+  constructor(options: ConnectOptions, target: Address | string) {
+    this.#options = options;
+    this.#limits = { ...defaultTransportLimits, ...options.limits };
+    this.#dialTimeout = options.dialTimeout ?? defaultTransportTiming.hello;
+    const { clock } = options;
+    this.channel = new SessionStream({
+      clock,
+      limits: this.#limits,
+      closeGrace: defaultTransportTiming.closeGrace,
+      abort: () => this.#hangUp(),
+    });
+    this.channel.attach({
+      receive: (body) => options.handlers.receive(body),
+      drained: () => options.handlers.drained(),
+      closed: (reason) => this.#closed(reason),
+    });
+    if (typeof target === 'string') this.#reachLocally(target);
+    else this.#reach(target);
+  }
+
+  /** The node may be gone, and finding that out with gRPC takes much longer. */
+  #reachLocally(path: string): void {
+    this.#limitStep();
+    const probe = connect({ path });
+    this.#cancelProbe = () => probe.destroy();
+    probe.on('error', (error) => this.#fail(error.message));
+    probe.once('connect', () => {
+      probe.destroy();
+      this.#dialLocally(path);
+    });
+  }
+
+  #reach(address: Address): void {
+    const options = this.#options;
+    const reaching = {
+      clock: options.clock,
+      limitMs: this.#dialTimeout,
+      handshakeMs: this.#dialTimeout,
+      attempt: options.attempt,
+      security: { insecure: options.insecure, tls: options.tls },
+      distrust: (certificate: X509Certificate) =>
+        isValidFor(certificate, address.host)
+          ? undefined
+          : `its certificate (${shownNames(certificate)}) is not for ${address.host}`,
+    };
+    const running = reach(address, reaching, (outcome) => {
+      if (outcome.kind === 'reached') this.#dial(outcome);
+      else if (outcome.kind === 'distrusted' && options.tls !== undefined) {
+        this.#fail(outcome.text, { code: 'UNAUTHENTICATED', text: outcome.text });
+      } else this.#fail(outcome.kind === 'refused' ? 'nobody listens there' : outcome.text);
+    });
+    this.#cancelProbe = () => running.cancel();
+  }
+
+  #dial(reached: ReachedAddress): void {
+    const { token } = this.#options;
+    const isSafe = reached.tls !== undefined || isLoopback(reached.address.host);
+    this.#progressed();
+    const watch = { clock: this.#options.clock, progressed: () => this.#progressed() };
+    this.#open(dial(reached, this.#limits, this.#timing, watch), isSafe ? token : undefined);
+  }
+
+  #progressed(): void {
+    if (this.#isOver) return;
+    this.#limitStep();
+    this.#options.progressed?.();
+  }
+
+  #limitStep(): void {
+    const limitMs = this.#dialTimeout;
+    this.#limit?.cancel();
+    this.#limit = this.#options.clock.after(limitMs, () => this.#fail(`no answer within ${limitMs} ms`));
+  }
+
+  /** The file system protects the socket, so no token is needed. */
+  #dialLocally(path: string): void {
+    this.#open(dialLocally(path, this.#limits, this.#timing), undefined);
+  }
+
+  get #timing(): { readonly keepalive: number; readonly redialMax: number } {
+    return { keepalive: this.#options.keepalive ?? keepaliveMs, redialMax: defaultTransportTiming.redialMax };
+  }
+
+  #open(client: Client, token: string | undefined): void {
+    this.#client = client;
+    const headers = headersWith(this.#options.hello.levels);
+    if (token !== undefined) addToken(headers, token);
+    const call = openClientStream(client, headers);
+    this.#call = call;
+    call.on('error', (error) => this.#ended(error.message));
+    call.on('end', () => this.#ended('the node ended the stream'));
+    call.on('metadata', (headers: Metadata) => {
+      this.#levels = levelsIn(headers);
+    });
+    call.once('data', (bytes: Buffer) => this.#greet(call, bytes));
+    call.write(encodeClientHello(this.#options.hello));
+  }
+
+  #greet(call: OutgoingCall, bytes: Buffer): void {
+    const greeting = decodeServerHello(bytes);
+    if (greeting.kind === 'bad') return this.#fail(greeting.bad);
+    if (greeting.kind === 'refused') return this.#fail(greeting.refused.text, greeting.refused);
+    this.#limit?.cancel();
+    call.on('data', (more: Buffer) => this.channel.receive(more));
+    this.#options.opened?.({ ...greeting.hello, levels: this.#levels });
+    this.channel.open(call);
+  }
+
+  #fail(text: string, refused?: Refused): void {
+    this.#ended(text, refused);
+    this.#hangUp();
+  }
+
+  #ended(text: string, refused?: Refused): void {
+    this.channel.ended(`${this.#options.endpoint}: ${text}`, refused);
+  }
+
+  #closed(reason: { readonly text: string; readonly refused: Refused | undefined }): void {
+    this.#hangUp();
+    this.#options.handlers.closed(reason);
+  }
+
+  /** Ends the probe and the connection. Can be called repeatedly. */
+  #hangUp(): void {
+    this.#isOver = true;
+    this.#limit?.cancel();
+    this.#cancelProbe();
+    if (this.#call !== undefined) cancelSoon(this.#call, this.#options.clock);
+    this.#call = undefined;
+    this.#client?.close();
+    this.#client = undefined;
+  }
+}

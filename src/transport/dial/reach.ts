@@ -1,0 +1,70 @@
+import type { Socket } from 'node:net';
+import type { Clock } from '../../platform/index.ts';
+import { type Address, serverNameOf } from '../address.ts';
+import { type ExpectedServer, refuseExposure, type Security } from '../tls/security.ts';
+import { type Probe, type ProbeOutcome, probe } from './probe.ts';
+import { probeTls, type TlsOutcome } from './tls-probe.ts';
+
+/** An address that can be connected to. `tls`: undefined for an unencrypted connection. */
+export interface ReachedAddress {
+  readonly address: Address;
+  /** The name of the host as it was configured; undefined if that was an IP address. */
+  readonly serverName: string | undefined;
+  readonly tls: ExpectedServer | undefined;
+}
+
+export type ReachOutcome =
+  | ({ readonly kind: 'reached' } & ReachedAddress)
+  | Exclude<ProbeOutcome, { readonly kind: 'reached' }>
+  /** A server answers there, but is not trusted, or the connection would have to be unencrypted. */
+  | { readonly kind: 'distrusted'; readonly text: string };
+
+export interface ReachOptions {
+  readonly clock: Clock;
+  /** Timeout of each TCP connect. */
+  readonly limitMs: number;
+  /** Timeout of the TLS handshake. */
+  readonly handshakeMs: number;
+  readonly security: Security;
+  readonly distrust: ExpectedServer['distrust'];
+  /** See `ProbeOptions`. */
+  readonly attempt?: number | undefined;
+}
+
+/**
+ * Finds the IP address of a host that answers, and checks its certificate. Calls `done` once, asynchronously.
+ *
+ * Both steps use one connection, so that an attempt makes two with that of gRPC. With three, a balancer that takes three
+ * nodes in turn would lead each attempt to the same node.
+ */
+export function reach(address: Address, options: ReachOptions, done: (outcome: ReachOutcome) => void): Probe {
+  const { clock, limitMs, handshakeMs, security, distrust, attempt } = options;
+  let socket: Socket | undefined;
+  const keep = (connected: Socket): void => {
+    socket = connected;
+  };
+  let current = probe(address, { clock, limitMs, attempt, keep }, (found) => {
+    if (found.kind !== 'reached') return done(found);
+    const unencrypted = { ...found, serverName: serverNameOf(address.host), tls: undefined };
+    const certificates = security.tls?.certificates();
+    if (certificates === undefined) {
+      socket?.destroy();
+      // The check uses the IP address that answered, because the name may resolve to any address.
+      const exposed = refuseExposure(found.address, security);
+      return done(exposed === undefined ? unencrypted : { kind: 'distrusted', text: exposed.message });
+    }
+    const handshake = { certificates, clock, limitMs: handshakeMs, host: address.host, socket };
+    current = probeTls(found.address, handshake, (outcome) => {
+      if (outcome.kind === 'plaintext' && security.insecure) return done(unencrypted);
+      done(failureOf(outcome, distrust) ?? { ...unencrypted, tls: { certificates, distrust } });
+    });
+  });
+  return { cancel: () => current.cancel() };
+}
+
+/** Undefined if the handshake has proved who is expected there. */
+function failureOf(outcome: TlsOutcome, distrust: ExpectedServer['distrust']): ReachOutcome | undefined {
+  if (outcome.kind === 'interrupted') return { kind: 'unreachable', text: outcome.text };
+  const text = outcome.kind === 'trusted' ? distrust(outcome.certificate) : outcome.text;
+  return text === undefined ? undefined : { kind: 'distrusted', text };
+}

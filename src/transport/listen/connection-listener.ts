@@ -1,0 +1,341 @@
+import { createServer, type Server as Listener, type ListenOptions, type Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import { Server } from '@grpc/grpc-js';
+import {
+  type Clock,
+  DescriptorReserve,
+  type MeasureDescriptors,
+  type ReservePart,
+  type Timer,
+  waitingConnectionsMin,
+} from '../../platform/index.ts';
+import { type Address, formatAddress } from '../address.ts';
+import { bulkByte } from '../bulk/frames.ts';
+import { bulkProtocol } from '../codec/bulk-protocol.ts';
+import { TransportError } from '../errors.ts';
+import type { TransportLimits, TransportTiming } from '../limits.ts';
+import type { RateLimitedLog } from '../rate-limited-log.ts';
+import { serverOptions } from '../streams/grpc.ts';
+import type { ReceiveWindows } from '../streams/receive-windows.ts';
+import {
+  type ConnectionProof,
+  handshakeByte,
+  probeProtocol,
+  proofOf,
+  TlsAcceptor,
+  unencrypted,
+} from '../tls/acceptor.ts';
+import type { Certificates } from '../tls/certificates.ts';
+import { type Security, serverCredentials } from '../tls/security.ts';
+import { peekByte } from './first-byte.ts';
+import { UnidentifiedConnections } from './unidentified-connections.ts';
+
+/** An accepted connection. `streams` is the number of open streams with a completed handshake. */
+interface InboundConnection {
+  readonly socket: Socket;
+  proof: ConnectionProof;
+  streams: number;
+  hasGreeted: boolean;
+  /**
+   * It has begun as gRPC or TLS does, and has not exceeded its time. A caller may end such a connection before its
+   * introduction, because another one was faster.
+   */
+  isUnderWay: boolean;
+  timer: Timer | undefined;
+}
+
+/** The other side of a connection, as gRPC names it. */
+export interface Caller {
+  getPeer(): string;
+}
+
+export const callerOn = (socket: Socket): Caller => {
+  const name = nameOf(socket);
+  return { getPeer: () => name };
+};
+
+/** The pause between two connections that are closed after a change of the trusted authorities, in milliseconds. */
+const distrustedPauseMs = 200;
+
+const checksPerTurn = 50;
+
+/** The first byte of HTTP/2 without TLS. */
+const http2Byte = 0x50;
+
+/**
+ * The listening port and its connections. They are accepted here and then passed to gRPC. This allows a limit on their
+ * number, a timeout for connections without a handshake, and a reliable shutdown.
+ */
+export class ConnectionListener {
+  /** The gRPC server on which services are registered. */
+  readonly server: Server;
+  readonly #listener: Listener;
+  readonly #connections = new Map<string, InboundConnection>();
+  readonly #clock: Clock;
+  readonly #timing: TransportTiming;
+  readonly #log: RateLimitedLog;
+  readonly #tls: TlsAcceptor | undefined;
+  readonly #unidentified: UnidentifiedConnections;
+  readonly #connectionsMax: number;
+  readonly #reserve: DescriptorReserve;
+  #isLocal = false;
+  #accepted = 0;
+  readonly #injector: ReturnType<Server['createConnectionInjector']>;
+  #serveBulk: ((socket: Socket) => void) | undefined;
+  #isClosed = false;
+
+  constructor(options: {
+    readonly clock: Clock;
+    readonly limits: TransportLimits;
+    readonly timing: TransportTiming;
+    readonly notices: RateLimitedLog;
+    readonly windows: ReceiveWindows;
+    readonly security: Security;
+    readonly measureDescriptors?: MeasureDescriptors | undefined;
+  }) {
+    this.#clock = options.clock;
+    this.#timing = options.timing;
+    this.#log = options.notices;
+    this.server = new Server(serverOptions(options.limits, options.timing));
+    this.#connectionsMax = options.limits.connectionsMax;
+    this.#reserve = new DescriptorReserve({
+      clock: options.clock,
+      connections: () => this.#connections.size,
+      measure: options.measureDescriptors,
+    });
+    const bytesMax = options.limits.unidentifiedBytesMax;
+    this.#unidentified = new UnidentifiedConnections({
+      clock: options.clock,
+      bytesMax,
+      closed: ({ remoteAddress }) =>
+        this.#log.warn('too-much', String(remoteAddress), `more than ${bytesMax} bytes without an introduction`),
+    });
+    this.#injector = this.server.createConnectionInjector(serverCredentials());
+    options.windows.attach(this.server);
+    const { tls } = options.security;
+    if (tls !== undefined) {
+      this.#tls = new TlsAcceptor(tls.certificates(), {
+        secured: (socket) => this.#secured(socket),
+        failed: (host, text) => this.#log.warn('tls', host, `a TLS handshake failed: ${text}`),
+      });
+    }
+    this.#listener = createServer({ noDelay: true, allowHalfOpen: false }, (socket) => {
+      this.#admit(socket);
+      if (socket.destroyed) return;
+      peekByte(socket, (byte) => this.#begin(socket, byte));
+    });
+  }
+
+  /** Whether it listens on a Unix domain socket. */
+  get isLocal(): boolean {
+    return this.#isLocal;
+  }
+
+  /**
+   * How many clients are too many for this part of the reserve of file descriptors. Connections without a handshake do not
+   * count, because they soon end or make room for others.
+   */
+  excessClients(part: ReservePart): number {
+    return Math.max(0, this.#reserve.shortfall(part) - this.#unidentified.size);
+  }
+
+  /** Returns the bound port. Rejects with a `TransportError`. */
+  listen(address: Address): Promise<number> {
+    return this.#bind({ host: address.host, port: address.port }, formatAddress(address));
+  }
+
+  /** Listens on a Unix domain socket. Rejects with a `TransportError`. */
+  async listenLocally(path: string): Promise<void> {
+    this.#isLocal = true;
+    await this.#bind({ path }, path);
+  }
+
+  #bind(target: ListenOptions, where: string): Promise<number> {
+    return new Promise((resolve, reject) => {
+      const failed = (error: Error): void => reject(explain(error, where));
+      const closed = (): void => reject(new TransportError('CLOSED', 'the transport was closed meanwhile'));
+      this.#listener.once('error', failed);
+      this.#listener.once('close', closed);
+      this.#listener.listen({ ...target, exclusive: true }, () => {
+        this.#listener.off('error', failed);
+        // If `close` was called during the name lookup, there was nothing to close yet.
+        if (this.#isClosed) this.#listener.close();
+        // Later errors concern single connections that could not be accepted, not the port.
+        this.#listener.on('error', (error) => this.#log.warn('accept', 'all', error.message));
+        const bound = this.#listener.address();
+        resolve(bound !== null && typeof bound === 'object' ? bound.port : 0);
+      });
+    });
+  }
+
+  /** Bulk connections are passed to `serve`. All others belong to the gRPC server. */
+  serveBulk(serve: (socket: Socket) => void): void {
+    this.#serveBulk = serve;
+  }
+
+  /**
+   * A stream has completed its handshake, so its connection stays open. Call the returned function when that stream has
+   * ended.
+   */
+  welcome(caller: Caller): () => void {
+    const connection = this.#connections.get(caller.getPeer());
+    if (connection === undefined) return () => {};
+    this.#unidentified.delete(connection.socket);
+    connection.hasGreeted = true;
+    connection.streams += 1;
+    connection.timer?.cancel();
+    return () => {
+      connection.streams -= 1;
+      if (connection.streams === 0 && !connection.socket.destroyed) this.#expectStream(connection, this.#timing.idle);
+    };
+  }
+
+  /** A stream has introduced itself and was refused. The end of its connection is then not logged. */
+  recognise(caller: Caller): void {
+    const connection = this.#connections.get(caller.getPeer());
+    if (connection !== undefined) connection.hasGreeted = true;
+  }
+
+  /** What the connection of `caller` proves about the other side. */
+  proofOf(caller: Caller): ConnectionProof {
+    return this.#connections.get(caller.getPeer())?.proof ?? unencrypted;
+  }
+
+  /**
+   * Uses other certificates for new connections. Connections whose certificate is not trusted any more are closed one
+   * after the other, so that a node never loses all its peers at once.
+   */
+  renewCertificates(certificates: Certificates): void {
+    const hasLostAuthority = this.#tls?.renew(certificates);
+    if (hasLostAuthority) this.#closeDistrusted(certificates, [...this.#connections.values()]);
+  }
+
+  /** Closes the connection of `caller`. Needed if the other side does not even read the end of the stream. */
+  disconnect(caller: Caller): void {
+    this.#connections.get(caller.getPeer())?.socket.destroy();
+  }
+
+  /** Stops listening at once. Connections that are still open after the grace period are closed. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#unidentified.close();
+    const closed = new Promise<void>((resolve) => {
+      // The callback is also called, with an error, if the server never listened.
+      this.#listener.close(() => resolve());
+    });
+    for (const connection of this.#connections.values()) if (connection.streams === 0) connection.socket.destroy();
+    const grace = this.#clock.after(this.#timing.closeGrace, () => {
+      for (const connection of this.#connections.values()) connection.socket.destroy();
+    });
+    await closed;
+    grace.cancel();
+    for (const connection of this.#connections.values()) connection.timer?.cancel();
+    this.server.forceShutdown();
+  }
+
+  #admit(socket: Socket): void {
+    this.#accepted += 1;
+    // gRPC names a call by the address of its socket, which a local one does not have.
+    if (this.#isLocal) {
+      Object.defineProperties(socket, { remoteAddress: { value: 'local' }, remotePort: { value: this.#accepted } });
+    }
+    const name = nameOf(socket);
+    const host = String(socket.remoteAddress);
+    const connection: InboundConnection = {
+      socket,
+      proof: unencrypted,
+      streams: 0,
+      hasGreeted: false,
+      isUnderWay: false,
+      timer: undefined,
+    };
+    this.#connections.set(name, connection);
+    this.#unidentified.add(socket);
+    this.#expectStream(connection, this.#timing.inboundHello);
+    // The HTTP/2 session has its own error listeners. This one remains when they are removed.
+    socket.on('error', () => {});
+    socket.once('close', () => {
+      this.#connections.delete(name);
+      this.#unidentified.delete(socket);
+      connection.timer?.cancel();
+      // A probe sends no data, so its end is not logged.
+      if (!connection.hasGreeted && !connection.isUnderWay && socket.bytesRead > 0) {
+        this.#log.warn('stranger', host, 'a connection ended without a valid introduction');
+      }
+    });
+    if (this.#connections.size > this.#connectionsMax) this.#makeRoom('too many connections: one was closed');
+    else if (this.#unidentified.size > waitingConnectionsMin && this.#reserve.shortfall('half') > 0) {
+      this.#makeRoom('too few file descriptors: a connection was closed. Raise the limit of open files (ulimit -n)');
+    }
+  }
+
+  /** Otherwise connections without a handshake could take all the room, and keep out the other nodes. */
+  #makeRoom(why: string): void {
+    this.#log.warn('overloaded', 'all', why);
+    const closed = this.#unidentified.closeOldest();
+    if (closed !== undefined) this.recognise(callerOn(closed));
+  }
+
+  #secured(socket: TLSSocket): void {
+    const connection = this.#connections.get(nameOf(socket));
+    if (connection === undefined) {
+      socket.destroy();
+      return;
+    }
+    connection.proof = proofOf(socket);
+    connection.hasGreeted = socket.alpnProtocol === probeProtocol;
+    this.#expectStream(connection, this.#timing.inboundHello);
+    socket.on('error', () => {});
+    this.#serve(socket, socket.alpnProtocol === bulkProtocol);
+  }
+
+  #begin(socket: Socket, byte: number | undefined): void {
+    const tls = byte === handshakeByte ? this.#tls : undefined;
+    const connection = this.#connections.get(nameOf(socket));
+    if (connection !== undefined) connection.isUnderWay = tls !== undefined || byte === http2Byte;
+    if (tls === undefined) this.#serve(socket, byte === bulkByte);
+    else tls.accept(socket);
+  }
+
+  #serve(socket: Socket, isBulk: boolean): void {
+    if (!isBulk) this.#injector.injectConnection(socket);
+    else if (this.#serveBulk === undefined) socket.destroy();
+    else this.#serveBulk(socket);
+  }
+
+  /** A check takes a tenth of a millisecond, so other work has its turn after some of them. */
+  #closeDistrusted(certificates: Certificates, unchecked: InboundConnection[]): void {
+    const goOn = (): void => this.#closeDistrusted(certificates, unchecked);
+    for (let checks = 0; checks < checksPerTurn; checks += 1) {
+      const connection = unchecked.pop();
+      if (connection === undefined || this.#isClosed) return;
+      const { proof, socket } = connection;
+      if (proof.certificate === undefined || socket.destroyed || certificates.trusts(proof.certificate)) continue;
+      socket.destroy();
+      this.#clock.after(distrustedPauseMs, goOn);
+      return;
+    }
+    this.#clock.soon(goOn);
+  }
+
+  #expectStream(connection: InboundConnection, ms: number): void {
+    connection.timer?.cancel();
+    connection.timer = this.#clock.after(ms, () => {
+      connection.isUnderWay = false;
+      connection.socket.destroy();
+    });
+  }
+}
+
+/** As gRPC names the other side of a call. */
+const nameOf = (socket: Socket): string => `${socket.remoteAddress}:${socket.remotePort}`;
+
+function explain(error: Error, where: string): TransportError {
+  const code = 'code' in error ? error.code : undefined;
+  if (code === 'EADDRINUSE') {
+    return new TransportError('ADDRESS_IN_USE', `cannot listen on ${where}: something listens there already`, {
+      cause: error,
+    });
+  }
+  return new TransportError('LISTEN_FAILED', `cannot listen on ${where}: ${error.message}`, { cause: error });
+}

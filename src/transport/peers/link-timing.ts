@@ -1,0 +1,56 @@
+import { GrowingLimit } from '../growing-limit.ts';
+import type { TransportTiming } from '../limits.ts';
+
+/** A link makes one attempt at a time. Longer limits would delay its return after a partition. */
+const factorMax = 4;
+
+/** The round trips from the start of a connection to the peer's introduction: TCP, TLS, HTTP/2 and the introduction. */
+const setUpRoundTrips = 4;
+
+/**
+ * The time limits of the link to one peer. They begin with values for a local network, grow while the peer needs longer,
+ * and return to the first values once it answers quickly. Elections and leases do not depend on them.
+ */
+export class LinkTiming {
+  readonly #first: TransportTiming;
+  readonly #probe: GrowingLimit;
+  readonly #hello: GrowingLimit;
+  readonly #keepalive: GrowingLimit;
+
+  constructor(first: TransportTiming) {
+    this.#first = first;
+    this.#probe = new GrowingLimit(first.probe, factorMax);
+    this.#hello = new GrowingLimit(first.hello, factorMax);
+    this.#keepalive = new GrowingLimit(first.keepalive, factorMax);
+  }
+
+  /** The limits for the next step. */
+  get current(): TransportTiming {
+    return { ...this.#first, probe: this.#probe.ms, hello: this.#hello.ms, keepalive: this.#keepalive.ms };
+  }
+
+  /** The probe of an address has failed after this time. */
+  unreached(elapsedMs: number): void {
+    this.#probe.took(elapsedMs);
+    this.#hello.took(elapsedMs);
+  }
+
+  /** The probe of an address has succeeded after this time. That is at least one round trip, unless a proxy answered. */
+  reached(elapsedMs: number): void {
+    this.#keepalive.took(elapsedMs);
+    this.#hello.took(elapsedMs * setUpRoundTrips);
+  }
+
+  /** A connection has ended after this time, before the peer introduced itself. */
+  unanswered(elapsedMs: number): void {
+    // An end before the limit may come from a ping whose reply was still under way. A peer that hangs gets no pings.
+    if (!this.#hello.isUsedUpBy(elapsedMs)) this.#keepalive.took(elapsedMs);
+    this.#hello.took(elapsedMs);
+  }
+
+  /** The peer has introduced itself this long after the start of a connection. */
+  answered(elapsedMs: number): void {
+    if (elapsedMs >= this.#first.probe) return this.#keepalive.took(elapsedMs / 2);
+    for (const limit of [this.#probe, this.#hello, this.#keepalive]) limit.reset();
+  }
+}

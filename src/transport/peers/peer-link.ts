@@ -1,0 +1,214 @@
+import type { X509Certificate } from 'node:crypto';
+import type { MemberId } from '../../../raft/index.ts';
+import type { Timer } from '../../platform/index.ts';
+import { type Address, parseAddress } from '../address.ts';
+import { BulkRetries } from '../bulk/retries.ts';
+import type { StreamClass } from '../codec/frame-codec.ts';
+import type { Probe } from '../dial/probe.ts';
+import { type ReachedAddress, type ReachOutcome, reach } from '../dial/reach.ts';
+import { TransportError } from '../errors.ts';
+import type { Outbox } from '../streams/outbox.ts';
+import type { StreamContext } from '../streams/stream-context.ts';
+import { nodeRefusal } from '../tls/node-identity.ts';
+import type { Hello, PeerAddress, Rejection } from '../transport.ts';
+import { LinkTiming } from './link-timing.ts';
+import { PeerConnection } from './peer-connection.ts';
+
+type Phase =
+  | { readonly kind: 'waiting'; readonly timer: Timer }
+  | { readonly kind: 'probing'; readonly probe: Probe }
+  | { readonly kind: 'connected'; readonly connection: PeerConnection; isUp: boolean }
+  | { readonly kind: 'closed' };
+
+/** Maintains the connection to one peer: probes its addresses, connects, and reconnects until it is closed. */
+export class PeerLink {
+  readonly peer: PeerAddress;
+  readonly #context: StreamContext;
+  readonly #bulkRetries: BulkRetries;
+  readonly #timing: LinkTiming;
+  #phase: Phase;
+  /** The last member that introduced itself on this link. */
+  #member: MemberId | undefined;
+  /**
+   * The address where the peer was last reached, or its configured one. Only a refused connection at this address means
+   * that its process has ended.
+   */
+  #home: string;
+  /** The current or last address to which a connection was attempted. */
+  #dialled: string;
+  /** The addresses that remain in the current round. */
+  #untried: string[] = [];
+  #waitMs: number;
+  #dialledAt = Number.NEGATIVE_INFINITY;
+
+  constructor(peer: PeerAddress, context: StreamContext) {
+    this.peer = peer;
+    this.#context = context;
+    this.#bulkRetries = new BulkRetries(context.timing);
+    this.#timing = new LinkTiming(context.timing);
+    this.#home = peer.address;
+    this.#dialled = peer.address;
+    this.#waitMs = context.timing.redialMin;
+    this.#phase = this.#wait(0);
+  }
+
+  /** The hosts where the cluster knows the peer. */
+  get hosts(): readonly string[] {
+    const known = [this.peer.address, ...(this.peer.alternatives?.() ?? [])];
+    return known.flatMap((text) => this.#parse(text)?.host ?? []);
+  }
+
+  /** The queue for requests to `member`; undefined if they would be lost. */
+  outboxOf(member: MemberId, streamClass: StreamClass): Outbox | undefined {
+    return this.#phase.kind === 'connected' ? this.#phase.connection.outboxOf(member, streamClass) : undefined;
+  }
+
+  /**
+   * The peer has just connected to this node, so it is running. Connects at once instead of waiting for the back-off.
+   */
+  retryIfDue(): void {
+    if (this.#phase.kind === 'waiting' && this.#isRetryDue) this.#attempt();
+  }
+
+  /** Reports a refusal by either side. */
+  report(rejection: Rejection): void {
+    this.#context.handlers.refused(this.peer.nodeId, rejection);
+  }
+
+  /** Closes the link at once. No events are reported from here on. */
+  close(): void {
+    const phase = this.#phase;
+    this.#phase = { kind: 'closed' };
+    if (phase.kind === 'waiting') phase.timer.cancel();
+    if (phase.kind === 'probing') phase.probe.cancel();
+    if (phase.kind === 'connected') phase.connection.close();
+  }
+
+  /** Like `close`, but sends accepted packets first, within the grace period. */
+  end(): void {
+    const phase = this.#phase;
+    if (phase.kind !== 'connected') return this.close();
+    this.#phase = { kind: 'closed' };
+    phase.connection.end();
+  }
+
+  /** Limits the rate of attempts, in case the peer closes every connection at once. */
+  get #isRetryDue(): boolean {
+    return this.#context.clock.now() - this.#dialledAt >= this.#context.timing.redialMin;
+  }
+
+  #wait(ms: number): Phase {
+    return { kind: 'waiting', timer: this.#context.clock.after(ms, () => this.#attempt()) };
+  }
+
+  /** Tries the next address of the round at once. After the last one, waits before the next round. */
+  #goOn(): void {
+    if (this.#untried.length > 0) this.#attempt();
+    else this.#waitLonger();
+  }
+
+  #waitLonger(): void {
+    this.#phase = this.#wait(this.#waitMs);
+    this.#waitMs = Math.min(this.#waitMs * 2, this.#context.timing.redialMax);
+  }
+
+  #attempt(): void {
+    if (this.#phase.kind === 'closed') return;
+    if (this.#phase.kind === 'waiting') this.#phase.timer.cancel();
+    const address = this.#nextAddress();
+    if (address === undefined) {
+      this.#phase = { kind: 'closed' };
+      return;
+    }
+    this.#dialledAt = this.#context.clock.now();
+    const { clock, security } = this.#context;
+    const timing = this.#timing.current;
+    const claim = { nodeId: this.peer.nodeId, hosts: [address.host] };
+    const options = {
+      clock,
+      limitMs: timing.probe,
+      handshakeMs: timing.hello,
+      security,
+      distrust: (certificate: X509Certificate) => nodeRefusal(certificate, claim, security.tls?.nodeNames),
+    };
+    this.#phase = { kind: 'probing', probe: reach(address, options, (outcome) => this.#probed(outcome)) };
+  }
+
+  /** The next address to try, beginning with the last known one. Undefined if none of the known addresses is valid. */
+  #nextAddress(): Address | undefined {
+    if (this.#untried.length === 0) {
+      const known = new Set([this.#home, this.peer.address, ...(this.peer.alternatives?.() ?? [])]);
+      this.#untried = [...known].filter((text) => this.#parse(text) !== undefined);
+    }
+    const text = this.#untried.shift();
+    if (text === undefined) return undefined;
+    this.#dialled = text;
+    return this.#parse(text);
+  }
+
+  /** An invalid address is reported and skipped. */
+  #parse(text: string): Address | undefined {
+    try {
+      return parseAddress(text, `address of node ${this.peer.nodeId}`);
+    } catch (error) {
+      if (!(error instanceof TransportError)) throw error;
+      this.report({ code: 'UNAUTHENTICATED', text: error.message, by: 'us' });
+      return undefined;
+    }
+  }
+
+  #probed(outcome: ReachOutcome): void {
+    const elapsedMs = this.#context.clock.now() - this.#dialledAt;
+    if (outcome.kind === 'reached') {
+      this.#timing.reached(elapsedMs);
+      return this.#connect(outcome);
+    }
+    if (outcome.kind === 'distrusted') {
+      this.#goOn();
+      return this.report({ code: 'UNAUTHENTICATED', text: outcome.text, by: 'us' });
+    }
+    this.#timing.unreached(elapsedMs);
+    const isGone = outcome.kind === 'refused' && this.#dialled === this.#home;
+    this.#goOn();
+    this.#context.handlers.linkDown(this.peer.nodeId, this.#member, isGone);
+  }
+
+  #connect(address: ReachedAddress): void {
+    const context = { ...this.#context, timing: this.#timing.current };
+    const startedAt = context.clock.now();
+    let isAnswered = false;
+    const connection = new PeerConnection(this.peer.nodeId, address, context, this.#bulkRetries, {
+      answered: () => {
+        isAnswered = true;
+        this.#timing.answered(context.clock.now() - startedAt);
+      },
+      up: (member, hello) => this.#up(member, hello),
+      down: (rejection) => {
+        if (!isAnswered && rejection === undefined) this.#timing.unanswered(context.clock.now() - startedAt);
+        this.#down(rejection);
+      },
+    });
+    this.#phase = { kind: 'connected', connection, isUp: false };
+  }
+
+  #up(member: MemberId, hello: Hello): void {
+    if (this.#phase.kind !== 'connected') return;
+    this.#phase.isUp = true;
+    this.#member = member;
+    this.#home = this.#dialled;
+    this.#untried = [];
+    this.#waitMs = this.#context.timing.redialMin;
+    this.#context.handlers.linkUp(member, hello);
+  }
+
+  #down(rejection: Rejection | undefined): void {
+    if (this.#phase.kind !== 'connected') return;
+    const wasUp = this.#phase.isUp;
+    // If the peer's process has ended, followers can start an election at once. A new connection attempt finds that
+    // out.
+    if (wasUp && this.#isRetryDue) this.#attempt();
+    else this.#goOn();
+    if (rejection !== undefined) this.report(rejection);
+    if (wasUp || rejection === undefined) this.#context.handlers.linkDown(this.peer.nodeId, this.#member, false);
+  }
+}

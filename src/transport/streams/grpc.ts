@@ -1,0 +1,139 @@
+import {
+  type ChannelOptions,
+  Client,
+  type ClientDuplexStream,
+  type Metadata,
+  type ServerDuplexStream,
+  type ServiceDefinition,
+} from '@grpc/grpc-js';
+import type { Clock } from '../../platform/index.ts';
+import { type Address, formatAddress } from '../address.ts';
+import { type StreamClass, streamClasses } from '../codec/frame-codec.ts';
+import type { ReachedAddress } from '../dial/reach.ts';
+import type { TransportLimits, TransportTiming } from '../limits.ts';
+import { channelCredentials } from '../tls/security.ts';
+import { ClosingClient, type SocketWatch } from './grpc-sockets.ts';
+
+/** A stream on the side that opened it, and on the side that accepted it. Each gRPC message contains one frame. */
+export type OutgoingCall = ClientDuplexStream<Buffer, Buffer>;
+export type IncomingCall = ServerDuplexStream<Buffer, Buffer>;
+
+/** gRPC itself rejects calls to unknown paths. */
+const peerMethods: Readonly<Record<StreamClass, string>> = {
+  control: '/holdfast.v1.Peer/Control',
+  append: '/holdfast.v1.Peer/Append',
+  snapshot: '/holdfast.v1.Peer/Snapshot',
+  forward: '/holdfast.v1.Peer/Forward',
+};
+const clientMethod = '/holdfast.v1.Client/Session';
+
+/** gRPC's own limit is slightly higher, so that this package can report oversized messages with a clear text. */
+const messageSlackBytes = 1_024;
+
+/** The amount of data that a node may send before it is read. It allows 10 MiB/s with a round trip of 100 ms. */
+const receivedAheadBytes = 1024 * 1024;
+
+/** gRPC passes bytes unchanged. Frames are decoded later, where an invalid one ends only its own stream. */
+const asIs = (bytes: Buffer): Buffer => bytes;
+
+const method = (path: string): ServiceDefinition[string] => ({
+  path,
+  requestStream: true,
+  responseStream: true,
+  requestSerialize: asIs,
+  requestDeserialize: asIs,
+  responseSerialize: asIs,
+  responseDeserialize: asIs,
+});
+
+export const peerService: ServiceDefinition = Object.fromEntries(
+  streamClasses.map((streamClass) => [streamClass, method(peerMethods[streamClass])]),
+);
+
+export const clientService: ServiceDefinition = { session: method(clientMethod) };
+
+export const openPeerStream = (client: Client, streamClass: StreamClass, headers: Metadata): OutgoingCall =>
+  client.makeBidiStreamRequest(peerMethods[streamClass], asIs, asIs, headers);
+
+export const openClientStream = (client: Client, headers: Metadata): OutgoingCall =>
+  client.makeBidiStreamRequest(clientMethod, asIs, asIs, headers);
+
+/**
+ * Cancels a call after the events that are pending. If its connection has just ended, and Node.js has not read that yet, a
+ * reset of one stream can make HTTP/2 send empty frames for another one for ever, which blocks the process.
+ */
+export const cancelSoon = (call: OutgoingCall, clock: Clock): void => clock.soon(() => call.cancel());
+
+/**
+ * The remote host without its port. The port changes with each connection and would defeat the rate limit of the log.
+ */
+export function hostOf(call: IncomingCall): string {
+  const peer = call.getPeer();
+  return peer.slice(0, peer.lastIndexOf(':'));
+}
+
+interface DialTiming {
+  readonly keepalive: number;
+  readonly redialMax: number;
+}
+
+/** Creates a client with one connection to an IP address that has just been reached. */
+export function dial(
+  { address, serverName, tls }: ReachedAddress,
+  limits: TransportLimits,
+  timing: DialTiming,
+  watch: SocketWatch,
+): Client {
+  const options = clientOptions(limits, timing);
+  // Proxies route by these names. By default gRPC sends the IP address, which TLS does not allow.
+  if (tls !== undefined) options['grpc.ssl_target_name_override'] = serverName ?? 'holdfast';
+  if (serverName !== undefined) options['grpc.default_authority'] = `${serverName}:${address.port}`;
+  return new ClosingClient(targetOf(address), channelCredentials(tls), options, watch);
+}
+
+/** Creates a client with one connection to a Unix domain socket. */
+export const dialLocally = (path: string, limits: TransportLimits, timing: DialTiming): Client =>
+  new Client(`unix:${path}`, channelCredentials(undefined), clientOptions(limits, timing));
+
+function clientOptions(limits: TransportLimits, timing: DialTiming): ChannelOptions {
+  return {
+    ...messageOptions(limits),
+    'grpc.keepalive_time_ms': timing.keepalive,
+    'grpc.keepalive_timeout_ms': timing.keepalive,
+    'grpc.keepalive_permit_without_calls': 1,
+    'grpc-node.flow_control_window': receivedAheadBytes,
+    'grpc.initial_reconnect_backoff_ms': timing.redialMax,
+    'grpc.max_reconnect_backoff_ms': timing.redialMax,
+    // Without this, clients in the same process would share connections and their failures.
+    'grpc.use_local_subchannel_pool': 1,
+    // A retried stream could send a proposal twice.
+    'grpc.enable_retries': 0,
+    'grpc.service_config_disable_resolution': 1,
+    // An `http_proxy` variable for web traffic must not affect the cluster.
+    'grpc.enable_http_proxy': 0,
+  };
+}
+
+/**
+ * gRPC names a connection by the first address of its target, and fails if that has a zone (`fe80::1%eth0`). So the
+ * same address without the zone is listed first. The system refuses it at once, and gRPC uses the second.
+ */
+function targetOf(address: Address): string {
+  const [host = '', zone] = address.host.split('%');
+  const full = formatAddress(address);
+  if (!host.includes(':')) return `ipv4:${full}`;
+  return zone === undefined ? `ipv6:${full}` : `ipv6:${formatAddress({ ...address, host })},${full}`;
+}
+
+export const serverOptions = (limits: TransportLimits, timing: TransportTiming): ChannelOptions => ({
+  ...messageOptions(limits),
+  'grpc.max_concurrent_streams': limits.streamsPerConnectionMax,
+  'grpc.keepalive_time_ms': timing.inboundKeepalive,
+  'grpc.keepalive_timeout_ms': timing.inboundKeepalive,
+});
+
+const messageOptions = (limits: TransportLimits): ChannelOptions => ({
+  'grpc.max_receive_message_length': limits.messageBytesMax + messageSlackBytes,
+  'grpc.max_send_message_length': limits.messageBytesMax + messageSlackBytes,
+  'grpc.enable_channelz': 0,
+});

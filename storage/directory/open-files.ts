@@ -1,0 +1,91 @@
+import { type BigIntStats, fstat, readlinkSync } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
+import { basename } from 'node:path';
+import { promisify } from 'node:util';
+import { codeOf } from '../error-facts.ts';
+
+const fstatAsync = promisify(fstat);
+
+/** Directories that list the open descriptors of a process: Linux, then macOS. */
+const listings = ['/proc/self/fd', '/dev/fd'];
+
+/**
+ * Returns the first of `paths` that any thread or code of this process has open, apart from the descriptor `except`.
+ * The answer comes from the kernel, because worker threads, `node:vm` contexts and copies of this package share no
+ * memory. The function opens none of the files. Returns undefined also on systems that do not list descriptors, such as
+ * Windows.
+ */
+export async function openInThisProcess(paths: readonly string[], except: number): Promise<string | undefined> {
+  const found = await Promise.all(paths.map(async (path) => [await fileAt(path), path] as const));
+  const byFile = new Map(found.flatMap(([file, path]) => (file === undefined ? [] : [[file, path] as const])));
+  const names = new Set(paths.map((path) => basename(path)));
+  const { directory, descriptors } = await listDescriptors();
+  for (const descriptor of descriptors) {
+    if (descriptor === except || !mayBe(`${directory}/${descriptor}`, names)) continue;
+    const file = await fileOf(descriptor);
+    const path = file === undefined ? undefined : byFile.get(file);
+    if (path !== undefined) return path;
+  }
+  return undefined;
+}
+
+/**
+ * Whether the process `pid`, as numbered in the containers of this process, has the file at `path` open. False if the
+ * system does not tell: it belongs to another user, or this is not Linux.
+ */
+export async function isOpenIn(pid: number, path: string): Promise<boolean> {
+  const directory = `/proc/${pid}/fd`;
+  const file = await fileAt(path);
+  const names = new Set([basename(path)]);
+  const descriptors = await readdir(directory).catch(() => []);
+  const links = descriptors.map((descriptor) => `${directory}/${descriptor}`).filter((link) => mayBe(link, names));
+  const files = await Promise.all(links.map((link) => fileAt(link).catch(() => undefined)));
+  return file !== undefined && files.includes(file);
+}
+
+async function listDescriptors(): Promise<{ readonly directory: string; readonly descriptors: readonly number[] }> {
+  for (const directory of listings) {
+    try {
+      const names = await readdir(directory);
+      return { directory, descriptors: names.map(Number).filter(Number.isSafeInteger) };
+    } catch (error) {
+      if (!isAbsent(error)) throw error;
+    }
+  }
+  return { directory: '', descriptors: [] };
+}
+
+/**
+ * Whether a descriptor may refer to one of the names. This avoids an `fstat` for each of thousands of connections,
+ * which could also block on a hanging file system. macOS provides no names, so there every descriptor is checked.
+ */
+function mayBe(link: string, names: ReadonlySet<string>): boolean {
+  try {
+    return names.has(basename(readlinkSync(link)));
+  } catch (error) {
+    return codeOf(error) !== 'ENOENT';
+  }
+}
+
+async function fileAt(path: string): Promise<string | undefined> {
+  try {
+    return idOf(await stat(path, { bigint: true }));
+  } catch (error) {
+    if (isAbsent(error)) return undefined;
+    throw error;
+  }
+}
+
+async function fileOf(descriptor: number): Promise<string | undefined> {
+  try {
+    return idOf(await fstatAsync(descriptor, { bigint: true }));
+  } catch (error) {
+    // The descriptor was closed after it was listed.
+    if (codeOf(error) === 'EBADF') return undefined;
+    throw error;
+  }
+}
+
+const idOf = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
+
+const isAbsent = (error: unknown): boolean => ['ENOENT', 'ENOTDIR'].includes(codeOf(error) ?? '');

@@ -1,0 +1,90 @@
+import { type IteratorOptions, Level } from 'level';
+import { syncDirectory } from '../descriptor-sync.ts';
+import { toStorageError } from '../translate-error.ts';
+
+export interface DatabaseOptions {
+  /** If true, a missing database is created; otherwise that is an error. */
+  readonly create: boolean;
+  /** The amount of data that LevelDB collects in memory, and in one write-ahead log, before it writes a table file. */
+  readonly writeBufferBytes: number;
+  readonly tableFileBytes: number;
+}
+
+export const defaultDatabaseOptions: Omit<DatabaseOptions, 'create'> = {
+  writeBufferBytes: 16 * 1024 * 1024,
+  tableFileBytes: 4 * 1024 * 1024,
+};
+
+/** LevelDB with binary keys and values. */
+export type Database = Level<Buffer, Buffer>;
+
+/** The amount of data that one step of a scan reads. */
+const scanBytes = 1024 * 1024;
+const scanRows = 1_000;
+
+export interface Range {
+  readonly gte: Buffer;
+  readonly lt: Buffer;
+  readonly snapshot?: ReturnType<Database['snapshot']>;
+}
+
+/** Opens a database for exclusive use. If it is already open, in any process, the error is `DATA_DIR_IN_USE`. */
+export async function openDatabase(path: string, options: DatabaseOptions): Promise<Database> {
+  const database: Database = new Level(path, {
+    keyEncoding: 'buffer',
+    valueEncoding: 'buffer',
+    createIfMissing: options.create,
+    // LevelDB does not verify block checksums on reads. With compression, most damaged blocks at least fail to
+    // decompress.
+    compression: true,
+    cacheSize: 2 * 1024 * 1024,
+    writeBufferSize: options.writeBufferBytes,
+    maxFileSize: options.tableFileBytes,
+  });
+  try {
+    await database.open();
+    // LevelDB has replaced CURRENT without a sync. If that were lost, it would read its former write-ahead log again,
+    // whose end may be torn or unsynced, before the writes that follow now.
+    await syncDirectory(path);
+  } catch (error) {
+    await database.close();
+    throw toStorageError(error, path);
+  }
+  return database;
+}
+
+type Batches<Key> = AsyncGenerator<[Key, Buffer][], void, undefined>;
+
+/** Entries of `range` in key order, in batches. They are consistent as of the first call. */
+export const scan = (database: Database, range: Range): Batches<Buffer> => batchesOf(database, range, 'buffer');
+
+/**
+ * Like `scan`, and faster if the keys are text: the binding creates a string in a fraction of the time of a buffer. A key that
+ * is not UTF-8 starts a second scan, so the range needs a snapshot if there can be writes.
+ */
+export async function* scanTextKeys(database: Database, range: Range): Batches<Buffer> {
+  let { gte } = range;
+  for await (const batch of batchesOf<string>(database, range, 'utf8')) {
+    if (batch.some(([key]) => key.includes('\ufffd'))) return yield* scan(database, { ...range, gte });
+    yield batch.map(([key, value]) => [Buffer.from(key), value]);
+    gte = Buffer.from(`${batch.at(-1)?.[0]}\0`);
+  }
+}
+
+async function* batchesOf<Key>(database: Database, range: Range, keyEncoding: 'buffer' | 'utf8'): Batches<Key> {
+  const options = { ...range, keyEncoding, fillCache: false, highWaterMarkBytes: scanBytes };
+  const iterator = database.iterator<Key, Buffer>(options as IteratorOptions<Key, Buffer>);
+  try {
+    let next = iterator.nextv(scanRows);
+    for (let batch = await next; batch.length > 0; batch = await next) {
+      // LevelDB reads in a thread of its own while the caller works. An error is thrown when the caller gets there.
+      next = iterator.nextv(scanRows);
+      next.catch(() => {});
+      yield batch;
+    }
+  } catch (error) {
+    throw toStorageError(error, database.location);
+  } finally {
+    await iterator.close();
+  }
+}

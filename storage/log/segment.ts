@@ -1,0 +1,163 @@
+import { readdir, readFile, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
+import { syncDirectory } from '../descriptor-sync.ts';
+import { corrupt } from '../errors.ts';
+import type { DirectoryTag } from '../format/record.ts';
+import { type Content, decodeFrame, encodeFrame, erasureOf, frameBytes, sectorBytes, tornBytes } from './frame.ts';
+import { SyncedFile } from './synced-file.ts';
+import { createZeroFilled, type FileShape } from './zero-fill.ts';
+
+/** The directory and tag of a log in segments. */
+export interface SegmentPlace {
+  readonly path: string;
+  readonly tag: DirectoryTag;
+}
+
+/** Where the next frame of a segment goes. */
+interface Cursor {
+  readonly number: number;
+  readonly size: number;
+  readonly offset: number;
+  /** Of the frame that ends at `offset`. */
+  readonly checksum: number;
+}
+
+/** The state in which a segment was found. */
+export interface FoundSegment extends Cursor {
+  /** The log continues in the next segment. */
+  readonly isFinished: boolean;
+  readonly lastFrame: Buffer;
+  /** The bytes that erase the torn frame at `offset`. Empty if there is none. */
+  readonly erasure: Buffer;
+}
+
+/** The first frame has the size of the file, the last one has a zero. All other frames are longer than these markers. */
+const markerBytes = 4;
+const marker = (value: number): Content => ({ length: markerBytes, write: (into) => void into.writeUInt32BE(value) });
+
+const nameOf = (number: number): string => `${String(number).padStart(8, '0')}.seg`;
+const seedOf = ({ tag }: SegmentPlace, number: number): number => crc32(nameOf(number), tag);
+
+export const segmentPath = ({ path }: SegmentPlace, number: number): string => join(path, nameOf(number));
+
+/** The size of the smallest segment that has room for `content`. */
+export const segmentBytes = (content: Content): number => frameBytes(content.length) + 2 * sectorBytes;
+
+/** The numbers of all segments, in ascending order. */
+export async function segmentNumbers({ path }: SegmentPlace): Promise<readonly number[]> {
+  const names = (await readdir(path)).filter(
+    (name) => /^\d+\./.test(name) && name === nameOf(Number.parseInt(name, 10)),
+  );
+  return names.map((name) => Number.parseInt(name, 10)).sort((a, b) => a - b);
+}
+
+/** Passes the content of each write to `take`. Changes nothing. Throws `CORRUPT_STORAGE` if the file is damaged. */
+export async function readSegment(
+  place: SegmentPlace,
+  number: number,
+  take: (content: Buffer) => void,
+): Promise<FoundSegment> {
+  const path = segmentPath(place, number);
+  const bytes = await readFile(path);
+  const header = decodeFrame(bytes, seedOf(place, number));
+  if (header?.content.length !== markerBytes) throw corrupt(`${path} is damaged, renamed or another node's`);
+  const size = header.content.readUInt32BE();
+  if (bytes.length !== size) throw corrupt(`${path} has ${bytes.length} bytes instead of ${size}`);
+  let { checksum } = header;
+  let lastAt = 0;
+  let offset = sectorBytes;
+  let isFinished = false;
+  while (!isFinished) {
+    const frame = decodeFrame(bytes.subarray(offset), checksum);
+    if (frame === undefined) break;
+    isFinished = frame.content.length === markerBytes;
+    if (!isFinished) take(frame.content);
+    checksum = frame.checksum;
+    lastAt = offset;
+    offset += frameBytes(frame.content.length);
+  }
+  const torn = isFinished ? 0 : tornBytes(bytes.subarray(offset), checksum);
+  if (torn === 'damaged') throw corrupt(`${path} is damaged at or after byte ${offset}`);
+  const lastFrame = Buffer.from(bytes.subarray(lastAt, offset));
+  const erasure = erasureOf(bytes.subarray(offset, offset + torn));
+  return { number, size, offset, checksum, isFinished, lastFrame, erasure };
+}
+
+/** A file of the log that is open for writing. Its size never changes, so a write syncs nothing but its own data. */
+export class Segment {
+  readonly number: number;
+  readonly size: number;
+  readonly #file: SyncedFile;
+  #offset: number;
+  #checksum: number;
+
+  private constructor(file: SyncedFile, cursor: Cursor) {
+    this.#file = file;
+    this.number = cursor.number;
+    this.size = cursor.size;
+    this.#offset = cursor.offset;
+    this.#checksum = cursor.checksum;
+  }
+
+  /** Creates a segment, or replaces an unused one. It gets its name only when it is durably filled with zeros. */
+  static async create(place: SegmentPlace, number: number, shape: FileShape): Promise<Segment> {
+    const { size } = shape;
+    const { bytes, checksum } = encodeFrame(marker(size), seedOf(place, number));
+    const unnamed = join(place.path, 'next');
+    const path = segmentPath(place, number);
+    try {
+      await createZeroFilled(unnamed, bytes, shape);
+    } catch (error) {
+      await rm(unnamed, { force: true });
+      throw error;
+    }
+    await rename(unnamed, path);
+    await syncDirectory(place.path);
+    return new Segment(await SyncedFile.open(path), { number, size, offset: bytes.length, checksum });
+  }
+
+  /**
+   * Opens a segment and erases its torn frame. The last valid frame is written again: if its process was killed or its
+   * sync failed, it can be read although it is not on the disk. So can an earlier erasure, which the sync covers.
+   */
+  static async resume(place: SegmentPlace, found: FoundSegment): Promise<Segment> {
+    const { lastFrame, erasure, offset } = found;
+    const file = await SyncedFile.open(segmentPath(place, found.number));
+    try {
+      await file.write(Buffer.concat([lastFrame, erasure]), offset - lastFrame.length);
+      await file.sync();
+    } catch (error) {
+      await file.close();
+      throw error;
+    }
+    return new Segment(file, found);
+  }
+
+  get usedBytes(): number {
+    return this.#offset;
+  }
+
+  /** One sector stays free for `finish`. */
+  fits(content: Content): boolean {
+    return this.#offset + frameBytes(content.length) + sectorBytes <= this.size;
+  }
+
+  /** The frame is durable when the promise resolves. Calls must not overlap, and none may follow a failed one. */
+  append(content: Content): Promise<void> {
+    const { bytes, checksum } = encodeFrame(content, this.#checksum);
+    const offset = this.#offset;
+    this.#offset += bytes.length;
+    this.#checksum = checksum;
+    return this.#file.write(bytes, offset);
+  }
+
+  /** Records that the log continues in the next segment, which must exist. From then on, its loss is detected. */
+  finish(): Promise<void> {
+    return this.append(marker(0));
+  }
+
+  close(): Promise<void> {
+    return this.#file.close();
+  }
+}

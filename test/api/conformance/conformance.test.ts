@@ -1,0 +1,54 @@
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe } from 'vitest';
+import { type FleetProvider, Holdfast, type HoldfastClient, type HoldfastNode } from '../../../src/index.ts';
+import { quick, RealCluster, temporaryDirectory } from '../real-cluster.ts';
+import { conformance, gatewayConformance } from './conformance.ts';
+
+describe('in a cluster of three', () => {
+  let cluster: RealCluster;
+  beforeAll(async () => {
+    cluster = await RealCluster.start();
+  });
+  afterAll(() => cluster.stop());
+
+  gatewayConformance('the leader', async () => ({ subject: cluster.leader, other: cluster.follower }));
+  conformance('a follower', async () => ({ subject: cluster.follower, other: cluster.leader }));
+  conformance('a remote client', async () => ({ subject: await cluster.connect(), other: cluster.follower }));
+});
+
+describe('in a cluster of one', () => {
+  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+  let node: HoldfastNode;
+  let client: HoldfastClient;
+  beforeAll(async () => {
+    directory = await temporaryDirectory();
+    node = await Holdfast.open({ ...quick, dataDir: join(directory.path, 'data'), listen: '127.0.0.1:0' });
+    client = await Holdfast.connect({ endpoints: node.status().members.map((member) => member.address) });
+  });
+  afterAll(async () => {
+    await client.close();
+    await node.close();
+    await directory[Symbol.asyncDispose]();
+  });
+
+  gatewayConformance('its only node', async () => ({ subject: node, other: client }));
+});
+
+describe('with a shared node', () => {
+  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+  let host: FleetProvider;
+  let client: FleetProvider;
+  beforeAll(async () => {
+    directory = await temporaryDirectory();
+    const options = { ...quick, dataDir: join(directory.path, 'data'), shared: true } as const;
+    host = await Holdfast.open(options);
+    client = await Holdfast.open(options);
+  });
+  afterAll(async () => {
+    await client.close();
+    await host.close();
+    await directory[Symbol.asyncDispose]();
+  });
+
+  gatewayConformance('its host', async () => ({ subject: host, other: client }));
+});

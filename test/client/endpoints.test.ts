@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest';
+import { Endpoints } from '../../src/client/endpoints.ts';
+import type { ClusterView } from '../../src/protocol/index.ts';
+import { countingRandom, VirtualClock } from '../api/virtual-clock.ts';
+
+const viewOf = (...addresses: string[]): ClusterView => ({
+  ...{ nodeId: 'a', role: 'leader', isReady: true, isDiskLow: false, leader: 'a' },
+  members: addresses.map((address, at) => ({ id: `m${at}`, address })),
+});
+
+const setUp = (...given: string[]) => {
+  const clock = new VirtualClock();
+  const endpoints = new Endpoints({ endpoints: given }, clock, countingRandom());
+  const round = (): readonly string[] => {
+    const tried = [endpoints.next().endpoint];
+    while (endpoints.isMidRound) tried.push(endpoints.next().endpoint);
+    return tried;
+  };
+  const fail = (endpoint: string): void => endpoints.failed(endpoint, { text: 'hangs', code: undefined });
+  return { clock, endpoints, round, fail };
+};
+
+it('an endpoint that failed a moment ago comes after all others', () => {
+  const { clock, round, fail } = setUp('a:1', 'b:1', 'c:1');
+  fail('b:1');
+
+  const rounds = Array.from({ length: 10 }, () => round());
+  clock.pass(10_000);
+  const later = Array.from({ length: 10 }, () => round());
+
+  expect(rounds.map((tried) => tried.at(-1))).toEqual(rounds.map(() => 'b:1'));
+  expect(new Set(later.map((tried) => tried.at(-1))).size).toBeGreaterThan(1);
+});
+
+it('addresses that a cluster reported earlier are kept behind the latest ones', () => {
+  const { endpoints, round } = setUp('a:1', 'b:1');
+  endpoints.learn(viewOf('a:0', 'b:1'), 'b:1');
+  endpoints.learn(viewOf('a:2', 'b:1'), 'b:1');
+  endpoints.learn(viewOf('a:2', 'b:2'), 'b:2');
+
+  const tried = round();
+
+  expect(new Set(tried.slice(0, 2))).toEqual(new Set(['a:2', 'b:2']));
+  expect(new Set(tried)).toEqual(new Set(['a:0', 'a:1', 'a:2', 'b:1', 'b:2']));
+});

@@ -1,0 +1,235 @@
+import { expect, it } from 'vitest';
+import { RemoteGateway } from '../../src/client/remote-gateway.ts';
+import type { SessionListener } from '../../src/gateway/index.ts';
+import {
+  type ClientMessage,
+  messagesOf,
+  parseClientMessage,
+  type ServerMessage,
+  serverTuple,
+} from '../../src/protocol/index.ts';
+import { encodeValue } from '../../src/transport/codec/msgpack.ts';
+import { type ConnectOptions, parseAddress, type Value } from '../../src/transport/index.ts';
+import { defaultTransportLimits } from '../../src/transport/limits.ts';
+import { countingRandom, VirtualClock } from '../api/virtual-clock.ts';
+
+const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
+
+const listener: SessionListener = {
+  answered: () => {},
+  beatAcknowledged: () => {},
+  holdRevoked: () => {},
+  revokeRequested: () => {},
+  contended: () => {},
+  ended: () => {},
+};
+
+const view: ServerMessage & { readonly kind: 'cluster' } = {
+  kind: 'cluster',
+  view: { nodeId: 'a', role: 'leader', isReady: true, isDiskLow: false, leader: 'a', members: [] },
+};
+
+/** A client with its connections, and the messages that it sent on the latest one. */
+const setUp = ({ requireLeader = true } = {}) => {
+  const clock = new VirtualClock();
+  const dialled: ConnectOptions[] = [];
+  const sent: ClientMessage[] = [];
+  const frames: Value[] = [];
+  const gateway = new RemoteGateway({
+    ...{ endpoints: ['a:1', 'b:1'], clock, random: countingRandom(), logger, label: 'client', insecure: true },
+    ...{ clusterId: undefined, requireLeader, pingIntervalMs: 1_000 },
+    dial: (options) => {
+      // The real function checks the address, too.
+      parseAddress(options.endpoint);
+      dialled.push(options);
+      sent.length = 0;
+      const send = (frame: Value): boolean => {
+        frames.push(frame);
+        for (const body of messagesOf(frame) ?? []) {
+          const message = parseClientMessage(body);
+          if (message.kind !== 'bad') sent.push(message);
+        }
+        return true;
+      };
+      return { send, close: () => {} };
+    },
+  });
+  const hear = (message: ServerMessage): void => {
+    dialled.at(-1)?.handlers.receive([serverTuple(message)]);
+    clock.pass(0);
+  };
+  /** The last node accepts the client. */
+  const accept = (): void => {
+    dialled.at(-1)?.opened?.({ clusterId: 'c', nodeId: 'a' });
+    hear(view);
+  };
+  const lose = (): void => {
+    dialled.at(-1)?.handlers.closed({ text: 'lost', refused: undefined });
+    clock.pass(5_000);
+  };
+  gateway.start(() => {});
+  clock.pass(0);
+  const pass = (ms: number): void => clock.pass(ms);
+  const endpoints = (): readonly string[] => dialled.map(({ endpoint }) => endpoint);
+  return { clock, gateway, sent, frames, endpoints, hear, accept, lose, pass };
+};
+
+it('a client that reconnects attaches its existing sessions before it opens new ones', () => {
+  const { gateway, sent, hear, accept, lose } = setUp();
+  accept();
+  gateway.open({ nonce: '1'.repeat(32), ttlMs: 5_000, label: 'l', isHome: false }, listener, () => {});
+  hear({ kind: 'opened', id: 1, session: 7 });
+  gateway.open({ nonce: '2'.repeat(32), ttlMs: 5_000, label: 'l', isHome: false }, listener, () => {});
+
+  lose();
+  accept();
+
+  expect(sent.map(({ kind }) => kind).filter((kind) => kind !== 'ping')).toEqual(['query', 'attach', 'open']);
+});
+
+it('a client does not dial members that are reported with an invalid address, and continues', () => {
+  const { endpoints, hear, accept, lose } = setUp();
+  const wrong = ['', 'nowhere', 'b:99999', '[::1:1', 'c:1'];
+  const members = wrong.map((address, at) => ({ id: `m${at}`, address }));
+  accept();
+
+  for (const { id } of members) hear({ kind: 'cluster', view: { ...view.view, leader: id, members } });
+  for (let round = 0; round < 10; round += 1) lose();
+
+  expect(new Set(endpoints())).toEqual(new Set(['a:1', 'b:1', 'c:1']));
+});
+
+it('a client registers its watches on each new stream, once its session is attached', () => {
+  const { gateway, sent, hear, accept, lose } = setUp();
+  const events: string[] = [];
+  const contentionListener: SessionListener = {
+    ...listener,
+    contended: ({ name, token }) => events.push(`${name}:${token}`),
+  };
+  const watched = (): readonly unknown[] =>
+    sent.flatMap((message) => ('hold' in message ? [[message.kind, message.session, message.hold.token]] : []));
+  accept();
+  gateway.open({ nonce: '1'.repeat(32), ttlMs: 5_000, label: 'l', isHome: false }, contentionListener, () => {});
+  hear({ kind: 'opened', id: 1, session: 7 });
+  for (const token of [1, 2]) gateway.watchHold(7, { name: 'x', token });
+  gateway.unwatchHold(7, { name: 'x', token: 1 });
+  gateway.unwatchHold(7, { name: 'x', token: 1 });
+  hear(view);
+  const first = watched();
+
+  lose();
+  gateway.watchHold(7, { name: 'y', token: 3 });
+  gateway.unwatchHold(7, { name: 'z', token: 4 });
+  accept();
+  const before = watched();
+  hear({ kind: 'attached', session: 7 });
+  hear({ kind: 'contended', session: 7, hold: { name: 'y', token: 3 } });
+  hear({ kind: 'contended', session: 8, hold: { name: 'y', token: 3 } });
+
+  expect(first).toEqual([
+    ['watch-hold', 7, 1],
+    ['watch-hold', 7, 2],
+    ['unwatch-hold', 7, 1],
+  ]);
+  expect(before).toEqual([]);
+  expect(watched()).toEqual([
+    ['watch-hold', 7, 2],
+    ['watch-hold', 7, 3],
+  ]);
+  expect(events).toEqual(['y:3']);
+});
+
+it.each([
+  [true, ['l:1']],
+  [false, []],
+])('a client with requireLeader %s, served by a follower, then dials %j', (requireLeader, expected) => {
+  const { endpoints, hear, accept } = setUp({ requireLeader });
+  accept();
+  const before = endpoints().length;
+
+  hear({ kind: 'cluster', view: { ...view.view, leader: 'l', members: [{ id: 'l', address: 'l:1' }] } });
+
+  expect(endpoints().slice(before)).toEqual(expected);
+});
+
+it('a client dials a second endpoint in parallel if the first is silent, but not if it answers', () => {
+  const { endpoints, hear, pass } = setUp();
+  const first = endpoints();
+  pass(250);
+  const second = endpoints();
+  hear({ kind: 'cluster', view: { ...view.view, isReady: false } });
+  pass(900);
+
+  expect(first).toHaveLength(1);
+  expect(new Set(second)).toEqual(new Set(['a:1', 'b:1']));
+  expect(endpoints()).toEqual(second);
+});
+
+/** A client with the open session 7. */
+const withSession = () => {
+  const client = setUp();
+  const answers: unknown[] = [];
+  client.accept();
+  const request = { nonce: '1'.repeat(32), ttlMs: 5_000, label: 'l', isHome: false };
+  client.gateway.open(request, { ...listener, answered: (_, answer) => answers.push(answer) }, () => {});
+  client.hear({ kind: 'opened', id: 1, session: 7 });
+  client.frames.length = 0;
+  return { ...client, answers };
+};
+
+it('a client sends a heartbeat at once, because the event loop may be blocked before the end of its turn', () => {
+  const { gateway, frames } = withSession();
+  gateway.beat(7, 1);
+  expect(frames).toEqual([[['beat', 7, 1]]]);
+});
+
+it('a client sends no frame above the limit of the transport, however large its requests are', () => {
+  const { gateway, frames, pass } = withSession();
+  const name = (at: number): string => String(at).padEnd(512, 'x');
+  const options = { metadata: 'm'.repeat(1_024) };
+  for (const [round, length] of [16, 64].entries()) {
+    const parts = Array.from({ length }, (_, at) => ({ name: name(at), mode: 'X', permits: 1, limit: 0 }) as const);
+    const body = { kind: 'acquire-all', waits: true, owner: 'o'.repeat(256), reenters: false, parts, options } as const;
+    for (let at = 1; at <= 256; at += 1) gateway.submit({ ...body, session: 7, sequence: 256 * round + at, mark: 0 });
+  }
+  pass(0);
+  const bytesMax = Math.max(...frames.map((frame) => encodeValue(frame).length));
+  expect(bytesMax).toBeLessThan(defaultTransportLimits.messageBytesMax);
+});
+
+it('a client sends no query and no administrative request at which a node would end the stream', () => {
+  const { gateway, frames, pass } = withSession();
+  const outcomes: unknown[] = [];
+  gateway.query({ kind: 'inspect', name: 'x'.repeat(601), consistency: 'local' }, (outcome) => outcomes.push(outcome));
+  gateway.replace('x'.repeat(65), (outcome) => outcomes.push(outcome));
+  pass(0);
+  const refused = { ok: false, failure: { code: 'INVALID_ARGUMENT' } };
+  expect(outcomes).toMatchObject([refused, refused]);
+  expect(frames).toEqual([]);
+});
+
+it('a client does not repeat a request that has ended a stream', () => {
+  const { gateway, frames, answers, hear, accept, lose } = withSession();
+  const acquire = { kind: 'acquire', session: 7, mark: 0, mode: 'X', waits: true } as const;
+  gateway.submit({ ...acquire, sequence: 1, name: '' });
+  gateway.submit({ ...acquire, sequence: 2, name: 'x' });
+  lose();
+  accept();
+  frames.length = 0;
+  hear({ kind: 'attached', session: 7 });
+  const repeated = frames.flatMap((frame) => messagesOf(frame) ?? []).map(parseClientMessage);
+  expect(repeated).toMatchObject([{ request: { name: 'x' } }]);
+  expect(answers).toEqual([{ kind: 'denied', text: expect.stringContaining('its name is empty') }]);
+});
+
+it.each([
+  ['gives up a silent link within a second', false],
+  ['keeps a link that answers', true],
+])('after a long pause, a client %s', (_, isAnswered) => {
+  const { clock, gateway, hear, pass } = withSession();
+  clock.block(15_000);
+  pass(100);
+  if (isAnswered) hear({ kind: 'pong', id: 1 });
+  pass(900);
+  expect(gateway.isConnected).toBe(isAnswered);
+});

@@ -1,0 +1,150 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import { Holdfast, type HoldfastClient } from 'holdfast';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { freePorts } from '../../../src/cli/demo/free-ports.ts';
+import { Serving } from '../serving.ts';
+import { Terminal } from '../terminal.ts';
+import { until } from '../waiting.ts';
+
+const cli = fileURLToPath(new URL('../../../dist/src/cli/main.js', import.meta.url));
+const folder = mkdtempSync(join(tmpdir(), 'holdfast-lost-output-'));
+
+/** As a shell shows a process that SIGHUP ended. */
+const hungUp = 129;
+
+let serving: Serving;
+let client: HoldfastClient;
+beforeAll(async () => {
+  serving = await Serving.of(['a']);
+  client = await serving.connect();
+  // Something to see for those who watch.
+  await client.acquireLock('held');
+});
+afterAll(async () => {
+  await client.close();
+  await serving[Symbol.asyncDispose]();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+/** Less than the TTL of the locks, which would free them as well. */
+const releaseMsMax = 5_000;
+
+const environment = (): NodeJS.ProcessEnv => ({ HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });
+
+/**
+ * Runs a line of shell, in which `$HOLDFAST` is the built program, on a terminal that goes away after `isReady`; then
+ * `act` makes the program write. Answers the exit code of the line.
+ */
+async function codeWithoutTerminal(
+  line: string,
+  isReady: (shell: Terminal) => Promise<unknown>,
+  act: () => Promise<unknown> = async () => undefined,
+): Promise<number> {
+  const result = join(folder, String(readdirSync(folder).length));
+  const script = `trap '' HUP; ${line}; echo $? > ${result}`;
+  {
+    // The limit ends what a failed test would leave behind.
+    const program = `timeout --foreground -s KILL 60 ${process.execPath} ${cli}`;
+    await using shell = await Terminal.open({ ...environment(), HOLDFAST: program, SCRIPT: script });
+    shell.line('sh -c "$SCRIPT"');
+    await isReady(shell);
+  }
+  await act();
+  return Number(await until(`the end of ${line}`, () => existsSync(result) && readFileSync(result, 'utf8')));
+}
+
+const isTaken = async (name: string): Promise<boolean> => (await client.inspect(name)).holders.length > 0;
+
+describe('a closed terminal', () => {
+  it('terminates a program that writes to it, even without a SIGHUP', async () => {
+    const act = async () => await client.acquireLock('seen');
+
+    const code = await codeWithoutTerminal(
+      'setsid -w $HOLDFAST watch --after 1',
+      async (shell) => await shell.shows('granted'),
+      act,
+    );
+
+    expect(code).toBe(hungUp);
+  });
+
+  it.each([
+    ['while it waits for the lock', ''],
+    ['before it begins', `until ! test -t 1; do sleep 0.1; done;`],
+  ])('ends holdfast lock as SIGHUP does, and releases the lock: %s', async (name, first) => {
+    const before = await client.acquireLock(name);
+    const isQueued = async () => (await client.inspect(name)).queue.length > 0;
+    const queued = async () => await until('holdfast to wait for the lock', isQueued);
+
+    const code = await codeWithoutTerminal(
+      `echo begun; ${first} setsid -w $HOLDFAST lock '${name}' --json -- sleep 1000`,
+      async (shell) => (first === '' ? await queued() : await shell.shows('begun')),
+      async () => {
+        await queued();
+        await before.release();
+      },
+    );
+
+    expect(code).toBe(hungUp);
+    await until('the release', async () => !(await isTaken(name)), releaseMsMax);
+  });
+
+  it('terminates the command under a lock on SIGHUP, without crashing holdfast', async () => {
+    const code = await codeWithoutTerminal(
+      '$HOLDFAST lock told -- sleep 1000',
+      async () => await until('the lock to be held', async () => await isTaken('told')),
+    );
+
+    expect(code).toBe(hungUp);
+    await until('the release', async () => !(await isTaken('told')), releaseMsMax);
+  });
+});
+
+/** Runs a line of shell in which `holdfast` is the built program, ended after a minute. */
+async function shell(line: string): Promise<{ readonly code: number | null; readonly stderr: string }> {
+  const child = spawn('sh', ['-c', `holdfast() { timeout -s KILL 60 "$NODE" "$CLI" "$@"; }; ${line}`], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+    env: { ...process.env, NODE: process.execPath, CLI: cli, ...environment() },
+  });
+  const [stderr, [code]] = await Promise.all([text(child.stderr), once(child, 'close')]);
+  return { code, stderr };
+}
+
+describe.skipIf(!existsSync('/dev/full'))('a full disk', () => {
+  it.each(['locks', 'watch --after 1', 'demo --seconds 600'])('gives exit code 74 and one line: %s', async (args) => {
+    const { code, stderr } = await shell(`holdfast ${args} > /dev/full`);
+
+    expect(stderr).toMatch(/^holdfast: standard output cannot be written: ENOSPC.*\n$/);
+    expect(code).toBe(74);
+  });
+
+  it('for messages does not affect the command under a lock', async () => {
+    const { code } = await shell('holdfast lock noted --json -- sh -c "exit 7" 2> /dev/full');
+
+    expect(code).toBe(7);
+  });
+
+  it('for log output lets a node keep serving, and close on request', async () => {
+    const [port] = await freePorts(1);
+    const address = `127.0.0.1:${port}`;
+    const args = [cli, 'serve', '--data-dir', join(folder, 'node'), '--listen', address, '--health-listen', 'off'];
+    const full = openSync('/dev/full', 'w');
+    const node = spawn(process.execPath, args, { stdio: ['ignore', full, 'ignore'] });
+    closeSync(full);
+    const ended = once(node, 'exit');
+    try {
+      await using remote = await Holdfast.connect({ endpoints: [address] });
+      expect(await remote.tryAcquireLock('unlogged')).not.toBeNull();
+      node.kill('SIGTERM');
+      expect(await ended).toEqual([0, null]);
+    } finally {
+      node.kill('SIGKILL');
+    }
+  });
+});

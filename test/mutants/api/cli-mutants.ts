@@ -1,0 +1,100 @@
+import type { Mutant } from '../mutant.ts';
+
+const lockArguments = { in: 'splitWords', killer: { tests: ['test/e2e/cli/lock-arguments.test.ts'] } };
+const scopes = { tests: ['test/testing/hazards.test.ts', 'test/api/locks/composite.test.ts'] };
+
+/** Bugs of the program, and of what runs while something is held. */
+export const cliMutants: readonly Mutant[] = [
+  {
+    ...lockArguments,
+    id: 'cli-last-dashes',
+    guard: 'the first dashes end the names; later ones belong to the command',
+    find: "argv.indexOf('--')",
+    plant: "argv.lastIndexOf('--')",
+  },
+  {
+    ...lockArguments,
+    id: 'cli-shared-alone',
+    guard: 'several shared locks are shared',
+    find: "return { lock: name, mode: 'read' };",
+    plant: "return { lock: name, mode: 'write' };",
+  },
+  {
+    ...lockArguments,
+    id: 'cli-write-beside',
+    guard: 'a write lock is not requested as an exclusive lock, or readers would be let in',
+    find: '  if (kind.write === true) return await client.acquireWriteLock(name, options);\n',
+    plant: '',
+  },
+  {
+    ...lockArguments,
+    id: 'cli-permits-of-many',
+    guard: 'as many permits as were asked for are held of each semaphore',
+    find: 'createSemaphore(name, kind.semaphore), permits: kind.permits ?? 1 }',
+    plant: 'createSemaphore(name, kind.semaphore), permits: 1 }',
+  },
+  {
+    id: 'cli-kept-events',
+    guard: 'serve keeps the configured number of events',
+    in: 'completed',
+    find: 'keptEvents: given.keptEvents,',
+    plant: 'keptEvents: given.keptEntries,',
+    killer: { tests: ['test/e2e/cli/serve-settings.test.ts'] },
+  },
+  {
+    id: 'cli-legacy-code-page',
+    guard: 'a configuration file in a legacy code page is refused, not misread',
+    in: 'textFileAt',
+    find: 'if (isUtf8(content)) return',
+    plant: 'if (content.length > 0) return',
+    killer: { tests: ['test/e2e/cli/config-file.test.ts'] },
+  },
+  {
+    id: 'cli-jobs-left',
+    guard: 'the jobs of a shell under a lock end before the lock passes on',
+    in: 'ForeignGroup',
+    find: 'return processesOf(this.#command, this.#session);',
+    plant: 'return processesOf(this.#command, this.#session).slice(0, 0);',
+    killer: { tests: ['test/e2e/cli/lock-command-on-terminal.test.ts'] },
+  },
+  {
+    id: 'cli-terminal-unguarded',
+    guard: 'a command that has the terminal is ended before its lock can pass on, too',
+    in: 'Watchdog',
+    find: 'new ForeignGroup(message)',
+    plant: "new ForeignGroup({ pid: 0, job: '-' })",
+    killer: { tests: ['test/e2e/cli/lock-command-on-terminal.test.ts'] },
+  },
+  {
+    id: 'use-hides-error',
+    guard: 'an error of the release does not hide the error of the callback',
+    in: 'runWhileHeld',
+    find: '    await handle[Symbol.asyncDispose]();\n',
+    plant: '    await handle.release();\n',
+    killer: scopes,
+  },
+  {
+    id: 'use-hides-loss',
+    guard: 'a callback that finished without its lock is not reported as a success',
+    in: 'runWhileHeld',
+    find: '    if (!(error instanceof TimeoutError)) throw error;\n',
+    plant: '',
+    killer: scopes,
+  },
+  {
+    id: 'use-all-without-options',
+    guard: 'several locks for one callback are requested with the given options',
+    in: 'Provider',
+    find: 'return this.acquireAll(requests, options).then(',
+    plant: 'return this.acquireAll(requests).then(',
+    killer: { tests: ['test/api/locks/composite.test.ts'] },
+  },
+  {
+    id: 'use-all-unreleased',
+    guard: 'several locks for one callback are released when it ends',
+    in: 'CompositeHandle',
+    find: 'await Promise.allSettled(this.parts.map((part) => part.release()));',
+    plant: 'await Promise.allSettled(this.parts.slice(1).map((part) => part.release()));',
+    killer: { tests: ['test/api/locks/composite.test.ts'] },
+  },
+];

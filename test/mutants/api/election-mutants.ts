@@ -1,0 +1,200 @@
+import type { Mutant } from '../mutant.ts';
+
+const table = { tests: ['test/table/proclaim.test.ts'] };
+
+/** Bugs of proclaimed values. */
+const proclaiming: readonly Mutant[] = [
+  {
+    id: 'proclaim-elsewhere',
+    guard: 'a value is given to the hold of that name alone',
+    in: 'Requests',
+    find: '    if (hold?.lock.name !== name) return answers.notHeld;\n    this.#locks.label(hold, metadata);',
+    plant: '    if (hold === undefined) return answers.notHeld;\n    this.#locks.label(hold, metadata);',
+    killer: table,
+  },
+  {
+    id: 'proclaim-unwritten',
+    guard: 'a value is part of the next checkpoint',
+    in: 'Locks',
+    find: 'hold.terms.options, metadata };\n    this.#state.changes.holds.put(hold);\n',
+    plant: 'hold.terms.options, metadata };\n',
+    killer: table,
+  },
+  {
+    id: 'proclaim-for-all-parts',
+    guard: 'a value belongs to one hold, even if its request was granted several',
+    in: 'Locks',
+    find: 'hold.terms.options = { ...hold.terms.options, metadata };',
+    plant: 'hold.terms.options = Object.assign(hold.terms.options ?? {}, { metadata });',
+    killer: table,
+  },
+  {
+    id: 'proclaim-repeated',
+    guard: 'the same sequence with another value is another request',
+    in: 'isSameBody',
+    find: 'return field.areSameCells(bodyCells(one), bodyCells(other));',
+    plant: 'return field.areSameCells(bodyCells(one).slice(0, 3), bodyCells(other).slice(0, 3));',
+    killer: table,
+  },
+  {
+    id: 'proclaim-unbounded',
+    guard: 'a value that is too long or not a string is refused before it enters the log',
+    in: 'parseHoldBody',
+    find: "metadata: field.metadata(metadata, 'its metadata')",
+    plant: 'metadata: String(metadata)',
+    killer: table,
+  },
+  {
+    id: 'proclaim-told-wrong',
+    guard: 'an event of a value is kept whole',
+    in: 'fitsColumns',
+    find: 'return names !== undefined && (',
+    plant: 'return names === undefined || (',
+    killer: { tests: ['test/testing/conformance.test.ts'] },
+  },
+  {
+    id: 'proclaims-at-once',
+    guard: 'only one value is in flight, or a later one could be applied first',
+    in: 'Proclamations',
+    find: 'if (this.#underWay !== undefined || round === undefined) return;',
+    plant: 'if (round === undefined) return;',
+    killer: { tests: ['test/session/proclamations.test.ts'] },
+  },
+  {
+    id: 'proclaim-surely-not',
+    guard: 'what was sent without an answer may be applied',
+    in: 'Proclamations',
+    find: '    for (const caller of round.callers) caller.isSent = true;\n',
+    plant: '',
+    killer: { tests: ['test/session/proclamations.test.ts'] },
+  },
+];
+
+const candidacy = { tests: ['test/api/election/campaign-loop.test.ts'] };
+
+/** Bugs of campaigns. */
+const campaigning: readonly Mutant[] = [
+  {
+    id: 'resigns-before-the-end',
+    guard: 'nobody else is elected while anything of a term still runs',
+    in: 'CampaignLoop',
+    find: '    this.#candidate.leads(hold, (failure) => {',
+    plant: '    this.#clock.after(20, () => hold.release(() => {}));\n    this.#candidate.leads(hold, (failure) => {',
+    killer: { ...candidacy, seeds: 150 },
+  },
+  {
+    id: 'campaigns-without-rest',
+    guard: 'campaigns are separated by a delay, which grows after failures',
+    in: 'CampaignLoop',
+    find: 'const restMs = this.#failures > 0 ? this.#delayMs : this.#electedAt + this.#delayMs - this.#clock.now();',
+    plant: 'const restMs = 1;',
+    killer: candidacy,
+  },
+  {
+    id: 'failures-remembered',
+    guard: 'a successful term resets the count of failures',
+    in: 'CampaignLoop',
+    find: '      this.#failures = 0;\n',
+    plant: '',
+    killer: candidacy,
+  },
+  {
+    id: 'stops-after-the-rest',
+    guard: 'a loop that waits for its next campaign ends at once when it is stopped',
+    in: 'CampaignLoop',
+    find: '      this.#rest?.cancel();\n      this.#end();\n',
+    plant: '',
+    killer: candidacy,
+  },
+  {
+    id: 'campaign-not-given-up',
+    guard: 'a campaign is given up when it is stopped',
+    in: 'CampaignLoop',
+    find: "    if (this.#state === 'campaigning') this.#campaign?.giveUp({ kind: 'abort', reason: undefined });\n",
+    plant: '',
+    killer: candidacy,
+  },
+  {
+    id: 'rests-in-vain',
+    guard: 'a loop does not wait for its next campaign after the provider is closed',
+    in: 'CampaignLoop',
+    find: '    if (this.#isPoolStopped) return this.#ask();\n',
+    plant: '',
+    killer: candidacy,
+  },
+  {
+    id: 'begins-what-is-lost',
+    guard: 'the work does not start if the leadership is already lost',
+    in: 'LeaderTerm',
+    find: 'isOver ? undefined : this.#lead(this.#leadership, this.#stop.signal);',
+    plant: 'this.#lead(this.#leadership, this.#stop.signal);',
+    killer: { tests: ['test/api/election/leader-term.test.ts'] },
+  },
+  {
+    id: 'leads-on-when-lost',
+    guard: 'the work is told to stop when the leadership is lost',
+    in: 'LeaderTerm',
+    find: "    else signal.addEventListener('abort', lost, { once: true });\n",
+    plant: '',
+    killer: { tests: ['test/api/election/leader-term.test.ts'] },
+  },
+];
+
+const watch = { tests: ['test/api/election/leader-watch.test.ts'] };
+
+/** Bugs of observers. */
+const observing: readonly Mutant[] = [
+  {
+    id: 'observer-asks-anybody',
+    guard: 'what an observer is shown is confirmed by a quorum',
+    in: 'LeaderWatch',
+    find: "consistency: 'linearizable' } as const;",
+    plant: "consistency: 'local' } as const;",
+    killer: { ...watch, seeds: 150 },
+  },
+  {
+    id: 'observer-goes-back',
+    guard: 'an observer ignores an answer that is older than its last state',
+    in: 'LeaderWatch',
+    find: 'if (before !== undefined && view.index < before.index) return this.#later(() => this.#readState());',
+    plant: '',
+    killer: watch,
+  },
+  {
+    id: 'observer-misses-the-lost',
+    guard: 'an observer queries again when events were lost',
+    in: 'LeaderWatch',
+    find: "if ('firstIndex' in answer || answer.events.some((event) => this.#concerns(event))) return this.#readState();",
+    plant:
+      "if ('firstIndex' in answer) return this.#listen();\n" +
+      '      if (answer.events.some((event) => this.#concerns(event))) return this.#readState();',
+    killer: watch,
+  },
+  {
+    id: 'observer-gives-up',
+    guard: 'an observer survives a cluster that cannot answer',
+    in: 'LeaderWatch',
+    find: 'if (this.#shouldRetry && error instanceof LockError && error.retryable) this.#later(again);\n    else ',
+    plant: '',
+    killer: watch,
+  },
+  {
+    id: 'observer-minds-longer-names',
+    guard: 'events of longer names cause no query',
+    in: 'LeaderWatch',
+    find: "return 'token' in event && event.name === this.#name;",
+    plant: "return 'token' in event;",
+    killer: watch,
+  },
+  {
+    id: 'observer-told-again',
+    guard: 'an observer does not get the same state twice',
+    in: 'LeaderWatch',
+    find: '      if (before !== undefined && isSame(before, view)) return this.#listen();\n',
+    plant: '',
+    killer: watch,
+  },
+];
+
+/** Bugs of elections. */
+export const electionMutants: readonly Mutant[] = [...proclaiming, ...campaigning, ...observing];

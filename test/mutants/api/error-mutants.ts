@@ -1,0 +1,100 @@
+import type { Mutant } from '../mutant.ts';
+
+const signals = { tests: ['test/api/signals.test.ts'] };
+const inherited = { tests: ['test/api/inherited-options.test.ts'] };
+const callbacks = { tests: ['test/api/callbacks.test.ts'] };
+const unreachable = { tests: ['test/api/provider/unreachable.test.ts'] };
+const notReady = { tests: ['test/api/provider/not-ready.test.ts'] };
+const position = { tests: ['test/api/queries/event-position.test.ts'] };
+
+/** Bugs of errors that hide their cause, and of options and signals that users hand in. */
+export const errorMutants: readonly Mutant[] = [
+  {
+    id: 'signal-kept-after-the-call',
+    guard: 'a signal that outlives its calls keeps nothing of them',
+    in: 'whenAborted',
+    find: 'if (watch.listeners.delete(listener) && watch.listeners.size === 0) stopWatching(signal, watch);',
+    plant: 'watch.listeners.delete(listener);',
+    killer: signals,
+  },
+  {
+    id: 'signal-listened-to-by-each-call',
+    guard: 'however many calls share a signal, it has one listener',
+    in: 'whenAborted',
+    find: 'const watch = watches.get(signal) ?? watchOver(signal);',
+    plant: 'const watch = watchOver(signal);',
+    killer: signals,
+  },
+  {
+    id: 'inherited-options-dropped',
+    guard: 'an inherited timeout counts where options are copied',
+    in: 'copyOptions',
+    find: 'if (name in options && !Object.hasOwn(options, name))',
+    plant: 'if (Object.hasOwn(options, name))',
+    killer: inherited,
+  },
+  {
+    id: 'inherited-web-lock-mode-dropped',
+    guard: 'an inherited mode of a web lock counts',
+    in: 'convertOptions',
+    find: '= Object(options ?? {});',
+    plant: '= { ...Object(options ?? {}) };',
+    killer: inherited,
+  },
+  {
+    id: 'callback-errors-silent',
+    guard: 'what a callback throws is seen without a logger',
+    in: 'report',
+    find: 'if (!isPrinted) return logger[level]',
+    plant: 'if (logger !== undefined) return logger[level]',
+    killer: callbacks,
+  },
+  {
+    id: 'logger-stops-the-node',
+    guard: 'a logger that throws stops neither node nor lock',
+    in: 'guardedLogger',
+    find: 'if (logger === silentLogger) return logger;',
+    plant: 'if (logger !== undefined) return logger;',
+    killer: callbacks,
+  },
+  {
+    id: 'timeout-without-its-cause',
+    guard: 'an unreachable cluster does not look like a busy lock',
+    in: 'givenUpError',
+    find: "isUnsent || isUngranted || outcome === 'unknown' ? pool.outage : undefined",
+    plant: 'undefined',
+    killer: unreachable,
+  },
+  {
+    id: 'outage-unheard',
+    guard: 'a request without a timeout that waits for an unreachable cluster is reported',
+    in: 'OutageWatch',
+    find: 'if (found !== undefined && this.#wasOut && waits && this.#reported === undefined) {',
+    plant: 'if (found === undefined && this.#wasOut && waits && this.#reported === undefined) {',
+    killer: unreachable,
+  },
+  {
+    id: 'refusals-of-peers-forgotten',
+    guard: 'a node that does not become ready reports what its peers answered',
+    in: 'PeerFailures',
+    find: '        this.#refused(nodeId, rejection);\n',
+    plant: '',
+    killer: notReady,
+  },
+  {
+    id: 'position-of-another-cluster-believed',
+    guard: 'a position that the log never reached is reported to the reader',
+    in: 'askForEvents',
+    find: 'if (appliedIndex >= index) return value;',
+    plant: 'if (appliedIndex >= 0) return value;',
+    killer: position,
+  },
+  {
+    id: 'lagging-node-taken-for-another-cluster',
+    guard: 'a reader continues at a node that only lags',
+    in: 'askForEvents',
+    find: 'if (end === undefined || end.appliedIndex >= index) return value;',
+    plant: 'if (end !== undefined && end.appliedIndex >= index) return value;',
+    killer: position,
+  },
+];

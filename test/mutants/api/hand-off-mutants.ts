@@ -1,0 +1,121 @@
+import type { Mutant } from '../mutant.ts';
+
+const queues = { tests: ['test/session/hand-off/local-hand-off.test.ts'] };
+const options = { tests: ['test/session/hand-off/local-hand-off-options.test.ts'] };
+const fences = { tests: ['test/fencing/fence.test.ts'] };
+
+/** Bugs of callers in one process that hand a lock to each other. */
+export const handOffMutants: readonly Mutant[] = [
+  {
+    id: 'hand-off-has-no-last-turn',
+    guard: 'other sessions wait for at most 32 turns',
+    in: 'SharedHold',
+    find: '(turn >= turnsMax || ageMs >= shareMsMax)',
+    plant: 'ageMs >= shareMsMax',
+    killer: queues,
+  },
+  {
+    id: 'hand-off-takes-its-time',
+    guard: 'other sessions wait for at most 100 ms and a turn',
+    in: 'SharedHold',
+    find: '(turn >= turnsMax || ageMs >= shareMsMax)',
+    plant: 'turn >= turnsMax',
+    killer: queues,
+  },
+  {
+    id: 'hand-off-trusts-its-notices',
+    guard: 'a missed notice does not keep other sessions waiting for ever',
+    in: 'SharedHold',
+    find: 'this.#isRevokeRequested || ageMs >= unwatchedMsMax',
+    plant: 'this.#isRevokeRequested',
+    killer: queues,
+  },
+  {
+    id: 'hand-off-hears-of-nobody',
+    guard: 'a process that hands a lock off locally subscribes to contention from other sessions',
+    in: 'SharedHold',
+    find: '    this.#watch();\n',
+    plant: '',
+    killer: queues,
+  },
+  {
+    id: 'hand-off-ignores-administrators',
+    guard: 'a release that was requested reaches the cluster',
+    in: 'SharedHold',
+    find: 'this.#isRevokeRequested || ageMs >= unwatchedMsMax',
+    plant: 'ageMs >= unwatchedMsMax',
+    killer: options,
+  },
+  {
+    id: 'hand-off-uses-up-the-maximum-hold',
+    guard: 'each turn has nearly the whole maximum hold time',
+    in: 'SharedHold',
+    find: '    if (isBounded && ageMs >= shareMsMax) return true;\n',
+    plant: '',
+    killer: options,
+  },
+  {
+    id: 'hand-off-begins-the-maximum-hold-again',
+    guard: 'all turns share the maximum hold time that the cluster counts',
+    in: 'Grant',
+    find: 'holdMsMax !== undefined && this.#deadline === undefined) {',
+    plant: 'holdMsMax !== undefined) {\n      this.#timer?.cancel();\n      this.#timer = undefined;',
+    killer: options,
+  },
+  {
+    id: 'hand-off-of-a-lost-hold',
+    guard: 'nobody gets a hold that was lost between two turns',
+    in: 'LocalQueue',
+    find: 'next === undefined || !hold.isHeld',
+    plant: 'next === undefined',
+    killer: queues,
+  },
+  {
+    id: 'hand-off-forgets-those-who-wait',
+    guard: 'callers queue again after a loss',
+    in: 'HoldView',
+    find: '    if (sharing !== undefined) changes.tell(() => sharing.ended());\n    this.grant.conversions',
+    plant: '    this.grant.conversions',
+    killer: queues,
+  },
+  {
+    id: 'hand-off-leaves-its-request',
+    guard: 'the last caller that gives up withdraws the request of the process',
+    in: 'LocalQueue',
+    find: '    asked.acquisition?.giveUp(why);\n',
+    plant: '',
+    killer: options,
+  },
+  {
+    id: 'hand-off-between-different-options',
+    guard: 'callers with other metadata have a hold of their own',
+    in: 'LocalQueues',
+    find: "request.kind === 'acquire-all' && request.options !== undefined",
+    plant: "request.kind === 'acquire-all' && request.options === null",
+    killer: options,
+  },
+  {
+    id: 'hand-off-between-owners',
+    guard: 'the cluster compares the owners of all requests',
+    in: 'acquire',
+    find: 'localHandOff && waits && !isOwn',
+    plant: 'localHandOff && waits',
+    killer: options,
+  },
+  {
+    id: 'hand-off-leaves-a-guard-behind',
+    guard: 'a released handle guards nothing, though its token is current',
+    in: 'passedOnError',
+    find: "Reflect.get(hold, 'isPassedOn') !== true || ",
+    plant: "Reflect.get(hold, 'isPassedOn') !== undefined || ",
+    killer: options,
+  },
+  {
+    id: 'fence-admits-an-earlier-turn',
+    guard: 'a fence refuses a lower turn under the same token',
+    in: 'Fence',
+    find: 'if (turn < highestTurn) {',
+    plant: 'if (turn < 1) {',
+    killer: fences,
+  },
+];

@@ -1,0 +1,56 @@
+import type { Mutant } from '../mutant.ts';
+
+const sharing = { tests: ['test/host/shared/shared-node.test.ts'] };
+const moving = { tests: ['test/client/moving.test.ts'] };
+
+/** Bugs of nodes that several processes share. */
+export const sharingMutants: readonly Mutant[] = [
+  {
+    id: 'sharing-second-lock',
+    guard: 'the locked file of a data directory is never replaced, because another process may have it',
+    in: 'emptyLock',
+    find: "name !== 'LOCK'",
+    plant: "name !== ''",
+    killer: { tests: ['test/storage/directory/directory.test.ts'] },
+  },
+  {
+    id: 'sharing-original-of-copy',
+    guard: 'a copy of a data directory does not lead to the node of its original',
+    in: 'readHostRecord',
+    find: 'found.data.directory === (await directoryId(dataDir))',
+    plant: "found.data.directory !== ''",
+    killer: sharing,
+  },
+  {
+    id: 'sharing-other-node',
+    guard: 'a process with another node id does not use the shared node',
+    in: 'contradictionWith',
+    find: 'if (host.nodeId !== nodeId)',
+    plant: 'if (host.nodeId === undefined)',
+    killer: sharing,
+  },
+  {
+    id: 'sharing-network-disk',
+    guard: 'a node on a network file system is not shared unless its locks are declared reliable',
+    in: 'SharedNode',
+    find: 'if (network === undefined) return;',
+    plant: "if (network !== '') return;",
+    killer: { tests: ['test/api/options.test.ts'] },
+  },
+  {
+    id: 'sharing-home-session',
+    guard: 'the sessions of a process survive the node that it hosts',
+    in: 'Connection',
+    find: 'this.#link !== undefined && this.#link !== this.#outdated && this.#canServe(this.#link.view)',
+    plant: 'this.#link !== undefined && this.#canServe(this.#link.view)',
+    killer: moving,
+  },
+  {
+    id: 'sharing-strayed-client',
+    guard: 'a client with a fixed list of nodes uses no other',
+    in: 'Endpoints',
+    find: 'if (this.#isFixed) return;',
+    plant: 'if (this.#isFixed && this.isEmpty) return;',
+    killer: moving,
+  },
+];

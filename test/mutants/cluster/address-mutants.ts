@@ -1,0 +1,98 @@
+import type { Mutant } from '../mutant.ts';
+
+const raft = { tests: ['test/raft/address-change.test.ts'] };
+const nodes = { tests: ['test/node/peers/addresses.test.ts'] };
+const members = { tests: ['test/node/peers/peer-registry.test.ts'] };
+const links = { tests: ['test/transport/peers/alternatives.test.ts'] };
+
+/** Guards around addresses that change while their nodes stay members. */
+export const addressMutants: readonly Mutant[] = [
+  {
+    id: 'address-while-replacing',
+    guard: 'no address is written while a newcomer catches up',
+    in: 'refusalOfAddress',
+    find: "return 'change-in-progress';\n  const known",
+    plant: 'return undefined;\n  const known',
+    killer: raft,
+  },
+  {
+    id: 'address-unwritable',
+    guard: 'an address that no configuration can hold stops no leader',
+    in: 'refusalOfAddress',
+    find: "return isNews && isWritable(member.address) ? undefined : 'bad-change';",
+    plant: "return isNews || isWritable('') ? undefined : 'bad-change';",
+    killer: raft,
+  },
+  {
+    id: 'voters-in-one-step',
+    guard: 'voters change by way of a joint configuration only',
+    in: 'Membership',
+    find: 'invariant(mayFollow(this.configuration, configuration),',
+    plant: 'invariant(mayFollow(configuration, configuration),',
+    killer: raft,
+  },
+  {
+    id: 'address-before-formed',
+    guard: 'no address is written before every first member has started',
+    in: 'AddressWriter',
+    find: 'voters.every(({ id }) => this.#deps.hasStarted(id))',
+    plant: "voters.every(({ id }) => this.#deps.hasStarted(id) || id !== '')",
+    killer: nodes,
+  },
+  {
+    id: 'address-back-and-forth',
+    guard: 'a node whose address keeps changing does not fill the log',
+    in: 'AddressWriter',
+    find: 'return last === undefined || now - last.at >= last.pauseMs;',
+    plant: 'return last === undefined || now >= last.at;',
+    killer: nodes,
+  },
+  {
+    id: 'address-untold',
+    guard: 'a follower tells the leader where it met a member',
+    in: 'Replica',
+    find: 'for (const process of due) this.#forwarder.sendAddress(leader, process);',
+    plant: 'for (const process of due.slice(due.length)) this.#forwarder.sendAddress(leader, process);',
+    killer: nodes,
+  },
+  {
+    id: 'address-of-older-run',
+    guard: 'a process that has a successor proves no address',
+    in: 'PeerRegistry',
+    find: 'this.#runs.proofOfCopy(hello) === undefined ? hello : undefined;',
+    plant: 'hello;',
+    killer: members,
+  },
+  {
+    id: 'address-of-former-life',
+    guard: 'a node that was replaced proves no address of its successor',
+    in: 'PeerAddresses',
+    find: 'return memberId(hello.nodeId, hello.incarnation) === member ? hello : undefined;',
+    plant: 'return hello.nodeId === nodeIdOf(member) ? hello : undefined;',
+    killer: members,
+  },
+  {
+    id: 'address-of-reported-successor',
+    guard: 'a process whose successor was met by another node proves no address',
+    in: 'PeerAddresses',
+    find: 'if (hello === undefined || hello.run < this.#runOf(member)) return undefined;',
+    plant: 'if (hello === undefined || hello.run < 0) return undefined;',
+    killer: members,
+  },
+  {
+    id: 'address-unheard-while-blank',
+    guard: 'a node with an empty disk looks for its cluster at the address that a member connected from',
+    in: 'PeerRegistry',
+    find: 'this.#addresses.introduced(hello);\n    return {',
+    plant: 'return {',
+    killer: nodes,
+  },
+  {
+    id: 'gone-from-an-old-address',
+    guard: 'a refused connection at a former address of a peer does not mean that its process has exited',
+    in: 'PeerLink',
+    find: "const isGone = outcome.kind === 'refused' && this.#dialled === this.#home;",
+    plant: "const isGone = outcome.kind === 'refused';",
+    killer: links,
+  },
+];

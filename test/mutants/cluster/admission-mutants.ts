@@ -1,0 +1,77 @@
+import type { Mutant } from '../mutant.ts';
+
+/** Bugs in how a node joins a cluster, and in how it learns that it has left. */
+export const admissionMutants: readonly Mutant[] = [
+  {
+    id: 'leader-not-followed',
+    guard: 'a node that asks a follower to join goes on to the leader',
+    in: 'PeerRegistry',
+    find: 'nodeIds.add(nodeId);',
+    plant: 'void nodeId;',
+    killer: { tests: ['test/node/peers/join-through-members.test.ts'] },
+  },
+  {
+    id: 'leader-not-sent',
+    guard: 'a refusal carries the leader that it names',
+    in: 'OutboundStream',
+    find: 'leader: leaderIn(headers),',
+    plant: 'leader: leaderIn(headers) && undefined,',
+    killer: { tests: ['test/transport/refusal-contract.test.ts'] },
+  },
+  {
+    id: 'blank-wait-silent',
+    guard: 'a node that stays blank logs why',
+    in: 'BlankWait',
+    find: 'if (now < this.#logAt) return;',
+    plant: 'if (now !== this.#logAt + 0.5) return;',
+    killer: { tests: ['test/node/peers/blank-wait.test.ts'] },
+  },
+  {
+    id: 'blank-wait-hides-join',
+    guard: 'blank nodes that all have --join say so',
+    in: 'BlankWait',
+    find: 'if (own.joins === true) return',
+    plant: 'if (own.joins === true && answers.length === 0) return',
+    killer: { tests: ['test/node/peers/blank-wait.test.ts'] },
+  },
+  {
+    id: 'learner-retires-voter',
+    guard: 'a replacement records its start only after the former incarnation has lost its vote',
+    in: 'hasOwnPlace',
+    find: 'id !== self && nodeIdOf(id) === node',
+    plant: "id !== self && nodeIdOf(id) === ''",
+    killer: { tests: ['test/node/own-start.test.ts'] },
+  },
+  {
+    id: 'replacement-frees-locks',
+    guard: 'a replacement does not end sessions whose holder may still rely on them (G8)',
+    in: 'recordStart',
+    find: '!table.views.isHeldAtOtherIncarnation(node, incarnation)',
+    plant: "!table.views.isHeldAtOtherIncarnation('', incarnation)",
+    killer: { tests: ['test/node/own-start.test.ts'] },
+  },
+  {
+    id: 'no-row-no-member',
+    guard: 'a node works although the table has no room for its id',
+    in: 'recordStart',
+    find: 'done(true);',
+    plant: 'done(isCurrent);',
+    killer: { tests: ['test/node/own-start.test.ts'] },
+  },
+  {
+    id: 'lost-configuration-trusted',
+    guard: 'a peer that is no member is refused, also if its newest configuration was lost',
+    in: 'PeerRegistry',
+    find: '<= this.#deps.commitIndex();',
+    plant: '<= Math.min(this.#deps.commitIndex(), this.#deps.configuration()?.index ?? 0);',
+    killer: { tests: ['test/node/membership/membership-verdicts.test.ts'] },
+  },
+  {
+    id: 'uncommitted-configuration-judges',
+    guard: 'a configuration that may be lost refuses no peer',
+    in: 'PeerRegistry',
+    find: 'Math.max(configIndex, this.#deps.configuration()?.index ?? 0)',
+    plant: 'configIndex',
+    killer: { tests: ['test/node/membership/membership-verdicts.test.ts'] },
+  },
+];

@@ -1,0 +1,80 @@
+import type { Mutant } from '../mutant.ts';
+
+const balancers = { tests: ['test/node/balancers.test.ts'] };
+const proxies = { tests: ['test/security/proxies.test.ts'] };
+
+/** Bugs of clients and peers behind balancers, proxies and long links. */
+export const endpointMutants: readonly Mutant[] = [
+  {
+    id: 'endpoint-dialled-once',
+    guard: 'a client dials the endpoint of its link again, because it may lead to other nodes',
+    in: 'Connection',
+    find: ' && this.#endpoints.leadsOnlyTo(endpoint, this.#link.view)',
+    plant: '',
+    killer: balancers,
+  },
+  {
+    id: 'endpoint-behind-others',
+    guard: 'a balancer is dialled before the addresses that may be out of reach',
+    in: 'Endpoints',
+    find: 'this.#isIndirect ? this.#givenFirst(ordered) : ordered',
+    plant: 'ordered',
+    killer: balancers,
+  },
+  {
+    id: 'endpoint-one-attempt',
+    guard: 'an attempt that hangs does not block its endpoint',
+    in: 'Attempts',
+    find: 'first.startedAt >= aloneMs',
+    plant: 'first.startedAt >= Number.POSITIVE_INFINITY',
+    killer: balancers,
+  },
+  {
+    id: 'endpoint-first-denial',
+    guard: 'one node that refuses a token does not end the search',
+    in: 'Endpoints',
+    find: 'this.#denials >= refusalsForVerdict && ',
+    plant: '',
+    killer: balancers,
+  },
+  {
+    id: 'endpoint-first-dismissal',
+    guard: 'one node that refuses a client does not end its sessions',
+    in: 'Succession',
+    find: ' || this.#refusals < refusalsForVerdict',
+    plant: '',
+    killer: balancers,
+  },
+  {
+    id: 'endpoint-own-cluster',
+    guard: 'a client does not take its own cluster for another one',
+    in: 'Succession',
+    find: ' || clusterId === this.#deps.clusterId()',
+    plant: '',
+    killer: balancers,
+  },
+  {
+    id: 'endpoint-fixed-limit',
+    guard: 'time limits grow after a timeout',
+    in: 'GrowingLimit',
+    find: '2 * this.#ms',
+    plant: 'this.#ms',
+    killer: balancers,
+  },
+  {
+    id: 'endpoint-plaintext-after-reset',
+    guard: 'only an answer in plaintext leads to a connection without TLS',
+    in: 'reach',
+    find: "outcome.kind === 'plaintext' && security.insecure",
+    plant: "outcome.kind !== 'trusted' && security.insecure",
+    killer: proxies,
+  },
+  {
+    id: 'endpoint-reset-as-verdict',
+    guard: 'a reset is no verdict on a certificate',
+    in: 'failureOf',
+    find: "{ kind: 'unreachable', text: outcome.text }",
+    plant: "{ kind: 'distrusted', text: outcome.text }",
+    killer: proxies,
+  },
+];

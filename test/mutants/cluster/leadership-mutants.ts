@@ -1,0 +1,72 @@
+import type { Mutant } from '../mutant.ts';
+
+const leadership = { tests: ['test/node/leader/leadership.test.ts'] };
+const early = { tests: ['test/api/provider/early-calls.test.ts'] };
+
+/** Bugs of transfers of leadership, and of calls before a node has seen a leader. */
+export const leadershipMutants: readonly Mutant[] = [
+  {
+    id: 'repeated-transfer',
+    guard: 'a request for a transfer concerns only the leader of its term',
+    in: 'LeaderTransfers',
+    find: 'status.term > term || to ===',
+    plant: 'to ===',
+    killer: leadership,
+  },
+  {
+    id: 'leadership-circles',
+    guard: 'a voter that avoids leadership declines it',
+    in: 'answerToLeadQuestion',
+    find: 'avoidsLeadership === true && !mayAvoid',
+    plant: 'avoidsLeadership === true && !mayAvoid && false',
+    killer: leadership,
+  },
+  {
+    id: 'successor-without-majority',
+    guard: 'a voter that reaches no majority declines leadership',
+    in: 'obstacleIn',
+    find: '2 * reached.length <= voters.length',
+    plant: '2 * reached.length <= 0',
+    killer: leadership,
+  },
+  {
+    id: 'slow-successor',
+    guard: 'leadership is handed only to a voter that keeps up with the log',
+    in: 'LeadershipAvoidance',
+    find: 'match >= before.lastIndex',
+    plant: 'match >= 0',
+    killer: leadership,
+  },
+  {
+    id: 'transfers-without-pause',
+    guard: 'the pauses between transfers grow',
+    in: 'LeadershipAvoidance',
+    find: '2 * this.#pause',
+    plant: 'this.#pause',
+    killer: leadership,
+  },
+  {
+    id: 'session-before-start',
+    guard: 'the session of a process is opened only after its start was recorded',
+    in: 'PendingRequests',
+    find: '&& !this.#hasStarted) return',
+    plant: '&& !this.#hasStarted && false) return',
+    killer: early,
+  },
+  {
+    id: 'calls-before-catching-up',
+    guard: 'a node unseals its cluster and reports events only when it has caught up',
+    in: 'catchingUpOf',
+    find: 'let isOver = false',
+    plant: 'let isOver = true',
+    killer: early,
+  },
+  {
+    id: 'unseal-before-seal',
+    guard: 'a new cluster counts as sealed before its seal is applied',
+    in: 'ClusterBeginnings',
+    find: 'return this.#deps.isFounder && this.#seal',
+    plant: 'return !this.#deps.isFounder && this.#seal',
+    killer: early,
+  },
+];

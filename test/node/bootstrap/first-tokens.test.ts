@@ -1,0 +1,127 @@
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { tokenFloor } from '../../../src/commands/index.ts';
+import { FirstTokens } from '../../../src/node/bootstrap/first-tokens.ts';
+import { SimulatedCluster } from '../../../src/testing/index.ts';
+import { grantedTo, openOn, three } from '../client.ts';
+
+const oldLevels = { min: 1, max: 1 };
+
+function clusterOf(ids: readonly string[], old: readonly string[] = [], afterMs = 0): SimulatedCluster {
+  const cluster = new SimulatedCluster(ids);
+  cluster.time.advance(afterMs);
+  cluster.hasTimedTokens = true;
+  for (const id of old) cluster.levelsOf.set(id, oldLevels);
+  cluster.startAll();
+  return cluster;
+}
+
+const firstToken = (cluster: SimulatedCluster): number => {
+  const at = cluster.untilReady();
+  return grantedTo(cluster, openOn(cluster, at, 1, { isHome: false, ttlMs: 600_000 }), 'first');
+};
+
+describe('the first token of a new cluster', () => {
+  it.each([
+    ['one node', ['a']],
+    ['three nodes', three],
+  ])('follows from the time: %s', (_name, ids) => {
+    const cluster = clusterOf(ids);
+    const before = tokenFloor(cluster.clock(ids[0] ?? '').wall());
+
+    const token = firstToken(cluster);
+
+    expect(token).toBeGreaterThan(before);
+    expect(token).toBeLessThanOrEqual(tokenFloor(cluster.clock(ids[0] ?? '').wall()) + 1);
+  });
+
+  it('follows from the time also if all nodes were restarted before the first election', () => {
+    const cluster = clusterOf(three);
+    const isFormed = (): boolean => three.every((id) => cluster.runtime(id).status().clusterId !== undefined);
+    cluster.time.until(isFormed, 5_000, 'a cluster');
+    expect(cluster.leader()).toBeUndefined();
+    const before = tokenFloor(cluster.clock('a').wall());
+
+    for (const id of three) cluster.kill(id);
+    cluster.startAll();
+
+    expect(firstToken(cluster)).toBeGreaterThan(before);
+  });
+
+  it('follows from the time also if an operator asks for a small one before the leader has chosen it', () => {
+    // A leader with a slow disk can be refused its own raise, and then tries again only after a heartbeat interval.
+    const ownRaise = vi.spyOn(FirstTokens.prototype, 'lead').mockReturnValue();
+    onTestFinished(() => ownRaise.mockRestore());
+    const cluster = clusterOf(['a']);
+    const before = tokenFloor(cluster.clock('a').wall());
+    const answered = vi.fn();
+    cluster.runtime(cluster.untilReady()).administer({ kind: 'tokens', above: 323 }, answered);
+    cluster.time.advance(500);
+    expect(answered).toHaveBeenCalledWith({ ok: true });
+
+    ownRaise.mockRestore();
+
+    expect(firstToken(cluster)).toBeGreaterThan(before);
+  });
+
+  it('is above all tokens of a cluster that was lost, however many those were', () => {
+    const lost = clusterOf(three);
+    const last = firstToken(lost) + 35_000 * 60;
+
+    const cluster = clusterOf(three, [], 60_000);
+
+    expect(firstToken(cluster)).toBeGreaterThan(last);
+  });
+
+  it('is 1 if a node runs an earlier version, and if the cluster is an old one', () => {
+    const mixed = clusterOf(three, ['c']);
+    expect(firstToken(mixed)).toBe(1);
+
+    for (const id of three) {
+      mixed.kill(id);
+      mixed.levelsOf.delete(id);
+      mixed.start(id);
+    }
+    const at = mixed.untilReady();
+
+    expect(grantedTo(mixed, openOn(mixed, at, 2, { isHome: false, ttlMs: 600_000 }), 'next')).toBe(2);
+  });
+});
+
+it('a token floor is a valid token at any time', () => {
+  const at = (year: number): number => tokenFloor(Date.UTC(year, 0, 1));
+
+  expect([at(1970), at(2020)]).toEqual([1, 1]);
+  expect([at(2021), at(2026), at(9_000)].every((token) => Number.isSafeInteger(token) && token > 2 ** 40)).toBe(true);
+});
+
+describe('the feature level of a new cluster', () => {
+  it.each([1, 2, 3, 4])('is the highest that all members know: %i', (max) => {
+    const cluster = new SimulatedCluster(three);
+    cluster.hasTimedTokens = true;
+    cluster.levelsOf.set('c', { min: 1, max });
+    cluster.startAll();
+
+    firstToken(cluster);
+
+    expect(cluster.runtime(cluster.untilReady()).status().level).toBe(max);
+  });
+
+  it('is not given to an old cluster whose new leader has not applied its log yet', () => {
+    const cluster = new SimulatedCluster(three);
+    cluster.startAll();
+    expect(firstToken(cluster)).toBe(1);
+    for (const id of three) cluster.kill(id);
+    cluster.hasTimedTokens = true;
+    cluster.startAll();
+    const elected = () => three.find((id) => cluster.runtime(id).status().role === 'leader');
+    cluster.time.until(() => elected() !== undefined, 20_000, 'an election');
+    const leader = cluster.runtime(elected() ?? '');
+    const answered = vi.fn();
+
+    leader.administer({ kind: 'tokens', above: 500 }, answered);
+    cluster.time.advance(3_000);
+
+    expect(answered).toHaveBeenCalledWith({ ok: true });
+    expect(leader.status().level).toBe(2);
+  });
+});

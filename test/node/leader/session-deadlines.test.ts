@@ -1,0 +1,122 @@
+import { describe, expect, it } from 'vitest';
+import { defaultTableLimits } from '../../../src/commands/index.ts';
+import { SessionDeadlines } from '../../../src/node/leader/session-deadlines.ts';
+import { Table } from '../../../src/table/index.ts';
+import { idleHandlers } from '../forwarding/forward-handlers.ts';
+
+const ttlMs = 5_000;
+const beat = { session: 1, counter: 7 };
+
+/** The deadlines of a leader whose table knows session 1. */
+function leading() {
+  const table = new Table(defaultTableLimits);
+  table.apply(1, 1, { kind: 'open', nonce: 'a'.repeat(32), ttlMs, home: undefined, label: 'x' }, () => {});
+  const expiries: (() => void)[] = [];
+  const rounds: ((isLeader: boolean) => void)[] = [];
+  let time = 0;
+  const deadlines = new SessionDeadlines({
+    requests: idleHandlers.requests,
+    table: () => table,
+    clock: { now: () => time },
+    reads: { confirm: (_now, done) => rounds.push(done) },
+    stallMs: 1_000_000,
+    serves: () => true,
+    expire: (_session, _version, refused) => expiries.push(refused),
+  });
+  deadlines.lead(true, 0);
+  const acknowledged: unknown[] = [];
+  const heard = (now: number): void => {
+    deadlines.beat([beat], (beats) => acknowledged.push(...beats));
+    deadlines.flush(now);
+  };
+  const confirm = (now: number): void => {
+    time = now;
+    rounds[0]?.(true);
+  };
+  return { deadlines, expiries, rounds, acknowledged, heard, confirm };
+}
+
+describe('a heartbeat', () => {
+  it('is acknowledged once the round that was sent after it is answered', () => {
+    const { confirm, acknowledged, heard } = leading();
+
+    heard(10);
+    const before = [...acknowledged];
+    confirm(20);
+
+    expect(before).toEqual([]);
+    expect(acknowledged).toEqual([beat]);
+  });
+
+  it('is not acknowledged when the expiry of its session was proposed while the round was under way (S85)', () => {
+    const { deadlines, confirm, expiries, acknowledged, heard } = leading();
+
+    heard(ttlMs - 1);
+    deadlines.sweep(ttlMs);
+    confirm(ttlMs + 1);
+
+    expect(expiries).toHaveLength(1);
+    expect(acknowledged).toEqual([]);
+  });
+
+  it('of a session that the leader does not know is acknowledged only if it knows it after the round', () => {
+    const { deadlines, confirm, acknowledged } = leading();
+    const opening = { session: 2, counter: 1 };
+    const unknown = { session: 3, counter: 1 };
+
+    deadlines.beat([opening, unknown], (beats) => acknowledged.push(...beats));
+    deadlines.flush(10);
+    deadlines.opened(2, ttlMs, 15);
+    confirm(20);
+
+    expect(acknowledged).toEqual([opening]);
+  });
+
+  it('starts no round while the expiry of its session is proposed, and does again once that was refused', () => {
+    const { deadlines, rounds, expiries, heard } = leading();
+    deadlines.sweep(ttlMs);
+
+    heard(ttlMs + 1);
+    const meanwhile = rounds.length;
+    expiries[0]?.();
+    heard(ttlMs + 2);
+
+    expect(meanwhile).toBe(0);
+    expect(rounds).toHaveLength(1);
+  });
+});
+
+describe('many silent sessions (S86)', () => {
+  it('expire in batches, each after the previous one was decided', () => {
+    const table = new Table(defaultTableLimits);
+    const count = 10_000;
+    for (let number = 1; number <= count; number += 1) {
+      const nonce = number.toString(16).padStart(32, '0');
+      table.apply(number, 1, { kind: 'open', nonce, ttlMs, home: undefined, label: 'x' }, () => {});
+    }
+    const proposed: number[] = [];
+    const deadlines = new SessionDeadlines({
+      requests: idleHandlers.requests,
+      table: () => table,
+      clock: { now: () => 0 },
+      reads: { confirm: () => {} },
+      stallMs: 1_000_000,
+      serves: () => true,
+      expire: (session) => proposed.push(session),
+    });
+    deadlines.lead(true, 0);
+
+    deadlines.sweep(ttlMs - 1);
+    const early = proposed.length;
+    deadlines.sweep(ttlMs);
+    deadlines.sweep(ttlMs + 100);
+    const first = [...proposed];
+    for (const session of first) deadlines.ended(session);
+    deadlines.sweep(ttlMs + 200);
+
+    expect(early).toBe(0);
+    expect(first.length).toBeLessThan(count / 100);
+    expect(proposed).toHaveLength(2 * first.length);
+    expect(new Set(proposed).size).toBe(proposed.length);
+  });
+});

@@ -1,0 +1,88 @@
+import { describe, expect, it } from 'vitest';
+import { membersIn } from '../../../src/api/provider/administration.ts';
+import { admissionWaits } from '../../../src/cli/admin/admission-report.ts';
+import type { SimulatedCluster } from '../../../src/testing/index.ts';
+import { readyCluster, three } from '../client.ts';
+import { recorded } from '../founded-cluster.ts';
+import { add, ask, clusterWith, force } from '../member-cluster.ts';
+
+/** The log lines of all nodes from now on, or only those of one. */
+function logOf(cluster: SimulatedCluster, nodeId?: string): readonly string[] {
+  const lines: string[] = [];
+  cluster.logged = (from, text) => void ((nodeId ?? from) === from && lines.push(text));
+  return lines;
+}
+
+const commandsIn = (lines: readonly string[]): readonly string[] => [
+  ...new Set(lines.flatMap((line) => line.match(/holdfast (replace|members add)|replace it/g) ?? [])),
+];
+
+describe('a blank node with --join is advised', () => {
+  it('only to be replaced if it has lost its disk', () => {
+    const { cluster, followers } = readyCluster();
+    const [lost] = followers;
+    cluster.kill(lost);
+    cluster.disks.get(lost)?.wipe();
+    const lines = logOf(cluster, lost);
+
+    cluster.join(lost);
+    cluster.time.advance(1_000);
+
+    expect(commandsIn(lines)).toEqual(['holdfast replace']);
+  });
+
+  it('only to be added if it is new', () => {
+    const { cluster } = readyCluster();
+    const lines = logOf(cluster, 'd');
+
+    cluster.join('d');
+    cluster.time.advance(1_000);
+
+    expect(commandsIn(lines)).toEqual(['holdfast members add']);
+  });
+});
+
+it('a fleet advises no command for a member that is silent, damaged or blank', () => {
+  const cluster = recorded(three);
+  const [lost = ''] = cluster.followers();
+  const lines = logOf(cluster);
+
+  cluster.kill(lost);
+  cluster.disks.get(lost)?.damage('a bad sector');
+  cluster.start(lost);
+  cluster.time.advance(10_000);
+  cluster.kill(lost);
+  cluster.disks.get(lost)?.wipe();
+  cluster.join(lost);
+  cluster.untilReady();
+
+  expect(lines).toContainEqual(expect.stringContaining('joins again by itself'));
+  expect(lines).toContainEqual(expect.stringContaining(`${lost} does not answer`));
+  expect(commandsIn(lines)).toEqual([]);
+});
+
+it('the leader and the command name the address of a new member that cannot be reached', () => {
+  const cluster = clusterWith(three, ['d']);
+  const leader = cluster.leader() ?? '';
+  const lines = logOf(cluster, leader);
+  cluster.isolate('d');
+
+  cluster.runtime(leader).administer(add('d'), () => undefined);
+  cluster.time.advance(10_000);
+
+  const advice = expect.stringMatching(/does not answer at d:7400: .*advertise/);
+  expect(lines).toContainEqual(advice);
+  expect(admissionWaits(membersIn(cluster.runtime(leader).status()), ['d'])).toEqual([advice]);
+});
+
+it('the leader warns when a change leaves an even number of voters', () => {
+  const cluster = clusterWith(three, ['d', 'e']);
+  const lines = logOf(cluster);
+  const warnings = (): readonly string[] => lines.filter((line) => line.includes('survive no more failures'));
+
+  ask(cluster, add('d'));
+  ask(cluster, add('e'));
+  expect(warnings()).toEqual([expect.stringContaining('4 voters survive no more failures than 3')]);
+  ask(cluster, force('e'));
+  expect(warnings()).toHaveLength(2);
+});

@@ -1,0 +1,251 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { type Command, defaultTableLimits, type HoldOptions, type TableEvent } from '../../../src/commands/index.ts';
+import type { RowTuple } from '../../../src/table/index.ts';
+import { runs } from '../../linearizability/runs.ts';
+import { names, registerNames, secretOf } from '../choices.ts';
+import { CommandGenerator } from '../command-generator.ts';
+import { takeOver } from '../operator-commands.ts';
+import { deadlockSteps, randomSteps, type Step, transferSteps } from '../random-steps.ts';
+import { acquireWith, nonceOf, read, readUpgradeable, rowsOf, TableHarness, upgrade } from '../table-harness.ts';
+import { Model } from './model.ts';
+import type { ModelClaim } from './model-claims.ts';
+
+const tight = {
+  holdsPerSessionMax: 2,
+  waitersPerSessionMax: 1,
+  answersPerSessionMax: 4,
+  sessionsMax: 3,
+  locksMax: 2,
+  stickyMax: 1,
+  nodesMax: 2,
+  registersMax: 2,
+  registerBytesMax: 20,
+};
+
+/** Runs the steps on the table and the model, and compares their events and final states. */
+function live(steps: readonly Step[], limits: Partial<typeof tight>): void {
+  const { harness, model } = runSteps(steps, limits, (actual, expected) => expect(actual).toEqual(expected));
+  expectSame(harness, model);
+  harness.checkpoint();
+  const written = [...harness.disk].sort(([a], [b]) => (a < b ? -1 : 1));
+  expect(written).toEqual(rowsOf(harness.table).map(({ key, value }) => [key, value]));
+}
+
+/** All events of the table for these steps. The model is used only to generate the commands. */
+const eventsFor = (steps: readonly Step[], limits: Partial<typeof tight>): readonly TableEvent[] =>
+  runSteps(steps, limits, () => {}).harness.events;
+
+function runSteps(
+  steps: readonly Step[],
+  limits: Partial<typeof tight>,
+  compare: (actual: readonly TableEvent[], expected: readonly TableEvent[]) => void,
+): { readonly harness: TableHarness; readonly model: Model } {
+  const harness = new TableHarness(limits);
+  const model = new Model({ ...defaultTableLimits, ...limits });
+  const generator = new CommandGenerator(model);
+  for (const step of steps) {
+    if (step === 'checkpoint') harness.checkpoint();
+    else if (step === 'restart') harness.restart();
+    else if (step === 'install') harness.restart(adopted(harness));
+    else {
+      const command = generator.write(step);
+      compare(harness.apply(command, step.stamp), model.apply(step.stamp, command));
+    }
+  }
+  return { harness, model };
+}
+
+/** Replaces the table and the data on disk by a snapshot. */
+function adopted(harness: TableHarness): readonly RowTuple[] {
+  const rows = rowsOf(harness.table);
+  harness.disk.clear();
+  for (const { key, value } of rows) if (value !== undefined) harness.disk.set(key, value);
+  return rows;
+}
+
+interface Shown {
+  readonly owner: string | null | undefined;
+  readonly metadata?: string | null;
+  readonly sticky?: boolean;
+  readonly options?: HoldOptions | undefined;
+}
+
+const byNumber = ([one]: readonly unknown[], [other]: readonly unknown[]): number => Number(one) - Number(other);
+
+function expectSame({ table }: TableHarness, model: Model): void {
+  const { views } = table;
+  expect(table.level).toBe(model.level);
+  for (const name of names) {
+    const seen = views.inspect(name);
+    const shown = (one: Pick<ModelClaim, 'session' | 'mode' | 'permits'> & Shown) => [
+      one.session,
+      one.mode,
+      one.permits,
+      one.owner ?? null,
+      one.metadata ?? one.options?.metadata ?? null,
+      one.sticky ?? one.options?.sticky === true,
+    ];
+    expect(seen?.holders.map((holder) => [holder.token, holder.entries, ...shown(holder)]) ?? []).toEqual(
+      model.holdersOf(name).map((claim) => [claim.token, claim.entries, ...shown(claim)]),
+    );
+    expect(seen?.queue.map((waiter) => [waiter.sequence, ...shown(waiter)]) ?? []).toEqual(
+      model.queueOf(name).map((claim) => [claim.sequence, ...shown(claim)]),
+    );
+    for (let token = 1; token <= model.tokens; token += 1) {
+      expect(views.isCurrent({ name, token })).toBe(model.holdersOf(name).some((claim) => claim.token === token));
+    }
+    for (const waiter of model.queueOf(name)) {
+      const places = model.groupOf(waiter).map((part) => 1 + model.queueOf(part.name).indexOf(part));
+      expect(views.positionOf(waiter.session, waiter.sequence)).toBe(Math.max(...places));
+    }
+    expect(seen?.lockDelay ?? null).toBe(model.delays.byName.get(name)?.ms ?? null);
+    expect(seen?.kind).toBe(model.kindAt(name));
+    if (seen?.kind === 'semaphore') expect(seen.limit).toBe(model.limitOf(name));
+  }
+  for (const name of registerNames) {
+    const { value, version, token } = model.registers.at(name) ?? {};
+    expect(views.register(name)).toEqual(value === undefined ? undefined : { value, version, token });
+  }
+  expect([...views.bounds()].map(({ name, token, holdMsMax }) => [token, name, holdMsMax]).sort(byNumber)).toEqual(
+    model.claims
+      .filter(({ hasBegun }) => hasBegun)
+      .map(({ name, token, options }) => [token, name, options?.holdMsMax])
+      .sort(byNumber),
+  );
+  expect([...views.delays()].map(({ name, token, delayMs }) => [token, name, delayMs]).sort(byNumber)).toEqual(
+    [...model.delays.byName].map(([name, { token, ms }]) => [token, name, ms]).sort(byNumber),
+  );
+  expect([...views.sessionIds()].map((id) => [id, views.session(id)?.version, views.session(id)?.mark])).toEqual(
+    model.sessions.map(({ id, version, mark }) => [id, version, mark]),
+  );
+  for (const { id } of model.sessions) {
+    expect(views.takenFrom(id)).toEqual(model.lossesOf(id).map(({ session: _, ...taken }) => taken));
+  }
+  for (const { session, sequence, answer } of model.answers) {
+    expect(views.answerOf(session, sequence)).toEqual(answer);
+  }
+  expect([views.counts().tokens, table.time]).toEqual([model.tokens, model.time]);
+}
+
+/** A short description of an event. */
+function labelOf(event: TableEvent): string {
+  switch (event.kind) {
+    case 'answered':
+      if (event.answer.kind === 'deadlock') return `deadlock of ${Math.min(event.answer.cycle.length, 3)}`;
+      if (event.answer.kind === 'fenced' && event.answer.highest > 0) return 'fenced in the register';
+      if (event.answer.kind === 'written' && event.answer.version === 0) return 'deleted';
+      if (event.answer.kind === 'granted' && event.answer.terms !== undefined) return 'taken over';
+      return event.answer.kind === 'limit-exceeded' ? event.answer.limit : event.answer.kind;
+    case 'session-ended':
+      return event.by === undefined ? `ended ${event.end}` : 'ended by an operator';
+    case 'lost':
+      if (event.reason === 'handed-over') return event.session === 0 ? "nobody's handed over" : 'handed over';
+      if (event.by !== undefined) return event.session === 0 ? "nobody's lost by force" : 'lost by force';
+      return event.reason === undefined ? 'lost' : `lost ${event.reason}`;
+    case 'session-refused':
+      return `refused ${event.reason}`;
+    case 'started':
+      return event.isCurrent ? 'started' : 'not started';
+    default:
+      return event.kind;
+  }
+}
+
+const allLabels = [
+  ...['started', 'not started', 'session-opened', 'refused limit-exceeded', 'refused superseded', 'refused mismatch'],
+  ...['ended closed', 'ended expired', 'ended superseded', 'ended unknown', 'granted', 'released', 'lost', 'queued'],
+  ...['busy', 'cancelled', 'already-granted', 'not-held', 'stale', 'mismatch', 'session-expired', 'converted'],
+  ...['proclaimed', 'downgraded', 'limit-changed', 'wrong-mode', 'kind-mismatch', 'semaphore-limit', 'deadlock of 1'],
+  ...['fenced', 'fenced in the register', 'written', 'deleted', 'version-mismatch'],
+  ...['queue-full', 'begun', 'lost overdue', 'delayed'],
+  ...['orphaned', 'taken over', 'handed over', "nobody's handed over", "nobody's lost by force"],
+  ...['ended by an operator', 'lost by force', 'force-released', 'revoke-requested', 'session-closed', 'not-closed'],
+];
+
+const everyLimit = [
+  ...['holds per session', 'waiters per session', 'answers per session', 'locks'],
+  ...['registers', 'bytes of registers', 'sticky holds', 'ms of session TTL under its maxHold'],
+];
+
+const everyCycle = ['deadlock of 1', 'deadlock of 2', 'deadlock of 3'];
+
+// There is no timeout, because the duration depends only on the machine.
+describe('the table and a naive model of it', { timeout: 600_000 }, () => {
+  it('have the same events for any commands, restarts and snapshots', () => {
+    fc.assert(
+      fc.property(randomSteps, (steps) => {
+        live(steps, {});
+      }),
+      { numRuns: runs(80) },
+    );
+  });
+
+  it('agree on sticky holds and transfers', () => {
+    fc.assert(
+      fc.property(transferSteps, fc.boolean(), (steps, isTight) => {
+        live(steps, isTight ? tight : {});
+      }),
+      { numRuns: runs(80) },
+    );
+  });
+
+  it('agree on a take-over that ends an upgrade and grants the waiter behind it', () => {
+    const harness = new TableHarness();
+    const model = new Model(defaultTableLimits);
+    const secret = secretOf(0);
+    const steps: readonly Command[] = [
+      ...[1, 2, 3].map((n) => ({ kind: 'open', nonce: nonceOf(n), ttlMs: 1_000, home: undefined, label: '' }) as const),
+      acquireWith({ secret }, undefined, [1, 1], readUpgradeable('r')),
+      acquireWith({ metadata: '' }, undefined, [3, 1], read('r')),
+      upgrade([1, 2], { name: 'r', token: 1 }),
+      acquireWith({ metadata: '' }, undefined, [3, 2], read('r')),
+      takeOver([2, 1], { name: 'r', secret }),
+    ];
+
+    const actual = steps.map((command) => harness.apply(command, 1));
+
+    expect(actual).toEqual(steps.map((command) => model.apply(1, command)));
+    expect(actual.at(-1)?.filter(({ kind }) => kind === 'granted')).toHaveLength(2);
+  });
+
+  it('agree under tight limits', () => {
+    fc.assert(
+      fc.property(randomSteps, (steps) => {
+        live(steps, tight);
+      }),
+      { numRuns: runs(80) },
+    );
+  });
+
+  it('are driven to every answer and every limit by the generated commands', () => {
+    const sequences = [randomSteps, transferSteps].flatMap((some) => fc.sample(some, { numRuns: 300, seed: 4 }));
+
+    expect(missing([...allLabels, ...everyLimit], 5, sequences, [tight, {}])).toEqual([]);
+  });
+
+  it('are driven to deadlock cycles of one, two and more steps', () => {
+    const sequences = fc.sample(deadlockSteps, { numRuns: 200, seed: 5 });
+
+    expect(missing(everyCycle, 3, sequences, [{}])).toEqual([]);
+  });
+});
+
+/** The descriptions that occur less often than required. Stops as soon as there are none. */
+function missing(
+  labels: readonly string[],
+  times: number,
+  sequences: readonly (readonly Step[])[],
+  limits: readonly Partial<typeof tight>[],
+): readonly string[] {
+  const left = new Map(labels.map((label) => [label, times]));
+  for (const steps of sequences) {
+    for (const label of limits.flatMap((some) => eventsFor(steps, some).map(labelOf))) {
+      const count = left.get(label) ?? 0;
+      if (count > 1) left.set(label, count - 1);
+      else left.delete(label);
+    }
+    if (left.size === 0) break;
+  }
+  return [...left.keys()];
+}

@@ -1,0 +1,94 @@
+import { once } from 'node:events';
+import { type ClientHttp2Session, connect, createServer, type ServerHttp2Session } from 'node:http2';
+import { afterEach, expect, it } from 'vitest';
+import { Link } from '../../../bench/link/link.ts';
+import { ConnectionProxy, onlyHttp2 } from '../connection-proxy.ts';
+import { append, TestNode } from '../node.ts';
+
+const closing: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const close of closing.splice(0).reverse()) await close();
+});
+
+const start = async (nodeId: string): Promise<TestNode> => {
+  const node = new TestNode(nodeId);
+  closing.push(() => node.transport.close());
+  return node.start();
+};
+
+const kibibyte = 1_024;
+
+/** Answered after everything that the other side said before it. */
+const pinged = (session: ClientHttp2Session | ServerHttp2Session): Promise<void> =>
+  new Promise((resolve, reject) => void session.ping((error) => (error === null ? resolve() : reject(error))));
+
+it('a node gives inbound connections a receive window above the 64 KiB of HTTP/2', async () => {
+  const node = await start('a');
+  const session = connect(`http://${node.address}`).on('error', () => undefined);
+  closing.push(() => session.destroy());
+  await once(session, 'remoteSettings');
+  await pinged(session);
+
+  expect(session.remoteSettings.initialWindowSize).toBeGreaterThanOrEqual(4_096 * kibibyte);
+  expect(session.state.remoteWindowSize).toBeGreaterThanOrEqual(256 * kibibyte);
+});
+
+it('a node gives outbound connections a receive window above the 64 KiB of HTTP/2', async () => {
+  const node = await start('a');
+  const server = createServer().listen(0, '127.0.0.1');
+  closing.push(() => server.close());
+  await once(server, 'listening');
+  const bound = server.address();
+  const port = bound !== null && typeof bound === 'object' ? bound.port : 0;
+  const sessions: ServerHttp2Session[] = [];
+  server.on('session', (session) => sessions.push(session));
+  closing.push(() => {
+    for (const session of sessions) session.destroy();
+  });
+
+  node.transport.setPeers([{ nodeId: 'b', address: `127.0.0.1:${port}` }]);
+  // A probe comes and goes before.
+  const opened = (): readonly ServerHttp2Session[] => sessions.filter(({ destroyed }) => !destroyed);
+  const allowed = (): number => Math.max(0, ...opened().map(({ state }) => state.remoteWindowSize ?? 0));
+
+  await expect.poll(allowed, { timeout: 10_000 }).toBeGreaterThanOrEqual(1_000 * kibibyte);
+  expect(opened()[0]?.remoteSettings.initialWindowSize).toBeGreaterThanOrEqual(1_000 * kibibyte);
+});
+
+it.each([
+  ['over a bulk connection', undefined, 256],
+  ['in small messages over a bulk connection', undefined, 16],
+  ['over gRPC', onlyHttp2, 256],
+])('log entries %s can have half a megabyte or more in flight', async (_, firewall, kibibytes) => {
+  const [a, b] = [await start('a'), await start('b')];
+  const link = new Link(b.port, { delayMs: 50, bytesPerSecond: 125_000_000, bufferBytes: 16_384 * kibibyte });
+  closing.push(() => link.close());
+  const proxy = new ConnectionProxy(await link.listen(), firewall);
+  closing.push(() => proxy.close());
+  a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+  await a.until(() => a.ups.length > 0);
+
+  // As many at once as a queue takes, and more as they arrive.
+  const [count, ahead] = [8_192 / kibibytes, 2_048 / kibibytes];
+  for (let sent = 0; sent < count; sent += 1) {
+    await b.until(() => b.messages('append').length >= sent - ahead);
+    a.transport.send(b.member, [append(a, b, sent, kibibytes * kibibyte)]);
+  }
+  await b.until(() => b.messages('append').length >= count - ahead);
+
+  expect(link.underwayBytesMax).toBeGreaterThan(512 * kibibyte);
+});
+
+it.each([256, 16])('log entries of %d KiB do not fill the buffers of a slow link', async (kibibytes) => {
+  const [a, b] = [await start('a'), await start('b')];
+  const link = new Link(b.port, { delayMs: 2, bytesPerSecond: 5_000_000, bufferBytes: 16_384 * kibibyte });
+  closing.push(() => link.close());
+  a.transport.setPeers([{ nodeId: 'b', address: `127.0.0.1:${await link.listen()}` }]);
+  await a.until(() => a.ups.length > 0);
+
+  const count = 4_096 / kibibytes;
+  for (let sent = 0; sent < count; sent += 1) a.transport.send(b.member, [append(a, b, sent, kibibytes * kibibyte)]);
+  await b.until(() => b.messages('append').length === count);
+
+  expect(link.underwayBytesMax).toBeLessThan(1_536 * kibibyte);
+});
