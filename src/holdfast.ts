@@ -199,8 +199,14 @@ async function openShared(settings: NodeSettings): Promise<FleetProvider> {
   const shared = new SharedNode(settings);
   await shared.open().catch(rethrow);
   return new FleetProvider({
-    ...{ connection: shared.connection, clock: systemClock, random: systemRandom, logger, label: nodeId },
-    ...{ sessionTtl, closeTimeout, shutDown: (leftMs) => shared.close(leftMs) },
+    connection: shared.connection,
+    clock: systemClock,
+    random: systemRandom,
+    logger,
+    label: nodeId,
+    sessionTtl,
+    closeTimeout,
+    shutDown: (leftMs) => shared.close(leftMs),
     host: shared,
   });
 }
@@ -217,8 +223,14 @@ async function openJoining(settings: JoiningSettings): Promise<FleetProvider> {
   const host = new JoiningHost(settings);
   await host.open();
   const provider = new FleetProvider({
-    ...{ connection: host.connection, clock: systemClock, random: systemRandom, logger, label: nodeId },
-    ...{ sessionTtl, closeTimeout, shutDown: (leftMs) => host.close(leftMs) },
+    connection: host.connection,
+    clock: systemClock,
+    random: systemRandom,
+    logger,
+    label: nodeId,
+    sessionTtl,
+    closeTimeout,
+    shutDown: (leftMs) => host.close(leftMs),
     host,
   });
   host.metrics = (format) => provider.metrics(format);

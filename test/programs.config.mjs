@@ -3,18 +3,22 @@ import { defineConfig } from 'rolldown';
 
 /** The programs for developers: `npm run sim`, `combinations`, `mutants`, `chaos` and `bench`, and the processes that they start. */
 const programs = [
-  ...['test/sim/main', 'test/sim/search-worker/main', 'test/combinations/main', 'test/mutants/main'],
-  ...['test/chaos/main', 'test/chaos/scenario', 'test/chaos/child/main'],
-  ...[
-    'bench/main',
-    'bench/load-generator/main',
-    'bench/guard/main',
-    'bench/micro/main',
-    'bench/scaling/main',
-    'bench/chart/main',
-    'bench/link/main',
-  ],
-  ...['bench/floor/main', 'bench/floor/follower'],
+  'test/sim/main',
+  'test/sim/search-worker/main',
+  'test/combinations/main',
+  'test/mutants/main',
+  'test/chaos/main',
+  'test/chaos/scenario',
+  'test/chaos/child/main',
+  'bench/main',
+  'bench/load-generator/main',
+  'bench/guard/main',
+  'bench/micro/main',
+  'bench/scaling/main',
+  'bench/chart/main',
+  'bench/link/main',
+  'bench/floor/main',
+  'bench/floor/follower',
 ];
 
 /** Translates them file by file into `.programs/`, without a check of the types, which `tsc -p test` does. */

@@ -121,12 +121,16 @@ function operationsOn(holder: Holder, { name, queue }: LockDetails): HTMLElement
     'div',
     { class: 'buttons' },
     operationButton('Ask to release …', {
-      ...{ operation: 'ask', title: 'Ask to release', body },
+      operation: 'ask',
+      title: 'Ask to release',
+      body,
       affected: [{ name: who }, ' is asked to release ', { name }, '.', ...successor],
       warning: 'Nothing else happens: the program decides.',
     }),
     operationButton('Release by force …', {
-      ...{ operation: 'release', title: 'Release by force', body },
+      operation: 'release',
+      title: 'Release by force',
+      body,
       affected: [{ name: who }, ' loses ', { name }, ` with token ${token}.`, ...successor],
       warning: 'The next holder may start before this one notices. Until then only fencing tokens stop its writes.',
     }),

@@ -74,11 +74,11 @@ export class LocksView {
       return [quiet(this.#search.value === '' ? 'No lock is held.' : 'No lock that is held has such a name.')];
     }
     const columns = [
-      ...[{ title: 'Lock' }, { title: 'Held by' }, { title: 'For', isNumber: true }],
-      ...[
-        { title: 'Token', isNumber: true },
-        { title: 'Waiting', isNumber: true },
-      ],
+      { title: 'Lock' },
+      { title: 'Held by' },
+      { title: 'For', isNumber: true },
+      { title: 'Token', isNumber: true },
+      { title: 'Waiting', isNumber: true },
     ];
     const rows = locks.map((lock) => ({ key: lock.name, cells: cellsOf(lock, asOf.now) }));
     const first = this.#before.length * 100 + 1;

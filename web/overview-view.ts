@@ -95,7 +95,10 @@ function holdersOf({ name, holders, holding, lockDelay, together }: LongWait, as
   return element(
     'p',
     {},
-    ...['Held by ', element('b', {}, partyName(first)), ownerOf(first.owner), more],
+    'Held by ',
+    element('b', {}, partyName(first)),
+    ownerOf(first.owner),
+    more,
     ` for ${duration(now - first.since)}, since ${clockTime(first.since, now)}; `,
     lifeOf(first, asOf),
   );
@@ -114,10 +117,15 @@ const chainOf = ({ name, holders }: LongWait, chain: readonly ChainStep[]): HTML
   return element(
     'p',
     { class: 'chain' },
-    ...[lockLink(name, 'chain'), ' is held by ', nameText(holder?.owner ?? '')],
+    lockLink(name, 'chain'),
+    ' is held by ',
+    nameText(holder?.owner ?? ''),
     chain.map(
       ({ lock, heldBy }): Child => [
-        ...[', who waits for ', lockLink(lock, `chain/${name}`), ', held by ', nameText(heldBy)],
+        ', who waits for ',
+        lockLink(lock, `chain/${name}`),
+        ', held by ',
+        nameText(heldBy),
       ],
     ),
   );

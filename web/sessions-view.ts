@@ -48,11 +48,11 @@ export class SessionsView {
   #content({ sessions, matching, asOf, canOperate }: SessionPage): readonly Child[] {
     if (sessions.length === 0) return [quiet('There is no such session.')];
     const columns = [
-      ...[{ title: 'Process' }, { title: 'Node' }, { title: 'Open for', isNumber: true }],
-      ...[
-        { title: 'Holds', isNumber: true },
-        { title: 'Waits', isNumber: true },
-      ],
+      { title: 'Process' },
+      { title: 'Node' },
+      { title: 'Open for', isNumber: true },
+      { title: 'Holds', isNumber: true },
+      { title: 'Waits', isNumber: true },
       ...(canOperate ? [{ title: 'Operations', isNumber: true }] : []),
     ];
     const rows = sessions.map((session) => ({

@@ -25,7 +25,10 @@ export function panelsOf(figures: readonly Figure[]): readonly Panel[] {
     if (first === undefined) return [];
     const title = `${workload}: ${name} [${first.unit}], ${first.better} is better`;
     const bars = chosen.map(({ subject, point, median, min, max }) => ({
-      ...{ label: subjects.length === 1 ? point : `${point}, ${subject}`, median, min, max },
+      label: subjects.length === 1 ? point : `${point}, ${subject}`,
+      median,
+      min,
+      max,
       hue: subjects.indexOf(subject),
     }));
     return [{ title, bars }];

@@ -13,7 +13,9 @@ const tell = (report: GuardReport): void => {
 
 const output = openSync(log, 'a');
 const server = spawn(command, args, {
-  ...{ cwd, stdio: ['ignore', output, output], env: { ...process.env, ...env } },
+  cwd,
+  stdio: ['ignore', output, output],
+  env: { ...process.env, ...env },
   ...(owner === undefined ? {} : { uid: owner.uid, gid: owner.gid }),
 });
 const disconnected = (): void => {

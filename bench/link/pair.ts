@@ -104,8 +104,15 @@ function transportOf(nodeId: string, handlers: Partial<PeerHandlers>): GrpcTrans
     selfNodeId: nodeId,
     handlers: {
       hello: () => ({
-        ...{ clusterId: 'c', nodeId, incarnation: incarnationOf(nodeId), run: 1, boot: '1', configIndex: 0 },
-        ...{ membersHash: '', address: '127.0.0.1:1', genesis: [] },
+        clusterId: 'c',
+        nodeId,
+        incarnation: incarnationOf(nodeId),
+        run: 1,
+        boot: '1',
+        configIndex: 0,
+        membersHash: '',
+        address: '127.0.0.1:1',
+        genesis: [],
       }),
       judge: () => undefined,
       receive: () => undefined,

@@ -6,7 +6,11 @@ import type { MicroFigure } from './messages.ts';
 import type { StorageModule } from './parts.ts';
 
 const nothing: LogWrite = {
-  ...{ hardState: undefined, install: undefined, base: undefined, truncateFrom: undefined, entries: [] },
+  hardState: undefined,
+  install: undefined,
+  base: undefined,
+  truncateFrom: undefined,
+  entries: [],
 };
 
 const payload = new Uint8Array(100).fill(7);

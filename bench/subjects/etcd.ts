@@ -22,10 +22,26 @@ const etcd = (name: string, packages: string, lock: EtcdSettings['lock']): Peer 
       const folder = folders[at] ?? '';
       const clientUrl = `http://127.0.0.1:${ports[at]?.[0]}`;
       const args = [
-        ...['--name', id, '--data-dir', join(folder, 'data'), '--log-level', 'error', '--logger', 'zap'],
-        ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
-        ...['--listen-peer-urls', peerUrl(at), '--initial-advertise-peer-urls', peerUrl(at)],
-        ...['--initial-cluster', cluster, '--initial-cluster-state', 'new'],
+        '--name',
+        id,
+        '--data-dir',
+        join(folder, 'data'),
+        '--log-level',
+        'error',
+        '--logger',
+        'zap',
+        '--listen-client-urls',
+        clientUrl,
+        '--advertise-client-urls',
+        clientUrl,
+        '--listen-peer-urls',
+        peerUrl(at),
+        '--initial-advertise-peer-urls',
+        peerUrl(at),
+        '--initial-cluster',
+        cluster,
+        '--initial-cluster-state',
+        'new',
       ];
       return { command: 'etcd', args, cwd: folder, log: join(folder, 'log') };
     });

@@ -150,7 +150,9 @@ export class HoldfastDeployment implements Deployment {
   get living(): Deployment {
     const alive = this.generators.filter(({ isAlive }) => isAlive);
     return {
-      ...{ generators: alive, three: this.three.filter(({ isAlive }) => isAlive), pids: alive.map(({ pid }) => pid) },
+      generators: alive,
+      three: this.three.filter(({ isAlive }) => isAlive),
+      pids: alive.map(({ pid }) => pid),
       at: (place) => this.at(place),
       holder: () => this.holder(),
       killLeader: () => this.killLeader(),

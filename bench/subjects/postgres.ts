@@ -40,8 +40,16 @@ async function prepared(folder: string, port: number | undefined): Promise<Serve
     cwd: folder,
   });
   const args = [
-    ...['-D', cluster, '-h', '127.0.0.1', '-p', `${port}`, '-k', folder],
-    ...['-c', `max_connections=${connectionsMax}`],
+    '-D',
+    cluster,
+    '-h',
+    '127.0.0.1',
+    '-p',
+    `${port}`,
+    '-k',
+    folder,
+    '-c',
+    `max_connections=${connectionsMax}`,
   ];
   return { command: join(programs, 'postgres'), args, cwd: folder, log: join(folder, 'log'), owner };
 }

@@ -51,8 +51,12 @@ async function configure(
   await writeFile(join(folder, 'data/myid'), `${id}\n`);
   const lines = [
     ...settings,
-    ...[`dataDir=${join(folder, 'data')}`, 'clientPortAddress=127.0.0.1', `clientPort=${port}`],
-    ...['admin.enableServer=false', '4lw.commands.whitelist=srvr', ...servers],
+    `dataDir=${join(folder, 'data')}`,
+    'clientPortAddress=127.0.0.1',
+    `clientPort=${port}`,
+    'admin.enableServer=false',
+    '4lw.commands.whitelist=srvr',
+    ...servers,
   ];
   await writeFile(join(folder, 'zoo.cfg'), `${lines.join('\n')}\n`);
 }

@@ -34,13 +34,11 @@ async function measure(round: Round, waiters: number, workload: Contention): Pro
   const { reports, seconds, cost } = await runLoad(round, contendedLoad(round, waiters, workload));
   const grants = reports.flatMap((report) => report.grants);
   const metric = (figure: string, unit: string, better: Metric['better']): Metric => ({
-    ...{
-      workload,
-      point: `${waiters} waiters${workload === 'hand-off' ? ', local hand-off' : ''}`,
-      figure,
-      unit,
-      better,
-    },
+    workload,
+    point: `${waiters} waiters${workload === 'hand-off' ? ', local hand-off' : ''}`,
+    figure,
+    unit,
+    better,
   });
   const handOffs = grants.reduce((sum, count) => sum + count, 0);
   note(round, metric('hand-offs/s', '/s', 'higher'), handOffs / seconds);

@@ -14,7 +14,11 @@ const watchersPerGenerator = 8;
 const settledMs = 500;
 
 const metric = (workload: string, figure: string): Metric => ({
-  ...{ workload, point: 'SIGKILL', figure, unit: 'ms', better: 'lower' },
+  workload,
+  point: 'SIGKILL',
+  figure,
+  unit: 'ms',
+  better: 'lower',
 });
 
 /** Leader killed under load: when is the first acquire granted that was asked for afterwards, at a survivor? */

@@ -69,7 +69,11 @@ async function holdLocks({ settings: { locks } }: Round, deployment: HoldfastDep
 const metricOf =
   ({ settings }: Round) =>
   (figure: string, unit: string, better: Metric['better'] = 'lower'): Metric => ({
-    ...{ workload: 'held', point: `${settings.locks} locks`, figure, unit, better },
+    workload: 'held',
+    point: `${settings.locks} locks`,
+    figure,
+    unit,
+    better,
   });
 
 /** Does one pair cost more because others are held? */

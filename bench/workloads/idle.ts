@@ -21,7 +21,11 @@ export const idle: Workload = {
     const used = starts.map(({ pid, before }) => costBetween(before, costOf([pid], folder)).cpuUs ?? Number.NaN);
     const percents = used.map((cpuUs) => cpuUs / 1e4 / seconds);
     const metric = (figure: string, unit: string): Metric => ({
-      ...{ workload: 'idle', point: 'nobody asks', figure, unit, better: 'lower' },
+      workload: 'idle',
+      point: 'nobody asks',
+      figure,
+      unit,
+      better: 'lower',
     });
     note(round, metric('of a core, mean of the nodes', '%'), percents.reduce((sum, each) => sum + each) / pids.length);
     note(round, metric('of a core, busiest node', '%'), Math.max(...percents));

@@ -33,11 +33,16 @@ async function measure(round: Round, part: number, ratePerS: number): Promise<vo
   const window = windowOf(round);
   const { pair, late, due, dropped, failures, firstFailure } = await leader.ask('open', {
     ...window,
-    ...{ ratePerS, name: 'bench/open' },
+    ratePerS,
+    name: 'bench/open',
   });
   if (failures > 0) throw new Error(`${failures} of ${due} requests failed; the first: ${firstFailure}`);
   const metric = (figure: string, unit: string): Metric => ({
-    ...{ workload: 'open', point: `leader at ${part * 100} %`, figure, unit, better: 'lower' },
+    workload: 'open',
+    point: `leader at ${part * 100} %`,
+    figure,
+    unit,
+    better: 'lower',
   });
   note(round, { ...metric('rate', '/s'), better: 'higher' }, ratePerS);
   note(round, metric('pair p50', 'ms'), pair.p50);

@@ -44,7 +44,11 @@ async function load(round: Round, place: Place, width: number): Promise<LoadOutc
 const metricAt =
   (point: string) =>
   (figure: string, unit: string, better: Metric['better'] = 'lower'): Metric => ({
-    ...{ workload: 'pairs', point, figure, unit, better },
+    workload: 'pairs',
+    point,
+    figure,
+    unit,
+    better,
   });
 
 function tell(

@@ -59,7 +59,11 @@ const lineOf = (at: number, { p50, p99, usedBytes, diskBytes }: SoakSample): str
 /** The last third over the first: the beginning of a process is no growth. */
 function tell(round: Round, samples: readonly SoakSample[]): void {
   const metric = (figure: string, unit = ''): Metric => ({
-    ...{ workload: 'soak', point: 'last third / first third', figure, unit, better: 'lower' },
+    workload: 'soak',
+    point: 'last third / first third',
+    figure,
+    unit,
+    better: 'lower',
   });
   note(round, metric('pair p50'), growth(samples.map(({ p50 }) => p50)));
   note(round, metric('pair p99'), growth(samples.map(({ p99 }) => p99)));

@@ -22,7 +22,11 @@ export const headOf = (
   { level, term, index, sessionTtlMax }: Pick<BackupHead, 'level' | 'term' | 'index' | 'sessionTtlMax'>,
   { clusterId, writtenMs }: { readonly clusterId: string; readonly writtenMs: number },
 ): BackupHead => ({
-  ...{ level, clusterId, term, index, time: new Date(Math.round(writtenMs)).toISOString() },
+  level,
+  clusterId,
+  term,
+  index,
+  time: new Date(Math.round(writtenMs)).toISOString(),
   sessionTtlMax: Math.max(usualTtlMs, sessionTtlMax),
 });
 

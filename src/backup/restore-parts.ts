@@ -39,7 +39,10 @@ export function restoreParts({ head, facts }: Backup, { restore, nowMs }: Restor
   const parts = groups.length;
   const moment = { writtenMs: Date.parse(head.time), nowMs };
   return groups.map((group, part) => ({
-    ...{ kind: 'restore', restore, part, parts },
+    kind: 'restore',
+    restore,
+    part,
+    parts,
     facts: group.map((fact) => (fact.kind === 'counters' ? inherited(fact, head.clusterId, moment) : fact)),
   }));
 }

@@ -74,7 +74,11 @@ export class Dashboard {
     const ttls = await this.#ttlsFor([lock]);
     const { kind, limit, lockDelay, holders, queue, waiting, appliedIndex } = lock;
     return {
-      ...{ name, kind, limit, lockDelay, waiting },
+      name,
+      kind,
+      limit,
+      lockDelay,
+      waiting,
       canOperate: this.#canOperate,
       asOf: this.#record.status.asOf(appliedIndex),
       holders: holders.slice(0, pageMax).map((holder) => holderOf(holder, ttls)),

@@ -43,12 +43,19 @@ export class Incidents {
         return this.#lost(event);
       case 'orphaned':
         return this.#add(event.time, 'warning', [
-          ...['The session of ', this.#who(event.session), ' ended; it left '],
-          ...[{ lock: event.name }, ' locked (sticky).'],
+          'The session of ',
+          this.#who(event.session),
+          ' ended; it left ',
+          { lock: event.name },
+          ' locked (sticky).',
         ]);
       case 'revoke-requested':
         return this.#add(event.time, 'plain', [
-          ...[{ name: event.by.actor }, ' asked ', this.#who(event.session), ' to release ', { lock: event.name }],
+          { name: event.by.actor },
+          ' asked ',
+          this.#who(event.session),
+          ' to release ',
+          { lock: event.name },
           ...becauseOf(event.by.reason),
         ]);
       case 'session-ended':

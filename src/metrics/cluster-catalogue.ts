@@ -8,7 +8,9 @@ const gauge = (
   help: string,
   read: (cluster: ClusterFigures) => ReturnType<NumberMetric['read']>,
 ): Metric => ({
-  ...{ name: `${clusterPrefix}${name}`, help: `${help} ${rule}`, type: 'gauge' },
+  name: `${clusterPrefix}${name}`,
+  help: `${help} ${rule}`,
+  type: 'gauge',
   read: ({ node }) => {
     const cluster = node?.()?.member?.cluster;
     return cluster === undefined ? [] : read(cluster);

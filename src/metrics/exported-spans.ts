@@ -26,7 +26,9 @@ export function exportSpans(provider: object, tracer: Tracer): () => void {
       if (message.queuedAt !== undefined) spans.get(message)?.addEvent('queued', message.queuedAt);
       end(message, { 'holdfast.granted': message.error === undefined && message.result !== null });
     },
-    ...{ end: nothing, asyncStart: nothing, error: nothing },
+    end: nothing,
+    asyncStart: nothing,
+    error: nothing,
   };
   const uses = {
     start(message: UseMessage): void {
@@ -44,7 +46,9 @@ export function exportSpans(provider: object, tracer: Tracer): () => void {
         });
     },
     asyncEnd: (message: UseMessage): void => end(message, {}),
-    ...{ end: nothing, asyncStart: nothing, error: nothing },
+    end: nothing,
+    asyncStart: nothing,
+    error: nothing,
   };
   acquireChannel.subscribe(acquires);
   useChannel.subscribe(uses);

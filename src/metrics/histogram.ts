@@ -1,7 +1,6 @@
 /** Upper limits of the buckets for waits and holds, in milliseconds. */
 const bucketsMs: readonly number[] = [
-  ...[1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000],
-  ...[10_000, 30_000, 60_000, 300_000, 3_600_000],
+  1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000, 60_000, 300_000, 3_600_000,
 ];
 
 /** Upper limits of the buckets in seconds, without the last one, which has no limit. */

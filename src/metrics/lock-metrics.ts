@@ -32,7 +32,12 @@ export class LockMetrics {
   readonly #clock: Pick<Clock, 'now' | 'wall'>;
   /** All reasons are there from the start: a counter that appears with its first loss does not show it as an increase. */
   readonly #losses: Record<LossReason, number> = {
-    ...{ deadline: 0, session: 0, closed: 0, failed: 0, overdue: 0, forced: 0 },
+    deadline: 0,
+    session: 0,
+    closed: 0,
+    failed: 0,
+    overdue: 0,
+    forced: 0,
     'handed-over': 0,
   };
   readonly #refusals = new Map<RefusalCode, number>();

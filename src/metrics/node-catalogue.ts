@@ -4,7 +4,9 @@ import type { HostFigures, NodeFigures } from './source.ts';
 type Read = (figures: NodeFigures & HostFigures) => ReturnType<NumberMetric['read']>;
 
 const number = (type: 'counter' | 'gauge', name: string, help: string, read: Read): Metric => ({
-  ...{ name: `holdfast_node_${name}`, help, type },
+  name: `holdfast_node_${name}`,
+  help,
+  type,
   read: ({ node }) => {
     const figures = node?.();
     return figures === undefined ? [] : read(figures);

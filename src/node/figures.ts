@@ -16,7 +16,11 @@ export function figuresOf({ options, status, replica }: FigureParts): NodeFigure
   const { store, limits } = options;
   const { nodeId, role, level, leader, term, commitIndex, appliedIndex, members } = status;
   return {
-    ...{ role, level, term, commitIndex, appliedIndex },
+    role,
+    level,
+    term,
+    commitIndex,
+    appliedIndex,
     hasLeader: leader !== undefined,
     diskFreeBytes: store.bytesFree(),
     diskReserveBytes: limits.diskFreeBytesMin,
@@ -47,7 +51,10 @@ function clusterFigures(
   const voters = members.filter(({ voter }) => voter).length;
   const observers = members.filter(({ observer }) => observer === true).length;
   return {
-    ...{ holds, waiters, sessions, tokens },
+    holds,
+    waiters,
+    sessions,
+    tokens,
     orphans: views.orphans,
     oldestWaitMs: () => Math.max(0, clock.wall() - (views.oldestWait() ?? Number.POSITIVE_INFINITY)),
     members: { voter: voters, standby: members.length - voters - observers, observer: observers },

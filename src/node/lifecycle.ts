@@ -334,7 +334,8 @@ export class NodeLifecycle {
   /** Only clusters with founders are founded anew by themselves. All others wait for their disks. */
   #watch({ ttlMax }: Founders): LostCluster {
     return new LostCluster({
-      ...{ clock: this.#options.clock, graceMs: lostClusterTtls * ttlMax },
+      clock: this.#options.clock,
+      graceMs: lostClusterTtls * ttlMax,
       membership: () => (this.#phase === 'member' ? this.#replica?.status : undefined),
       clusterId: () => this.#members?.identity.clusterId,
       addressesOf: (nodeId) => this.#members?.addressesOf(nodeId) ?? [],

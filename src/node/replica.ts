@@ -105,22 +105,38 @@ export class Replica {
       { head: restored.checkpoint, table },
       {
         executed: (command) => this.#executed(command),
-        ...{ observer, levelMax: levels.max, eventBuffer: eventBufferLimitsOf(limits) },
+        observer,
+        levelMax: levels.max,
+        eventBuffer: eventBufferLimitsOf(limits),
       },
     );
     this.#levelRecord = new LevelRecord({
-      ...{ store, recorded: members.identity.level, levelMax: levels.max },
+      store,
+      recorded: members.identity.level,
+      levelMax: levels.max,
       failed: (error) => this.#fail(error),
     });
     this.#reads = new ReadBarriers(this.#core, restored.checkpoint.position.index);
     this.#revocations = new RevocationIndexes(this.#applier);
     this.#waiting = new WaitingMembers(pendingRequests, (id) => this.#applier.table.views.session(id) !== undefined);
     this.driver = new Driver({
-      ...{ core: this.#core, applier: this.#applier, reads: this.#reads, handlers: this.#driverHandlers() },
-      ...{ waiting: this.#waiting, store, transport, clock, timings, observer },
+      core: this.#core,
+      applier: this.#applier,
+      reads: this.#reads,
+      handlers: this.#driverHandlers(),
+      waiting: this.#waiting,
+      store,
+      transport,
+      clock,
+      timings,
+      observer,
     });
     this.#leaderServices = new LeaderServices({
-      ...{ options, members, requests: pendingRequests, isFounder: deps.isFounder, core: this.#core },
+      options,
+      members,
+      requests: pendingRequests,
+      isFounder: deps.isFounder,
+      core: this.#core,
       loggedFounders: deps.loggedFounders,
       driver: this.driver,
       reads: this.#reads,

@@ -106,7 +106,11 @@ export class SessionPool implements OutageSource {
     });
     if (logger === undefined || outage === undefined) return;
     this.#outage = new OutageWatch({
-      ...{ clock, label, logger, gateway, outage },
+      clock,
+      label,
+      logger,
+      gateway,
+      outage,
       isWaiting: () => this.openRequests > 0,
       isOpening: () => this.#waiting.size > 0,
     });

@@ -26,7 +26,13 @@ export interface Seal {
 }
 
 export const noSeal = (): Seal => ({
-  ...{ phase: 'none', restore: '', part: 0, parts: 0, refusal: null, succeeds: [], isChanged: false },
+  phase: 'none',
+  restore: '',
+  part: 0,
+  parts: 0,
+  refusal: null,
+  succeeds: [],
+  isChanged: false,
 });
 
 const sealLetter = 'r';

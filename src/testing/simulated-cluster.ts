@@ -182,8 +182,20 @@ export class SimulatedCluster {
     });
     const service = new LockService({ clock, logger, node: () => runtime });
     const process: SimulatedProcess = {
-      ...{ nodeId, address, runtime, clock, service, failures, handlers: undefined, member: undefined, isAlive: true },
-      ...{ links: new Map(), breaking: new Set(), redialled: new Set(), withoutBulk: new Set(), clients: new Set() },
+      nodeId,
+      address,
+      runtime,
+      clock,
+      service,
+      failures,
+      handlers: undefined,
+      member: undefined,
+      isAlive: true,
+      links: new Map(),
+      breaking: new Set(),
+      redialled: new Set(),
+      withoutBulk: new Set(),
+      clients: new Set(),
     };
     this.processes.set(nodeId, process);
     runtime.start(() => {});

@@ -75,7 +75,11 @@ export class TestHosts {
     const { sessionTtl, logger } = this.#settings;
     const { gateway, clock } = this.#cluster.connect(name);
     const provider = new HoldfastClient(gateway, {
-      ...{ label: name, sessionTtl, logger, clock, closeTimeout: closeTimeoutMs },
+      label: name,
+      sessionTtl,
+      logger,
+      clock,
+      closeTimeout: closeTimeoutMs,
       random: this.#cluster.random,
       shutDown: () => gateway.close(),
     });

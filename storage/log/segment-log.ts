@@ -66,7 +66,8 @@ export class SegmentLog implements StoredLog {
   static async create(place: SegmentPlace, from: LogChange, progress: () => void): Promise<SegmentLog> {
     const { bounds, hardState } = from;
     const changeOf = (entries: readonly Entry[]): LogChange => ({
-      ...{ hardState, entries },
+      hardState,
+      entries,
       bounds: { ...bounds, last: entries.at(-1) ?? bounds.base },
     });
     await mkdir(place.path, { mode: 0o700 });

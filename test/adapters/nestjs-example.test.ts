@@ -11,8 +11,11 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 beforeAll(() => {
   const { outputText } = ts.transpileModule(readFileSync(`${root}/examples/nestjs.ts`, 'utf8'), {
     compilerOptions: {
-      ...{ target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext, useDefineForClassFields: false },
-      ...{ experimentalDecorators: true, emitDecoratorMetadata: true },
+      target: ts.ScriptTarget.ES2022,
+      module: ts.ModuleKind.ESNext,
+      useDefineForClassFields: false,
+      experimentalDecorators: true,
+      emitDecoratorMetadata: true,
     },
   });
   mkdirSync(`${root}/.programs/examples`, { recursive: true });

@@ -38,7 +38,9 @@ function setUp() {
     pool.acquire(acquireParams({ name: 'x', waits: true, limitMs: undefined }), (outcome) => {
       if (outcome.kind !== 'granted') throw outcome.kind === 'failed' ? outcome.error : new Error(outcome.kind);
       outcome.hold.listen({
-        ...{ jeopardy: () => events.push('jeopardy'), contended: () => undefined, recovered: () => undefined },
+        jeopardy: () => events.push('jeopardy'),
+        contended: () => undefined,
+        recovered: () => undefined,
         lost: ({ reason }) => events.push(`lost: ${reason}`),
       });
       holds.push(outcome.hold);

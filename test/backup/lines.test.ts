@@ -17,7 +17,14 @@ const counters: Fact = { kind: 'counters', tokens: 9, versions: 4, succeeds: [no
 const register = (name: string, value = 'v'): Fact => ({ kind: 'register', name, value, version: 3, token: 4 });
 const limit: Fact = { kind: 'limit', name: 's', limit: 3 };
 const hold: HoldFact = {
-  ...{ kind: 'hold', name: 'x', token: 5, mode: 'X', permits: 1, limit: 0, owner: null, hasBegun: false },
+  kind: 'hold',
+  name: 'x',
+  token: 5,
+  mode: 'X',
+  permits: 1,
+  limit: 0,
+  owner: null,
+  hasBegun: false,
   options: { metadata: 'line\nfeed', secret: secretOf(0), sticky: true },
 };
 

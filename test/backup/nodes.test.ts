@@ -122,8 +122,15 @@ describe('a restore', () => {
     const cluster = sealedCluster();
     const options = { holdMsMax: 5_000, secret: nonceOf(4), sticky: true } as const;
     const hold: Fact = {
-      ...{ kind: 'hold', name: 'x', token: 5, mode: 'X', permits: 1, limit: 0, owner: null },
-      ...{ options, hasBegun: true },
+      kind: 'hold',
+      name: 'x',
+      token: 5,
+      mode: 'X',
+      permits: 1,
+      limit: 0,
+      owner: null,
+      options,
+      hasBegun: true,
     };
     for (const part of partsOf([counters, hold])) administer(cluster, part);
     administer(cluster, { kind: 'unseal' });

@@ -4,8 +4,19 @@ import { chart } from '../../bench/chart/svg.ts';
 import type { Figure } from '../../bench/figures.ts';
 
 const figure = (part: Partial<Figure>): Figure => ({
-  ...{ subject: 'ours', workload: 'pairs', point: 'leader x 256', figure: 'pairs/s', unit: '/s', better: 'higher' },
-  ...{ values: [], median: 20, min: 10, max: 30, rounds: 3, spread: 1, isNoisy: true },
+  subject: 'ours',
+  workload: 'pairs',
+  point: 'leader x 256',
+  figure: 'pairs/s',
+  unit: '/s',
+  better: 'higher',
+  values: [],
+  median: 20,
+  min: 10,
+  max: 30,
+  rounds: 3,
+  spread: 1,
+  isNoisy: true,
   ...part,
 });
 

@@ -6,8 +6,14 @@ import type { Subject } from '../../bench/subjects/subject.ts';
 import { figureText, textTable } from '../../bench/text-table.ts';
 
 const sample = (subject: string, round: number, value: number): Sample => ({
-  ...{ workload: 'pairs', point: 'leader x 1', figure: 'pairs/s', unit: '/s', better: 'higher' },
-  ...{ subject, round, value },
+  workload: 'pairs',
+  point: 'leader x 1',
+  figure: 'pairs/s',
+  unit: '/s',
+  better: 'higher',
+  subject,
+  round,
+  value,
 });
 
 const figuresOf = (bySubject: Readonly<Record<string, readonly number[]>>): Figures => {
@@ -35,7 +41,13 @@ describe('a text table', () => {
 
   it('shows three significant digits', () => {
     expect([12_345.6, 999.7, 123.4, 12.34, 1.234, 0.1234, undefined].map(figureText)).toEqual([
-      ...['12,346', '1,000', '123', '12.3', '1.23', '0.123', '-'],
+      '12,346',
+      '1,000',
+      '123',
+      '12.3',
+      '1.23',
+      '0.123',
+      '-',
     ]);
   });
 });
@@ -67,7 +79,9 @@ describe('ratios', () => {
     const [metric] = figures.metrics;
 
     expect(metric && figures.ratios('head', 'base', metric).map((ratio) => ratio.toFixed(2))).toEqual([
-      ...['1.10', '1.10', '1.10'],
+      '1.10',
+      '1.10',
+      '1.10',
     ]);
   });
 
@@ -84,7 +98,9 @@ describe('ratios', () => {
 
 describe('the comparison with other systems', () => {
   const other = (name: string, isReplicated: boolean): Subject => ({
-    ...{ name, isReplicated, places: [] },
+    name,
+    isReplicated,
+    places: [],
     start: () => Promise.reject(new Error('nothing to start')),
   });
 

@@ -113,7 +113,9 @@ export class LockKindsWorker {
     const { pair } = this.#context.kindNames;
     const name = pair.at(0);
     await this.#visit({
-      ...{ group: { names: pair, name }, timeout: this.#randomTimeout(), isOwned: this.#random.chance(0.5) },
+      group: { names: pair, name },
+      timeout: this.#randomTimeout(),
+      isOwned: this.#random.chance(0.5),
       parts: this.#inAnyOrder(name).map(exclusive),
     });
   }

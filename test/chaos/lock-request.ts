@@ -33,7 +33,10 @@ export function callOf({ parts, timeout, isOwned, reenters }: LockRequest, clien
     return { f: isTry ? 'tryAcquireAll' : 'acquireAll', ...requester, ...wait, parts: parts.map(writtenPart) };
   }
   return {
-    ...{ f: isTry ? 'tryAcquire' : 'acquire', ...requester, ...wait, ...part },
+    f: isTry ? 'tryAcquire' : 'acquire',
+    ...requester,
+    ...wait,
+    ...part,
     ...(reenters === true ? { reenters } : {}),
   };
 }

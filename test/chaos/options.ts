@@ -79,7 +79,11 @@ export function parseOptions(args: readonly string[]): ChaosOptions {
   });
   const { help, json, keep, mutant, mutants } = values;
   return {
-    ...{ help, json, keep, mutant, mutants },
+    help,
+    json,
+    keep,
+    mutant,
+    mutants,
     minutes: values.minutes === undefined ? undefined : bounded('--minutes', values.minutes, [0.05, 24 * 60]),
     count: values.count === undefined ? undefined : countOf(values.count, values.faults),
     kinds: values.faults === undefined ? undefined : kindsOf(values.faults),

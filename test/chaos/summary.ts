@@ -40,7 +40,14 @@ export function summaryOf(result: RunResult): Summary {
   const problems = result.problems.map(({ kind, text }) => `${kind}: ${text}`);
   return {
     ok: problems.length === 0 && missed.length === 0,
-    ...{ verdict, seed, nodes, locks, outcomes, journals, folder, problems },
+    verdict,
+    seed,
+    nodes,
+    locks,
+    outcomes,
+    journals,
+    folder,
+    problems,
     seconds: Math.round(result.seconds),
     ...tally,
     faults: Object.fromEntries(faultKinds.map((kind) => [kind, faults.of(kind).acted])),

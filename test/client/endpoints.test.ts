@@ -4,7 +4,11 @@ import type { ClusterView } from '../../src/protocol/index.ts';
 import { countingRandom, VirtualClock } from '../api/virtual-clock.ts';
 
 const viewOf = (...addresses: string[]): ClusterView => ({
-  ...{ nodeId: 'a', role: 'leader', isReady: true, isDiskLow: false, leader: 'a' },
+  nodeId: 'a',
+  role: 'leader',
+  isReady: true,
+  isDiskLow: false,
+  leader: 'a',
   members: addresses.map((address, at) => ({ id: `m${at}`, address })),
 });
 

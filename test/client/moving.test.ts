@@ -16,12 +16,23 @@ function setUp() {
   cluster.untilReady();
   const clock = new NodeClock(pace.time);
   const connection = new FleetConnection({
-    ...{ clock, random: cluster.random, logger: silentLogger, label: 'worker', pingIntervalMs: 200, insecure: true },
+    clock,
+    random: cluster.random,
+    logger: silentLogger,
+    label: 'worker',
+    pingIntervalMs: 200,
+    insecure: true,
     dial: cluster.dialFrom('worker', clock),
   });
   const provider = new FleetProvider({
-    ...{ connection, clock, random: cluster.random, logger: silentLogger, label: 'worker' },
-    ...{ sessionTtl: 4_000, closeTimeout: 1_000, shutDown: async () => connection.gateway.close() },
+    connection,
+    clock,
+    random: cluster.random,
+    logger: silentLogger,
+    label: 'worker',
+    sessionTtl: 4_000,
+    closeTimeout: 1_000,
+    shutDown: async () => connection.gateway.close(),
   });
   connection.gateway.start(() => undefined);
   const settle = async <T>(promise: Promise<T>): Promise<T> => {
@@ -39,7 +50,9 @@ function setUp() {
     const { runtime, service } = process;
     const figures = () => ({
       ...runtime.figures(),
-      ...{ certificateExpiresAt: undefined, heap: undefined, loopDelays: undefined },
+      certificateExpiresAt: undefined,
+      heap: undefined,
+      loopDelays: undefined,
     });
     return { service, outage: undefined, status: () => runtime.status(), figures };
   };

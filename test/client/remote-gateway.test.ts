@@ -36,8 +36,15 @@ const setUp = ({ requireLeader = true } = {}) => {
   const sent: ClientMessage[] = [];
   const frames: Value[] = [];
   const gateway = new RemoteGateway({
-    ...{ endpoints: ['a:1', 'b:1'], clock, random: countingRandom(), logger, label: 'client', insecure: true },
-    ...{ clusterId: undefined, requireLeader, pingIntervalMs: 1_000 },
+    endpoints: ['a:1', 'b:1'],
+    clock,
+    random: countingRandom(),
+    logger,
+    label: 'client',
+    insecure: true,
+    clusterId: undefined,
+    requireLeader,
+    pingIntervalMs: 1_000,
     dial: (options) => {
       // The real function checks the address, too.
       parseAddress(options.endpoint);

@@ -46,7 +46,10 @@ export function act(world: World, step: Action): void {
     case 'request revoke': {
       const [name] = namesOf(step.target);
       return void makeCall(world, process, {
-        ...{ kind: step.kind, names: [], text: `asks for the release of ${name}`, limitMs: world.ttlMs },
+        kind: step.kind,
+        names: [],
+        text: `asks for the release of ${name}`,
+        limitMs: world.ttlMs,
         start: () => process.provider.requestRevoke(name, operator),
       });
     }
@@ -63,7 +66,10 @@ export function act(world: World, step: Action): void {
 
 export function forceRelease(world: World, process: Process, name: string, token?: number): void {
   makeCall(world, process, {
-    ...{ kind: 'force release', names: [name], text: `force-releases ${name}`, limitMs: world.ttlMs },
+    kind: 'force release',
+    names: [name],
+    text: `force-releases ${name}`,
+    limitMs: world.ttlMs,
     start: () => process.provider.forceRelease(name, { ...operator, token }),
     resolved: ({ tokens }) => {
       for (const hold of world.holds) if (tokens.includes(hold.token)) hold.forcedAtMs ??= world.cluster.now;
@@ -89,7 +95,9 @@ function convert(world: World, hold: Hold, kind: 'upgrade' | 'try upgrade' | 'do
   if (kind !== 'downgrade' && hold.upgrades.some(({ isPending }) => isPending))
     world.journal.count('two upgrades at once');
   const call = makeCall(world, process, {
-    ...{ kind, names: [hold.lock], terms: timeout === undefined ? {} : { timeout } },
+    kind,
+    names: [hold.lock],
+    terms: timeout === undefined ? {} : { timeout },
     text: `${kind} ${hold.name}${timeout === undefined ? '' : ` with timeout ${timeout}`}`,
     limitMs: kind === 'upgrade' && timeout !== 0 ? timeout : world.ttlMs,
     start: ({ signal }): Promise<unknown> => {
@@ -113,7 +121,10 @@ function steal(world: World, process: Process, name: string): void {
   const { provider } = process;
   if (name === 's') return;
   makeCall(world, process, {
-    ...{ kind: 'steal', names: [name], text: `steals ${name}`, limitMs: world.ttlMs },
+    kind: 'steal',
+    names: [name],
+    text: `steals ${name}`,
+    limitMs: world.ttlMs,
     start: () => (name === 'rw' ? provider.stealWriteLock(name, operator) : provider.stealLock(name, operator)),
     resolved: (handle, call) => keep(world, call, handle),
   });
@@ -123,13 +134,18 @@ function closeSession(world: World, process: Process, victim: Process): void {
   const { provider } = process;
   world.wasDisturbed = true;
   makeCall(world, process, {
-    ...{ kind: 'query', names: [], text: 'lists the sessions' },
+    kind: 'query',
+    names: [],
+    text: 'lists the sessions',
     start: () => provider.sessions({ consistency: 'local' }),
     resolved: ({ sessions }) => {
       const session = sessions.findLast(({ label }) => label === victim.host)?.session;
       if (session === undefined || !process.canAct) return;
       makeCall(world, process, {
-        ...{ kind: 'close session', names: [], text: `closes the session of ${victim.name}`, limitMs: world.ttlMs },
+        kind: 'close session',
+        names: [],
+        text: `closes the session of ${victim.name}`,
+        limitMs: world.ttlMs,
         start: () => provider.closeSession(session, operator),
         resolved: () => world.journal.count('session closed by an operator'),
       });
@@ -142,7 +158,9 @@ function raiseLevel(world: World, process: Process): void {
   if (world.scenario.level > 1 || world.calls.some(({ kind, isPending }) => kind === 'raise level' && isPending))
     return;
   makeCall(world, process, {
-    ...{ kind: 'raise level', names: [], text: 'raises the feature level' },
+    kind: 'raise level',
+    names: [],
+    text: 'raises the feature level',
     start: () => process.provider.raiseLevel(),
     resolved: () => world.journal.count('level raised between steps'),
   });

@@ -15,12 +15,10 @@ export function close(world: World, process: Process, gracePeriod: number): void
   process.closingSince ??= process.runMs;
   for (const call of own()) expectRefusal(world, call);
   makeCall(world, process, {
-    ...{
-      kind: 'close',
-      names: [],
-      text: `closes with a grace period of ${gracePeriod}`,
-      limitMs: gracePeriod + closeMs,
-    },
+    kind: 'close',
+    names: [],
+    text: `closes with a grace period of ${gracePeriod}`,
+    limitMs: gracePeriod + closeMs,
     start: () => process.provider.close({ gracePeriod }),
     resolved: () => {
       process.end ??= 'closed';

@@ -87,7 +87,9 @@ function partsOf(theme: Theme, ttlMs: number) {
   const long = weighted([4, wait(900, 1_300)], [1, beyondTtl], [2, loss]);
   const grant = fixed({ kind: 'wait for', event: 'grant' });
   return {
-    ...{ request, beyondTtl, long },
+    request,
+    beyondTtl,
+    long,
     /** One of the actions that the theme is about. */
     special,
     burst: (min: number, max: number): Steps => repeated(sequence(action, gap), min, max),

@@ -23,7 +23,10 @@ export function keep(
   endWith(world, holds, () => {
     const check = release === undefined ? expectResult(world, holds) : () => undefined;
     makeCall(world, call.process, {
-      ...{ kind: 'release', names: [], text: `releases ${holds[0]?.name}`, limitMs: world.ttlMs },
+      kind: 'release',
+      names: [],
+      text: `releases ${holds[0]?.name}`,
+      limitMs: world.ttlMs,
       start: release ?? (() => handle.release()),
       resolved: () => check(undefined),
       rejected: (failure) => check(failure),

@@ -32,7 +32,10 @@ export function request(world: World, process: Process, step: Request): void {
   const work = new Work(world, onLost);
   const guard = world.holds.findLast((hold) => hold.process === process && hold.isInUse);
   const call = makeCall(world, process, {
-    ...{ kind: way, names: namesOf(target), terms, text: `${way} ${target} ${JSON.stringify(terms)}` },
+    kind: way,
+    names: namesOf(target),
+    terms,
+    text: `${way} ${target} ${JSON.stringify(terms)}`,
     limitMs: way === 'try' || terms.timeout === 0 ? terms.timeout || world.ttlMs : terms.timeout,
     start: (started) => {
       const start = (): Promise<Outcome> => ways[way]({ world, call: started, target, work, onLost });
@@ -87,7 +90,9 @@ const ways: Readonly<Record<Way, (asking: Asking) => Promise<Outcome>>> = {
   },
   lead: ({ world, call, target, work }) =>
     call.process.provider.createElection(target).run({
-      ...{ signal: call.signal, owner: call.terms.isScoped ? undefined : call.terms.owner, retryDelay: 200 },
+      signal: call.signal,
+      owner: call.terms.isScoped ? undefined : call.terms.owner,
+      retryDelay: 200,
       lead: (leadership, stop) => work.run(call, leadership, stop),
       onError: (error) => {
         world.calledBack(call.name, 'onError');
@@ -140,7 +145,11 @@ async function tick({ world, call, target, work }: Asking): Promise<void> {
 function optionsOf({ world, call }: Asking): ReentrantOptions {
   const { owner, isScoped, reentrant, localHandOff, maxHold, lockDelay, transfer, timeout, watches } = call.terms;
   return {
-    ...{ signal: call.signal, timeout, maxHold, lockDelay, owner: isScoped ? undefined : owner },
+    signal: call.signal,
+    timeout,
+    maxHold,
+    lockDelay,
+    owner: isScoped ? undefined : owner,
     ...(reentrant && { reentrant }),
     ...(localHandOff && { localHandOff }),
     ...(watches && { onQueued: () => world.calledBack(call.name, 'onQueued') }),

@@ -34,7 +34,10 @@ export function attach(
   const { name, secret, request } = ticket;
   const { timeout: _timeout, isBrief: _isBrief, ...terms } = request.terms;
   const call = makeCall(world, process, {
-    ...{ kind: 'attach', names: [name], terms, limitMs: timeout || world.ttlMs },
+    kind: 'attach',
+    names: [name],
+    terms,
+    limitMs: timeout || world.ttlMs,
     text: `attaches the ticket of ${request.name}${timeout === undefined ? '' : ` with timeout ${timeout}`}`,
     start: ({ signal }) => process.provider.attachLock({ name, secret }, { timeout, signal }),
     resolved: (handle, ended) => {

@@ -24,8 +24,13 @@ function isProgram(path: string): boolean {
 
 /** Without these, Chromium connects to servers of its own. */
 const quiet = [
-  ...['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking'],
-  ...['--disable-component-update', '--disable-sync', '--disable-breakpad'],
+  '--disable-gpu',
+  '--disable-quic',
+  '--no-first-run',
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
+  '--disable-breakpad',
 ];
 
 /** A browser with a new profile, which is closed after the tests of the file. */

@@ -24,15 +24,24 @@ function statusOf({
 }: Case): NodeStatus {
   const isLeader = node === leader;
   const members = [...voters, ...observers].map((id) => ({
-    ...{ id, address: `${id}:7400`, voter: voters.includes(id) },
+    id,
+    address: `${id}:7400`,
+    voter: voters.includes(id),
     ...(observers.includes(id) ? { observer: true } : {}),
     matchIndex: isLeader ? 5 : undefined,
     ...(isLeader ? { silentMs: hung.includes(id) || gone.includes(id) ? 60_000 : 20 } : {}),
     levels: gone.includes(id) ? undefined : { min: 1, max: 2 },
   }));
   return {
-    ...{ nodeId: node, clusterId: 'x', role: isLeader ? 'leader' : 'follower', term: 2, leader, reason: undefined },
-    ...{ commitIndex: 5, appliedIndex: 5, members },
+    nodeId: node,
+    clusterId: 'x',
+    role: isLeader ? 'leader' : 'follower',
+    term: 2,
+    leader,
+    reason: undefined,
+    commitIndex: 5,
+    appliedIndex: 5,
+    members,
   };
 }
 

@@ -10,11 +10,17 @@ const at = (time: number) => {
 };
 
 const queued = (name: string, session: number, sequence: number, time: number): ClusterEvent => ({
-  ...{ kind: 'queued', name, session, sequence },
+  kind: 'queued',
+  name,
+  session,
+  sequence,
   ...at(time),
 });
 const granted = (name: string, session: number, time: number): ClusterEvent => ({
-  ...{ kind: 'granted', name, session, token: 1 },
+  kind: 'granted',
+  name,
+  session,
+  token: 1,
   ...at(time),
 });
 
@@ -27,10 +33,25 @@ const waitsAfter = (...events: readonly ClusterEvent[]): OpenWaits => {
 /** A lock as a query returns it. */
 const lockWith = (name: string, appliedIndex: number, waiters: readonly (readonly [number, number])[]) =>
   ({
-    ...{ name, appliedIndex, kind: 'exclusive', limit: null, holders: [], waiting: waiters.length, lockDelay: null },
+    name,
+    appliedIndex,
+    kind: 'exclusive',
+    limit: null,
+    holders: [],
+    waiting: waiters.length,
+    lockDelay: null,
     queue: waiters.map(([session, since], position) => ({
-      ...{ position: position + 1, session, since, sequence: 1, label: '', node: null, mode: 'X', permits: 1 },
-      ...{ owner: null, metadata: null, sticky: false },
+      position: position + 1,
+      session,
+      since,
+      sequence: 1,
+      label: '',
+      node: null,
+      mode: 'X',
+      permits: 1,
+      owner: null,
+      metadata: null,
+      sticky: false,
     })),
   }) satisfies LockInspection;
 
@@ -58,8 +79,12 @@ it('ends a wait with its grant or its cancellation', () => {
 
 it('keeps the wait of a session that steals the lock for another request', () => {
   const lost: ClusterEvent = {
-    ...{ kind: 'lost', name: 'a', session: 9, token: 1 },
-    ...{ by: { session: 1, actor: 'ops', reason: '' }, ...at(20) },
+    kind: 'lost',
+    name: 'a',
+    session: 9,
+    token: 1,
+    by: { session: 1, actor: 'ops', reason: '' },
+    ...at(20),
   };
   const waits = waitsAfter(queued('a', 1, 1, 10), lost, { ...granted('a', 1, 20), index: lost.index });
 

@@ -8,8 +8,19 @@ import { ask, closeAll, closeAtEnd, send, serve, startCluster } from './site.ts'
 afterAll(closeAll);
 
 const names = [
-  ...['<script>alert(1)</script>', '__proto__', 'constructor', '=1+1', 'invoice\u202e7811', 'x'.repeat(512)],
-  ...['../../etc/passwd', 'a%00b', '/', '*', 'é', 'e\u0301', 'trailing '],
+  '<script>alert(1)</script>',
+  '__proto__',
+  'constructor',
+  '=1+1',
+  'invoice\u202e7811',
+  'x'.repeat(512),
+  '../../etc/passwd',
+  'a%00b',
+  '/',
+  '*',
+  'é',
+  'e\u0301',
+  'trailing ',
 ];
 
 const patience = { timeout: 15_000, interval: 50 };
@@ -166,8 +177,14 @@ it('contended locks are counted, and a forced release is an incident', async () 
     const { contention, incidents } = await ask<Overview>(base, 'overview');
     expect(contention.locks).toContainEqual({ name: 'contended', queued: 2, cancelled: 0 });
     expect(incidents[0]?.text).toEqual([
-      ...[{ name: '<b>ops</b>' }, ' released ', { lock: 'contended' }, ' of '],
-      ...[{ name: expect.stringMatching(/^b \(session \d+\)$/) }, ' by force', ': ', { name: 'it hangs' }],
+      { name: '<b>ops</b>' },
+      ' released ',
+      { lock: 'contended' },
+      ' of ',
+      { name: expect.stringMatching(/^b \(session \d+\)$/) },
+      ' by force',
+      ': ',
+      { name: 'it hangs' },
     ]);
   }, patience);
   expect(handle.isHeld).toBe(false);

@@ -17,8 +17,15 @@ const application = `
   interface Order { id: number }`;
 
 const compilerOptions = {
-  ...{ strict: true, noEmit: true, skipLibCheck: true, experimentalDecorators: true, emitDecoratorMetadata: true },
-  ...{ module: 'nodenext', target: 'es2023', lib: ['esnext'], types: ['node'] },
+  strict: true,
+  noEmit: true,
+  skipLibCheck: true,
+  experimentalDecorators: true,
+  emitDecoratorMetadata: true,
+  module: 'nodenext',
+  target: 'es2023',
+  lib: ['esnext'],
+  types: ['node'],
 };
 
 it('every example of adapters and scheduled jobs compiles as strict TypeScript against the built package', async () => {

@@ -6,8 +6,15 @@ describe('a data directory', () => {
     await using serving = await Serving.of(['a']);
     const serve = (id: string) =>
       run([
-        ...['serve', '--node-id', id, '--listen', '127.0.0.1:0', '--data-dir', serving.dataDir('a')],
-        ...['--data-dir-timeout', '100ms'],
+        'serve',
+        '--node-id',
+        id,
+        '--listen',
+        '127.0.0.1:0',
+        '--data-dir',
+        serving.dataDir('a'),
+        '--data-dir-timeout',
+        '100ms',
       ]);
 
     expect(await serve('a')).toMatchObject({

@@ -14,7 +14,11 @@ const { overlapsIn }: { readonly overlapsIn: (spans: readonly Span[]) => readonl
 );
 
 const span = (token: number, times: readonly [number, number], rest: Partial<Span> = {}): Span => ({
-  ...{ name: 'crossing/0', permits: 1, token, from: times[0], to: times[1] },
+  name: 'crossing/0',
+  permits: 1,
+  token,
+  from: times[0],
+  to: times[1],
   ...rest,
 });
 const mode = (mode: string): Partial<Span> => ({ name: 'crossing/1', mode });
@@ -34,9 +38,14 @@ describe('the overlap check reports', () => {
 
   it('nothing for compatible or consecutive holds', () => {
     const spans = [
-      ...[span(1, [0, 5]), span(2, [5, 9])],
-      ...[span(3, [0, 5], mode('read')), span(4, [4, 9], mode('upgradeable')), span(5, [9, 10], mode('write'))],
-      ...[span(6, [0, 5], permits(2)), span(7, [4, 9], permits(1)), span(8, [5, 9], permits(2))],
+      span(1, [0, 5]),
+      span(2, [5, 9]),
+      span(3, [0, 5], mode('read')),
+      span(4, [4, 9], mode('upgradeable')),
+      span(5, [9, 10], mode('write')),
+      span(6, [0, 5], permits(2)),
+      span(7, [4, 9], permits(1)),
+      span(8, [5, 9], permits(2)),
     ];
 
     expect(overlapsIn(spans)).toEqual([]);

@@ -134,7 +134,9 @@ describe('turns under one token', () => {
     fence.admit('account', 5, 2);
 
     expect(errorOf(() => fence.admit('account', 5, 1))).toMatchObject({
-      ...{ code: 'FENCED', token: 5, highestSeen: 5 },
+      code: 'FENCED',
+      token: 5,
+      highestSeen: 5,
       message: '"account" refuses turn 1 of token 5: turn 2 was here already',
     });
     expect(errorOf(() => fence.admit('account', 5))).toBeInstanceOf(FencedError);

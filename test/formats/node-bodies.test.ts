@@ -106,7 +106,12 @@ function sentFrom(store: LevelStore, level: number): Promise<readonly Value[]> {
       if (kind === 'end') setImmediate(() => sender.receive('b/2', ['done', id]));
     });
     const sender = new SnapshotSender({
-      ...{ store, transport: sent, clock: systemClock, chunkBytes: 4 * 1024, timeoutMs: 60_000, level: () => level },
+      store,
+      transport: sent,
+      clock: systemClock,
+      chunkBytes: 4 * 1024,
+      timeoutMs: 60_000,
+      level: () => level,
       ended: (_to, delivered) => (delivered ? resolve(sent.bodies) : reject(new Error('the transfer failed'))),
       unreadable: (_to, error) => reject(error),
     });
@@ -130,7 +135,10 @@ it.each(releases)('sends a snapshot in the format of release %s, and receives on
   const answers = new Sent();
   await new Promise<void>((resolve, reject) => {
     const intake = new IncomingSnapshot({
-      ...{ store: joining, transport: answers, term: () => 1, received: () => resolve() },
+      store: joining,
+      transport: answers,
+      term: () => 1,
+      received: () => resolve(),
       refusedOne: (_from, reason) => reject(new Error(reason)),
     });
     for (const body of bodiesOf(release, 'snapshot')) intake.receive('a/1', body as readonly unknown[]);

@@ -4,7 +4,10 @@ import type { MetaToWrite, Mode, PartToWrite } from './index.ts';
 
 /** An exclusive lock and a reader-writer lock, which are requested together or separately. */
 export const pairMeta: MetaToWrite = {
-  ...{ sessions: 'none', ttl_ms: 1_000, tokens: 'global', default: { kind: 'mutex', fair: false } },
+  sessions: 'none',
+  ttl_ms: 1_000,
+  tokens: 'global',
+  default: { kind: 'mutex', fair: false },
   locks: { b: { kind: 'rw', fair: false } },
 };
 

@@ -263,8 +263,15 @@ function grantStep(request: Request, token: number, frame: Frame): Step {
 
 const wantsOf = (request: Acquire, { ns }: Pick<Frame, 'ns'>): readonly LockRequest[] =>
   partsOf(request).map(({ name, mode, permits, limit }) => ({
-    ...{ name, mode, permits, limit, client: request.call.client },
-    ...{ owner: ownerOf(request), reenters: reenters(request), from: ns(request.invokedAt), waits: waits(request) },
+    name,
+    mode,
+    permits,
+    limit,
+    client: request.call.client,
+    owner: ownerOf(request),
+    reenters: reenters(request),
+    from: ns(request.invokedAt),
+    waits: waits(request),
   }));
 
 const holdOf = ({
@@ -288,7 +295,9 @@ const weakening = (downgrade: Extract<Operation, { readonly f: 'downgrade' }>) =
 
 const limiting = ({ call: { name, permits } }: Extract<Operation, { readonly f: 'setLimit' }>, doneBy = Infinity) => ({
   kind: 'limit' as const,
-  ...{ name, permits, doneBy },
+  name,
+  permits,
+  doneBy,
 });
 
 function deathsOf(

@@ -28,7 +28,10 @@ export function callOf(request: Exclude<RecordedRequest, Cancel>, client: string
       return { f: 'upgrade', name: request.name, client, token: request.token };
     case 'downgrade':
       return {
-        ...{ f: 'downgrade', name: request.name, client, token: request.token },
+        f: 'downgrade',
+        name: request.name,
+        client,
+        token: request.token,
         to: request.to === 'U' ? 'u' : 'r',
       };
     case 'limit':

@@ -59,7 +59,11 @@ export const grantsOf = (operations: readonly Operation[]): readonly Grant[] =>
     const common = { client: call.client, owner: ownerOf(request), reenters: reenters(request), from, at: outcome.at };
     return partsOf(request).map(({ name, mode, permits }, at) => ({
       ...common,
-      ...{ name, mode, permits, token: token + at, request },
+      name,
+      mode,
+      permits,
+      token: token + at,
+      request,
     }));
   });
 

@@ -38,7 +38,9 @@ export const ownerOf = (owner: number | undefined): string | undefined =>
 export function seenIn(value: unknown): { readonly holders: readonly Holder[]; readonly limit?: number } {
   const view = inspected.parse(value);
   const holders = (view?.holders ?? []).map(({ session, token, mode, permits, entries }) => ({
-    ...{ client: clientOf(session), token, mode: modeOf(mode) },
+    client: clientOf(session),
+    token,
+    mode: modeOf(mode),
     count: mode === 'S' ? permits : entries,
   }));
   return typeof view?.limit === 'number' ? { holders, limit: view.limit } : { holders };

@@ -165,8 +165,13 @@ it('the health port shows the metrics of a node that is still looking for its cl
   const [port = 0, own = 0, other = 0] = await freePorts(3);
   const address = `127.0.0.1:${own}`;
   const opening = Holdfast.open({
-    ...{ ...quick, nodeId: 'a', listen: address, members: { a: address, b: `127.0.0.1:${other}` } },
-    ...{ dataDir: join(directory.path, 'data'), healthListen: `127.0.0.1:${port}`, readyTimeout: 3_000 },
+    ...quick,
+    nodeId: 'a',
+    listen: address,
+    members: { a: address, b: `127.0.0.1:${other}` },
+    dataDir: join(directory.path, 'data'),
+    healthListen: `127.0.0.1:${port}`,
+    readyTimeout: 3_000,
   });
   const refused = expect(opening).rejects.toMatchObject({ code: 'NOT_READY' });
 

@@ -8,8 +8,20 @@ import { mutantFiles, planted } from './plant.ts';
 
 /** What tests need: `dist` and `examples` for those that start processes, `bench` for its slow link. */
 const parts = [
-  ...['raft', 'storage', 'src', 'web', 'test', 'bench', 'dist', 'examples', '.ci', 'package.json', 'vitest.config.ts'],
-  ...['tsconfig.json', 'tsconfig.base.json', 'rolldown.config.mjs'],
+  'raft',
+  'storage',
+  'src',
+  'web',
+  'test',
+  'bench',
+  'dist',
+  'examples',
+  '.ci',
+  'package.json',
+  'vitest.config.ts',
+  'tsconfig.json',
+  'tsconfig.base.json',
+  'rolldown.config.mjs',
 ];
 
 /** A copy of the repository to plant bugs in. */

@@ -87,7 +87,10 @@ async function firstFailingSeed({ killer }: Pick<Mutant, 'killer'>, copy: Copy, 
 }
 
 const inconclusive = (mutant: Mutant, error: unknown): MutantResult => ({
-  ...{ mutant, killedBy: undefined, isKilled: false, seconds: 0 },
+  mutant,
+  killedBy: undefined,
+  isKilled: false,
+  seconds: 0,
   seed: `not judged: ${error instanceof Error ? error.message : String(error)}`,
 });
 

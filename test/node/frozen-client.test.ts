@@ -9,7 +9,12 @@ const holding = () => {
   const { cluster, leader } = readyCluster();
   const { gateway, clock } = cluster.connect('client');
   const pool = new SessionPool({
-    ...{ gateway, clock, random: cluster.random, ttlMs: 10_000, label: 'client', isHome: false },
+    gateway,
+    clock,
+    random: cluster.random,
+    ttlMs: 10_000,
+    label: 'client',
+    isHome: false,
   });
   const events: string[] = [];
   const holds: Hold[] = [];

@@ -22,7 +22,10 @@ export const remove = (...nodeIds: readonly string[]): MemberRequest => ({ kind:
 export const force = (...nodeIds: readonly string[]): MemberRequest => ({ kind: 'remove', nodeIds, force: true });
 export const resize = (voters: number): MemberRequest => ({ kind: 'resize', voters });
 export const policy = (given: Partial<MemberRequest & { kind: 'policy' }>): MemberRequest => ({
-  ...{ kind: 'policy', hasAutoVoters: undefined, replacesDead: undefined, deadAfterMs: undefined },
+  kind: 'policy',
+  hasAutoVoters: undefined,
+  replacesDead: undefined,
+  deadAfterMs: undefined,
   ...given,
 });
 

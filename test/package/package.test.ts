@@ -56,8 +56,12 @@ const oldest: typeof ts = createRequire(join(root, 'node_modules/@arethetypeswro
 /** The errors of the compiler in this file of the project, and in all declarations of the package. */
 function typeErrors(file: string, options: ts.CompilerOptions): readonly string[] {
   const program = oldest.createProgram([join(project, file)], {
-    ...{ noEmit: true, strict: true, esModuleInterop: true, target: oldest.ScriptTarget.ES2022 },
-    ...{ types: ['node'], typeRoots: [join(root, 'node_modules/@types')] },
+    noEmit: true,
+    strict: true,
+    esModuleInterop: true,
+    target: oldest.ScriptTarget.ES2022,
+    types: ['node'],
+    typeRoots: [join(root, 'node_modules/@types')],
     ...options,
   });
   return program

@@ -164,7 +164,10 @@ test('a replacement succeeds after an address change, under a new leader', () =>
 
 test('an entry that changes voters without a joint configuration is rejected', () => {
   const entryOf = (configuration: Configuration) => ({
-    ...{ index: 1, term: 1, kind: 'configuration' as const, chain: 0 },
+    index: 1,
+    term: 1,
+    kind: 'configuration' as const,
+    chain: 0,
     payload: encodeConfiguration(configuration),
   });
   const membership = (): Membership => new Membership({ index: 0, configuration: votersOf('a', 'b', 'c') });

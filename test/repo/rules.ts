@@ -52,8 +52,20 @@ function insideImport(folder: Folder, target: string, { specifier, typesOnly }: 
 
 /** Globals that let time, chance, waiting or the reader's language into a pure folder. */
 const impureGlobals = new Set([
-  ...['Date', 'performance', 'process', 'crypto', 'Intl', 'WeakRef', 'FinalizationRegistry', 'Promise', 'console'],
-  ...['setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'globalThis'],
+  'Date',
+  'performance',
+  'process',
+  'crypto',
+  'Intl',
+  'WeakRef',
+  'FinalizationRegistry',
+  'Promise',
+  'console',
+  'setTimeout',
+  'setInterval',
+  'setImmediate',
+  'queueMicrotask',
+  'globalThis',
 ]);
 
 const impureProperty = /^(random|localeCompare|toLocale\w*)$/;

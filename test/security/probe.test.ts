@@ -13,7 +13,8 @@ it.each(['that ends by itself', 'that is cancelled'])(
   'a probe %s does not show as a failed handshake on the other side',
   async (how) => {
     const { current } = new CertificateStore(sourcesIn(authority.issue('a').directory), {
-      ...{ kind: 'node', refusal: () => undefined },
+      kind: 'node',
+      refusal: () => undefined,
     });
     const server = createServer({ ...current.options, requestCert: true }).listen(0, '127.0.0.1');
     await once(server, 'listening');

@@ -106,7 +106,10 @@ describe('a client that accepts any node', () => {
         throw new Error('no peer is dialled here');
       },
       judge: () => ({ code: 'NOT_READY', text: 'no peers here' }),
-      ...{ receive: () => {}, linkUp: () => {}, linkDown: () => {}, refused: () => {} },
+      receive: () => {},
+      linkUp: () => {},
+      linkDown: () => {},
+      refused: () => {},
     };
     const transport = new GrpcTransport({
       listen: `127.0.0.1:${port}`,

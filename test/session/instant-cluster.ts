@@ -19,7 +19,10 @@ export class InstantCluster extends SimulatedCluster {
     this.linkMs = () => 0;
     this.writeMs = () => 0;
     this.observerOf = () => ({
-      ...{ began: () => {}, stepped: () => {}, asked: () => {}, installed: () => {} },
+      began: () => {},
+      stepped: () => {},
+      asked: () => {},
+      installed: () => {},
       applied: (_entry, _events, table) => {
         this.#table = table;
       },

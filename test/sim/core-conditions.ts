@@ -6,8 +6,21 @@ import { RandomStream } from '../../src/testing/random-stream.ts';
  * a failure.
  */
 export const coreFaults = [
-  ...['loss', 'duplicates', 'reordering', 'partitions', 'crashes', 'pauses', 'clocks', 'slow-disk', 'stalls'],
-  ...['compaction', 'transfers', 'replacements', 'campaigns', 'slow-apply', 'bursts'],
+  'loss',
+  'duplicates',
+  'reordering',
+  'partitions',
+  'crashes',
+  'pauses',
+  'clocks',
+  'slow-disk',
+  'stalls',
+  'compaction',
+  'transfers',
+  'replacements',
+  'campaigns',
+  'slow-apply',
+  'bursts',
   'voters',
   'lost-changes',
   'bare-majority',

@@ -61,9 +61,25 @@ const deadlocks: Weights = { open: 6, acquire: 4, 'acquire-all': 40, upgrade: 4,
 
 /** Many sessions that start and end. */
 const transfers: Weights = {
-  ...{ open: 8, close: 3, expire: 4, acquire: 4, 'acquire-all': 30, upgrade: 4, downgrade: 2, cancel: 2, release: 3 },
-  ...{ proclaim: 2, guarded: 2, begun: 4, overdue: 3, 'delay-over': 2, 'force-release': 4, 'take-over': 14, again: 4 },
-  ...{ abandon: 2, 'abandon-session': 1 },
+  open: 8,
+  close: 3,
+  expire: 4,
+  acquire: 4,
+  'acquire-all': 30,
+  upgrade: 4,
+  downgrade: 2,
+  cancel: 2,
+  release: 3,
+  proclaim: 2,
+  guarded: 2,
+  begun: 4,
+  overdue: 3,
+  'delay-over': 2,
+  'force-release': 4,
+  'take-over': 14,
+  again: 4,
+  abandon: 2,
+  'abandon-session': 1,
 };
 
 const restarts = { weight: 3, arbitrary: fc.constantFrom<Step>('checkpoint', 'restart', 'install') };

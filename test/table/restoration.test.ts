@@ -26,8 +26,16 @@ const sticky = { secret: secretOf(0), sticky: true } as const;
 const counters = (tokens = 9, versions = 4): Fact => ({ kind: 'counters', tokens, versions, succeeds: [nonceOf(7)] });
 
 const hold = (given: Partial<HoldFact> = {}): HoldFact => ({
-  ...{ kind: 'hold', name: 'x', token: 5, mode: 'X', permits: 1, limit: 0, owner: null, options: sticky },
-  ...{ hasBegun: false, ...given },
+  kind: 'hold',
+  name: 'x',
+  token: 5,
+  mode: 'X',
+  permits: 1,
+  limit: 0,
+  owner: null,
+  options: sticky,
+  hasBegun: false,
+  ...given,
 });
 
 const register = (name: string, token = 3): Fact => ({ kind: 'register', name, value: 'v', version: 4, token });
@@ -36,7 +44,11 @@ const register = (name: string, token = 3): Fact => ({ kind: 'register', name, v
 function partsOf(facts: readonly Fact[], size = 1, restore = nonceOf(1)): readonly RestorePart[] {
   const parts = Math.ceil(facts.length / size);
   return Array.from({ length: parts }, (_, part) => ({
-    ...{ kind: 'restore', restore, part, parts, facts: facts.slice(part * size, (part + 1) * size) },
+    kind: 'restore',
+    restore,
+    part,
+    parts,
+    facts: facts.slice(part * size, (part + 1) * size),
   }));
 }
 

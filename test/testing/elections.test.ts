@@ -89,8 +89,12 @@ describe('a leader', () => {
     // The lease was lost, so the successor did not wait for its work; only its own next campaign did.
     expect(seenAtElection).toEqual([false, true, 'leads', 'is to stop: LOCK_LOST']);
     expect(first.events).toEqual([
-      ...['leads', 'is to stop: LOCK_LOST', 'has ended'],
-      ...['leads', 'is to stop: the end', 'has ended'],
+      'leads',
+      'is to stop: LOCK_LOST',
+      'has ended',
+      'leads',
+      'is to stop: the end',
+      'has ended',
     ]);
     expect(rises([first.tokens[0] ?? 0, leadership.fencingToken, first.tokens[1] ?? 0])).toBe(true);
     expect(outcome).toBe('none');

@@ -71,7 +71,10 @@ export class ProxiedCluster {
       nodeIds.map((nodeId, at) =>
         Holdfast.open({
           ...quick,
-          ...{ nodeId, members, listen: `127.0.0.1:${ports[at]}`, advertise: members[nodeId] },
+          nodeId,
+          members,
+          listen: `127.0.0.1:${ports[at]}`,
+          advertise: members[nodeId],
           dataDir: join(directory.path, nodeId),
         }),
       ),

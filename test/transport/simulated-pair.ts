@@ -58,9 +58,18 @@ export class SimulatedPair {
   #start(nodeId: string, peer: string): SimulatedSide {
     const node = new TestNode(nodeId);
     const process = {
-      ...{ nodeId, address: `${nodeId}:1`, clock: new NodeClock(this.#time), isAlive: true, failures: [] },
-      ...{ handlers: undefined, member: memberId(nodeId, node.hello().incarnation) },
-      ...{ links: new Map(), breaking: new Set(), redialled: new Set(), withoutBulk: new Set(), clients: new Set() },
+      nodeId,
+      address: `${nodeId}:1`,
+      clock: new NodeClock(this.#time),
+      isAlive: true,
+      failures: [],
+      handlers: undefined,
+      member: memberId(nodeId, node.hello().incarnation),
+      links: new Map(),
+      breaking: new Set(),
+      redialled: new Set(),
+      withoutBulk: new Set(),
+      clients: new Set(),
     } as unknown as SimulatedProcess;
     this.#processes.set(nodeId, process);
     return { node, transport: this.#network.transportOf(process, node), peer: `${peer}:1` };

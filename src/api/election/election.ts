@@ -118,7 +118,8 @@ export class Election {
     const parts = [{ name, mode: 'X', permits: 1, limit: 0 }] as const;
     const request = {
       ...({ kind: 'acquire-all', parts, waits: true, reenters: false } as const),
-      ...{ owner: owner ?? scope.owner, options: { metadata: value } },
+      owner: owner ?? scope.owner,
+      options: { metadata: value },
     };
     return new Promise<void>((resolve, reject) => {
       let term: LeaderTerm | undefined;

@@ -57,7 +57,9 @@ export class FleetProvider extends Provider {
     // Not a home session: it must survive the node of this process.
     const pool = new SessionPool({ gateway, clock, random, ttlMs: sessionTtl, label, isHome: false, logger, outage });
     const { source, remove } = addSource({
-      ...{ type: 'client', name: label, sessions: pool },
+      type: 'client',
+      name: label,
+      sessions: pool,
       clusterId: () => gateway.clusterId,
       node: () => connection.node?.figures(),
     });

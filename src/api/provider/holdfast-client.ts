@@ -37,7 +37,10 @@ export class HoldfastClient extends Provider {
       stoppedBy: () => gateway.dismissal,
     });
     const { source, remove } = addSource({
-      ...{ type: 'client', name: label, sessions: pool, node: undefined },
+      type: 'client',
+      name: label,
+      sessions: pool,
+      node: undefined,
       clusterId: () => gateway.clusterId,
     });
     const end = async (): Promise<void> => {

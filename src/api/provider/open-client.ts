@@ -11,7 +11,13 @@ export const openClient = (settings: ClientSettings): Promise<HoldfastClient> =>
     const { endpoints, readyTimeout, sessionTtl, label, insecure, clusterId, requireLeader, logger, tls, token } =
       settings;
     const gateway = new RemoteGateway({
-      ...{ endpoints, label, insecure, clusterId, requireLeader, logger, token },
+      endpoints,
+      label,
+      insecure,
+      clusterId,
+      requireLeader,
+      logger,
+      token,
       tls: tls && { certificates: () => tls.current },
       clock: systemClock,
       random: systemRandom,

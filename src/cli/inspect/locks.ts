@@ -69,7 +69,9 @@ const delayRow = ({ name, lockDelay, waiting }: Omit<LockSummary, 'kind'>): read
   name,
   'in delay',
   `nobody for ${lockDelay} ms`,
-  ...['', '', ''],
+  '',
+  '',
+  '',
   String(waiting),
 ];
 

@@ -20,7 +20,9 @@ export function clusterIn(status: NodeStatus, address?: string): FleetCluster | 
   if (clusterId === undefined) return undefined;
   const addresses = members.map((member) => member.address);
   return {
-    ...{ clusterId, members, founders },
+    clusterId,
+    members,
+    founders,
     hasLeader: leader !== undefined,
     endpoints: [...new Set(address === undefined ? addresses : [address, ...addresses])],
     firstToken: firstToken ?? 0,

@@ -50,7 +50,9 @@ export class JoiningHost {
       whyNeverServed: () => this.#whyNeverServed,
     });
     const search = new ClusterSearch({
-      ...{ founders, random, discover: discovererOf(settings.discover, { clock, logger }) },
+      founders,
+      random,
+      discover: discovererOf(settings.discover, { clock, logger }),
       probe: (address, done) => probe(address, { ...dialling, dial: connectClient }, done),
     });
     this.#joining = new JoiningProcess({

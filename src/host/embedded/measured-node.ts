@@ -18,7 +18,9 @@ export const measuredNode = (
   host: MeasuredHost,
   { name, sessions }: Pick<MetricsSource, 'name' | 'sessions'>,
 ): MetricsSource => ({
-  ...{ type: 'node', name, sessions },
+  type: 'node',
+  name,
+  sessions,
   clusterId: () => host.runtime.status().clusterId,
   node: () => ({
     ...host.runtime.figures(),

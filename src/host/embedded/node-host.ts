@@ -112,7 +112,10 @@ export class NodeHost implements NodeEnvironment {
     this.runtime = new Runtime({
       nodeId,
       store: new LevelStore({
-        ...{ dataDir, nodeId, levelMax: knownLevels.max, lock: { close: () => this.#unlock(parts.lock) } },
+        dataDir,
+        nodeId,
+        levelMax: knownLevels.max,
+        lock: { close: () => this.#unlock(parts.lock) },
         after: (ms, fire) => clock.after(ms, fire),
         reserveBytes: nodeLimits(settings).diskFreeBytesMin,
         postponed: (reason) => logger.warn({}, reason),

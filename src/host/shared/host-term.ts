@@ -152,6 +152,8 @@ const recordOf = (
   { nodeId, members, join, sealed }: NodeSettings,
   { isBlank, socket }: { readonly isBlank: boolean; readonly socket?: string },
 ): Omit<HostRecord, 'directory'> => ({
-  ...{ pid: process.pid, nodeId, socket },
+  pid: process.pid,
+  nodeId,
+  socket,
   founding: isBlank ? { members, join, sealed } : undefined,
 });

@@ -66,7 +66,11 @@ export class SharedNode {
     const { nodeId, sessionTtl, logger } = settings;
     this.#settings = settings;
     this.connection = new FleetConnection({
-      ...{ clock: this.#clock, random: systemRandom, logger, label: nodeId, insecure: true },
+      clock: this.#clock,
+      random: systemRandom,
+      logger,
+      label: nodeId,
+      insecure: true,
       pingIntervalMs: Math.min(1_000, sessionTtl / 10),
       lost: () => this.#findHost(),
     });

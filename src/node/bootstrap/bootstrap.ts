@@ -55,7 +55,9 @@ export class ClusterBeginnings {
     });
     if (founders !== undefined) {
       this.#founders = new FounderRecord({
-        ...{ founders, table, status },
+        founders,
+        table,
+        status,
         record: (record, done) => ask({ kind: 'founders', founders: record }, done),
         failed: ({ text }) => logger.warn({}, `the founders of this cluster are not recorded yet: ${text}`),
       });

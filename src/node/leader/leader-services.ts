@@ -74,21 +74,30 @@ export class LeaderServices {
     this.#clock = options.clock;
     this.proposals = this.#newBatcher();
     this.deadlines = new SessionDeadlines({
-      ...{ table, clock: options.clock, reads, requests, stallMs: options.timings.electionTimeout / 2 },
+      table,
+      clock: options.clock,
+      reads,
+      requests,
+      stallMs: options.timings.electionTimeout / 2,
       serves: (session) => this.#beginnings.serves(session),
       expire: (session, version, refused) => this.#propose({ kind: 'expire', session, version }, refused),
     });
     this.#holdTimers = new MaxHoldTimers(table, (command, refused) => this.#propose(command, refused));
     this.#delayTimers = new LockDelayTimers(table, (command, refused) => this.#propose(command, refused));
     this.#raises = new RaiseRequests({
-      ...{ table, levels: options.levels ?? knownLevels },
+      table,
+      levels: options.levels ?? knownLevels,
       below: (level) => membersBelow(level, core.configuration, deps.members),
       propose: (command, refused) => this.#propose(command, refused),
       firstToken: () => (options.hasTimedTokens === true ? tokenFloor(options.clock.wall()) : 0),
       wake: () => deps.driver.wake(),
     });
     this.#beginnings = new ClusterBeginnings({
-      ...{ options, table, status: () => core.status, isFounder: deps.isFounder, boot: deps.members.boot },
+      options,
+      table,
+      status: () => core.status,
+      isFounder: deps.isFounder,
+      boot: deps.members.boot,
       loggedFounders: deps.loggedFounders,
       askMember: deps.askMember,
       ask: (request, done) => this.#raises.start(request, this.#present, done),
@@ -228,7 +237,11 @@ export class LeaderServices {
       wake: () => driver.wake(),
     });
     return new ProposalBatcher({
-      ...{ core, options, requests, enqueueDelay, level: () => table().level },
+      core,
+      options,
+      requests,
+      enqueueDelay,
+      level: () => table().level,
       refused: () => this.#refusedCommands(),
       delayed: () => this.#beginnings.delayed,
     });

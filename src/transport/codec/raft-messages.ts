@@ -173,7 +173,9 @@ function readAppendReply({ from, to, term }: Envelope, fields: MessageReader): A
   if (accepted) return { kind: 'append-reply', from, to, term, accepted, request, match: fields.count('match') };
   return {
     kind: 'append-reply',
-    ...{ from, to, term },
+    from,
+    to,
+    term,
     accepted,
     request,
     prevIndex: fields.count('prevIndex'),

@@ -135,19 +135,21 @@ export const combining = (pair: () => Pair): void => {
     const name = freshName();
     const semaphore = subject.createSemaphore(name, 2);
     const wrong: readonly unknown[] = [
-      ...[
-        [],
-        undefined,
-        'x',
-        [undefined],
-        [{}],
-        [{ lock: 7 }],
-        [{ lock: name, mode: 'both' }],
-        [{ lock: name, timeout: 1 }],
-      ],
-      ...[[{ semaphore: name }], [{ semaphore, permits: 0 }], [{ semaphore, permits: 3 }]],
-      ...[[{ lock: subject.createLock(name), mode: 'read' }], [{ lock: subject.createReaderWriterLock(name) }]],
-      ...[[{ semaphore, permits: 2 }, { semaphore }], Array.from({ length: 65 }, (_, at) => ({ lock: `x${at}` }))],
+      [],
+      undefined,
+      'x',
+      [undefined],
+      [{}],
+      [{ lock: 7 }],
+      [{ lock: name, mode: 'both' }],
+      [{ lock: name, timeout: 1 }],
+      [{ semaphore: name }],
+      [{ semaphore, permits: 0 }],
+      [{ semaphore, permits: 3 }],
+      [{ lock: subject.createLock(name), mode: 'read' }],
+      [{ lock: subject.createReaderWriterLock(name) }],
+      [{ semaphore, permits: 2 }, { semaphore }],
+      Array.from({ length: 65 }, (_, at) => ({ lock: `x${at}` })),
     ];
 
     for (const requests of wrong) {

@@ -9,7 +9,10 @@ const secret = 'f'.repeat(32);
 
 const acquireWith = (process: Process, name: string, options: HoldOptions): PendingAcquire =>
   new PendingAcquire(process, {
-    ...{ name, waits: true, limitMs: undefined, options },
+    name,
+    waits: true,
+    limitMs: undefined,
+    options,
     parts: [{ name, mode: 'X', permits: 1, limit: 0 }],
   });
 

@@ -9,7 +9,11 @@ import { outcomeOf } from '../pair.ts';
 const at = (index: number) => ({ index, place: 0 });
 
 const granted = (index: number) => ({
-  ...{ kind: 'granted', name: 'x', session: 1, token: index, time: 1 },
+  kind: 'granted',
+  name: 'x',
+  session: 1,
+  token: index,
+  time: 1,
   ...at(index),
 });
 

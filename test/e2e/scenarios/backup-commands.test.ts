@@ -55,7 +55,8 @@ describe('holdfast restore', () => {
       code: 0,
     });
     expect(await run(['restore', file], environmentOf(serving))).toMatchObject({
-      ...{ code: 64, stderr: expect.stringContaining('open already') },
+      code: 64,
+      stderr: expect.stringContaining('open already'),
     });
   });
 

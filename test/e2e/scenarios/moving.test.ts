@@ -55,7 +55,9 @@ class MovingCluster implements AsyncDisposable {
   async #membersAt(id: string): Promise<Members | undefined> {
     try {
       await using client = await Holdfast.connect({
-        ...{ endpoints: [this.addresses[id] ?? ''], requireLeader: false, readyTimeout: 1_000 },
+        endpoints: [this.addresses[id] ?? ''],
+        requireLeader: false,
+        readyTimeout: 1_000,
       });
       return (await client.status()).members;
     } catch {
@@ -95,7 +97,9 @@ it('a cluster whose members all move, one after the other, keeps its locks and c
   const ports = (await freePorts(3 * ids.length)).map((port) => `127.0.0.1:${port}`);
   await using cluster = new MovingCluster(Object.fromEntries(ids.map((id, at) => [id, ports[at] ?? ''])));
   await using client = await Holdfast.connect({
-    ...{ endpoints: Object.values(cluster.first), sessionTtl: busyMs, readyTimeout: busyMs },
+    endpoints: Object.values(cluster.first),
+    sessionTtl: busyMs,
+    readyTimeout: busyMs,
   });
   const kept = await Promise.all(ids.map((id) => client.acquireLock(`kept/${id}`)));
   const tokens: number[] = [];

@@ -7,8 +7,8 @@ export const greetings = {
   peer: [
     { clusterId: undefined, nodeId: 'a', incarnation: incarnation(1), run: 1, boot: 'b0', configIndex: 0, membersHash: 'h4', address: '127.0.0.1:7411', genesis: [] },
     {
-      ...{ clusterId: incarnation('c'), nodeId: 'b', incarnation: incarnation(2), run: 300, boot: 'b1', configIndex: 70_000 },
-      ...{ membersHash: '', address: '[::1]:7412', genesis: [['a', incarnation(1), '127.0.0.1:7411'], ['b', incarnation(2), '[::1]:7412']] },
+      clusterId: incarnation('c'), nodeId: 'b', incarnation: incarnation(2), run: 300, boot: 'b1', configIndex: 70_000,
+      membersHash: '', address: '[::1]:7412', genesis: [['a', incarnation(1), '127.0.0.1:7411'], ['b', incarnation(2), '[::1]:7412']],
     },
   ],
   client: [
@@ -22,8 +22,8 @@ export const greetings = {
 };
 
 export const refusals = [
-  ...['PROTOCOL', 'WRONG_CLUSTER', 'WRONG_NODE', 'UNKNOWN_MEMBER', 'OTHER_INCARNATION', 'OLD_RUN', 'MEMBERS_DIFFER'],
-  ...['QUARANTINED', 'NOT_READY', 'UNAUTHENTICATED', 'OVERLOADED', 'SHUTTING_DOWN'],
+  'PROTOCOL', 'WRONG_CLUSTER', 'WRONG_NODE', 'UNKNOWN_MEMBER', 'OTHER_INCARNATION', 'OLD_RUN', 'MEMBERS_DIFFER',
+  'QUARANTINED', 'NOT_READY', 'UNAUTHENTICATED', 'OVERLOADED', 'SHUTTING_DOWN',
 ].map((code) => ({ code, text: `because of ${code}` }));
 
 const envelope = { from: 'a@1', to: 'b@2', term: 3 };
@@ -36,7 +36,7 @@ export const raftMessages = [
   { kind: 'vote-reply', ...envelope, granted: false },
   { kind: 'append', ...envelope, request: 1, prevIndex: 0, prevTerm: 0, entries: [], commit: 0 },
   {
-    ...{ kind: 'append', ...envelope, request: 2, prevIndex: 7, prevTerm: 3, commit: 7 },
+    kind: 'append', ...envelope, request: 2, prevIndex: 7, prevTerm: 3, commit: 7,
     entries: [entry(8, 'noop', []), entry(9, 'configuration', [1, 0, 0, 0]), entry(10, 'commands', [147, 1, 2, 144])],
   },
   { kind: 'append-reply', ...envelope, accepted: true, request: 1, match: 65_536 },
@@ -87,11 +87,11 @@ const requests = [
   { kind: 'steal', ...turn, name: 'x', mode: 'W', ...by },
   { kind: 'guarded', ...turn, guard: { name: 'g', token: 2 }, request: acquire },
   {
-    ...{ kind: 'guarded', ...turn, guard: { name: 'g', token: 2 } },
+    kind: 'guarded', ...turn, guard: { name: 'g', token: 2 },
     request: { kind: 'write', ...turn, register: 'r', value: 'v', expected: undefined },
   },
   {
-    ...{ kind: 'guarded', ...turn, guard: { name: 'g', token: 2 } },
+    kind: 'guarded', ...turn, guard: { name: 'g', token: 2 },
     request: { kind: 'write', ...turn, register: 'r', value: null, expected: 3 },
   },
 ];

@@ -5,7 +5,12 @@ import { replacedBy, successorOfData } from '../../../src/host/auto-join/own-dat
 const three = ['a', 'b', 'c'];
 
 const cluster = (clusterId: string, changed: Partial<FleetCluster> = {}): FleetCluster => ({
-  ...{ clusterId, founders: three, firstToken: 100, hasLeader: true, endpoints: ['a:1'], members: [] },
+  clusterId,
+  founders: three,
+  firstToken: 100,
+  hasLeader: true,
+  endpoints: ['a:1'],
+  members: [],
   ...changed,
 });
 

@@ -110,8 +110,15 @@ describe('health', () => {
     [30_001, 503, 503],
   ])('with a write under way for %i ms is alive: %i, and ready: %i', async (writeMs, alive, ready) => {
     const status: NodeStatus = {
-      ...{ nodeId: 'a', clusterId: 'c', role: 'follower', leader: 'b', members: [], reason: undefined },
-      ...{ term: 1, commitIndex: 1, appliedIndex: 1 },
+      nodeId: 'a',
+      clusterId: 'c',
+      role: 'follower',
+      leader: 'b',
+      members: [],
+      reason: undefined,
+      term: 1,
+      commitIndex: 1,
+      appliedIndex: 1,
     };
     const health = new Health({
       listen: { host: '127.0.0.1', port: 0 },
@@ -145,10 +152,8 @@ describe('health', () => {
     expiresAt = clock.wall();
 
     expect(await ask(other, '/readyz')).toMatchObject({
-      ...{
-        code: 503,
-        body: { checks: expect.arrayContaining([expect.objectContaining({ name: 'certificate', ok: false })]) },
-      },
+      code: 503,
+      body: { checks: expect.arrayContaining([expect.objectContaining({ name: 'certificate', ok: false })]) },
     });
     expect((await ask(port, '/livez')).code).toBe(200);
   });

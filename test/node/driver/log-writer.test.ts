@@ -6,8 +6,13 @@ import { MemoryDisk, MemoryStore } from '../../../storage/index.ts';
 import { entriesAfter, genesis, noWrite, start } from '../../storage/samples.ts';
 
 const accepted = (term: number, match: number): Message => ({
-  ...{ kind: 'append-reply', from: 'a/1', to: 'b/1', term },
-  ...{ accepted: true, request: match, match },
+  kind: 'append-reply',
+  from: 'a/1',
+  to: 'b/1',
+  term,
+  accepted: true,
+  request: match,
+  match,
 });
 
 it('entries that a later term overwrote in the same write never reach the disk and are not acknowledged (S32)', () => {

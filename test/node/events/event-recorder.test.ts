@@ -44,7 +44,13 @@ const openAs = (n: number, home?: OpenSession['home']): Command => ({
 });
 
 const acquire = (session: number, sequence: number, name = 'x'): Command => ({
-  ...{ kind: 'acquire', session, sequence, mark: 0, name, mode: 'X', waits: true },
+  kind: 'acquire',
+  session,
+  sequence,
+  mark: 0,
+  name,
+  mode: 'X',
+  waits: true,
 });
 
 const summarize = (events: readonly ClusterEvent[]): readonly string[] =>
@@ -55,7 +61,12 @@ describe('the event recorder', () => {
     const table = new RecordedTable().open(2);
 
     const events = table.apply(acquire(1, 1), acquire(2, 1), {
-      ...{ kind: 'release', session: 1, sequence: 2, mark: 0, name: 'x', token: 1 },
+      kind: 'release',
+      session: 1,
+      sequence: 2,
+      mark: 0,
+      name: 'x',
+      token: 1,
     });
 
     expect(events).toEqual([
@@ -79,16 +90,14 @@ describe('the event recorder', () => {
     table.apply(acquire(1, 1, 'x'));
     const parts = ['x', 'y'].map((name) => ({ name, mode: 'X' as const, permits: 1, limit: 0 }));
     const both: Command = {
-      ...{
-        kind: 'acquire-all',
-        session: 2,
-        sequence: 1,
-        mark: 0,
-        parts,
-        waits: true,
-        owner: undefined,
-        reenters: false,
-      },
+      kind: 'acquire-all',
+      session: 2,
+      sequence: 1,
+      mark: 0,
+      parts,
+      waits: true,
+      owner: undefined,
+      reenters: false,
     };
 
     const waiting = table.apply(both, both);
@@ -105,16 +114,33 @@ describe('the event recorder', () => {
   it('records an upgrade, and an upgrade that ends with its hold', () => {
     const table = new RecordedTable().open(2);
     const read = (session: number, mode: 'R' | 'U'): Extract<Command, { kind: 'acquire-all' }> => ({
-      ...{ kind: 'acquire-all', session, sequence: 1, mark: 0, waits: true, owner: undefined, reenters: false },
+      kind: 'acquire-all',
+      session,
+      sequence: 1,
+      mark: 0,
+      waits: true,
+      owner: undefined,
+      reenters: false,
       parts: [{ name: 'x', mode, permits: 1, limit: 0 }],
     });
     table.apply(read(1, 'U'), read(2, 'R'));
     const upgrade = (sequence: number): Extract<Command, { kind: 'upgrade' }> => ({
-      ...{ kind: 'upgrade', session: 1, sequence, mark: 0, name: 'x', token: 1, waits: true },
+      kind: 'upgrade',
+      session: 1,
+      sequence,
+      mark: 0,
+      name: 'x',
+      token: 1,
+      waits: true,
     });
 
     const granted = table.apply(upgrade(2), {
-      ...{ kind: 'release', session: 2, sequence: 2, mark: 0, name: 'x', token: 2 },
+      kind: 'release',
+      session: 2,
+      sequence: 2,
+      mark: 0,
+      name: 'x',
+      token: 2,
     });
     const weaker = table.apply(
       { kind: 'downgrade', session: 1, sequence: 3, mark: 0, name: 'x', token: 3, to: 'U' },
@@ -123,7 +149,12 @@ describe('the event recorder', () => {
     const ended = table.apply(
       { ...upgrade(4), token: 3 },
       {
-        ...{ kind: 'release', session: 1, sequence: 5, mark: 0, name: 'x', token: 3 },
+        kind: 'release',
+        session: 1,
+        sequence: 5,
+        mark: 0,
+        name: 'x',
+        token: 3,
       },
     );
 
@@ -136,7 +167,13 @@ describe('the event recorder', () => {
   it('records the waiters that a lower semaphore limit removes', () => {
     const table = new RecordedTable().open(3);
     const take = (session: number, permits: number): Command => ({
-      ...{ kind: 'acquire-all', session, sequence: 1, mark: 0, waits: true, owner: undefined, reenters: false },
+      kind: 'acquire-all',
+      session,
+      sequence: 1,
+      mark: 0,
+      waits: true,
+      owner: undefined,
+      reenters: false,
       parts: [{ name: 's', mode: 'S', permits, limit: 4 }],
     });
     table.apply(take(1, 2), take(2, 4), take(3, 3));
@@ -171,7 +208,11 @@ describe('the event recorder', () => {
     const table = new RecordedTable().open(2);
     table.apply(acquire(1, 1), acquire(2, 1));
     const cancel = (sequence: number, target: number): Command => ({
-      ...{ kind: 'cancel', session: 2, sequence, mark: 0, target },
+      kind: 'cancel',
+      session: 2,
+      sequence,
+      mark: 0,
+      target,
     });
 
     const events = table.apply(cancel(2, 1), cancel(2, 1), cancel(3, 1), cancel(4, 9), acquire(2, 9));
@@ -216,8 +257,14 @@ describe('the event recorder', () => {
 
     expect(events).toEqual([
       {
-        ...{ kind: 'session-opened', index: 1, place: 0, time: 1_000 },
-        ...{ session: 1, label: 'client 1', node: null, ttlMs: 10_000 },
+        kind: 'session-opened',
+        index: 1,
+        place: 0,
+        time: 1_000,
+        session: 1,
+        label: 'client 1',
+        node: null,
+        ttlMs: 10_000,
       },
     ]);
     expect(JSON.stringify(events)).not.toContain(nonceOf(1));

@@ -8,5 +8,9 @@ export const idleHandlers: ForwardHandlers = {
   reads: { whenApplied: (_, run) => run() },
   revocations: { of: () => undefined },
   deadlines: { beat: () => {} },
-  ...{ replace: () => {}, administer: () => {}, address: () => {}, malformed: () => {}, wake: () => {} },
+  replace: () => {},
+  administer: () => {},
+  address: () => {},
+  malformed: () => {},
+  wake: () => {},
 };

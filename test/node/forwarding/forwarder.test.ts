@@ -92,7 +92,13 @@ const long = 'x'.repeat(500);
 
 const largeRequests: Readonly<Record<string, (sequence: number) => Command>> = {
   'requests for many locks with long names': (sequence) => ({
-    ...{ kind: 'acquire-all', session: 1, sequence, mark: 0, waits: true, owner: undefined, reenters: false },
+    kind: 'acquire-all',
+    session: 1,
+    sequence,
+    mark: 0,
+    waits: true,
+    owner: undefined,
+    reenters: false,
     parts: Array.from({ length: 64 }, (_, at) => ({ name: `${long} ${at}`, mode: 'X', permits: 1, limit: 0 })),
   }),
   'writes of large registers': (sequence) => {
@@ -103,8 +109,14 @@ const largeRequests: Readonly<Record<string, (sequence: number) => Command>> = {
   },
   // Escaped quotes need twice the space.
   'orders with long reasons': (sequence) => ({
-    ...{ kind: 'force-release', session: 1, sequence, mark: 0, name: '"'.repeat(500), token: 1 },
-    ...{ actor: '"'.repeat(256), reason: '"'.repeat(512) },
+    kind: 'force-release',
+    session: 1,
+    sequence,
+    mark: 0,
+    name: '"'.repeat(500),
+    token: 1,
+    actor: '"'.repeat(256),
+    reason: '"'.repeat(512),
   }),
 };
 

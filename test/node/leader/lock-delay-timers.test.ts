@@ -22,8 +22,14 @@ function setUp() {
   applyAt(0, { kind: 'open', nonce: 'a'.repeat(32), ttlMs: 10_000, home: undefined, label: 'x' });
   for (const sequence of [1, 2]) {
     applyAt(0, {
-      ...{ ...turn, kind: 'acquire-all', sequence, waits: true, owner: undefined, reenters: false },
-      ...{ parts: [{ name: 's', mode: 'S', permits: 1, limit: 2 }], options: { delayMs } },
+      ...turn,
+      kind: 'acquire-all',
+      sequence,
+      waits: true,
+      owner: undefined,
+      reenters: false,
+      parts: [{ name: 's', mode: 'S', permits: 1, limit: 2 }],
+      options: { delayMs },
     });
   }
   let sequence = 10;
@@ -100,8 +106,14 @@ function lostAt(cluster: SimulatedCluster, [first, second]: readonly [string, st
   const holder = openOn(cluster, first, 1, { ttlMs: 2_000, isHome: false });
   const rival = openOn(cluster, second, 2, { ttlMs: 3_600_000 });
   cluster.runtime(first).submit({
-    ...{ kind: 'acquire-all', session: holder.session, sequence: 1, mark: 0, waits: true },
-    ...{ owner: undefined, reenters: false, options: { delayMs: 20_000 } },
+    kind: 'acquire-all',
+    session: holder.session,
+    sequence: 1,
+    mark: 0,
+    waits: true,
+    owner: undefined,
+    reenters: false,
+    options: { delayMs: 20_000 },
     parts: [{ name: 'x', mode: 'X', permits: 1, limit: 0 }],
   });
   cluster.time.until(() => holder.answers.get(1)?.kind === 'granted', 5_000, 'x is granted');

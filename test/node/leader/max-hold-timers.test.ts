@@ -19,8 +19,14 @@ function setUp() {
     table.apply(table.appliedIndex + 1, 1, command, (event) => timers.onEvent(event));
   apply({ kind: 'open', nonce: 'a'.repeat(32), ttlMs: 10_000, home: undefined, label: 'x' });
   apply({
-    ...{ ...turn, kind: 'acquire-all', sequence: 1, waits: true, owner: undefined, reenters: false },
-    ...{ parts: [{ name: 'x', mode: 'U', permits: 1, limit: 0 }], options: { holdMsMax } },
+    ...turn,
+    kind: 'acquire-all',
+    sequence: 1,
+    waits: true,
+    owner: undefined,
+    reenters: false,
+    parts: [{ name: 'x', mode: 'U', permits: 1, limit: 0 }],
+    options: { holdMsMax },
   });
   const begin = (now: number): void => {
     apply(begun);

@@ -16,8 +16,12 @@ it('a malformed command never enters the log, where it would stop every node, an
   const clock = new NodeClock(new VirtualTime());
   const proposals = new ProposalBatcher({
     enqueueDelay: { delays: () => false },
-    ...{ core: node.core, options: { clock, logger, limits: defaultNodeLimits }, requests: idleHandlers.requests },
-    ...{ level: () => 1, refused: () => undefined, delayed: () => undefined },
+    core: node.core,
+    options: { clock, logger, limits: defaultNodeLimits },
+    requests: idleHandlers.requests,
+    level: () => 1,
+    refused: () => undefined,
+    delayed: () => undefined,
   });
   const receipts: string[] = [];
   node.outbox.length = 0;

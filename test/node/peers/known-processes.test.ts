@@ -21,8 +21,15 @@ const formed = (): PeerRegistry =>
   });
 
 const helloOf = (run: number, boot: string, incarnation = 'j'): Hello => ({
-  ...{ clusterId: 'c', nodeId: 'b', incarnation, run, boot },
-  ...{ configIndex: 0, membersHash: '', address: 'b:1', genesis: [] },
+  clusterId: 'c',
+  nodeId: 'b',
+  incarnation,
+  run,
+  boot,
+  configIndex: 0,
+  membersHash: '',
+  address: 'b:1',
+  genesis: [],
 });
 
 describe('a peer that met a newer process of a directory, before any leader recorded it', () => {

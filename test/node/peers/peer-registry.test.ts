@@ -33,8 +33,15 @@ const nodeA = (address = 'a:1', runOf: PeerRegistryDeps['runOf'] = () => undefin
   );
 
 const helloOf = (run: number, address: string, incarnation = life('b')): Hello => ({
-  ...{ clusterId: 'x', nodeId: 'b', incarnation, run, boot: life(`${run}`), configIndex: 5 },
-  ...{ membersHash: '', address, genesis: [] },
+  clusterId: 'x',
+  nodeId: 'b',
+  incarnation,
+  run,
+  boot: life(`${run}`),
+  configIndex: 5,
+  membersHash: '',
+  address,
+  genesis: [],
 });
 
 describe('the address of a member', () => {

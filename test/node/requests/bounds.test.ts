@@ -77,8 +77,12 @@ describe('messages of a leader with the largest possible backlog (S114)', () => 
     const options = { clock, logger: silentLogger, limits: defaultNodeLimits };
     const proposals = new ProposalBatcher({
       enqueueDelay: { delays: () => false },
-      ...{ core: node.core, options, requests: idleHandlers.requests },
-      ...{ level: () => 1, refused: () => undefined, delayed: () => undefined },
+      core: node.core,
+      options,
+      requests: idleHandlers.requests,
+      level: () => 1,
+      refused: () => undefined,
+      delayed: () => undefined,
     });
     const long = Array.from({ length: 20_000 }, (_, at) => acquire([at + 1, at + 1], 'n'.repeat(512)));
     const short = Array.from({ length: 20_000 }, (_, at) => acquire([at + 1, at + 1], 'n'));

@@ -302,5 +302,9 @@ describe('no notification is sent', () => {
 
 const forced = (watched: WatchedTable): Command => ({
   ...watched.turn(4),
-  ...{ kind: 'force-release', name: 'x', token: undefined, actor: 'ann', reason: '' },
+  kind: 'force-release',
+  name: 'x',
+  token: undefined,
+  actor: 'ann',
+  reason: '',
 });

@@ -13,7 +13,11 @@ export const callers = (outage?: Failure) => {
   const [here, there] = [new Process(cluster, clock, ttlMs, () => outage), new Process(cluster, clock)];
   const lockOf = ({ pool }: Process): DistributedLock =>
     new DistributedLock('x', {
-      ...{ pool, logger: silentLogger, now: () => clock.now(), scope: new OwnerScope(), verify: async () => true },
+      pool,
+      logger: silentLogger,
+      now: () => clock.now(),
+      scope: new OwnerScope(),
+      verify: async () => true,
     });
   const [lock, other] = [lockOf(here), lockOf(there)];
   /** Lets timers and promises run. */

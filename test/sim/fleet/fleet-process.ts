@@ -74,7 +74,8 @@ export class FleetProcess implements LockUser {
     const common = { clock, random, logger: silentLogger, label: name, insecure: true, tls: undefined, dial };
     this.connection = new FleetConnection({ ...common, pingIntervalMs: Math.min(1_000, ttlMs / 10) });
     const search = new ClusterSearch({
-      ...{ founders, random },
+      founders,
+      random,
       discover: (done) => clock.soon(() => done(discover())),
       probe: (address, done) => probe(address, common, done),
     });

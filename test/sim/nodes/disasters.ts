@@ -142,7 +142,10 @@ export class Disasters {
     const requests = Array.from({ length: parts }, (_, part): RestorePart => {
       const own = facts.slice(part * size, (part + 1) * size);
       return {
-        ...{ kind: 'restore', restore, part, parts },
+        kind: 'restore',
+        restore,
+        part,
+        parts,
         facts: own.map((fact) =>
           fact.kind === 'counters' ? this.#withHeirs(inherited(fact, clusterId, moment)) : fact,
         ),

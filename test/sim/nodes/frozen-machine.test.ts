@@ -16,7 +16,11 @@ const ready = () => {
 };
 
 const holderProcess = (cluster: SimulatedCluster, name: string): HolderProcess => ({
-  ...{ name, isAlive: true, isAsleep: false, isStopped: false, sleptMs: 0 },
+  name,
+  isAlive: true,
+  isAsleep: false,
+  isStopped: false,
+  sleptMs: 0,
   clock: cluster.clock(name),
 });
 

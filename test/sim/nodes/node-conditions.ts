@@ -34,8 +34,24 @@ const separateFaults = [
  * Faults that a seed may have. Each can be switched off to find the cause of a failure.
  */
 export const nodeFaults = [
-  ...['loss', 'duplicates', 'reordering', 'partitions', 'resets', 'crashes', 'crash-points', 'pauses', 'suspends'],
-  ...['clocks', 'wall-clock', 'slow-disk', 'stalls', 'disk-errors', 'damage', 'compaction', 'stops', 'bursts'],
+  'loss',
+  'duplicates',
+  'reordering',
+  'partitions',
+  'resets',
+  'crashes',
+  'crash-points',
+  'pauses',
+  'suspends',
+  'clocks',
+  'wall-clock',
+  'slow-disk',
+  'stalls',
+  'disk-errors',
+  'damage',
+  'compaction',
+  'stops',
+  'bursts',
   ...separateFaults,
 ] as const;
 

@@ -126,7 +126,9 @@ export class NodeSimulation {
       },
     });
     this.versionChanges = new VersionChanges(this.cluster, this.checker, {
-      ...{ seed, areOn: conditions.faults.includes('versions'), everyMs: timings.electionTimeout * 2 },
+      seed,
+      areOn: conditions.faults.includes('versions'),
+      everyMs: timings.electionTimeout * 2,
     });
     this.#routes = new ClientRoutes(this);
     this.leadership = new Leadership(this);
@@ -201,7 +203,10 @@ export class NodeSimulation {
     this.trace(nodeId, 'starts');
     this.#observeHeartbeats(nodeId, runtime);
     const connection = {
-      ...{ name: nodeId, gateway: runtime, clock: cluster.clock(nodeId), isHome: true },
+      name: nodeId,
+      gateway: runtime,
+      clock: cluster.clock(nodeId),
+      isHome: true,
       isAlive: () => process?.isAlive === true && process.failures.length === 0,
     };
     const worker = new Worker(this, connection);

@@ -55,7 +55,11 @@ export function simulateNodes(
   });
   const { time } = simulation.cluster;
   return {
-    ...{ conditions, failure, hash: simulation.hash, steps: time.steps, virtualMs: time.now },
+    conditions,
+    failure,
+    hash: simulation.hash,
+    steps: time.steps,
+    virtualMs: time.now,
     counts: simulation.checker.counts,
   };
 }

@@ -64,13 +64,18 @@ export class Worker implements HolderProcess {
     const streams = { requests: streamFor('desires'), options: streamFor('options'), delays: streamFor('delays') };
     this.#generator = new RequestGenerator(simulation.conditions.kinds, streams);
     this.#pool = new SessionPool({
-      ...{ gateway: connection.gateway, clock: connection.clock, random: simulation.cluster.random, ttlMs: ttl },
-      ...{ label: connection.name, isHome: connection.isHome },
+      gateway: connection.gateway,
+      clock: connection.clock,
+      random: simulation.cluster.random,
+      ttlMs: ttl,
+      label: connection.name,
+      isHome: connection.isHome,
     });
     const access = { connection, pool: this.#pool, ask: (what: string) => this.#ask(what) };
     this.#registerWorker = new RegisterWorker(simulation, access);
     this.#transferWorker = new TransferWorker(simulation, {
-      ...{ ...access, acquire: (request, done, heard) => this.#acquire(request, done, heard) },
+      ...access,
+      acquire: (request, done, heard) => this.#acquire(request, done, heard),
       release: (claims, done) => this.#release(claims, done),
     });
     this.#operatorWorker = new OperatorWorker(simulation, {

@@ -59,7 +59,10 @@ class End extends Waitable {
       this.happened();
     };
     const context = {
-      ...{ clock: this.timers, handlers, limits: defaultTransportLimits, timing: defaultTransportTiming },
+      clock: this.timers,
+      handlers,
+      limits: defaultTransportLimits,
+      timing: defaultTransportTiming,
       notices: new RateLimitedLog(silentLogger, systemClock),
       windows: new ReceiveWindows(systemClock),
       security: { insecure: false, tls: undefined },

@@ -25,7 +25,12 @@ const messages: fc.Arbitrary<Message> = fc.oneof(
       fc.option(fc.nat(3_000)),
     )
     .map(([term, request, commit, chain, index, bytes]) => ({
-      ...{ ...append, term, request, commit, prevIndex: index - 1, prevTerm: term },
+      ...append,
+      term,
+      request,
+      commit,
+      prevIndex: index - 1,
+      prevTerm: term,
       entries: bytes === null ? [] : [{ ...entry, index, term, chain, payload: new Uint8Array(bytes).fill(bytes) }],
     })),
 );

@@ -3,8 +3,15 @@ import { decodePeerHello, encodePeerHello } from '../../../src/transport/codec/h
 import type { Hello } from '../../../src/transport/index.ts';
 
 const hello: Hello = {
-  ...{ clusterId: 'c', nodeId: 'a', incarnation: 'i', run: 1, boot: 'x', configIndex: 0, membersHash: '' },
-  ...{ address: 'a:7400', genesis: [['b', 'j', '[::1]:7400']] },
+  clusterId: 'c',
+  nodeId: 'a',
+  incarnation: 'i',
+  run: 1,
+  boot: 'x',
+  configIndex: 0,
+  membersHash: '',
+  address: 'a:7400',
+  genesis: [['b', 'j', '[::1]:7400']],
 };
 
 const wrong = ['nowhere', 'a:99999', 'a b:1', '::1:7400', 'a:'];
