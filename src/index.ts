@@ -1,7 +1,7 @@
 /** The public interface of the package: nodes, clients, locks, elections and their errors. */
 
 export type { AccessRule, AccessRules } from './access/index.ts';
-export type { SignalOptions } from './api/arguments/index.ts';
+export type { SignalOptions } from './api/arguments.ts';
 export type { ElectionView, Leaders, LedView, ObserveOptions, VacantView } from './api/election/index.ts';
 export { type CampaignOptions, Election, Leadership, type RunOptions } from './api/election/index.ts';
 export type {

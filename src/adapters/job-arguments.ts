@@ -1,4 +1,4 @@
-import { checkName } from '../api/arguments/index.ts';
+import { checkName } from '../api/arguments.ts';
 import { checkTickOptions, type TickOptions } from '../api/locks/index.ts';
 import { wrongType } from '../errors.ts';
 

@@ -1,4 +1,4 @@
-import { checkName } from '../api/arguments/index.ts';
+import { checkName } from '../api/arguments.ts';
 import { wrongType } from '../errors.ts';
 import { warn } from './warning.ts';
 

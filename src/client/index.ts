@@ -1,9 +1,15 @@
 /**
  * The gateway of a process without a node: finds a node that can serve, stays connected to one, and repeats requests
- * until they are answered.
+ * until they are answered. A process that sometimes hosts a node switches between the two without losing locks.
  */
 
 export type { ServingNode } from './connection.ts';
 export type { Targets } from './endpoints.ts';
+export {
+  FleetConnection,
+  type FleetConnectionOptions,
+  type FleetRole,
+  type HostedNode,
+} from './fleet-connection.ts';
 export type { Dial } from './link.ts';
 export { RemoteGateway } from './remote-gateway.ts';

@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
-import { checkKeys } from '../api/arguments/index.ts';
+import { checkKeys } from '../api/arguments.ts';
 import { outOfRange, wrongType } from '../errors.ts';
 import { limitConnections, systemClock } from '../platform/index.ts';
 import { pageHandler, type UiHandler, type UiOptions } from './ui-handler.ts';

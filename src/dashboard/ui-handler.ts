@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { checkKeys } from '../api/arguments/index.ts';
+import { checkKeys } from '../api/arguments.ts';
 import { wrongType } from '../errors.ts';
 import { systemClock } from '../platform/index.ts';
 import type { Refusal } from './answers.ts';

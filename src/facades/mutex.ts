@@ -1,6 +1,6 @@
 /** A distributed lock with the interface of an in-process mutex: `holdfast/mutex`. */
 
-import { type SignalOptions, signalIn } from '../api/arguments/index.ts';
+import { type SignalOptions, signalIn } from '../api/arguments.ts';
 import {
   type AcquireOptions,
   checkAcquireOptions,

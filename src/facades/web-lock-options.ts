@@ -1,4 +1,4 @@
-import { checkSignal } from '../api/arguments/index.ts';
+import { checkSignal } from '../api/arguments.ts';
 import { wrongType } from '../errors.ts';
 import { reasonOf } from '../platform/index.ts';
 

@@ -1,6 +1,6 @@
 /** Distributed locks with the interface of the Web Locks API: `holdfast/web-locks`. */
 
-import { cancellable, type SignalOptions, signalIn } from '../api/arguments/index.ts';
+import { cancellable, type SignalOptions, signalIn } from '../api/arguments.ts';
 import type { AcquireOptions, LockHandle } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';

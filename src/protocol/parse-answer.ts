@@ -7,7 +7,8 @@ import {
   reportedTokensMax,
   termsField,
 } from '../commands/index.ts';
-import { MessageReader, refuse, type Value } from '../transport/messages/index.ts';
+import { MessageReader, refuse } from '../transport/codec/message-reader.ts';
+import type { Value } from '../transport/index.ts';
 
 const nameCharsMax = 600;
 const modes = ['X', 'R', 'U', 'W', 'S'] as const;

@@ -7,7 +7,8 @@ import {
   type SessionRequest,
 } from '../commands/index.ts';
 import { type AdminRequest, adminRequestOf, failureCodes, type NodeStatus, type Query } from '../gateway/index.ts';
-import { MessageReader, reading, refuse, type Value } from '../transport/messages/index.ts';
+import { MessageReader, reading, refuse } from '../transport/codec/message-reader.ts';
+import type { Value } from '../transport/index.ts';
 import { type ClientMessage, type ClusterView, clientTuple, type ServerMessage } from './client-protocol.ts';
 import { readAnswer } from './parse-answer.ts';
 

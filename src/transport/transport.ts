@@ -1,8 +1,8 @@
 import type { MemberId, Message } from '../../raft/index.ts';
 import type { LevelRange } from '../commands/index.ts';
-import type { Value } from './messages/index.ts';
 
-export type { Value };
+/** The types that a message body can contain. The codec limits depth and size; the receiver checks the meaning. */
+export type Value = undefined | null | boolean | number | string | Uint8Array | readonly Value[];
 
 /** A message between two members. Each class of packets has its own stream, so that none has to wait for another. */
 export type Packet =

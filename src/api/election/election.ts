@@ -1,6 +1,6 @@
 import { outOfRange, wrongType } from '../../errors.ts';
 import { bindContext, type Clock, report, rethrow, whenAborted } from '../../platform/index.ts';
-import { cancellable, checkKeys, checkSignal, type SignalOptions, signalIn } from '../arguments/index.ts';
+import { cancellable, checkKeys, checkSignal, type SignalOptions, signalIn } from '../arguments.ts';
 import {
   type AcquireOptions,
   type AcquireTarget,

@@ -1,4 +1,4 @@
-import { checkKeys } from '../arguments/index.ts';
+import { checkKeys } from '../arguments.ts';
 import { Reader } from '../queries/index.ts';
 import type { ElectionView, LeaderWatch } from './leader-watch.ts';
 

@@ -3,7 +3,7 @@ import { outOfRange, TimeoutError, wrongType } from '../../errors.ts';
 import { type OutageSource, timeoutError } from '../../gateway/index.ts';
 import { rethrow } from '../../platform/index.ts';
 import type { Hold } from '../../session/index.ts';
-import { cancellable, type SignalOptions, signalIn } from '../arguments/index.ts';
+import { cancellable, type SignalOptions, signalIn } from '../arguments.ts';
 import { type HandleContext, LockHandle } from '../locks/index.ts';
 
 /**

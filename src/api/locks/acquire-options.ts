@@ -8,7 +8,7 @@ import {
   validateOwner,
 } from '../../commands/index.ts';
 import { type FencedError, outOfRange, wrongType } from '../../errors.ts';
-import { checkKeys, checkSignal, checkWhole } from '../arguments/index.ts';
+import { checkKeys, checkSignal, checkWhole } from '../arguments.ts';
 import { checkHold, type HoldReference, passedOnError } from './hold-reference.ts';
 import type { QueueListener } from './queue-position.ts';
 

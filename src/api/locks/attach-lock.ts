@@ -2,7 +2,7 @@ import { BackendError, wrongType } from '../../errors.ts';
 import { checkToken } from '../../fencing/token.ts';
 import { rethrow } from '../../platform/index.ts';
 import type { AcquireOutcome } from '../../session/index.ts';
-import { checkKeys, checkName } from '../arguments/index.ts';
+import { checkKeys, checkName } from '../arguments.ts';
 import { awaitGrant, type LockContext } from './acquire.ts';
 import { type AcquireOptions, checkAcquireOptions, checkSecret } from './acquire-options.ts';
 import { handleOf, type PartHandle } from './composite.ts';

@@ -1,7 +1,7 @@
 import { LockLostError } from '../../errors.ts';
 import { BoundAbortController, type Logger } from '../../platform/index.ts';
 import type { Hold } from '../../session/index.ts';
-import type { SignalOptions } from '../arguments/index.ts';
+import type { SignalOptions } from '../arguments.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import type { AcquireTarget, LockContext } from './acquire.ts';
 import { LockHandle } from './handle.ts';

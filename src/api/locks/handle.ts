@@ -3,8 +3,8 @@ import { type ForcedBy, type LockKindName, LockLostError } from '../../errors.ts
 import { type OutageSource, timeoutError } from '../../gateway/index.ts';
 import { BoundAbortController, inspected, type Logger, withCallerStack } from '../../platform/index.ts';
 import type { Hold, HoldListener, ReleaseOutcome } from '../../session/index.ts';
-import type { SignalOptions } from '../arguments/index.ts';
-import { EventSource, ListenerList } from '../listeners/index.ts';
+import type { SignalOptions } from '../arguments.ts';
+import { EventSource, ListenerList } from '../event-source.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import type { AcquireTarget, LockContext, Verify } from './acquire.ts';
 import { awaitRelease, releaseOver } from './release-wait.ts';

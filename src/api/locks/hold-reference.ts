@@ -1,7 +1,7 @@
 import type { HoldName } from '../../commands/index.ts';
 import { FencedError, wrongType } from '../../errors.ts';
 import { checkToken } from '../../fencing/token.ts';
-import { checkName } from '../arguments/index.ts';
+import { checkName } from '../arguments.ts';
 
 /**
  * Identifies a hold: its handle, or the name of its lock with its fencing token, for example sent by another process.

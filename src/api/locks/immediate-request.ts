@@ -1,7 +1,7 @@
 import type { Answer } from '../../commands/index.ts';
 import { withCallerStack } from '../../platform/index.ts';
 import type { ImmediateOutcome, SessionPool } from '../../session/index.ts';
-import { cancellable } from '../arguments/index.ts';
+import { cancellable } from '../arguments.ts';
 
 /**
  * Sends a request that never waits in a queue, and resolves to its answer. Rejects after one session TTL at the latest,

@@ -1,6 +1,6 @@
 import { kindOf, type Mode, type Part, partsMax } from '../../commands/index.ts';
 import { KindMismatchError, outOfRange, SemaphoreLimitError, wrongType } from '../../errors.ts';
-import { checkKeys, checkName } from '../arguments/index.ts';
+import { checkKeys, checkName } from '../arguments.ts';
 import { DistributedLock } from './lock.ts';
 import type { ReaderWriterMode } from './reader-writer-handle.ts';
 import { DistributedReaderWriterLock } from './reader-writer-lock.ts';

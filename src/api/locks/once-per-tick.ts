@@ -2,7 +2,7 @@ import { types } from 'node:util';
 import { FencedError, LockError, LockLostError, outOfRange, wrongType } from '../../errors.ts';
 import type { Consistency } from '../../gateway/index.ts';
 import { type Clock, type Logger, reasonOf, whenAborted } from '../../platform/index.ts';
-import { checkKeys, checkSignal } from '../arguments/index.ts';
+import { checkKeys, checkSignal } from '../arguments.ts';
 import type { LockInspection } from '../queries/index.ts';
 import { runWhileHeld } from './acquire.ts';
 import { type AcquireOptions, checkTimeout } from './acquire-options.ts';

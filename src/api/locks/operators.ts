@@ -8,7 +8,7 @@ import {
   operatorRequestOf,
   type SessionPool,
 } from '../../session/index.ts';
-import { checkKeys, checkName, checkSignal, checkWhole, type SignalOptions } from '../arguments/index.ts';
+import { checkKeys, checkName, checkSignal, checkWhole, type SignalOptions } from '../arguments.ts';
 import { type AcquireTarget, awaitGrant, type LockContext } from './acquire.ts';
 import type { LockHandle } from './handle.ts';
 import { answerTo } from './immediate-request.ts';

@@ -2,7 +2,7 @@ import { BackendError } from '../../errors.ts';
 import { errorFor } from '../../gateway/index.ts';
 import { bindContext, type Logger, report, rethrow } from '../../platform/index.ts';
 import type { AskPosition } from '../../session/index.ts';
-import { cancellable, type SignalOptions, signalIn } from '../arguments/index.ts';
+import { cancellable, type SignalOptions, signalIn } from '../arguments.ts';
 
 /** The position of a waiting request in its queue. */
 export interface QueuePlace {

@@ -1,7 +1,7 @@
 import { NotHeldError, TimeoutError, wrongType } from '../../errors.ts';
 import { rethrow } from '../../platform/index.ts';
 import type { ConversionOutcome, ConversionParams, Hold } from '../../session/index.ts';
-import { cancellable, type SignalOptions, signalIn } from '../arguments/index.ts';
+import { cancellable, type SignalOptions, signalIn } from '../arguments.ts';
 import { awaitGrant, type LockContext } from './acquire.ts';
 import { type AcquireOptions, type CheckedOptions, checkAcquireOptions } from './acquire-options.ts';
 import { LockHandle } from './handle.ts';

@@ -2,7 +2,7 @@ import { type Answer, type RegisterView, utf8Length, valueBytesMax } from '../..
 import { LimitExceededError, wrongType } from '../../errors.ts';
 import type { Query } from '../../gateway/index.ts';
 import { errorForAnswer, type SessionPool } from '../../session/index.ts';
-import { checkKeys, checkSignal, checkWhole, type SignalOptions } from '../arguments/index.ts';
+import { checkKeys, checkSignal, checkWhole, type SignalOptions } from '../arguments.ts';
 import { type AsOf, checkQueryOptions, decodeRegister, type QueryOptions } from '../queries/index.ts';
 import { checkGuard, type HoldReference } from './hold-reference.ts';
 import { answerTo } from './immediate-request.ts';

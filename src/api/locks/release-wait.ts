@@ -1,6 +1,6 @@
 import type { LockLostError } from '../../errors.ts';
 import { rethrow, whenAborted } from '../../platform/index.ts';
-import { cancelledError, type SignalOptions, signalIn } from '../arguments/index.ts';
+import { cancelledError, type SignalOptions, signalIn } from '../arguments.ts';
 
 /** What further calls of `release` return once the first one has settled. */
 export const releaseOver: Promise<void> = Promise.resolve();

@@ -1,5 +1,5 @@
 import { errorForAnswer, type SessionPool } from '../../session/index.ts';
-import { checkKeys, checkSignal, type SignalOptions } from '../arguments/index.ts';
+import { checkKeys, checkSignal, type SignalOptions } from '../arguments.ts';
 import { checkGuard, type HoldReference } from './hold-reference.ts';
 import { answerTo } from './immediate-request.ts';
 

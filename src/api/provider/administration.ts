@@ -15,7 +15,7 @@ import {
   withOutage,
 } from '../../gateway/index.ts';
 import { type Clock, whenAborted } from '../../platform/index.ts';
-import { checkKeys, checkWhole, type SignalOptions } from '../arguments/index.ts';
+import { checkKeys, checkWhole, type SignalOptions } from '../arguments.ts';
 
 /** Options of `raiseTokens`. */
 export interface RaiseTokensOptions extends SignalOptions {

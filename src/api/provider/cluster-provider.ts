@@ -19,8 +19,8 @@ import {
   whenAborted,
 } from '../../platform/index.ts';
 import type { SessionPool } from '../../session/index.ts';
-import { cancellable, checkKeys, checkWhole, type SignalOptions, signalIn } from '../arguments/index.ts';
-import { EventSource, ListenerList } from '../listeners/index.ts';
+import { cancellable, checkKeys, checkWhole, type SignalOptions, signalIn } from '../arguments.ts';
+import { EventSource, ListenerList } from '../event-source.ts';
 import { type AsOf, checkQueryOptions, decodeStatus } from '../queries/index.ts';
 import {
   type AddMemberOptions,

@@ -1,10 +1,10 @@
-import type { FleetConnection, FleetRole } from '../../client/fleet/index.ts';
+import type { FleetConnection, FleetRole } from '../../client/index.ts';
 import type { LockError } from '../../errors.ts';
 import { errorFor, type Failure, type NodeStatus } from '../../gateway/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
 import type { Clock, Logger, Random } from '../../platform/index.ts';
 import { SessionPool } from '../../session/index.ts';
-import type { SignalOptions } from '../arguments/index.ts';
+import type { SignalOptions } from '../arguments.ts';
 import type { GraceOptions } from './cluster-provider.ts';
 import { Provider } from './provider.ts';
 import type { ProviderEvents } from './provider-events.ts';

@@ -4,7 +4,7 @@ import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '
 import type { Clock, Random } from '../../platform/index.ts';
 import { SessionPool } from '../../session/index.ts';
 import type { ClientSettings } from '../../settings.ts';
-import type { SignalOptions } from '../arguments/index.ts';
+import type { SignalOptions } from '../arguments.ts';
 import { Provider } from './provider.ts';
 
 /** What `HoldfastClient` needs in addition to its gateway. */

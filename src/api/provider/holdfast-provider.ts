@@ -1,6 +1,6 @@
 import type { NodeStatus } from '../../gateway/index.ts';
 import type { MetricsFormat } from '../../metrics/index.ts';
-import type { SignalOptions } from '../arguments/index.ts';
+import type { SignalOptions } from '../arguments.ts';
 import type { Provider } from './provider.ts';
 
 /**

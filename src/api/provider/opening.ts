@@ -1,5 +1,5 @@
 import { outsideCallers } from '../../platform/index.ts';
-import { cancelledError } from '../arguments/index.ts';
+import { cancelledError } from '../arguments.ts';
 
 /**
  * Opens a node or client. Its connections serve all callers, so they do not get the async context of this one.

@@ -1,5 +1,4 @@
-import type { FleetRole } from '../../client/fleet/index.ts';
-import type { ServingNode } from '../../client/index.ts';
+import type { FleetRole, ServingNode } from '../../client/index.ts';
 import type { LockError } from '../../errors.ts';
 
 /**

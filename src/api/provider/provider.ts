@@ -3,7 +3,7 @@ import { wrongType } from '../../errors.ts';
 import type { Query } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
 import type { SessionPool } from '../../session/index.ts';
-import { checkName, type SignalOptions, signalIn } from '../arguments/index.ts';
+import { checkName, type SignalOptions, signalIn } from '../arguments.ts';
 import { Election, type QueryCluster } from '../election/index.ts';
 import {
   type AcquireOptions,

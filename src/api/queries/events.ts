@@ -7,7 +7,7 @@ import {
   type EventsQuery,
   wholeEntry,
 } from '../../gateway/index.ts';
-import { checkKeys, checkSignal, checkWhole } from '../arguments/index.ts';
+import { checkKeys, checkSignal, checkWhole } from '../arguments.ts';
 import { Reader, type ReaderSource } from './reader.ts';
 import { decode } from './views.ts';
 

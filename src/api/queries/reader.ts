@@ -1,6 +1,6 @@
 import { CancelledError } from '../../errors.ts';
 import { reasonOf, rethrow, whenAborted } from '../../platform/index.ts';
-import { checkSignal } from '../arguments/index.ts';
+import { checkSignal } from '../arguments.ts';
 
 /** Where a `Reader` gets its values from. */
 export interface ReaderSource<T> {

@@ -11,7 +11,7 @@ import {
 } from '../../commands/index.ts';
 import { BackendError, outOfRange, wrongType } from '../../errors.ts';
 import type { Consistency, NodeStatus } from '../../gateway/index.ts';
-import { checkKeys, checkSignal, type SignalOptions } from '../arguments/index.ts';
+import { checkKeys, checkSignal, type SignalOptions } from '../arguments.ts';
 
 export type { Consistency, HolderView, LockSummary, LockView, NodeStatus, SessionView, WaiterView };
 

@@ -1,4 +1,4 @@
-import type { FleetConnection } from '../../client/fleet/index.ts';
+import type { FleetConnection } from '../../client/index.ts';
 import type { Clock, Logger, Random } from '../../platform/index.ts';
 import type { ClusterSearch, SearchResult } from './cluster-search.ts';
 import type { FleetCluster } from './fleet-cluster.ts';

@@ -1,4 +1,4 @@
-import { FleetConnection } from '../../client/fleet/index.ts';
+import { FleetConnection } from '../../client/index.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
 import { errorFor, type Failure } from '../../gateway/index.ts';
 import type { MetricsFormat } from '../../metrics/index.ts';

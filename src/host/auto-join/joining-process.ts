@@ -1,4 +1,4 @@
-import type { FleetConnection } from '../../client/fleet/index.ts';
+import type { FleetConnection } from '../../client/index.ts';
 import { invariant } from '../../commands/index.ts';
 import { type Failure, leaveCluster } from '../../gateway/index.ts';
 import type { Clock, Logger, Random, Timer } from '../../platform/index.ts';

@@ -1,4 +1,4 @@
-import type { HostedNode } from '../../client/fleet/index.ts';
+import type { HostedNode } from '../../client/index.ts';
 import type { Runtime } from '../../node/index.ts';
 import type { CheckedNode } from '../../server/index.ts';
 

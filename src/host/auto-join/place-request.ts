@@ -1,4 +1,4 @@
-import type { FleetConnection } from '../../client/fleet/index.ts';
+import type { FleetConnection } from '../../client/index.ts';
 import type { Failure } from '../../gateway/index.ts';
 import type { Clock } from '../../platform/index.ts';
 

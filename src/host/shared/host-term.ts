@@ -1,5 +1,5 @@
 import type { DirectoryLock } from '../../../storage/index.ts';
-import type { HostedNode } from '../../client/fleet/index.ts';
+import type { HostedNode } from '../../client/index.ts';
 import type { Failure, NodeStatus } from '../../gateway/index.ts';
 import { LockService } from '../../server/index.ts';
 import type { NodeSettings } from '../../settings.ts';

@@ -1,5 +1,5 @@
 import { type DirectoryLock, lockDataDir, networkFileSystem, StorageError } from '../../../storage/index.ts';
-import { FleetConnection } from '../../client/fleet/index.ts';
+import { FleetConnection } from '../../client/index.ts';
 import { DataDirInUseError, LockError, wrongType } from '../../errors.ts';
 import { errorFor, type Failure, type FailureCode, failureCodes } from '../../gateway/index.ts';
 import {

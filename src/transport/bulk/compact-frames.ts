@@ -5,8 +5,8 @@
 
 import type { Append, AppendReply, Entry, Message } from '../../../raft/index.ts';
 import { pooledCopy } from '../../platform/index.ts';
+import { type Decoded, reading, refuse } from '../codec/message-reader.ts';
 import type { Ends } from '../codec/sender-check.ts';
-import { type Decoded, reading, refuse } from '../messages/index.ts';
 import { allocateFrame, headerBytes } from './frames.ts';
 
 /** Offsets in the body. Each number is a double. An append without an entry ends before `chain`. */

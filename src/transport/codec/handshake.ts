@@ -1,7 +1,7 @@
 import { isAddress } from '../address.ts';
-import { MessageReader, reading, refuse } from '../messages/index.ts';
 import { printable } from '../rate-limited-log.ts';
 import type { ClientHello, Hello, NamedLeader, RefusalCode, Refused, ServerHello, Value } from '../transport.ts';
+import { MessageReader, reading, refuse } from './message-reader.ts';
 import { type CodecBounds, decodeValue, encodeValue } from './msgpack.ts';
 
 /** Incremented when older nodes could misinterpret the messages of newer ones. */

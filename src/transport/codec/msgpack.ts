@@ -1,8 +1,8 @@
 import { Packr } from 'msgpackr';
 import { inScratchBuffer } from '../../platform/index.ts';
 import { defaultTransportLimits, type TransportLimits } from '../limits.ts';
-import type { Decoded } from '../messages/index.ts';
 import type { Value } from '../transport.ts';
+import type { Decoded } from './message-reader.ts';
 import { validateMsgpack } from './validate-msgpack.ts';
 
 export type { Decoded };

@@ -1,6 +1,6 @@
 import type { Append, AppendReply, Entry, EntryKind, Message } from '../../../raft/index.ts';
-import { MessageReader, reading, refuse } from '../messages/index.ts';
 import type { Value } from '../transport.ts';
+import { MessageReader, reading, refuse } from './message-reader.ts';
 import type { Decoded } from './msgpack.ts';
 
 /** A member id is `<node id>@<incarnation>`. The handshake limits both parts. */

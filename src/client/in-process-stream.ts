@@ -1,12 +1,12 @@
-import type { Clock } from '../../platform/index.ts';
+import type { Clock } from '../platform/index.ts';
 import type {
   ClientAcceptor,
   ClientChannel,
   ClientChannelHandlers,
   ConnectOptions,
   Refused,
-} from '../../transport/index.ts';
-import type { Dial } from '../index.ts';
+} from '../transport/index.ts';
+import type { Dial } from './link.ts';
 
 /** Connects a client to a node in the same process. Both sides see the same as over a network, but nothing is copied. */
 export const dialInProcess =

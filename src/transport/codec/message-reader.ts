@@ -1,5 +1,7 @@
+/** Validates the fields of messages between processes. */
+
 import { types } from 'node:util';
-import type { Decoded, Value } from './value.ts';
+import type { Value } from '../transport.ts';
 
 /** Long texts such as JSON can fill a whole message. */
 const textCharsMax = 4 * 1024 * 1024;
@@ -135,3 +137,6 @@ function describe(value: Value): string {
   if (types.isUint8Array(value)) return `${value.length} bytes`;
   return String(value);
 }
+
+/** The result of decoding bytes from another process. `bad` describes the mistake. */
+export type Decoded<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly bad: string };

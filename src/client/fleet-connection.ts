@@ -1,9 +1,11 @@
-import type { Failure, NodeStatus } from '../../gateway/index.ts';
-import type { MetricsSource } from '../../metrics/index.ts';
-import type { Clock, Logger, Random } from '../../platform/index.ts';
-import { type ClientAcceptor, connectClient, type TlsSecurity } from '../../transport/index.ts';
-import { type Dial, RemoteGateway, type Targets } from '../index.ts';
+import type { Failure, NodeStatus } from '../gateway/index.ts';
+import type { MetricsSource } from '../metrics/index.ts';
+import type { Clock, Logger, Random } from '../platform/index.ts';
+import { type ClientAcceptor, connectClient, type TlsSecurity } from '../transport/index.ts';
+import type { Targets } from './endpoints.ts';
 import { dialInProcess } from './in-process-stream.ts';
+import type { Dial } from './link.ts';
+import { RemoteGateway } from './remote-gateway.ts';
 
 /**
  * `host`: this process runs the node that it uses. `voter` and `standby` say the same of a process that joined by itself, with

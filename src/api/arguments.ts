@@ -1,0 +1,92 @@
+/** Argument checks that several public calls share, and the option `signal`. They throw typed errors. */
+
+import { validateName } from '../commands/index.ts';
+import { CancelledError, InvalidNameError, type LockOutcome, outOfRange, wrongType } from '../errors.ts';
+import { isAbortSignal, reasonOf, rethrow, whenAborted } from '../platform/index.ts';
+
+/** Throws a TypeError unless `options` is an object whose keys are all `known`. `call` names the call in the message. */
+export function checkKeys(options: unknown, known: readonly string[], call = 'this call'): void {
+  if (typeof options !== 'object' || options === null) throw wrongType('options must be an object');
+  for (const key of Object.keys(options)) {
+    if (!known.includes(key)) {
+      throw wrongType(`unknown option ${JSON.stringify(key)}; ${call} takes ${known.join(', ')}`);
+    }
+  }
+}
+
+/** Returns a whole number of at least `min`. Throws a TypeError or RangeError for anything else. */
+export function checkWhole(value: unknown, what: string, min = 0): number {
+  if (typeof value !== 'number') throw wrongType(`${what} must be a number, not ${typeof value}`);
+  // Adding 0 turns -0 into 0. Nodes refuse a message with -0.
+  if (Number.isSafeInteger(value) && value >= min) return value + 0;
+  throw outOfRange(`${what} must be a whole number of at least ${min}, not ${value}`);
+}
+
+/** Returns a valid name. Throws an `InvalidNameError` that states the broken rule otherwise. */
+export const checkName = (name: string, of = 'lock'): string => {
+  const bad = validateName(name);
+  if (bad === undefined) return name;
+  throw new InvalidNameError(`invalid name of a ${of}: it is ${bad}`);
+};
+
+/** Options of a call that waits. */
+export interface SignalOptions {
+  /**
+   * Aborting it ends the wait with a `CancelledError`, whose `cause` is the reason of the signal. Its `outcome` says
+   * whether the call may still have an effect.
+   */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Returns the option `signal` of a call that has no other, or throws a TypeError. Anything else is ignored: such calls
+ * had no options at first, so programs pass them as callbacks, which get arguments of all kinds.
+ */
+export const signalIn = (options: SignalOptions | undefined): AbortSignal | undefined => checkSignal(options?.signal);
+
+/** Returns the option `signal`, or throws a TypeError. */
+export const checkSignal = (signal: unknown): AbortSignal | undefined => {
+  if (signal === undefined || isAbortSignal(signal)) return signal;
+  throw wrongType('signal must be an AbortSignal');
+};
+
+/** A call that a signal can end. */
+export interface Cancellable {
+  readonly signal: AbortSignal | undefined;
+  /** Names the call in the message: `the read`. */
+  readonly what: string;
+  /**
+   * The outcome if the signal aborts after the call has begun: `not-applied` for a read, `unknown` for a change, or a
+   * function that withdraws the request and returns its outcome.
+   */
+  readonly outcome: LockOutcome | (() => LockOutcome);
+}
+
+/**
+ * Settles like the promise of `start`, but rejects with a `CancelledError` as soon as the signal aborts. What was started
+ * goes on, and its result is dropped. If the signal has aborted already, `start` is not called.
+ */
+export function cancellable<T>({ signal, what, outcome }: Cancellable, start: () => Promise<T>): Promise<T> {
+  if (signal === undefined) return start();
+  return new Promise<T>((resolve, reject) => {
+    if (signal.aborted) return reject(cancelledError({ signal, what, outcome: 'not-applied' }));
+    const started = start();
+    const abort = (): void =>
+      reject(cancelledError({ signal, what, outcome: typeof outcome === 'function' ? outcome() : outcome }));
+    // `start` can call listeners, and one of them can abort the signal.
+    if (signal.aborted) abort();
+    const forget = signal.aborted ? undefined : whenAborted(signal, abort);
+    started.finally(forget).then(resolve, reject);
+  }).catch(rethrow);
+}
+
+/** The error of a call whose signal has aborted. */
+export const cancelledError = ({
+  signal,
+  what,
+  outcome,
+}: Cancellable & { readonly outcome: LockOutcome }): CancelledError =>
+  new CancelledError(`${what} was aborted by its signal${outcome === 'unknown' ? '; it may still take effect' : ''}`, {
+    outcome,
+    cause: signal && reasonOf(signal),
+  });
