@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ListenerList } from '../../src/api/listeners/index.ts';
+import { ListenerList } from '../../src/api/event-source.ts';
 import { silentLogger } from '../../src/platform/index.ts';
 
 it('tells each listener once of an event that was emitted for good, whenever it was added', async () => {

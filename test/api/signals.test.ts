@@ -2,7 +2,7 @@ import { getEventListeners } from 'node:events';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { checkSignal } from '../../src/api/arguments/signal.ts';
+import { checkSignal } from '../../src/api/arguments.ts';
 import { Mutex } from '../../src/facades/mutex.ts';
 import { WebLocks } from '../../src/facades/web-locks.ts';
 import { CancelledError } from '../../src/index.ts';

@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from 'vitest';
 import { FleetProvider } from '../../src/api/provider/index.ts';
-import { FleetConnection, type HostedNode } from '../../src/client/fleet/index.ts';
+import { FleetConnection, type HostedNode } from '../../src/client/index.ts';
 import { silentLogger } from '../../src/platform/index.ts';
 import { NodeClock, SimulatedCluster } from '../../src/testing/index.ts';
 import { VirtualTimeControl } from '../../src/testing/stepped-time.ts';

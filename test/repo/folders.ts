@@ -1,7 +1,7 @@
 /** How one folder may use another: by its values, or by its types alone. */
 type Use = 'values' | 'types';
 
-/** A folder of sources, or one of the files at the top of `src/`, and what it may import. */
+/** A folder of sources, or a file that stands beside such folders, and what it may import. */
 export interface Folder {
   readonly name: string;
   readonly owns: (path: string) => boolean;
@@ -18,6 +18,7 @@ interface Rules {
   readonly types?: string;
   readonly packages?: readonly string[];
   readonly isPure?: boolean;
+  /** Relative to the folder, without `.ts`. Default: `index`. */
   readonly entries?: readonly string[];
 }
 
@@ -33,112 +34,103 @@ const folder = (name: string, rules: Rules = {}): Folder => {
   return {
     name: path,
     owns: (source) => (isFile ? source === path : source.startsWith(`${path}/`)),
-    entries: rules.entries ?? [isFile ? path : `${path}/index.ts`],
+    entries: isFile ? [path] : (rules.entries ?? ['index']).map((entry) => `${path}/${entry}.ts`),
     imports: Object.fromEntries([...uses(rules.types ?? '', 'types'), ...uses(rules.values ?? '', 'values')]),
     packages: rules.packages ?? [],
     isPure: rules.isPure ?? false,
   };
 };
 
-const api = 'errors.ts commands platform gateway api/arguments';
+const api = 'errors.ts commands platform gateway api/arguments.ts';
 
 /** Every folder imports only what is listed here: folders that come before it. */
 export const folders: readonly Folder[] = [
   folder('raft', { isPure: true }),
   folder('commands', { isPure: true }),
   folder('errors.ts'),
-  folder('platform'),
-  folder('transport/messages'),
-  folder('api/listeners', { values: 'errors.ts platform' }),
-  folder('platform/files', { packages: ['jsonc-parser'] }),
-  folder('access', { values: 'commands platform platform/files', packages: ['zod'] }),
+  folder('platform', { packages: ['jsonc-parser'], entries: ['index', 'files/index'] }),
+  folder('access', { values: 'commands platform', packages: ['zod'] }),
   folder('table', { isPure: true, values: 'commands' }),
   folder('storage', { values: 'raft', packages: ['level', 'msgpackr'] }),
   folder('transport', {
-    values: 'raft platform platform/files transport/messages',
+    values: 'raft platform',
     types: 'commands',
     packages: ['@grpc/grpc-js', 'msgpackr'],
+    // Messages can be read without loading gRPC.
+    entries: ['index', 'codec/message-reader'],
   }),
-  folder('fencing', { values: 'errors.ts', entries: ['src/fencing/index.ts', 'src/fencing/token.ts'] }),
+  folder('fencing', { values: 'errors.ts', entries: ['index', 'token'] }),
   folder('gateway', { values: 'errors.ts commands', types: 'platform' }),
-  folder('api/arguments', { values: 'errors.ts commands platform' }),
   folder('backup', { values: 'errors.ts commands table' }),
   folder('metrics', {
     values: 'errors.ts',
     types: 'commands platform',
     packages: ['@opentelemetry/api'],
-    entries: ['src/metrics/index.ts', 'src/metrics/prometheus.ts', 'src/metrics/opentelemetry.ts'],
+    entries: ['index', 'prometheus', 'opentelemetry'],
   }),
   folder('options.ts', { types: 'platform access' }),
-  folder('protocol', { values: 'commands gateway transport/messages', types: 'platform transport' }),
+  folder('protocol', { values: 'commands gateway transport', types: 'platform' }),
   folder('session', { values: 'errors.ts commands platform gateway metrics' }),
-  folder('api/queries', { values: api, packages: ['zod'] }),
   folder('node', {
     values: 'raft commands table platform gateway metrics',
     types: 'storage transport',
     packages: ['msgpackr'],
   }),
-  folder('client', { values: 'commands platform gateway protocol transport' }),
-  folder('client/fleet', { values: 'platform client transport', types: 'gateway metrics' }),
+  folder('client', { values: 'commands platform gateway protocol transport', types: 'metrics' }),
   folder('server', { values: 'commands platform gateway protocol access metrics', types: 'transport node' }),
   folder('settings.ts', {
     values: 'errors.ts commands platform access transport node options.ts',
     packages: ['zod'],
   }),
-  folder('api/locks', { values: `${api} api/listeners fencing metrics session api/queries` }),
+  folder('api/arguments.ts', { values: 'errors.ts commands platform' }),
+  folder('api/event-source.ts', { values: 'errors.ts platform' }),
+  folder('api/queries', { values: api, packages: ['zod'] }),
+  folder('api/locks', { values: `${api} fencing metrics session api/event-source.ts api/queries` }),
   folder('api/election', { values: `${api} session api/queries api/locks` }),
+  folder('api/provider', {
+    values: `${api} backup transport metrics session client options.ts settings.ts api/event-source.ts api/queries api/locks api/election`,
+  }),
   folder('host/embedded', {
-    // The package entry needs only this file of it, until a node is opened.
-    entries: ['src/host/embedded/index.ts', 'src/host/embedded/measured-node.ts'],
     values: 'raft commands storage errors.ts platform transport gateway metrics node server settings.ts',
     packages: ['zod'],
+    // The package entry needs only the second file, until a node is opened.
+    entries: ['index', 'measured-node'],
   }),
   folder('host/shared', {
-    values: 'storage errors.ts platform gateway transport server settings.ts client client/fleet host/embedded',
-  }),
-  folder('api/provider', {
-    values: `${api} api/listeners backup transport metrics session api/queries client client/fleet options.ts settings.ts api/locks api/election`,
+    values: 'storage errors.ts platform gateway transport server settings.ts client host/embedded',
   }),
   folder('host/auto-join', {
     values:
-      'errors.ts commands platform gateway metrics client transport client/fleet api/queries node server options.ts settings.ts host/embedded',
+      'errors.ts commands platform gateway metrics client transport node server options.ts settings.ts api/queries host/embedded',
   }),
   folder('holdfast.ts', {
-    values: `${api} api/listeners transport metrics session api/queries client options.ts settings.ts host/embedded api/provider client/fleet host/shared host/auto-join`,
+    values: `${api} transport metrics session client options.ts settings.ts api/event-source.ts api/queries api/provider host/embedded host/shared host/auto-join`,
   }),
-  folder('facades', {
-    values: `${api} api/locks api/provider`,
-    entries: ['src/facades/web-locks.ts', 'src/facades/mutex.ts'],
-  }),
+  folder('facades', { values: `${api} api/locks api/provider`, entries: ['web-locks', 'mutex'] }),
   folder('index.ts', {
-    values: `${api} api/queries api/locks api/election api/provider host/embedded options.ts holdfast.ts`,
+    values: `${api} options.ts api/queries api/locks api/election api/provider host/embedded holdfast.ts`,
     types: 'access',
   }),
   folder('adapters', {
-    values: 'errors.ts platform api/arguments api/locks options.ts holdfast.ts api/provider',
+    values: 'errors.ts platform options.ts api/arguments.ts api/locks api/provider holdfast.ts',
     types: 'api/election',
     packages: ['@nestjs/common', '@nestjs/core', 'rxjs', 'fastify', 'node-cron', 'croner'],
-    entries: ['nestjs/index', 'fastify', 'node-cron', 'croner'].map((name) => `src/adapters/${name}.ts`),
+    entries: ['nestjs/index', 'fastify', 'node-cron', 'croner'],
   }),
   folder('testing', {
-    values: `raft storage ${api} transport node client server settings.ts host/embedded api/locks api/provider holdfast.ts`,
+    values: `raft storage ${api} transport node client server settings.ts api/locks api/provider host/embedded holdfast.ts`,
     packages: ['zod'],
-    entries: ['src/testing/public.ts', 'src/testing/index.ts'],
+    entries: ['public', 'index'],
   }),
-  folder('dashboard', { values: 'errors.ts platform api/arguments', types: 'gateway api/queries api/provider' }),
+  folder('dashboard', { values: 'errors.ts platform api/arguments.ts', types: 'gateway api/queries api/provider' }),
   folder('cli', {
     types: 'options.ts',
     values:
-      'dashboard errors.ts commands platform/files gateway backup api/locks api/election host/embedded api/provider holdfast.ts',
+      'errors.ts commands platform gateway backup api/locks api/election api/provider host/embedded holdfast.ts dashboard',
     packages: ['commander', 'zod', 'pino', 'string-width'],
-    entries: ['src/cli/main.ts'],
+    entries: ['main'],
   }),
 ];
 
 /** The folder that `path` belongs to; undefined for tests, benches, examples and tools. */
-export const folderOf = (path: string): Folder | undefined =>
-  folders.filter((each) => each.owns(path)).toSorted((a, b) => b.name.length - a.name.length)[0];
-
-/** How many folders are in the longest chain of imports that starts at this one. */
-export const depthOf = ({ imports }: Folder): number =>
-  1 + Math.max(0, ...folders.filter(({ name }) => name in imports).map(depthOf));
+export const folderOf = (path: string): Folder | undefined => folders.find((each) => each.owns(path));

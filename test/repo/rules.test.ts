@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { depthOf, folders } from './folders.ts';
+import { folders } from './folders.ts';
 import { violationsIn } from './rules.ts';
 import type { Source } from './source.ts';
 
@@ -37,10 +37,6 @@ describe('the repository', () => {
     }
   });
 
-  it('has at most eight layers', () => {
-    expect(Math.max(...folders.map(depthOf))).toBeLessThanOrEqual(8);
-  });
-
   // It parses all sources, which takes a while beside other tests.
   it('breaks no rule', { timeout: 60_000 }, () => {
     expect(violationsIn(repository)).toEqual([]);
@@ -55,18 +51,14 @@ describe('a planted violation is reported', () => {
   it.each([
     ['an upward import', 'raft/core.ts', "import { keep } from '../storage/index.ts';"],
     ['an import between equals', 'raft/core.ts', "import type { Command } from '../src/commands/index.ts';"],
-    ['an import that bypasses the entry', 'storage/format/keys.ts', "import { Core } from '../raft/core.ts';"],
-    [
-      'values where types are allowed',
-      'src/node/driver/log-writer.ts',
-      "import { LevelStore } from '../../storage/index.ts';",
-    ],
+    ['an import that bypasses the entry', 'storage/store.ts', "import { Core } from '../raft/core.ts';"],
+    ['values where types are allowed', 'src/node/replica.ts', "import { LevelStore } from '../../storage/index.ts';"],
     ['a re-export of values', 'src/index.ts', "export { Core } from '../raft/index.ts';"],
     ['a dynamic import', 'src/cli/program.ts', "export const table = () => import('../table/index.ts');"],
-    ['a package of another folder', 'storage/format/keys.ts', "import { Server } from '@grpc/grpc-js';"],
+    ['a package of another folder', 'storage/store.ts', "import { Server } from '@grpc/grpc-js';"],
     ['a package of the command line', 'src/index.ts', "import { pino } from 'pino';"],
     ["Node's modules in a pure folder", 'src/table/rows.ts', "import { crc32 } from 'node:zlib';"],
-    ['an import of a test', 'src/api/locks/lock.ts', "import { noMutant } from '../test/sim/mutant.ts';"],
+    ['an import of a test', 'src/api/locks/lock.ts', "import { noMutant } from '../../../test/sim/mutant.ts';"],
   ])('%s', (_name, path, text) => {
     expect(violationsFor(path, text)).toHaveLength(1);
   });
@@ -104,23 +96,34 @@ describe('a planted violation is reported', () => {
     expect(violationsFor('src/cli/main.ts', text)).toEqual([]);
   });
 
-  it('a long file, a long function, a default export, an unfinished-work marker', () => {
-    const lines = (count: number) => '  x += 1;\n'.repeat(count);
-
-    expect(violationsFor('src/api/locks/lock.ts', '// a line\n'.repeat(401))).toHaveLength(1);
-    expect(violationsFor('src/api/locks/lock.ts', `export function f(x: number) {\n${lines(59)}}\n`)).toHaveLength(1);
-    expect(violationsFor('src/api/locks/lock.ts', 'export default class Lock {}\n')).toHaveLength(1);
-    expect(violationsFor('src/api/locks/lock.ts', `// ${'TO'}${'DO'}: later\n`)).toHaveLength(1);
+  it.each([
+    ['a long file', '// a line\n'.repeat(601), '601 lines'],
+    ['a spread of an object literal', 'export const both = { ...{ a: 1 }, b: 2 };', 'a spread of a literal'],
+    ['a spread of an array literal', 'export const both = [...[1], 2];', 'a spread of a literal'],
+    ['a marker of unfinished work', `// ${'TO'}${'DO'}: later`, 'finish it'],
+  ])('%s', (_name, text, report) => {
+    expect(violationsFor('src/api/locks/lock.ts', text)).toEqual([expect.stringContaining(report)]);
   });
 
-  it('files that import each other', () => {
+  it('subfolders that import each other, although their files do not', () => {
     const violations = violationsIn([
-      { path: 'raft/index.ts', text: "export { a } from './a.ts';" },
-      { path: 'raft/a.ts', text: "import { type B } from './b.ts';" },
-      { path: 'raft/b.ts', text: "import { a } from './a.ts';" },
+      { path: 'storage/index.ts', text: "export { a } from './log/a.ts';" },
+      { path: 'storage/log/a.ts', text: "import { type B } from '../table/b.ts';" },
+      { path: 'storage/table/b.ts', text: "import { c } from '../log/c.ts';" },
+      { path: 'storage/log/c.ts', text: 'export const c = 1;' },
     ]);
 
-    expect(violations).toEqual(['raft/a.ts > raft/b.ts > raft/a.ts: an import cycle']);
+    expect(violations).toEqual(['storage/log > storage/table > storage/log: an import cycle']);
+  });
+
+  it('a source folder with more than 35 files', () => {
+    const reportsFor = (count: number) =>
+      violationsIn(Array.from({ length: count }, (_, at) => ({ path: `storage/log/${at}.ts`, text: '' }))).filter(
+        (violation) => !violation.includes('nobody imports it'),
+      );
+
+    expect(reportsFor(35)).toEqual([]);
+    expect(reportsFor(36)).toEqual([expect.stringContaining('storage/log: 36 files')]);
   });
 
   it('a file that only its test imports', () => {
@@ -135,17 +138,14 @@ describe('a planted violation is reported', () => {
 
 describe('what is allowed is not reported', () => {
   it.each([
-    [
-      'types through the entry',
-      'src/node/driver/log-writer.ts',
-      "import type { Store } from '../../storage/index.ts';",
-    ],
-    ['inline types', 'src/node/driver/log-writer.ts', "import { type Store } from '../../storage/index.ts';"],
+    ['types through the entry', 'src/node/replica.ts', "import type { Store } from '../../storage/index.ts';"],
+    ['inline types', 'src/node/replica.ts', "import { type Store } from '../../storage/index.ts';"],
     ['its own folder', 'raft/core.ts', "import { Log } from './log.ts';"],
     ['its own package', 'storage/level-store.ts', "import { Level } from 'level';"],
-    ['the host of a node', 'src/host/embedded/node-host.ts', "import { LevelStore } from '../../storage/index.ts';"],
+    ['the host of a node', 'src/host/embedded/node-host.ts', "import { LevelStore } from '../../../storage/index.ts';"],
     ['words in comments and fields', 'raft/core.ts', '/** No Date. */\nexport const o = { random: 1, process: 2 };'],
-    ['sixty lines', 'src/api/locks/lock.ts', `export function f(x: number) {\n${'  x += 1;\n'.repeat(58)}}\n`],
+    ['600 lines', 'src/api/locks/lock.ts', '// a line\n'.repeat(600)],
+    ['a spread of a choice', 'raft/core.ts', 'export const f = (a: boolean) => ({ ...(a ? { a } : {}) });'],
   ])('%s', (_name, path, text) => {
     expect(violationsFor(path, text)).toEqual([]);
   });

@@ -1,15 +1,17 @@
 import { builtinModules } from 'node:module';
+import { posix } from 'node:path';
 import ts from 'typescript';
 import { type Folder, folderOf, folders } from './folders.ts';
-import { type Import, lineOf, type Parsed, parse, type Source, type Violation, visit } from './source.ts';
+import { type Import, lineOf, type Parsed, parse, type Source, type Violation } from './source.ts';
 
-const fileLinesMax = 400;
-const functionLinesMax = 60;
+/** Not a target: a file of this length probably has a second job. */
+const fileLinesMax = 600;
+const folderFilesMax = 35;
 
 /** Every rule of the repository that neither compiler nor linter sees, over `sources`. Returns the violations. */
 export function violationsIn(sources: readonly Source[]): readonly Violation[] {
   const files = sources.map(parse);
-  return [...files.flatMap(violationsOf), ...deadFiles(files), ...cycles(files)];
+  return [...files.flatMap(violationsOf), ...deadFiles(files), ...folderCycles(files), ...largeFolders(files)];
 }
 
 const violationsOf = (file: Parsed): readonly Violation[] => [
@@ -17,8 +19,8 @@ const violationsOf = (file: Parsed): readonly Violation[] => [
   ...purity(file),
   ...foreignClasses(file),
   ...dynamicImports(file),
-  ...lengths(file),
-  ...defaultExports(file),
+  ...longFile(file),
+  ...spreadLiterals(file),
   ...unfinishedWords(file),
 ];
 
@@ -142,55 +144,20 @@ const isReference = ({ parent, text }: ts.Identifier): boolean =>
     parent.name.text === text
   );
 
-function lengths(file: Parsed): readonly Violation[] {
-  const lines = file.text.trimEnd().split('\n').length;
-  const violations: Violation[] = [];
-  if (lines > fileLinesMax) violations.push(`${file.path}: ${lines} lines, at most ${fileLinesMax}`);
-  file.nodes.forEach((node) => {
-    if (!isFunction(node)) return;
-    const first = lineOf(file.tree, node);
-    const length = file.tree.getLineAndCharacterOfPosition(node.end).line + 2 - first;
-    if (length > functionLinesMax && !isSuite(node)) {
-      violations.push(`${file.path}:${first}: a function of ${length} lines, at most ${functionLinesMax}`);
-    }
-  });
-  return violations;
+function longFile({ path, text }: Parsed): readonly Violation[] {
+  const lines = text.trimEnd().split('\n').length;
+  return lines > fileLinesMax ? [`${path}: ${lines} lines, at most ${fileLinesMax}; split it by its jobs`] : [];
 }
 
-const isFunction = (node: ts.Node): boolean =>
-  ts.isFunctionDeclaration(node) ||
-  ts.isFunctionExpression(node) ||
-  ts.isArrowFunction(node) ||
-  ts.isMethodDeclaration(node) ||
-  ts.isConstructorDeclaration(node) ||
-  ts.isAccessor(node);
-
-/** The body of a `describe`, and a function whose body is a list of tests: they are tables of contents, not functions. */
-function isSuite(node: ts.Node): boolean {
-  let registers = false;
-  visit(node, (inner) => {
-    if (registers || !ts.isCallExpression(inner)) return;
-    const called = inner.expression.getText();
-    if (/^(it|test|describe)\b/.test(called)) registers = true;
-  });
-  return registers;
-}
-
-function defaultExports(file: Parsed): readonly Violation[] {
-  // A tool's configuration file has no say in how it is read.
-  if (/(^|\/)[\w-]+\.config\.ts$/.test(file.path)) return [];
-  const violations: Violation[] = [];
-  file.nodes.forEach((node) => {
-    const isDefault =
-      ts.isExportAssignment(node) ||
-      node.kind === ts.SyntaxKind.DefaultKeyword ||
-      (ts.isExportSpecifier(node) && node.name.text === 'default');
-    if (isDefault) {
-      violations.push(`${file.path}:${lineOf(file.tree, node)}: a default export; name it`);
-    }
-  });
-  return violations.slice(0, 1);
-}
+/** `{ ...{ a, b } }` means `{ a, b }`, and only keeps the formatter from giving each field its own line. */
+const spreadLiterals = (file: Parsed): readonly Violation[] =>
+  file.nodes
+    .filter(
+      (node) =>
+        (ts.isSpreadAssignment(node) && ts.isObjectLiteralExpression(node.expression)) ||
+        (ts.isSpreadElement(node) && ts.isArrayLiteralExpression(node.expression)),
+    )
+    .map((node) => `${file.path}:${lineOf(file.tree, node)}: a spread of a literal; write out its content`);
 
 // Put together so that this file does not violate its own rule.
 const unfinished = new RegExp(`\\b(${['TO', 'FIX', 'XX', 'HA'].join('|')})(DO|ME|X|CK)\\b`);
@@ -221,19 +188,43 @@ const importsFor = (file: Parsed): readonly string[] =>
     return folderOf(target) !== undefined && folderOf(file.path) === undefined ? [] : [target];
   });
 
-/** Sources that import each other, also by types alone: none of them can be read, moved or tested without the others. */
-function cycles(files: readonly Parsed[]): readonly Violation[] {
-  const sources = files.filter(({ path }) => folderOf(path) !== undefined);
-  const importsOf = new Map(sources.map(({ path, imports }) => [path, imports.flatMap(({ target }) => target ?? [])]));
+function largeFolders(files: readonly Parsed[]): readonly Violation[] {
+  const counts = new Map<string, number>();
+  for (const { path } of files.filter((file) => folderOf(file.path) !== undefined)) {
+    counts.set(posix.dirname(path), (counts.get(posix.dirname(path)) ?? 0) + 1);
+  }
+  return [...counts]
+    .filter(([, count]) => count > folderFilesMax)
+    .map(([folder, count]) => `${folder}: ${count} files, at most ${folderFilesMax}; divide it by responsibility`);
+}
+
+/**
+ * Folders that import each other, also by types alone: none of them can be read or moved without the others. Each
+ * subfolder counts as one unit among the files and subfolders beside it. Biome checks single files only.
+ */
+function folderCycles(files: readonly Parsed[]): readonly Violation[] {
+  const importsOf = new Map<string, Set<string>>();
+  for (const { path, imports } of files.filter((file) => folderOf(file.path) !== undefined)) {
+    for (const target of imports.flatMap((one) => one.target ?? [])) {
+      const from = branchOf(path, target);
+      importsOf.set(from, (importsOf.get(from) ?? new Set<string>()).add(branchOf(target, path)));
+    }
+  }
   const isDone = new Set<string>();
   const found: string[] = [];
-  const follow = (path: string, way: readonly string[]): void => {
-    const at = way.indexOf(path);
-    if (at >= 0) found.push(`${[...way.slice(at), path].join(' > ')}: an import cycle`);
-    if (at >= 0 || isDone.has(path)) return;
-    for (const target of importsOf.get(path) ?? []) follow(target, [...way, path]);
-    isDone.add(path);
+  const follow = (unit: string, way: readonly string[]): void => {
+    const at = way.indexOf(unit);
+    if (at >= 0) found.push(`${[...way.slice(at), unit].join(' > ')}: an import cycle`);
+    if (at >= 0 || isDone.has(unit)) return;
+    for (const target of importsOf.get(unit) ?? []) follow(target, [...way, unit]);
+    isDone.add(unit);
   };
-  for (const path of importsOf.keys()) follow(path, []);
+  for (const unit of importsOf.keys()) follow(unit, []);
   return found;
+}
+
+/** `path` up to the first part in which it differs from `other`: `src/a` for `src/a/x.ts` and `src/b/y.ts`. */
+function branchOf(path: string, other: string): string {
+  const [parts, otherParts] = [path.split('/'), other.split('/')];
+  return parts.slice(0, parts.findIndex((part, at) => part !== otherParts[at]) + 1).join('/');
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { FleetConnection } from '../../../src/client/fleet/index.ts';
+import { FleetConnection } from '../../../src/client/index.ts';
 import { ClusterSearch, JoiningProcess, probe } from '../../../src/host/auto-join/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
 import { NodeClock } from '../../../src/testing/index.ts';

@@ -1,4 +1,4 @@
-import { FleetConnection } from '../../../src/client/fleet/index.ts';
+import { FleetConnection } from '../../../src/client/index.ts';
 import type { Failure } from '../../../src/gateway/index.ts';
 import {
   ClusterSearch,

@@ -1,5 +1,5 @@
 import { FleetProvider } from '../../../src/api/provider/index.ts';
-import { FleetConnection } from '../../../src/client/fleet/index.ts';
+import { FleetConnection } from '../../../src/client/index.ts';
 import { silentLogger as logger } from '../../../src/platform/index.ts';
 import { NodeClock, type SimulatedCluster } from '../../../src/testing/index.ts';
 

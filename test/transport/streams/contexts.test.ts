@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
-import { MessageReader } from '../../../src/transport/messages/index.ts';
+import { MessageReader } from '../../../src/transport/codec/message-reader.ts';
 
 it('binary data is recognized in every JavaScript context, as under Jest', () => {
   const bytes: Uint8Array = runInNewContext('new Uint8Array([1, 2, 3])');
