@@ -4,13 +4,12 @@ import { type Founders, isNodeId, ttlMsMax, ttlMsMin, validateText } from './com
 import { outOfRange, wrongType } from './errors.ts';
 import type { Timings } from './node/index.ts';
 import type { ConnectOptions, HoldfastOptions, SharedNodeOptions } from './options.ts';
-import { guardedLogger, isAbortSignal, type Logger, messageOf, silentLogger } from './platform/index.ts';
+import { guardedLogger, isAbortSignal, isLoopback, type Logger, messageOf, silentLogger } from './platform/index.ts';
 import {
   type Address,
   type CertificateStore,
   clientTlsOf,
   formatAddress,
-  isLoopback,
   type NodeTls,
   nodeTlsOf,
   parseAddress,

@@ -1,5 +1,4 @@
-import type { Clock } from '../platform/index.ts';
-import { GrowingLimit } from '../transport/index.ts';
+import { type Clock, GrowingLimit } from '../platform/index.ts';
 import type { Link, LinkOptions } from './link.ts';
 
 /** How long each step of a connection may take at first, in milliseconds, and how far that grows after timeouts. */

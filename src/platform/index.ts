@@ -5,7 +5,9 @@
 
 export { isAbortSignal, reasonOf, whenAborted } from './abort-signals.ts';
 export { bindContext, outsideCallers } from './async-context.ts';
+export { Backoff, type BackoffRange, backoffMs, GrowingLimit, jittered } from './backoff.ts';
 export { BoundAbortController } from './bound-abort-controller.ts';
+export { BoundedMap } from './bounded-map.ts';
 export { rethrow, withCallerStack } from './caller-stack.ts';
 export type { Clock, Random, Timer } from './clock.ts';
 export {
@@ -19,11 +21,12 @@ export { keepProcessAlive } from './keep-alive.ts';
 export { limitConnections } from './limit-connections.ts';
 export { loadPart } from './load-part.ts';
 export { guardedLogger, type Logger, report, silentLogger, testLogger } from './logger.ts';
+export { isLoopback, literalOf } from './loopback.ts';
 export { type MessageFirstLogger, messageFirst } from './message-first.ts';
 export { limitOpening } from './opening-limit.ts';
 export { pooledCopy } from './pooled-copy.ts';
 export { repeat } from './repeat.ts';
 export { inScratchBuffer } from './scratch-buffer.ts';
 export { systemClock, systemRandom } from './system-clock.ts';
-export { isAbortOf, messageOf } from './thrown.ts';
+export { codeOf, isAbortOf, messageOf } from './thrown.ts';
 export { unpatchedTimers } from './unpatched-timers.ts';

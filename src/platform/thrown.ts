@@ -9,6 +9,12 @@ export const messageOf = (thrown: unknown): string => {
   return typeof message === 'string' ? message : inspect(thrown);
 };
 
+/** The `code` of any thrown value, such as `ENOENT` or `TIMEOUT`; undefined unless it is a string. */
+export const codeOf = (thrown: unknown): string | undefined => {
+  const code = propertyOf(thrown, 'code');
+  return typeof code === 'string' ? code : undefined;
+};
+
 /**
  * Whether an error was caused by the abort of this signal: it is the reason of the signal, has the reason as its
  * `cause`, or is an `AbortError`.

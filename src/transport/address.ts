@@ -1,4 +1,5 @@
-import { BlockList, isIP } from 'node:net';
+import { isIP } from 'node:net';
+import { literalOf } from '../platform/index.ts';
 import { TransportError } from './errors.ts';
 
 /** An address to listen on or connect to. `host` is a name or an IP literal without brackets. */
@@ -54,28 +55,5 @@ export const formatAddress = ({ host, port }: Address): string =>
  */
 export const serverNameOf = (host: string): string | undefined =>
   isIP(literalOf(host)) === 0 ? host.replace(/\.$/, '') : undefined;
-
-/** All loopback addresses in any notation. IPv4-mapped IPv6 addresses match their IPv4 address. */
-const loopback = new BlockList();
-loopback.addSubnet('127.0.0.0', 8, 'ipv4');
-loopback.addAddress('::1', 'ipv6');
-
-/** Whether traffic to `host` stays on this machine. All names except `localhost` are assumed to leave it. */
-export function isLoopback(host: string): boolean {
-  const literal = literalOf(host);
-  const family = isIP(literal);
-  if (family !== 0) return loopback.check(literal, family === 4 ? 'ipv4' : 'ipv6');
-  return /^localhost\.?$/i.test(host);
-}
-
-/**
- * The system also accepts short forms of IPv4 addresses, such as `127.1` and `0x7f000001`. The URL parser converts them
- * to the usual form.
- */
-function literalOf(host: string): string {
-  if (isIP(host) !== 0 || !/^\d/.test(host)) return host;
-  const url = `http://${host}`;
-  return URL.canParse(url) ? new URL(url).hostname : host;
-}
 
 const quote = (text: string): string => JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}...` : text);

@@ -3,11 +3,10 @@
  * changed or reordered.
  */
 
-export { type Address, formatAddress, isAddress, isLoopback, parseAddress } from './address.ts';
+export { type Address, formatAddress, isAddress, parseAddress } from './address.ts';
 export { type ConnectOptions, connectClient } from './clients/connect-client.ts';
 export { LocalServer } from './clients/local-server.ts';
 export { TransportError } from './errors.ts';
-export { GrowingLimit } from './growing-limit.ts';
 export { GrpcTransport } from './grpc-transport.ts';
 export { sourcesIn } from './tls/certificate-sources.ts';
 export { CertificateStore } from './tls/certificate-store.ts';

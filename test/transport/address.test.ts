@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { isLoopback, parseAddress } from '../../src/transport/index.ts';
+import { isLoopback } from '../../src/platform/index.ts';
+import { parseAddress } from '../../src/transport/index.ts';
 
 const hostOf = (address: string): string => parseAddress(address).host;
 

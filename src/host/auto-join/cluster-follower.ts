@@ -1,8 +1,7 @@
 import type { FleetConnection } from '../../client/index.ts';
-import type { Clock, Logger, Random } from '../../platform/index.ts';
+import { type Clock, jittered, type Logger, type Random } from '../../platform/index.ts';
 import type { ClusterSearch, SearchResult } from './cluster-search.ts';
 import type { FleetCluster } from './fleet-cluster.ts';
-import { jittered } from './jitter.ts';
 
 interface ClusterFollowerDeps {
   readonly clock: Clock;

@@ -1,4 +1,4 @@
-import { GrowingLimit } from '../growing-limit.ts';
+import { GrowingLimit } from '../../platform/index.ts';
 import type { TransportTiming } from '../limits.ts';
 
 /** A link makes one attempt at a time. Longer limits would delay its return after a partition. */

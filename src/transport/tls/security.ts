@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { type ChannelCredentials, credentials, ServerCredentials } from '@grpc/grpc-js';
-import { type Address, formatAddress, isLoopback } from '../address.ts';
+import { isLoopback } from '../../platform/index.ts';
+import { type Address, formatAddress } from '../address.ts';
 import { TransportError } from '../errors.ts';
 import type { Certificates } from './certificates.ts';
 

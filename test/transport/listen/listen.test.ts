@@ -1,14 +1,8 @@
 import { spawn } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { systemClock } from '../../../src/platform/index.ts';
+import { isLoopback, systemClock } from '../../../src/platform/index.ts';
 import type { TransportErrorCode } from '../../../src/transport/errors.ts';
-import {
-  formatAddress,
-  GrpcTransport,
-  isLoopback,
-  parseAddress,
-  TransportError,
-} from '../../../src/transport/index.ts';
+import { formatAddress, GrpcTransport, parseAddress, TransportError } from '../../../src/transport/index.ts';
 import { heartbeat, linked, TestNode } from '../node.ts';
 
 const transport = (listen: string | undefined, insecure = false): GrpcTransport =>
