@@ -40,6 +40,8 @@ const entries = [
 const groups = [
   { name: 'errors', test: /src\/errors\.ts/, priority: 1 },
   { name: 'token', test: /src\/fencing\/token\.ts/, priority: 1 },
+  // The command line needs these before it knows its command, and `--help` must not load the library.
+  { name: 'basics', test: /src\/platform\/(address|loopback|own-package|thrown)\.ts/, priority: 1 },
   { name: 'files', test: /src\/platform\/files\//, priority: 1 },
   {
     name: 'library',

@@ -1,4 +1,5 @@
 import { Argument, Command } from 'commander';
+import { packageVersion } from '../platform/index.ts';
 import { addBackups } from './admin/backup-commands.ts';
 import { addMembers } from './admin/declarations.ts';
 import type { LevelFlags, TokensFlags } from './admin/level.ts';
@@ -7,7 +8,6 @@ import { addCert, addToken } from './admin/security-commands.ts';
 import type { ClientFlags } from './common/connect.ts';
 import { addClientFlags, addJson, count, durationOption, type End } from './common/flags.ts';
 import { homePath } from './common/home-path.ts';
-import { packageVersion } from './common/own-package.ts';
 import { type Shell, shells } from './completion/shells.ts';
 import type { DemoFlags } from './demo/show.ts';
 import { addExamples } from './help-examples.ts';
@@ -34,7 +34,7 @@ const uiListenDefault = '127.0.0.1:9400';
 export function program(end: End): Command {
   const root = new Command('holdfast')
     .description('Locks for many processes, agreed on by a Raft cluster that lives inside them.')
-    .version(packageVersion())
+    .version(packageVersion() ?? 'unknown')
     .exitOverride()
     .configureOutput({
       getOutHelpWidth: () => helpWidth(process.stdout),

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { packageFile } from '../platform/index.ts';
 
 /** A file of the page, as it is sent. */
 export interface PageFile {
@@ -15,9 +14,11 @@ const types = {
   'icon.svg': 'image/svg+xml',
 } as const;
 
-// The package finds itself by name, because the file that this module is bundled into may be in any folder.
-const folder = (): string => join(createRequire(import.meta.url).resolve('holdfast/package.json'), '../dist/web');
-
 /** Reads the files of the page by name. Throws if the package is not built. */
 export const readPageFiles = (): ReadonlyMap<string, PageFile> =>
-  new Map(Object.entries(types).map(([name, type]) => [name, { type, content: readFileSync(join(folder(), name)) }]));
+  new Map(
+    Object.entries(types).map(([name, type]) => [
+      name,
+      { type, content: readFileSync(packageFile(`dist/web/${name}`)) },
+    ]),
+  );

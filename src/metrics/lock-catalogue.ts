@@ -1,7 +1,7 @@
+import { packageVersion } from '../platform/index.ts';
 import type { DurationSeries } from './duration-series.ts';
 import type { LockMetrics } from './lock-metrics.ts';
 import { each, type HistogramMetric, type Metric, single } from './metric.ts';
-import { packageVersion } from './package-version.ts';
 
 /** Metrics of the locks of one node or client. They can be added up over processes. */
 export const lockCatalogue: readonly Metric[] = [

@@ -24,6 +24,7 @@ export { guardedLogger, type Logger, report, silentLogger, testLogger } from './
 export { isLoopback, literalOf } from './loopback.ts';
 export { type MessageFirstLogger, messageFirst } from './message-first.ts';
 export { limitOpening } from './opening-limit.ts';
+export { packageFile, packageVersion } from './own-package.ts';
 export { pooledCopy } from './pooled-copy.ts';
 export { repeat } from './repeat.ts';
 export { inScratchBuffer } from './scratch-buffer.ts';

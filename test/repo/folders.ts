@@ -63,8 +63,8 @@ export const folders: readonly Folder[] = [
   folder('gateway', { values: 'errors.ts commands', types: 'platform' }),
   folder('backup', { values: 'errors.ts commands table' }),
   folder('metrics', {
-    values: 'errors.ts',
-    types: 'commands platform',
+    values: 'errors.ts platform',
+    types: 'commands',
     packages: ['@opentelemetry/api'],
     entries: ['index', 'prometheus', 'opentelemetry'],
   }),

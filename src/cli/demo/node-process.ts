@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { programFile } from '../common/own-package.ts';
+import { packageFile } from '../../platform/index.ts';
 import type { DemoNodeSettings, NodeCommand, NodeReport } from './messages.ts';
 
 /** Controls the process of one demo node. */
@@ -11,7 +11,7 @@ export class NodeProcess {
 
   constructor(settings: DemoNodeSettings, hear: (report: NodeReport) => void) {
     this.settings = settings;
-    this.#child = fork(programFile('demo/node/main.js'), [JSON.stringify(settings)], {
+    this.#child = fork(packageFile('dist/src/cli/demo/node/main.js'), [JSON.stringify(settings)], {
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     });
     this.#child.on('message', (report: NodeReport) => hear(report));

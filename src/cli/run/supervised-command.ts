@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { Readable, Writable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
-import { programFile } from '../common/own-package.ts';
+import { packageFile } from '../../platform/index.ts';
 import { watchdogEnvironment } from '../watchdog/environment.ts';
 import { jobVariable } from '../watchdog/job-processes.ts';
 import {
@@ -171,7 +171,7 @@ export class SupervisedCommand {
  * affect it.
  */
 function startWatchdog(): ChildProcess {
-  return spawn(process.execPath, [programFile('watchdog/main.js')], {
+  return spawn(process.execPath, [packageFile('dist/src/cli/watchdog/main.js')], {
     detached: true,
     stdio: ['inherit', 'inherit', 'inherit', 'pipe', 'pipe'],
     env: watchdogEnvironment(process.env),
