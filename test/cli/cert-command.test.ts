@@ -1,6 +1,16 @@
 import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
@@ -130,4 +140,18 @@ it('an authority without extensions still signs, with a warning if it ends first
   use(issuer.issue('old', { from: -9, to: -1 }));
   expect(() => makeClientCertificate('billing', { dir, days: 1 })).toThrow('its authority expired on');
   issuer.remove();
+});
+
+it.each([
+  ['its owner trusts an authority that is elsewhere', 'a/ca.crt', 'does not have the authority'],
+  ['a file has the name of its directory', 'a', 'expected a directory'],
+])('no authority is made for a certificate that is refused because %s', (_why, file, message) => {
+  makeNodeCertificate('a', ['10.0.0.1'], { dir, days: 1 });
+  const wrong = join(dir, 'wrong');
+  cpSync(join(dir, 'ca.crt'), join(wrong, file));
+  const before = readdirSync(wrong, { recursive: true });
+
+  expect(() => makeNodeCertificate('a', ['10.0.0.1'], { dir: wrong, days: 1 })).toThrow(message);
+
+  expect(readdirSync(wrong, { recursive: true })).toEqual(before);
 });

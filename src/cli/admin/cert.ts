@@ -1,6 +1,16 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes, X509Certificate } from 'node:crypto';
-import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  accessSync,
+  constants,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import { isNodeId } from '../../commands/index.ts';
@@ -90,22 +100,39 @@ function checkRenewal({ name, names }: CertificateParams, dir: string): void {
   }
 }
 
-/** A `ca.crt` that the owner has already stays, so it must have the authority that signs. */
+/** A `ca.crt` that the owner has already stays, so it must have the authority that signs. A new one is never there. */
 function checkTrust(name: string, dir: string): void {
   const [ca, trustFile] = [join(dir, 'ca.crt'), join(dir, name, 'ca.crt')];
-  const [authority] = certificatesIn(ca);
   const trusted = certificatesIn(trustFile);
-  if (authority === undefined || trusted.length === 0) return;
-  if (!trusted.some(({ publicKey }) => publicKey.equals(authority.publicKey))) {
+  if (trusted.length === 0) return;
+  if (!existsSync(ca)) {
+    throw usageFailure(
+      `--dir: ${dir} does not have the authority that ${trustFile} trusts: put its ca.crt and ca.key there`,
+    );
+  }
+  const [authority] = certificatesIn(ca);
+  if (authority !== undefined && !trusted.some(({ publicKey }) => publicKey.equals(authority.publicKey))) {
     throw usageFailure(
       `${trustFile} does not have the authority ${ca}: first add it to ca.crt of all nodes and clients`,
     );
   }
 }
 
-function make(wanted: CertificateParams, { dir, days, renew, json }: CertificateFlags): void {
-  const { name, names, purposes } = wanted;
-  const directory = join(dir, name);
+function checkAuthority(dir: string): void {
+  const [cert, key] = [join(dir, 'ca.crt'), join(dir, 'ca.key')];
+  if (existsSync(cert) !== existsSync(key)) throw usageFailure(`${dir}: expected both ca.crt and ca.key, or neither`);
+  const validTo = certificatesIn(cert)[0]?.validTo ?? '';
+  if (Date.parse(validTo) <= Date.now()) {
+    throw usageFailure(`${dir}: its authority expired on ${validTo}: make a new one with another --dir`);
+  }
+}
+
+/** Throws unless the certificate can be made. Nothing is written before this has passed. */
+function check(wanted: CertificateParams, { dir, renew }: CertificateFlags): void {
+  const directory = join(dir, wanted.name);
+  if (existsSync(directory) && !isWritableDirectory(directory)) {
+    throw usageFailure(`${directory}: expected a directory that this user can write`);
+  }
   const hasCertificate = existsSync(join(directory, 'tls.crt'));
   const isThere = hasCertificate || existsSync(join(directory, 'tls.key'));
   if (isThere && renew !== true) {
@@ -113,10 +140,27 @@ function make(wanted: CertificateParams, { dir, days, renew, json }: Certificate
     throw usageFailure(`${directory}: there is a ${what} already; replace it with --renew`);
   }
   if (isThere) checkRenewal(wanted, dir);
+  checkAuthority(dir);
+  checkTrust(wanted.name, dir);
+}
+
+function isWritableDirectory(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK);
+    return statSync(path).isDirectory();
+  } catch {
+    return false;
+  }
+}
+
+function make(wanted: CertificateParams, flags: CertificateFlags): void {
+  check(wanted, flags);
+  const { name, names, purposes } = wanted;
+  const { dir, days, json } = flags;
+  const directory = join(dir, name);
   const draft = draftIn(dir);
   try {
     const authority = authorityIn(dir, draft);
-    checkTrust(name, dir);
     const section = names.length === 0 ? [] : ['subjectAltName=@names', '[names]', ...names];
     const extensions = [...ofOwner, `extendedKeyUsage=${purposes}`, ...section];
     const made = issue(draft, { name, days, extensions, authority });
@@ -153,15 +197,10 @@ function draftIn(dir: string): string {
 /** Uses the authority in the directory, or makes one. Its key is needed only for further certificates. */
 function authorityIn(dir: string, draft: string): KeyPair {
   const [cert, key] = [resolve(dir, 'ca.crt'), resolve(dir, 'ca.key')];
-  if (existsSync(cert) !== existsSync(key)) throw usageFailure(`${dir}: expected both ca.crt and ca.key, or neither`);
   if (!existsSync(cert)) {
     const made = issue(draft, { name: 'Holdfast authority', days: authorityDays, extensions: ofAuthority });
     renameSync(made.key, key);
     renameSync(made.cert, cert);
-  }
-  const validTo = certificatesIn(cert)[0]?.validTo ?? '';
-  if (Date.parse(validTo) <= Date.now()) {
-    throw usageFailure(`${dir}: its authority expired on ${validTo}: make a new one with another --dir`);
   }
   return { cert, key };
 }
