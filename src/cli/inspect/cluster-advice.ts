@@ -1,4 +1,7 @@
 import type { NodeStatus } from '../../gateway/index.ts';
+import type { ClientFlags } from '../common/connect.ts';
+import { formatDuration } from '../common/duration.ts';
+import { endpointsDefault } from '../common/endpoints.ts';
 
 /** The status of one endpoint, or the reason why there is none. `isDenied`: the credentials were refused. */
 export type Answer =
@@ -128,3 +131,25 @@ const isLeading = ({ role }: NodeStatus): boolean => role === 'leader';
 
 const statusesIn = (answers: readonly Answer[]): readonly NodeStatus[] =>
   answers.flatMap((answer) => ('status' in answer ? [answer.status] : []));
+
+/** Whether nodes were reached, and all of them refused the credentials. */
+export const isLockedOut = (answers: readonly Answer[]): boolean =>
+  answers.every((answer) => 'error' in answer) && answers.some((answer) => answer.isDenied === true);
+
+/** What to do if no node tells its status. */
+export function adviceWithoutAnswers(
+  answers: readonly Answer[],
+  { endpoints, connectTimeout }: ClientFlags,
+): string | undefined {
+  if (answers.some((answer) => 'status' in answer)) return undefined;
+  if (isLockedOut(answers)) return 'this client has no access: check --tls-dir and --token-file, or their variables';
+  if ((endpoints ?? process.env['HOLDFAST_ENDPOINTS']) === undefined) {
+    return `${endpointsDefault} is only the default: name any node with --endpoints or HOLDFAST_ENDPOINTS`;
+  }
+  if (!answers.some((answer) => 'error' in answer && isTimeout(answer.error))) return undefined;
+  return `no node has answered in ${formatDuration(connectTimeout)}: if they are far away or busy, raise --connect-timeout`;
+}
+
+/** A refusal, a reset and an unknown name have the same error code as a timeout, so only the text tells them apart. */
+const isTimeout = (reason: string): boolean =>
+  /no answer|no TLS handshake within|takes longer than|: silent |none was tried yet|ETIMEDOUT/.test(reason);

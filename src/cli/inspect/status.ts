@@ -1,13 +1,20 @@
 import type { NodeStatus } from '../../gateway/index.ts';
 import { type ClientFlags, connectWith, mayContact } from '../common/connect.ts';
-import { formatDuration } from '../common/duration.ts';
-import { endpointsDefault, endpointsFrom } from '../common/endpoints.ts';
+import { endpointsFrom } from '../common/endpoints.ts';
 import { type Cell, columns } from '../output/columns.ts';
 import { exitCodeFor, exitCodes, messageFor } from '../output/exit-codes.ts';
 import { print, printError, printJson } from '../output/output.ts';
 import type { Style } from '../output/style.ts';
 import { lasting } from '../output/times.ts';
-import { type Answer, adviceFor, isFleet, membersKnown, witnessesOf } from './cluster-advice.ts';
+import {
+  type Answer,
+  adviceFor,
+  adviceWithoutAnswers,
+  isFleet,
+  isLockedOut,
+  membersKnown,
+  witnessesOf,
+} from './cluster-advice.ts';
 import { whenRefused } from './refused-port.ts';
 
 /** Prints the status of all endpoints and of all members that they report. Returns 0 if one of them knows a leader. */
@@ -21,7 +28,7 @@ export async function showStatus(flags: ClientFlags & { readonly json?: boolean 
         answers.map((answer) => rowOf(answer, answers)),
       ),
     );
-    const advice = adviceFor(answers) ?? hintWithoutAnswers(answers, flags);
+    const advice = adviceFor(answers) ?? adviceWithoutAnswers(answers, flags);
     if (advice !== undefined) printError(advice);
   }
   const rules = new Set(answers.flatMap((answer) => ('status' in answer ? [answer.status.accessRules] : [])));
@@ -34,10 +41,6 @@ export async function showStatus(flags: ClientFlags & { readonly json?: boolean 
 
 const jsonOf = (answer: Answer): object =>
   'status' in answer ? answer : { endpoint: answer.endpoint, error: answer.error };
-
-/** Whether nodes were reached, and all of them refused the credentials. */
-const isLockedOut = (answers: readonly Answer[]): boolean =>
-  answers.every((answer) => 'error' in answer) && answers.some((answer) => answer.isDenied === true);
 
 async function askAll(endpoints: readonly string[], flags: ClientFlags): Promise<readonly Answer[]> {
   const first = await Promise.all(endpoints.map((endpoint) => ask(endpoint, flags)));
@@ -125,20 +128,6 @@ function remarksOn(status: NodeStatus, answers: readonly Answer[]): readonly str
       ? `its clock is ${lasting(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'} this machine`
       : undefined,
   ].filter((remark) => remark !== undefined);
-}
-
-/** What to do if no node tells its status. */
-function hintWithoutAnswers(
-  answers: readonly Answer[],
-  { endpoints, connectTimeout }: ClientFlags,
-): string | undefined {
-  if (answers.some((answer) => 'status' in answer)) return undefined;
-  if (isLockedOut(answers)) return 'this client has no access: check --tls-dir and --token-file, or their variables';
-  if ((endpoints ?? process.env['HOLDFAST_ENDPOINTS']) === undefined) {
-    return `${endpointsDefault} is only the default: name any node with --endpoints or HOLDFAST_ENDPOINTS`;
-  }
-  if (answers.every((answer) => 'error' in answer && answer.error === nobodyListens)) return undefined;
-  return `no node has answered in ${formatDuration(connectTimeout)}: if they are far away or busy, raise --connect-timeout`;
 }
 
 function styleOf(role: NodeStatus['role']): Style {
