@@ -64,7 +64,10 @@ const examples: Readonly<Record<string, readonly Example[]>> = {
   'holdfast wipe': [['Make the stopped node c blank', 'holdfast wipe holdfast-data/c --yes']],
   'holdfast backup': [
     ['Back up a running cluster', 'holdfast backup locks.jsonl'],
-    ['Compress it on the way', 'holdfast backup - | gzip > locks.jsonl.gz'],
+    [
+      'Keep a compressed copy of each backup that succeeds',
+      'holdfast backup locks.jsonl && gzip -c locks.jsonl > "locks-$(date +%FT%T).gz"',
+    ],
     ['Rescue the data of a stopped node', 'holdfast backup locks.jsonl --data-dir holdfast-data/a'],
   ],
   'holdfast restore': [['Fill a cluster that was started with --sealed', 'holdfast restore locks.jsonl']],

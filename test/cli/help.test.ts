@@ -1,5 +1,9 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { Command } from 'commander';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { program } from '../../src/cli/program.ts';
 import { type ServeFlags, serveSettings } from '../../src/cli/serve/settings.ts';
 
@@ -26,7 +30,7 @@ function examplesIn(help: string): readonly (readonly string[])[] {
     .replaceAll('\\\n', ' ')
     .split('\n')
     .filter((line) => /^ +[^# ]/.test(line))
-    .map((line) => line.replace(/ [>|] .*/, ''))
+    .map((line) => line.replace(/ (?:[>|]|&&) .*/, ''))
     .map((line) => [...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word));
 }
 
@@ -70,4 +74,16 @@ it('serve lists its flags in groups of at most ten', () => {
 
   expect(Math.max(...counts)).toBeGreaterThan(0);
   expect(Math.max(...counts)).toBeLessThanOrEqual(10);
+});
+
+it('no example of backup overwrites an earlier backup when the command fails', () => {
+  const [, examples = ''] = (helps.get('holdfast backup') ?? '').split(/^Examples:\n/m);
+  const cwd = mkdtempSync(join(tmpdir(), 'holdfast-help-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const files = [...new Set(examples.match(/\w+\.jsonl\S*/g))].map((name) => join(cwd, name));
+  for (const file of files) writeFileSync(file, 'good');
+
+  spawnSync('sh', ['-c', `holdfast() { return 69; }\n${examples}`], { cwd });
+
+  expect(new Set(files.map((file) => readFileSync(file, 'utf8')))).toEqual(new Set(['good']));
 });
