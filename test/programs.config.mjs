@@ -7,6 +7,7 @@ const programs = [
   'test/sim/search-worker/main',
   'test/combinations/main',
   'test/mutants/main',
+  'test/mutants/runner/main',
   'test/chaos/main',
   'test/chaos/scenario',
   'test/chaos/child/main',

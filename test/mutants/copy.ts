@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Mutation } from './mutant.ts';
 import { mutantFiles, planted } from './plant.ts';
+import { TestRunner } from './runner/test-runner.ts';
 
 /** What tests need: `dist` and `examples` for those that start processes, `bench` for its slow link. */
 const parts = [
@@ -27,10 +28,12 @@ const parts = [
 /** A copy of the repository to plant bugs in. */
 export class Copy implements AsyncDisposable {
   readonly path: string;
+  readonly tests: TestRunner;
   readonly #fileOf: ReturnType<typeof mutantFiles>;
 
   private constructor(path: string) {
     this.path = path;
+    this.tests = new TestRunner(path);
     this.#fileOf = mutantFiles(path);
   }
 
@@ -46,10 +49,12 @@ export class Copy implements AsyncDisposable {
     const file = this.#fileOf(mutant);
     const original = await readFile(file, 'utf8');
     await writeFile(file, planted(mutant, original));
+    this.tests.changed(file);
     try {
       return await work();
     } finally {
       await writeFile(file, original);
+      this.tests.changed(file);
     }
   }
 
@@ -59,6 +64,7 @@ export class Copy implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.tests[Symbol.dispose]();
     await rm(this.path, { recursive: true, force: true });
   }
 }

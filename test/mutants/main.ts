@@ -3,9 +3,10 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { catalogue } from './catalogue.ts';
 import { Copy } from './copy.ts';
+import { LastKillers } from './last-killers.ts';
 import type { Mutant } from './mutant.ts';
+import type { FailedTest, TestName } from './runner/messages.ts';
 import { unknownNames } from './unknown-names.ts';
-import { runTests } from './vitest-run.ts';
 
 const usage = `npm run mutants -- [--only TEXT] [--jobs N] [--seeds N] [--check]
 
@@ -17,7 +18,7 @@ N at once (default 2). --check runs none of them: it only finds those whose code
 interface MutantResult {
   readonly mutant: Mutant;
   /** The test that failed; undefined if the mutant survived. */
-  readonly killedBy: string | undefined;
+  readonly killedBy: FailedTest | undefined;
   /** The first seed of the node simulator that finds it: a number, or why there is none. */
   readonly seed: string;
   readonly isKilled: boolean;
@@ -37,53 +38,54 @@ const { values } = parseArgs({
 /** From `.programs/test/mutants`. */
 const root = new URL('../../..', import.meta.url).pathname;
 
+const lastKillers = new LastKillers(root);
+
 /** Whether a test starts processes, which run the built package or its modules. */
 const runsBuiltFiles = (path: string): boolean =>
   path.startsWith('test/e2e/') ||
   (path.endsWith('.ts') && readFileSync(join(root, path), 'utf8').includes('dist/unbundled'));
 
-async function runMutant(mutant: Mutant, copy: Copy): Promise<MutantResult> {
+const needsBuild = ({ killer }: Mutant): boolean => killer.tests.some(runsBuiltFiles);
+
+function runMutant(mutant: Mutant, copy: Copy): Promise<MutantResult> {
   const startedAt = performance.now();
-  const startsProcesses = mutant.killer.tests.some(runsBuiltFiles);
-  const result = await copy.with(mutant, async () => {
-    if (startsProcesses) await copy.build();
+  return copy.with(mutant, async () => {
+    if (needsBuild(mutant)) await copy.build();
     const killedBy = await firstFailingTest(mutant, copy);
-    const seed = await firstFailingSeed(mutant, copy);
+    if (killedBy !== undefined) lastKillers.set(mutant.id, killedBy);
+    const seed = await firstFailingSeed(mutant.killer.seeds ?? Number(values.seeds), copy);
     const isKilled = killedBy !== undefined && (mutant.killer.seeds === undefined || seed.startsWith('seed'));
     return { mutant, killedBy, seed, isKilled, seconds: (performance.now() - startedAt) / 1_000 };
   });
-  if (startsProcesses) await copy.build();
-  return result;
 }
 
-/** Vitest's JSON report gives `STACK_TRACE_ERROR` as the message of a test that ran out of time. */
-const isTimeout = (message: string): boolean => /timed out|STACK_TRACE_ERROR/.test(message);
+const env = { HOLDFAST_TEST_RUNS: '3' };
+
+/** A pattern for exactly these tests. */
+const patternOf = (tests: readonly TestName[]): string =>
+  `^(${tests.map(({ name }) => name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|')})$`;
 
 /** The first test that fails, if any does. */
-async function firstFailingTest({ id, killer }: Mutant, copy: Copy): Promise<string | undefined> {
-  const env = { HOLDFAST_TEST_RUNS: '3' };
-  const quick = await runTests(copy.path, killer.tests, { bail: true, env });
-  // Vitest sometimes ends after a failure without having reported any test. And a timeout can be due to a busy machine.
-  const isUnclear = quick.failed.length + quick.passed === 0 || quick.failed.some(({ message }) => isTimeout(message));
-  const { failed, broken, passed, isTimedOut } = isUnclear ? await runTests(copy.path, killer.tests, { env }) : quick;
-  const [first] = failed;
-  if (isTimedOut) throw new Error(`mutant ${id}: ${first?.name}; that proves nothing`);
-  if (first !== undefined) return first.name;
-  if (broken.length > 0 || passed === 0) throw new Error(`mutant ${id}: no test ran (${broken.join(', ')})`);
-  return undefined;
+async function firstFailingTest({ id, killer }: Mutant, { tests }: Copy): Promise<FailedTest | undefined> {
+  const last = lastKillers.get(id);
+  const isListed = last !== undefined && killer.tests.some((path) => last.path.startsWith(path));
+  const again = isListed ? await tests.run([last.path], { only: patternOf([last]), env }) : undefined;
+  const { failed, broken, passed } = again?.failed === undefined ? await tests.run(killer.tests, { env }) : again;
+  if (failed === undefined && (broken.length > 0 || passed === 0))
+    throw new Error(`no test ran (${broken.join(', ')})`);
+  if (failed === undefined || !failed.message.includes('timed out')) return failed;
+  // A timeout can be due to a busy machine, so it counts only if it happens twice.
+  return (await tests.run(killer.tests, { env })).failed;
 }
 
-/** The first seed of the node simulator that violates a rule, if the mutant, or the command line, asks for that. */
-async function firstFailingSeed({ killer }: Pick<Mutant, 'killer'>, copy: Copy, limitMs = 900_000): Promise<string> {
-  const seeds = killer.seeds ?? Number(values.seeds);
+/** The first of so many seeds of the node simulator that violates a rule, or why there is none. */
+async function firstFailingSeed(seeds: number, { tests }: Copy): Promise<string> {
   if (seeds === 0) return '';
-  const env = { HOLDFAST_SWARM_SEEDS: `${seeds}` };
-  const selection = { only: 'in seeds', bail: true, env, limitMs };
-  const { failed } = await runTests(copy.path, ['test/sim/nodes/swarm.test.ts'], selection);
-  const [first] = failed;
-  if (first === undefined) return `not in ${seeds} seeds`;
+  const selection = { only: 'in seeds', env: { HOLDFAST_SWARM_SEEDS: `${seeds}` }, limitMs: 1_800_000 };
+  const { failed } = await tests.run(['test/sim/nodes/swarm.test.ts'], selection);
+  if (failed === undefined) return `not in ${seeds} seeds`;
   // Only a seed that violates a rule counts; whatever else went wrong has to be looked at.
-  return /seed (\d+): (\w+)/.exec(first.message)?.[0] ?? `no seed, but: ${first.name} ${first.message}`;
+  return /seed (\d+): (\w+)/.exec(failed.message)?.[0] ?? `no seed, but: ${failed.name} ${failed.message}`;
 }
 
 const inconclusive = (mutant: Mutant, error: unknown): MutantResult => ({
@@ -96,22 +98,21 @@ const inconclusive = (mutant: Mutant, error: unknown): MutantResult => ({
 
 function printResult({ mutant, killedBy, seed, isKilled, seconds }: MutantResult): void {
   const verdict = isKilled ? 'dead ' : 'LIVES';
-  const details = [seed, killedBy ?? mutant.guard].filter((word) => word !== '').join(' · ');
+  const details = [seed, killedBy?.name ?? mutant.guard].filter((word) => word !== '').join(' · ');
   console.log(`${verdict} ${mutant.id.padEnd(30)} ${seconds.toFixed(1).padStart(5)} s  ${details}`);
 }
 
-/** All tests and seeds must pass without a mutant, because a test that always fails would kill every mutant. */
-async function checkBaseline(mutants: readonly Mutant[]): Promise<void> {
+/** The tests and seeds that killed a mutant must pass without it, because one that always fails would kill them all. */
+async function checkKillers(results: readonly MutantResult[]): Promise<void> {
   await using copy = await Copy.of(root);
-  const paths = new Set(mutants.flatMap(({ killer }) => killer.tests));
-  const { failed: suspects } = await runTests(copy.path, [...paths], { limitMs: 1_800_000 });
-  // With everything at once, some take too long on a busy machine.
-  const again = [...new Set(suspects.map(({ path }) => path))];
-  const { failed } = again.length === 0 ? { failed: [] } : await runTests(copy.path, again, { limitMs: 1_800_000 });
-  const names = failed.map(({ name }) => name);
-  if (names.length > 0) throw new Error(`without any mutant, these fail: ${names.join('; ')}`);
-  const seeds = Math.max(Number(values.seeds), ...mutants.map(({ killer }) => killer.seeds ?? 0));
-  const found = seeds === 0 ? '' : await firstFailingSeed({ killer: { tests: [], seeds } }, copy, 1_800_000);
+  const killers = results.flatMap(({ killedBy }) => killedBy ?? []);
+  if (killers.length === 0) return;
+  const paths = [...new Set(killers.map(({ path }) => path))];
+  const { failed, broken } = await copy.tests.run(paths, { only: patternOf(killers), env, limitMs: 1_800_000 });
+  const fault = failed?.name ?? broken[0];
+  if (fault !== undefined) throw new Error(`without any mutant, this fails: ${fault}`);
+  const seeds = Math.max(...results.map(({ seed }) => Number(/^seed (\d+)/.exec(seed)?.[1] ?? 0)));
+  const found = await firstFailingSeed(seeds, copy);
   if (seeds > 0 && found !== `not in ${seeds} seeds`) throw new Error(`without any mutant: ${found}`);
 }
 
@@ -121,7 +122,8 @@ async function run(): Promise<number> {
   const unknown = unknownNames(root, mutants);
   if (unknown.length > 0) throw new Error(`these cannot run: ${unknown.join(' ')}`);
   if (values.check) return 0;
-  const waiting = [...mutants];
+  // A build leaves its mutant in `dist` until the next build, so the mutants that need none come first.
+  const waiting = mutants.toSorted((a, b) => Number(needsBuild(a)) - Number(needsBuild(b)));
   const results: MutantResult[] = [];
   const work = async (): Promise<void> => {
     await using copy = await Copy.of(root);
@@ -132,8 +134,8 @@ async function run(): Promise<number> {
       printResult(result);
     }
   };
-  await checkBaseline(mutants);
   await Promise.all(Array.from({ length: Math.max(1, Number(values.jobs)) }, work));
+  await checkKillers(results);
   const survivors = results.filter(({ isKilled }) => !isKilled);
   console.log(`${results.length - survivors.length} of ${mutants.length} mutants are dead`);
   return survivors.length > 0 || results.length === 0 ? 1 : 0;
