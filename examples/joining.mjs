@@ -30,7 +30,7 @@ const providers = await Promise.all(
 );
 console.log('roles:', providers.map((provider) => provider.role).join());
 
-// The first grant of a new cluster takes 14 seconds: see docs/members.md.
+// The first grant of a new cluster takes 14 seconds: see docs/fleets.md.
 const handle = await providers[3].acquireLock('report');
 console.log('the last one has the lock:', handle.isHeld);
 await handle.release();

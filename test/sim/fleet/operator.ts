@@ -5,7 +5,7 @@ import type { FleetSimulation } from './fleet-simulation.ts';
 const stableMs = 15_000;
 
 /**
- * Does what docs/members.md and the logs ask of a person after the faults, and no more. A fleet whose newest cluster can have
+ * Does what docs/fleets.md and the logs ask of a person after the faults, and no more. A fleet whose newest cluster can have
  * a majority, or whose founders have all lost their disks and may found another, must get a leader without help.
  */
 export class Operator {
