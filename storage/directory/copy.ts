@@ -1,12 +1,12 @@
-import { chmod, copyFile, mkdir, readdir, stat } from 'node:fs/promises';
+import { chmod, copyFile, mkdir, readdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { messageOf } from '../error-facts.ts';
 import { StorageError } from '../errors.ts';
 import type { Callback } from '../store.ts';
 import { isDiskFull, toStorageError } from '../translate-error.ts';
-import { type DirectoryLock, lockDirectory, refuseIfInUse } from './directory-lock.ts';
-import { onBehalfOfOwner } from './directory-owner.ts';
-import { exists, type Layout, layoutOf, readText } from './layout.ts';
+import { type DirectoryLock, refuseIfInUse } from './directory-lock.ts';
+import { exists, layoutOf, noNodeData, readText } from './layout.ts';
+import { inStoppedDirectory, type StoppedDirectory } from './stopped-directory.ts';
 
 /**
  * Copies the data of a stopped node into the existing, empty directory `to`, and returns the id of the node. The data is
@@ -14,22 +14,21 @@ import { exists, type Layout, layoutOf, readText } from './layout.ts';
  * copy of itself.
  */
 export function copyDataDir(dataDir: string, to: string, done: Callback<{ readonly nodeId: string }>): void {
-  copy(layoutOf(dataDir), to).then(
+  inStoppedDirectory(layoutOf(dataDir), (directory) => copy(directory, to)).then(
     (nodeId) => done({ ok: true, value: { nodeId } }),
     (error: unknown) => done({ ok: false, error: toStorageError(error, dataDir) }),
   );
 }
 
-async function copy(layout: Layout, to: string): Promise<string> {
+async function copy(directory: StoppedDirectory, to: string): Promise<string> {
+  const { layout } = directory;
+  const isFile = (await exists(layout.identity)) && (await directory.inspect(layout.identity)).isFile();
+  const nodeId = isFile ? nodeIdIn(await readText(layout.identity)) : undefined;
   // Without this check, the lock would create files in a mistyped directory.
-  const nodeId = nodeIdIn(await readText(layout.identity));
-  if (nodeId === undefined) {
-    throw new StorageError('DATA_DIR_UNSAFE', `${layout.root} holds no data of a node: look at the path`);
-  }
-  // Only locking the directory creates files, so an interrupted copy leaves no file that root owns.
-  const lock = await onBehalfOfOwner(layout, () => lockIfWritable(layout));
+  if (nodeId === undefined) throw noNodeData(layout.root);
+  const lock = await lockIfWritable(directory);
   try {
-    await copyUnchanged(layout, to);
+    await copyUnchanged(directory, to);
   } finally {
     await lock?.close();
   }
@@ -37,9 +36,9 @@ async function copy(layout: Layout, to: string): Promise<string> {
 }
 
 /** Locking the directory writes to it. Undefined if that is impossible, and no node is known to use it. */
-async function lockIfWritable(layout: Layout): Promise<DirectoryLock | undefined> {
+async function lockIfWritable({ layout, lock }: StoppedDirectory): Promise<DirectoryLock | undefined> {
   try {
-    return await lockDirectory(layout);
+    return await lock();
   } catch (error) {
     const isReadOnly = error instanceof StorageError && error.code === 'DATA_DIR_NOT_WRITABLE';
     if (!isReadOnly && !isDiskFull(error)) throw error;
@@ -52,45 +51,46 @@ async function lockIfWritable(layout: Layout): Promise<DirectoryLock | undefined
  * Without the lock, a node may be running after all: this process may see its directory through a read-only mount in
  * another container. So the copy counts only if no file has changed meanwhile. It then is what a crash would have left.
  */
-async function copyUnchanged(layout: Layout, to: string): Promise<void> {
-  const before = await dataOf(layout);
+async function copyUnchanged(directory: StoppedDirectory, to: string): Promise<void> {
+  const { layout } = directory;
+  const before = await dataOf(directory);
   const copying = copyAll(before, { from: layout.root, to });
   // A file that has disappeared fails the copy, but the change is the cause.
   await copying.catch(() => undefined);
-  if (JSON.stringify(await dataOf(layout)) !== JSON.stringify(before)) {
+  if (JSON.stringify(await dataOf(directory)) !== JSON.stringify(before)) {
     throw new StorageError('DATA_DIR_IN_USE', `${layout.root} has changed while it was read: stop its node`);
   }
   await copying;
 }
 
 /** A file or directory of a node. */
-interface Entry {
+interface Item {
   readonly path: string;
   readonly isDirectory: boolean;
   /** Differs after each write. */
   readonly version: string;
 }
 
-async function dataOf(layout: Layout): Promise<readonly Entry[]> {
+async function dataOf({ layout, inspect }: StoppedDirectory): Promise<readonly Item[]> {
   const names = (await readdir(layout.root)).filter((name) => dataName.test(name));
   const paths = names.sort().map((name) => join(layout.root, name));
   // The node is quarantined while this file exists, so its copy must be, too.
   if (await exists(layout.verdict)) paths.push(layout.verdict);
-  return (await Promise.all(paths.map(entriesAt))).flat();
+  return (await Promise.all(paths.map((path) => itemsAt(path, inspect)))).flat();
 }
 
 const dataName = /^(identity\.json|watermark\.[ab]|log|segments|table-\d+)$/;
 
-async function entriesAt(path: string): Promise<readonly Entry[]> {
-  const found = await stat(path, { bigint: true });
-  const entry = { path, isDirectory: found.isDirectory(), version: `${found.ino} ${found.size} ${found.mtimeNs}` };
-  const names = entry.isDirectory ? (await readdir(path)).sort() : [];
-  return [entry, ...(await Promise.all(names.map((name) => entriesAt(join(path, name))))).flat()];
+async function itemsAt(path: string, inspect: StoppedDirectory['inspect']): Promise<readonly Item[]> {
+  const found = await inspect(path);
+  const item = { path, isDirectory: found.isDirectory(), version: `${found.ino} ${found.size} ${found.mtimeNs}` };
+  const names = item.isDirectory ? (await readdir(path)).sort() : [];
+  return [item, ...(await Promise.all(names.map((name) => itemsAt(join(path, name), inspect)))).flat()];
 }
 
-async function copyAll(entries: readonly Entry[], { from, to }: { from: string; to: string }): Promise<void> {
+async function copyAll(items: readonly Item[], { from, to }: { from: string; to: string }): Promise<void> {
   try {
-    for (const { path, isDirectory } of entries) {
+    for (const { path, isDirectory } of items) {
       const target = join(to, relative(from, path));
       await mkdir(isDirectory ? target : dirname(target), { recursive: true, mode: 0o700 });
       if (isDirectory) continue;

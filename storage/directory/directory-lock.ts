@@ -14,6 +14,13 @@ export interface DirectoryLock {
   close(): Promise<void>;
 }
 
+/** How the two files of the lock are opened. */
+export interface LockFiles {
+  openClaim(): Promise<Descriptor>;
+  /** Takes the file lock. No other thread of this process has it, or is about to take it. */
+  takeLock(claim: Descriptor): Promise<DirectoryLock>;
+}
+
 /**
  * A plain file descriptor. The garbage collector would close an unused `FileHandle`; a descriptor is closed with its
  * thread.
@@ -44,7 +51,7 @@ declare global {
  * Code that knows nothing of this lock can also open and close the file, such as a backup in the node's process. So the
  * claim file names the owner, and other processes check whether it still uses the directory before they ask LevelDB.
  */
-export async function lockDirectory(layout: Layout): Promise<DirectoryLock> {
+export async function lockDirectory(layout: Layout, files: LockFiles = ownFiles(layout)): Promise<DirectoryLock> {
   const { dev, ino } = await stat(layout.root, { bigint: true });
   const key = `${dev}:${ino}`;
   globalThis.__holdfastOpenDirectories ??= new Set();
@@ -53,10 +60,9 @@ export async function lockDirectory(layout: Layout): Promise<DirectoryLock> {
   opened.add(key);
   let claim: Descriptor | undefined;
   try {
-    claim = await claimInProcess(layout);
+    claim = await claimInProcess(layout, files);
     await refuseIfInUse(layout, await textOf(claim));
-    const held = { database: await openLock(layout.lock), claim };
-    await recordOwner(held);
+    const held = { fileLock: await files.takeLock(claim), claim };
     return { close: () => release(held).finally(() => opened.delete(key)) };
   } catch (error) {
     if (claim !== undefined) await closeFile(claim);
@@ -65,10 +71,19 @@ export async function lockDirectory(layout: Layout): Promise<DirectoryLock> {
   }
 }
 
+const ownFiles = (layout: Layout): LockFiles => ({
+  openClaim: () => openFile(layout.claim, 'a+', 0o600),
+  async takeLock(claim) {
+    const database = await openLock(layout.lock);
+    await recordOwner({ database, claim });
+    return database;
+  },
+});
+
 /** The file lock is released first: another thread that finds no claim may then open the lock file safely. */
-async function release({ database, claim }: { database: Database; claim: Descriptor }): Promise<void> {
+async function release({ fileLock, claim }: { fileLock: DirectoryLock; claim: Descriptor }): Promise<void> {
   try {
-    await database.close();
+    await fileLock.close();
   } finally {
     await closeFile(claim);
   }
@@ -83,10 +98,10 @@ const ownerBytesMax = 16;
  * file, which the kernel closes when its thread or process ends, so no stale claim remains. Each thread opens the file
  * before it looks for others. So of two that start at the same time, at least one detects the other.
  */
-async function claimInProcess(layout: Layout): Promise<Descriptor> {
+async function claimInProcess(layout: Layout, files: LockFiles): Promise<Descriptor> {
   const lockFile = join(layout.lock, 'LOCK');
   for (let round = 1; ; round += 1) {
-    const claim = await openFile(layout.claim, 'a+', 0o600);
+    const claim = await files.openClaim();
     try {
       const other = await openInThisProcess([lockFile, layout.claim], claim);
       if (other === undefined) return claim;

@@ -113,6 +113,12 @@ export async function makeDirectories(path: string, make: (path: string) => Prom
   }
 }
 
+/** Creates a directory inside the data directory, unless it exists. Returns its path. */
+export async function makeDirectory(path: string): Promise<string> {
+  await mkdir(path, { recursive: true, mode: ownerOnly });
+  return path;
+}
+
 async function tighten(root: string, mode: number): Promise<void> {
   try {
     await chmod(root, ownerOnly);
@@ -176,5 +182,8 @@ export async function readText(path: string): Promise<string | undefined> {
     throw error;
   }
 }
+
+export const noNodeData = (root: string): StorageError =>
+  new StorageError('DATA_DIR_UNSAFE', `${root} holds no data of a node: look at the path`);
 
 export const isMissing = (error: unknown): boolean => codeOf(error) === 'ENOENT';

@@ -1,21 +1,21 @@
-import { copyFile, mkdir, readdir, rename, stat } from 'node:fs/promises';
+import { copyFile, readdir, rename, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { syncDirectory } from '../descriptor-sync.ts';
-import { StorageError } from '../errors.ts';
 import type { Callback } from '../store.ts';
 import { toStorageError } from '../translate-error.ts';
-import { lockDirectory } from './directory-lock.ts';
-import { onBehalfOfOwner } from './directory-owner.ts';
 import {
   checkDirectory,
   exists,
   type Layout,
   layoutOf,
+  makeDirectory,
+  noNodeData,
   prepareDirectory,
   readText,
   replaceFile,
   tableNumbers,
 } from './layout.ts';
+import { inStoppedDirectory, type StoppedDirectory } from './stopped-directory.ts';
 
 /** Total size of the copied files. Files beyond this limit are not copied and stay only in their original place. */
 const evidenceBytesMax = 64 * 1024 * 1024;
@@ -42,7 +42,7 @@ function reasonIn(text: string): string | undefined {
 
 /** Durably records that this node must not vote or answer any more. The data itself is not changed. */
 export async function writeQuarantineReason(layout: Layout, reason: string): Promise<void> {
-  await mkdir(layout.quarantine, { recursive: true, mode: 0o700 });
+  await makeDirectory(layout.quarantine);
   await replaceFile(layout.verdict, `${JSON.stringify({ reason }, null, 2)}\n`);
 }
 
@@ -51,8 +51,7 @@ export async function writeQuarantineReason(layout: Layout, reason: string): Pro
  * copied. Returns the path of the copy.
  */
 export async function copyEvidence(layout: Layout, database: string): Promise<string> {
-  await mkdir(layout.quarantine, { recursive: true, mode: 0o700 });
-  const copy = await freshDirectory(layout, `evidence-${basename(database)}`);
+  const copy = await makeDirectory(await unusedPath(layout.quarantine, `evidence-${basename(database)}`));
   let bytes = 0;
   for (const name of await readdir(database)) {
     // `LOCK` must not be copied: closing a descriptor of it in this process would release LevelDB's file lock.
@@ -64,10 +63,17 @@ export async function copyEvidence(layout: Layout, database: string): Promise<st
   return copy;
 }
 
-/** Moves `paths` into a new directory under `quarantine/`, durably. Missing paths are skipped. */
-export async function moveAside(layout: Layout, name: string, paths: readonly string[]): Promise<void> {
-  await mkdir(layout.quarantine, { recursive: true, mode: 0o700 });
-  const aside = await freshDirectory(layout, name);
+/**
+ * Moves `paths` into a new directory under `quarantine/`, durably. Missing paths are skipped. `enter` creates that
+ * directory.
+ */
+export async function moveAside(
+  layout: Layout,
+  name: string,
+  paths: readonly string[],
+  enter: StoppedDirectory['enter'] = makeDirectory,
+): Promise<void> {
+  const aside = await enter(await unusedPath(layout.quarantine, name));
   for (const path of paths) {
     if (await exists(path)) await rename(path, join(aside, basename(path)));
   }
@@ -76,12 +82,10 @@ export async function moveAside(layout: Layout, name: string, paths: readonly st
   await syncDirectory(layout.root);
 }
 
-async function freshDirectory(layout: Layout, name: string): Promise<string> {
+async function unusedPath(directory: string, name: string): Promise<string> {
   for (let number = 1; ; number += 1) {
-    const path = join(layout.quarantine, `${name}-${number}`);
-    if (await exists(path)) continue;
-    await mkdir(path, { mode: 0o700 });
-    return path;
+    const path = join(directory, `${name}-${number}`);
+    if (!(await exists(path))) return path;
   }
 }
 
@@ -98,23 +102,28 @@ export function resetDataDir(dataDir: string, done: Callback): void {
   );
 }
 
-async function reset(layout: Layout): Promise<void> {
-  await assertNodeDirectory(layout);
-  // Root must not close the directory to others: it may be a volume of root that the node uses through its group.
-  await (process.geteuid?.() === 0 ? checkDirectory(layout) : prepareDirectory(layout));
-  await onBehalfOfOwner(layout, () => moveDataAside(layout));
+function reset(layout: Layout): Promise<void> {
+  return inStoppedDirectory(layout, async (directory) => {
+    await assertNodeDirectory(directory.layout);
+    // Root must not close the directory to others: it may be a volume of root that the node uses through its group.
+    await (process.geteuid?.() === 0 ? checkDirectory(layout) : prepareDirectory(layout));
+    const lock = await directory.lock();
+    try {
+      await moveDataAside(directory);
+    } finally {
+      await lock.close();
+    }
+  });
 }
 
-async function moveDataAside(layout: Layout): Promise<void> {
-  const lock = await lockDirectory(layout);
-  try {
-    const tables = (await tableNumbers(layout)).map((number) => layout.table(number));
-    // The identity is moved last: until then it shows that the directory is not blank.
-    const parts = [layout.log, layout.segments, ...tables, ...layout.watermarks, layout.verdict, layout.identity];
-    if ((await Promise.all(parts.map(exists))).includes(true)) await moveAside(layout, 'reset', parts);
-  } finally {
-    await lock.close();
-  }
+async function moveDataAside({ layout, enter }: StoppedDirectory): Promise<void> {
+  const tables = (await tableNumbers(layout)).map((number) => layout.table(number));
+  const data = [layout.log, layout.segments, ...tables, ...layout.watermarks];
+  if (!(await Promise.all([...data, layout.verdict, layout.identity].map(exists))).includes(true)) return;
+  const quarantine = await enter(layout.quarantine);
+  // The identity is moved last: until then it shows that the directory is not blank.
+  const parts = [...data, join(quarantine, basename(layout.verdict)), layout.identity];
+  await moveAside({ ...layout, quarantine }, 'reset', parts, enter);
 }
 
 /**
@@ -123,7 +132,12 @@ async function moveDataAside(layout: Layout): Promise<void> {
  * nothing, because both exist in /var.
  */
 async function assertNodeDirectory(layout: Layout): Promise<void> {
-  const traces = [layout.identity, ...layout.watermarks, layout.verdict, join(layout.lock, 'CURRENT')];
+  const traces = [
+    layout.identity,
+    ...layout.watermarks,
+    layout.verdict,
+    ...['CURRENT', 'LOCK'].map((name) => join(layout.lock, name)),
+  ];
   if ((await Promise.all(traces.map(exists))).includes(true)) return;
-  throw new StorageError('DATA_DIR_UNSAFE', `${layout.root} holds no data of a node: look at the path`);
+  throw noNodeData(layout.root);
 }

@@ -18,8 +18,8 @@ export const backupMutants: readonly Mutant[] = [
     id: 'copy-of-changing-data',
     guard: 'no backup is made of files that changed while they were copied',
     in: 'copyUnchanged',
-    find: 'JSON.stringify(await dataOf(layout)) !== JSON.stringify(before)',
-    plant: '(await dataOf(layout)).length !== before.length',
+    find: 'JSON.stringify(await dataOf(directory)) !== JSON.stringify(before)',
+    plant: '(await dataOf(directory)).length !== before.length',
     killer: { tests: ['test/storage/directory/other-users.test.ts'] },
   },
   {

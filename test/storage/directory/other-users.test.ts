@@ -1,5 +1,17 @@
-import { execFile } from 'node:child_process';
-import { chownSync, linkSync, lstatSync, promises, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  chownSync,
+  linkSync,
+  lstatSync,
+  mkdirSync,
+  promises,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -29,14 +41,46 @@ async function stoppedNode(parent: string): Promise<string> {
   return dataDir;
 }
 
-const { copyFile, readdir } = promises;
+/** A stopped node with an empty `lock`, and a folder of root. `plant` makes a link from the one into the other. */
+async function besideFilesOfRoot(parent: string) {
+  const [dataDir, outside] = [await stoppedNode(parent), join(parent, 'outside')];
+  rmSync(join(dataDir, 'lock'), { recursive: true, force: true });
+  for (const folder of [outside, join(dataDir, 'lock')]) mkdirSync(folder);
+  chownSync(join(dataDir, 'lock'), service, service);
+  writeFileSync(join(outside, 'notes'), 'of root');
+  const plant = (link: (target: string, path: string) => void, name: string, target: string): void => {
+    rmSync(join(dataDir, name), { recursive: true, force: true });
+    link(join(outside, target), join(dataDir, name));
+  };
+  return { dataDir, outside, plant };
+}
+
+const contentOf = (folder: string): readonly unknown[] =>
+  pathsIn(folder).map((path) => [path, lstatSync(path).uid, lstatSync(path).isFile() && readFileSync(path, 'utf8')]);
+
+/** Takes the file lock without a claim, as a node in another container appears to do. */
+async function lockInOtherProcess(dataDir: string): Promise<AsyncDisposable> {
+  const script = `const lock = new (require('level').Level)(process.argv[1]);
+    lock.open().then(() => process.stdout.write('locked'));
+    process.stdin.on('end', () => lock.close()).resume();`;
+  const holder = spawn(process.execPath, ['-e', script, join(dataDir, 'lock')]);
+  await once(holder.stdout, 'data');
+  return {
+    async [Symbol.asyncDispose]() {
+      holder.stdin.end();
+      await once(holder, 'exit');
+    },
+  };
+}
+
+const { copyFile, rename } = promises;
 
 function replaceInFs(functions: object): void {
   Object.assign(promises, functions);
   syncBuiltinESMExports();
 }
 
-afterEach(() => replaceInFs({ copyFile, readdir }));
+afterEach(() => replaceInFs({ copyFile, rename }));
 
 describe.skipIf(!isRoot)('in the data directory of another user', () => {
   it.each([
@@ -77,42 +121,94 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
     expect(lstatSync(dataDir).mode & 0o777).toBe(0o770);
   });
 
-  it.runIf(process.platform === 'linux')('root follows no link that replaces a folder while it is read', async () => {
-    await using directory = await temporaryDirectory();
-    const dataDir = await stoppedNode(directory.path);
-    const [inside, outside] = [join(dataDir, 'quarantine', 'inside'), join(directory.path, 'outside')];
-    for (const folder of [inside, outside]) {
-      await promises.mkdir(folder, { recursive: true });
-      writeFileSync(join(folder, 'notes'), '');
-    }
-    const readAndReplace = async (path: string): Promise<readonly string[]> => {
-      const names = await readdir(path);
-      if (names.includes('notes')) {
-        await promises.rename(inside, join(directory.path, 'moved'));
-        symlinkSync(outside, inside);
-      }
-      return names;
-    };
-    replaceInFs({ readdir: readAndReplace });
+  describe.each([
+    ['a reset', (dataDir: string) => resetDataDir(dataDir)],
+    ['a backup', (dataDir: string) => backupOfStoppedNode(dataDir, `${dataDir}.jsonl`)],
+  ])('%s by root changes nothing outside', (_name, work) => {
+    it.each([
+      ['.claim', 'notes'],
+      ['.claim', 'missing'],
+      ['lock', '.'],
+      ['lock/LOCK', 'missing'],
+    ])('and is refused, if %s is a symbolic link to %s', async (name, target) => {
+      await using directory = await temporaryDirectory();
+      const { dataDir, outside, plant } = await besideFilesOfRoot(directory.path);
+      const before = contentOf(outside);
+      plant(symlinkSync, name, target);
 
-    await resetDataDir(dataDir);
+      await expect(work(dataDir)).rejects.toThrow(`${join(dataDir, name)} is a link or a special file`);
 
-    expect(lstatSync(inside).isSymbolicLink()).toBe(true);
-    expect(lstatSync(join(outside, 'notes')).uid).toBe(0);
+      expect(contentOf(outside)).toEqual(before);
+    });
+
+    it.each([
+      ['.claim', linkSync],
+      ['lock/LOCK', linkSync],
+      ['lock/MANIFEST-000001', symlinkSync],
+      ['lock/MANIFEST-000001', linkSync],
+    ])('if %s is a link to a file of root (%#)', async (name, link) => {
+      await using directory = await temporaryDirectory();
+      const { dataDir, outside, plant } = await besideFilesOfRoot(directory.path);
+      const before = contentOf(outside);
+      plant(link, name, 'notes');
+
+      await work(dataDir);
+
+      expect(contentOf(outside)).toEqual(before);
+    });
+
+    it('and is refused while the node runs', async () => {
+      await using directory = await temporaryDirectory();
+      const dataDir = await stoppedNode(directory.path);
+      await using _holder = await lockInOtherProcess(dataDir);
+
+      await expect(work(dataDir)).rejects.toMatchObject({
+        code: 'DATA_DIR_IN_USE',
+        message: expect.stringContaining(`${join(dataDir, 'lock')} is in use`),
+      });
+    });
   });
 
-  it('root does not give away files that links lead to', async () => {
+  it('a reset by root is refused if the quarantine is a link', async () => {
     await using directory = await temporaryDirectory();
-    const dataDir = await stoppedNode(directory.path);
-    const outside = join(directory.path, 'outside');
-    writeFileSync(outside, '');
-    linkSync(outside, join(dataDir, 'lock', 'hard'));
-    symlinkSync(outside, join(dataDir, 'lock', 'soft'));
+    const { dataDir, outside, plant } = await besideFilesOfRoot(directory.path);
+    const before = contentOf(outside);
+    plant(symlinkSync, 'quarantine', '.');
 
-    await resetDataDir(dataDir);
+    await expect(resetDataDir(dataDir)).rejects.toThrow('quarantine is a link or a special file');
 
-    expect(lstatSync(outside).uid).toBe(0);
+    expect(contentOf(outside)).toEqual(before);
   });
+
+  it('a backup by root is refused if a link is among the data', async () => {
+    await using directory = await temporaryDirectory();
+    const { dataDir, plant } = await besideFilesOfRoot(directory.path);
+    plant(symlinkSync, 'table-99', '.');
+
+    await expect(backupOfStoppedNode(dataDir, `${dataDir}.jsonl`)).rejects.toThrow('table-99 is a link');
+  });
+
+  it.runIf(process.platform === 'linux').each(['quarantine/reset-1', 'quarantine', '.'])(
+    'a reset by root follows no link that replaces %s while the data is moved',
+    async (name) => {
+      await using directory = await temporaryDirectory();
+      const { dataDir, outside } = await besideFilesOfRoot(directory.path);
+      for (const folder of ['reset-1', 'quarantine/reset-1']) mkdirSync(join(outside, folder), { recursive: true });
+      const before = contentOf(outside);
+      const replaceAndRename = async (from: string, to: string): Promise<void> => {
+        replaceInFs({ rename });
+        await rename(join(dataDir, name), join(directory.path, 'moved'));
+        symlinkSync(outside, join(dataDir, name));
+        await rename(from, to);
+      };
+      replaceInFs({ rename: replaceAndRename });
+
+      await resetDataDir(dataDir);
+
+      expect(lstatSync(join(dataDir, name)).isSymbolicLink()).toBe(true);
+      expect(contentOf(outside)).toEqual(before);
+    },
+  );
 
   it('a user who can only read the files gets a backup', async ({ skip }) => {
     await using directory = await temporaryDirectory();
