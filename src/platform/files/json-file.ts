@@ -19,6 +19,12 @@ const depthMax = 32;
 /** A value of two bytes takes hundreds in memory while it is checked, so the size alone does not protect the heap. */
 const valuesMax = 250_000;
 
+/**
+ * The parser joins a run of blanks, and a text with escapes, piece by piece. Each piece takes 32 bytes of the heap, so
+ * this limits the blanks in a row, and the backslashes in a file.
+ */
+const piecesMax = 250_000;
+
 /** A JSON object from a file, with the positions of its values. */
 export interface JsonFile {
   readonly value: Readonly<Record<string, unknown>>;
@@ -69,6 +75,11 @@ function checkSyntax(text: string, lead: string): void {
   const refuse = (offset: number, problem: string): never => {
     throw new FileError(`${lead}: ${placeText(placeIn(text, offset))}: ${problem}`);
   };
+  const blanksAt = text.search(new RegExp(`(?<![ \\t])[ \\t]{${piecesMax + 1}}`));
+  if (blanksAt >= 0) refuse(blanksAt, `expected at most ${piecesMax} blanks in a row, got more`);
+  for (let at = text.indexOf('\\'), seen = 1; at >= 0; at = text.indexOf('\\', at + 1), seen += 1) {
+    if (seen > piecesMax) refuse(at, `expected at most ${piecesMax} backslashes, got more`);
+  }
   const count = (offset: number): void => {
     values += 1;
     if (values > valuesMax) refuse(offset, `expected at most ${valuesMax} values, got more`);

@@ -11,8 +11,15 @@ export interface Place {
 export const placeText = ({ line, column }: Place): string => `line ${line}, column ${column}`;
 
 export function placeIn(text: string, offset: number): Place {
-  const lines = text.slice(0, offset).split(/\r\n|\r|\n/);
-  return { line: lines.length, column: (lines.at(-1) ?? '').length + 1 };
+  let line = 1;
+  let lineStart = 0;
+  // An array of all lines would take many times the memory of the text.
+  for (let at = 0; at < offset; at += 1) {
+    if (text[at] !== '\n' && text[at] !== '\r') continue;
+    if (text[at] === '\r' || text[at - 1] !== '\r') line += 1;
+    lineStart = at + 1;
+  }
+  return { line, column: Math.min(offset, text.length) - lineStart + 1 };
 }
 
 /**

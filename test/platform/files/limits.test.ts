@@ -53,6 +53,18 @@ describe.each([
   it('beyond 250,000 values', () => {
     expect(() => read(fileWith(`{"rules":[${'1,'.repeat(250_000)}]}`))).toThrow('expected at most 250000 values');
   });
+
+  it('beyond 250,000 blanks in a row', () => {
+    const file = fileWith(`{\n${' \t'.repeat(4_000_000)}}`);
+
+    expect(() => read(file)).toThrow('line 2, column 1: expected at most 250000 blanks in a row');
+  });
+
+  it('beyond 250,000 backslashes', () => {
+    const file = fileWith(`{"a":"${'\\n'.repeat(4_000_000)}"}`);
+
+    expect(() => read(file)).toThrow('line 1, column 500007: expected at most 250000 backslashes');
+  });
 });
 
 it('permissions for 20,000 clients are within the limits', () => {
