@@ -1,7 +1,6 @@
 import type {
   Answer,
   HoldName,
-  LevelRange,
   OperatorAction,
   RevokedHold,
   Sequence,
@@ -156,55 +155,6 @@ export type QueryOutcome =
 
 /** The result of a change to the cluster itself. */
 export type AdminOutcome = { readonly ok: true } | { readonly ok: false; readonly failure: Failure };
-
-/** The status of a node, for display. */
-export interface NodeStatus {
-  readonly nodeId: string;
-  readonly clusterId: string | undefined;
-  readonly role: 'leader' | 'follower' | 'candidate' | 'learner' | 'blank' | 'quarantined' | 'failed' | 'stopped';
-  readonly term: number;
-  /** The node id of the leader, if this node knows one. */
-  readonly leader: string | undefined;
-  readonly commitIndex: number;
-  readonly appliedIndex: number;
-  readonly members: readonly {
-    readonly id: string;
-    readonly address: string;
-    readonly voter: boolean;
-    /** The member must never vote. Absent: it may. */
-    readonly observer?: boolean | undefined;
-    /** Known only to the leader. */
-    readonly matchIndex: number | undefined;
-    /** Milliseconds since the leader last heard of the member. Known only to the leader, and absent if it never has. */
-    readonly silentMs?: number | undefined;
-    /** The feature levels that the member knows. Absent if this node has no connection to it. */
-    readonly levels?: LevelRange | undefined;
-  }[];
-  /** Why the node is quarantined or failed, or what it waits for while it is blank. */
-  readonly reason: string | undefined;
-  /** The feature level of the cluster, as this node knows it. Absent before it is a member, and in release 0.1.0. */
-  readonly level?: number | undefined;
-  /** How the leader chooses voters by itself. Absent in release 0.1.0, and before the node is a member. */
-  readonly memberPolicy?:
-    | { readonly voters: 'auto' | 'manual'; readonly replaceDead: boolean; readonly deadAfter: number }
-    | undefined;
-  /** Identifies the permissions of clients at this node, which must be equal at all nodes. Absent without any. */
-  readonly accessRules?: string | undefined;
-  /** The feature levels that this node knows. Absent if it runs release 0.1.0, which knows level 1. */
-  readonly levels?: LevelRange | undefined;
-  /** The cluster grants nothing until it is restored or unsealed. Absent before the node is a member. */
-  readonly isSealed?: boolean | undefined;
-  /** The disk has too little free space, so that this node accepts no new locks. Absent in earlier versions. */
-  readonly isDiskLow?: boolean | undefined;
-  /** The time of day of the node when it answered, in milliseconds since 1970. Absent in its own process. */
-  readonly time?: number | undefined;
-  /** The ids of the clusters whose place this one has taken, the latest first. Absent before the node is a member. */
-  readonly succeeds?: readonly string[] | undefined;
-  /** The node ids that can found a cluster of this fleet, as recorded, or else as this node was told. Absent without any. */
-  readonly founders?: readonly string[] | undefined;
-  /** All tokens of the cluster are higher. It follows from the time of its founding. Absent without recorded founders. */
-  readonly firstToken?: number | undefined;
-}
 
 export interface SessionHeartbeat {
   readonly session: SessionId;

@@ -37,7 +37,6 @@ export type {
   BeatHandler,
   Consistency,
   Gateway,
-  NodeStatus,
   OpenOutcome,
   OpenRequest,
   Query,
@@ -46,6 +45,7 @@ export type {
   SessionListener,
 } from './gateway.ts';
 export { leaveCluster } from './leave-cluster.ts';
+export { decode, decodeStatus, type NodeStatus } from './node-status.ts';
 export {
   failureWithOutage,
   type OutageSource,

@@ -60,7 +60,7 @@ export const folders: readonly Folder[] = [
     entries: ['index', 'codec/message-reader'],
   }),
   folder('fencing', { values: 'errors.ts', entries: ['index', 'token'] }),
-  folder('gateway', { values: 'errors.ts commands', types: 'platform' }),
+  folder('gateway', { values: 'errors.ts commands', types: 'platform', packages: ['zod'] }),
   folder('backup', { values: 'errors.ts commands table' }),
   folder('metrics', {
     values: 'errors.ts platform',
@@ -101,7 +101,7 @@ export const folders: readonly Folder[] = [
   }),
   folder('host/auto-join', {
     values:
-      'errors.ts commands platform gateway metrics client transport node server options.ts settings.ts api/queries host/embedded',
+      'errors.ts commands platform gateway metrics client transport node server options.ts settings.ts host/embedded',
   }),
   folder('holdfast.ts', {
     values: `${api} transport metrics session client options.ts settings.ts api/event-source.ts api/queries api/provider host/embedded host/shared host/auto-join`,

@@ -1,8 +1,7 @@
 import { ConnectionError, NotReadyError, wrongType } from '../../errors.ts';
-import { type BackupPage, backupPageOf, type Consistency, type Query } from '../../gateway/index.ts';
+import { type BackupPage, backupPageOf, type Consistency, decodeStatus, type Query } from '../../gateway/index.ts';
 import { type Clock, loadPart, systemRandom } from '../../platform/index.ts';
 import { checkKeys, type SignalOptions } from '../arguments.ts';
-import { decodeStatus } from '../queries/index.ts';
 import type { Administration } from './administration.ts';
 
 /** Options of `backup`. */

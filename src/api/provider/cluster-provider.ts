@@ -1,6 +1,7 @@
 import { type InspectOptions, inspect } from 'node:util';
 import { type LockOutcome, ShuttingDownError } from '../../errors.ts';
 import {
+  decodeStatus,
   errorFor,
   type Failure,
   failureWithOutage,
@@ -21,7 +22,7 @@ import {
 import type { SessionPool } from '../../session/index.ts';
 import { cancellable, checkKeys, checkWhole, type SignalOptions, signalIn } from '../arguments.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
-import { type AsOf, checkQueryOptions, decodeStatus } from '../queries/index.ts';
+import { type AsOf, checkQueryOptions } from '../queries/index.ts';
 import {
   type AddMemberOptions,
   Administration,

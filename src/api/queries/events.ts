@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { EventsLostError, outOfRange, wrongType } from '../../errors.ts';
 import {
   type ClusterEvent,
+  decode,
   type EventPosition,
   type EventsAnswer,
   type EventsQuery,
@@ -9,7 +10,6 @@ import {
 } from '../../gateway/index.ts';
 import { checkKeys, checkSignal, checkWhole } from '../arguments.ts';
 import { Reader, type ReaderSource } from './reader.ts';
-import { decode } from './views.ts';
 
 export type { ClusterEvent, EventPosition };
 

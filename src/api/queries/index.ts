@@ -12,7 +12,6 @@ export {
   decodeLocks,
   decodeRegister,
   decodeSessions,
-  decodeStatus,
   type ListOptions,
   type LockInspection,
   type LockList,

@@ -1,19 +1,15 @@
 import { z } from 'zod';
 import {
   comparedPart,
-  type HolderView,
   type LockSummary,
   type LockView,
   listMax,
   type RegisterView,
   type SessionView,
-  type WaiterView,
 } from '../../commands/index.ts';
-import { BackendError, outOfRange, wrongType } from '../../errors.ts';
-import type { Consistency, NodeStatus } from '../../gateway/index.ts';
+import { outOfRange, wrongType } from '../../errors.ts';
+import { type Consistency, decode } from '../../gateway/index.ts';
 import { checkKeys, checkSignal, type SignalOptions } from '../arguments.ts';
-
-export type { Consistency, HolderView, LockSummary, LockView, NodeStatus, SessionView, WaiterView };
 
 /** Options of every read. */
 export interface QueryOptions extends SignalOptions {
@@ -124,52 +120,6 @@ const sessionView = z.object({
   holds: z.number(),
   waiters: z.number(),
 });
-const levelRange = z.object({ min: z.number(), max: z.number() });
-const nodeStatus = z.object({
-  nodeId: z.string(),
-  clusterId: z.string().optional(),
-  role: z.enum(['leader', 'follower', 'candidate', 'learner', 'blank', 'quarantined', 'failed', 'stopped']),
-  term: z.number(),
-  leader: z.string().optional(),
-  commitIndex: z.number(),
-  appliedIndex: z.number(),
-  members: z.array(
-    z.object({
-      id: z.string(),
-      address: z.string(),
-      voter: z.boolean(),
-      observer: z.boolean().optional(),
-      matchIndex: z.number().optional(),
-      silentMs: z.number().optional(),
-      levels: levelRange.optional(),
-    }),
-  ),
-  reason: z.string().optional(),
-  level: z.number().optional(),
-  memberPolicy: z
-    .object({ voters: z.enum(['auto', 'manual']), replaceDead: z.boolean(), deadAfter: z.number() })
-    .optional(),
-  levels: levelRange.optional(),
-  isSealed: z.boolean().optional(),
-  isDiskLow: z.boolean().optional(),
-  time: z.number().optional(),
-  accessRules: z.string().optional(),
-  succeeds: z.array(z.string()).optional(),
-  founders: z.array(z.string()).optional(),
-  firstToken: z.number().optional(),
-});
-
-/**
- * Validates an answer. A node of another version may send a form that this version does not know, which is reported as
- * an error.
- * @internal
- */
-export const decode = <T extends z.ZodType>(schema: T, value: unknown): z.infer<T> => {
-  const result = schema.safeParse(value);
-  if (result.success) return result.data;
-  throw new BackendError('the node answered in a form that this version does not know', { cause: result.error });
-};
-
 /** Returns undefined if the name is neither held nor waited for. */
 export const decodeLock = (value: unknown): LockView | undefined => decode(lockView.nullable(), value) ?? undefined;
 
@@ -182,14 +132,3 @@ export const decodeFlag = (value: unknown): boolean => decode(z.boolean(), value
 const registerView = z.object({ value: z.string(), version: z.number(), token: z.number() });
 
 export const decodeRegister = (value: unknown): RegisterView | null => decode(registerView.nullable(), value);
-
-export const decodeStatus = (value: unknown): NodeStatus => {
-  const { clusterId, leader, reason, members, ...rest } = decode(nodeStatus, value);
-  return {
-    ...rest,
-    clusterId,
-    leader,
-    reason,
-    members: members.map(({ matchIndex, ...member }) => ({ ...member, matchIndex })),
-  };
-};

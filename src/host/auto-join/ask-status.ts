@@ -1,6 +1,6 @@
-import { decodeStatus } from '../../api/queries/index.ts';
 import { type Dial, RemoteGateway } from '../../client/index.ts';
 import type { NodeStatus } from '../../gateway/index.ts';
+import { decodeStatus } from '../../gateway/index.ts';
 
 type ProbeOptions = Pick<
   ConstructorParameters<typeof RemoteGateway>[0],

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Configuration } from '../../../raft/index.ts';
-import { decodeStatus } from '../../../src/api/queries/index.ts';
 import type { NodeStatus } from '../../../src/gateway/index.ts';
+import { decodeStatus } from '../../../src/gateway/index.ts';
 import { SimulatedCluster } from '../../../src/testing/index.ts';
 import { grantedTo, openOn, readyCluster, three } from '../client.ts';
 

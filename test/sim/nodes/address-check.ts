@@ -1,6 +1,6 @@
 import { decodeConfiguration, membersOf, nodeIdOf } from '../../../raft/index.ts';
-import { decodeStatus } from '../../../src/api/queries/index.ts';
 import type { Gateway } from '../../../src/gateway/index.ts';
+import { decodeStatus } from '../../../src/gateway/index.ts';
 import type { NodeSimulation } from './node-simulation.ts';
 
 interface Located {
