@@ -7,14 +7,12 @@ import {
   Provider,
 } from './api/provider/index.ts';
 import { BackendError, type LockError } from './errors.ts';
-import { errorFor, leaveCluster, type NodeStatus } from './gateway/index.ts';
+import { leaveCluster, type NodeStatus } from './gateway/index.ts';
 import type { JoiningSettings } from './host/auto-join/index.ts';
 import type { NodeEnvironment } from './host/embedded/index.ts';
 import { measuredNode } from './host/embedded/measured-node.ts';
-import { addSource, type MetricsFormat, type MetricsSource, metricsText } from './metrics/index.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from './options.ts';
 import { loadPart, messageOf, rethrow, systemClock, systemRandom } from './platform/index.ts';
-import { SessionPool } from './session/index.ts';
 import { checkNodeOptions, type NodeSettings, verifyTls } from './settings.ts';
 
 /** The settings that `HoldfastNode` uses itself. */
@@ -29,65 +27,39 @@ export interface CloseOptions extends GraceOptions {
 /** An embedded node: a cluster member that runs in this process, and a provider of locks. */
 export class HoldfastNode extends Provider {
   readonly #host: NodeEnvironment;
-  readonly #leaving: { isWanted: boolean };
-  readonly #measured: MetricsSource;
-  readonly #failed: Promise<LockError | RangeError>;
+  readonly #settings: NodeProviderSettings;
+  #isLeaving = false;
 
   /** Internal: use `Holdfast.open`. */
-  constructor(host: NodeEnvironment, { nodeId, sessionTtl, closeTimeout, logger }: NodeProviderSettings) {
+  constructor(host: NodeEnvironment, settings: NodeProviderSettings) {
     const { clock, random, runtime } = host;
-    const pool = new SessionPool({
+    const { nodeId, sessionTtl, closeTimeout, logger } = settings;
+    super({
       gateway: runtime,
       clock,
       random,
-      ttlMs: sessionTtl,
-      label: nodeId,
-      isHome: true,
       logger,
+      label: nodeId,
+      sessionTtlMs: sessionTtl,
+      closeTimeoutMs: closeTimeout,
+      isHome: true,
       outage: () => host.outage,
       stoppedBy: () => {
         const { role, reason } = runtime.status();
         return role === 'failed' ? { code: 'BACKEND', text: reason ?? 'this node has failed' } : undefined;
       },
+      measured: measuredNode(host, { name: nodeId, sessions: undefined }),
+      catchingUp: catchingUpOf(runtime),
+      shutDown: (leftMs) => this.#shutDown(leftMs),
     });
-    const { source, remove } = addSource(measuredNode(host, { name: nodeId, sessions: pool }));
-    const leaving = { isWanted: false };
-    const leave = (limitMs: number): Promise<void> =>
-      new Promise((resolve) =>
-        leaveCluster({ nodeId, gateway: runtime, outage: () => host.outage, clock, logger }, limitMs, resolve),
-      );
-    const shutDown = async (leftMs: number): Promise<void> => {
-      const until = clock.now() + leftMs;
-      if (leaving.isWanted) await leave(leftMs / 2);
-      await host.shutDown(Math.max(0, until - clock.now()));
-      remove();
-    };
-    super({ gateway: runtime, pool, clock, logger, closeTimeout, shutDown, catchingUp: catchingUpOf(runtime) });
     this.#host = host;
-    this.#leaving = leaving;
-    this.#measured = source;
-    pool.metrics.provider = this;
-    this.#failed = new Promise((resolve) => {
-      host.onFailed = (failure) => {
-        this.fail(failure);
-        const reason = errorFor(failure);
-        resolve(reason);
-        this.emit('failed', reason);
-      };
-    });
+    this.#settings = settings;
+    host.onFailed = (failure) => this.fail(failure);
   }
 
   /** Returns this node's own view of the cluster immediately, with or without a quorum. */
-  status(): NodeStatus {
+  override status(): NodeStatus {
     return this.#host.runtime.status();
-  }
-
-  /**
-   * Returns the metrics of this node and its locks as text, like `/metrics` on the health port. Throws a TypeError for
-   * an unknown format. See docs/metrics.md.
-   */
-  metrics(format?: MetricsFormat): string {
-    return metricsText(this.#measured, format);
   }
 
   /** @internal */
@@ -107,7 +79,7 @@ export class HoldfastNode extends Provider {
    * stays pending otherwise.
    */
   whenFailed(): Promise<LockError | RangeError> {
-    return this.#failed;
+    return this.failed;
   }
 
   /**
@@ -132,11 +104,23 @@ export class HoldfastNode extends Provider {
    * rejects.
    */
   override close(options: CloseOptions = {}): Promise<void> {
-    if (options.leave === true) this.#leaving.isWanted = true;
+    if (options.leave === true) this.#isLeaving = true;
     // During a grace period, clients still use the node.
     if (this.allowsGrace(options)) this.#host.drain();
     else this.#host.retire();
     return super.close(options);
+  }
+
+  async #shutDown(leftMs: number): Promise<void> {
+    const host = this.#host;
+    const { clock, runtime: gateway } = host;
+    const { nodeId, logger } = this.#settings;
+    const until = clock.now() + leftMs;
+    if (this.#isLeaving) {
+      const leaver = { nodeId, gateway, outage: () => host.outage, clock, logger };
+      await new Promise<void>((resolve) => leaveCluster(leaver, leftMs / 2, resolve));
+    }
+    await host.shutDown(Math.max(0, until - clock.now()));
   }
 }
 

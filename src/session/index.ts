@@ -19,4 +19,4 @@ export type {
   WaitReport,
 } from './requests/reply-handler.ts';
 export { maxHoldMargin } from './session-lease.ts';
-export { SessionPool } from './session-pool.ts';
+export { SessionPool, type SessionPoolOptions } from './session-pool.ts';

@@ -1,13 +1,11 @@
 import type { FleetConnection, FleetRole } from '../../client/index.ts';
 import type { LockError } from '../../errors.ts';
-import { errorFor, type Failure, type NodeStatus } from '../../gateway/index.ts';
-import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
+import type { NodeStatus } from '../../gateway/index.ts';
 import type { Clock, Logger, Random } from '../../platform/index.ts';
-import { SessionPool } from '../../session/index.ts';
 import type { SignalOptions } from '../arguments.ts';
-import type { GraceOptions } from './cluster-provider.ts';
+import type { ProviderEvents } from './holdfast-provider.ts';
+import type { GraceOptions } from './lock-provider.ts';
 import { Provider } from './provider.ts';
-import type { ProviderEvents } from './provider-events.ts';
 
 /** The event of a `FleetProvider` that other providers do not have, with the arguments of its listeners. */
 export type FleetEvents = Pick<ProviderEvents, 'role'>;
@@ -44,46 +42,31 @@ export interface FleetProviderParts {
  */
 export class FleetProvider extends Provider {
   readonly #connection: FleetConnection;
-  readonly #measured: MetricsSource;
   readonly #label: string;
   readonly #host: FleetHost | undefined;
-  readonly #failed: Promise<LockError | RangeError>;
 
   /** Internal: use `Holdfast.open`. */
   constructor(parts: FleetProviderParts) {
     const { connection, clock, random, logger, label, sessionTtl, closeTimeout, shutDown } = parts;
     const { gateway } = connection;
-    const outage = (): Failure | undefined => connection.outage;
-    // Not a home session: it must survive the node of this process.
-    const pool = new SessionPool({ gateway, clock, random, ttlMs: sessionTtl, label, isHome: false, logger, outage });
-    const { source, remove } = addSource({
-      type: 'client',
-      name: label,
-      sessions: pool,
-      clusterId: () => gateway.clusterId,
-      node: () => connection.node?.figures(),
+    super({
+      gateway,
+      clock,
+      random,
+      logger,
+      label,
+      sessionTtlMs: sessionTtl,
+      closeTimeoutMs: closeTimeout,
+      // The session must survive the node of this process.
+      isHome: false,
+      outage: () => connection.outage,
+      measured: { type: 'client', clusterId: () => gateway.clusterId, node: () => connection.node?.figures() },
+      shutDown,
     });
-    const end = async (leftMs: number): Promise<void> => {
-      await shutDown(leftMs);
-      remove();
-    };
-    super({ gateway, pool, clock, logger, closeTimeout, shutDown: end });
-    pool.metrics.provider = this;
     this.#connection = connection;
-    this.#measured = source;
     this.#label = label;
     this.#host = parts.host;
-    this.#failed = new Promise((resolve) => {
-      connection.watcher = {
-        changed: (role) => this.emit('role', role),
-        failed: (failure) => {
-          this.fail(failure);
-          const reason = errorFor(failure);
-          resolve(reason);
-          this.emit('failed', reason);
-        },
-      };
-    });
+    connection.watcher = { changed: (role) => this.emit('role', role), failed: (failure) => this.fail(failure) };
   }
 
   /** Whether this process hosts the node at the moment (`host`), or uses that of another process (`client`). */
@@ -95,17 +78,9 @@ export class FleetProvider extends Provider {
    * Resolves to the status of the node that serves this process. At once if this process hosts it. After a failure it
    * rejects with the reason, like every call.
    */
-  async status(options?: SignalOptions): Promise<NodeStatus> {
+  override async status(options?: SignalOptions): Promise<NodeStatus> {
     const node = this.hasFailed ? undefined : this.#connection.node;
     return node?.status() ?? (await this.askStatus(options));
-  }
-
-  /**
-   * Returns the metrics of the locks of this process as text, and those of the node while this process hosts it. Throws a
-   * TypeError for an unknown format. See docs/metrics.md.
-   */
-  metrics(format?: MetricsFormat): string {
-    return metricsText(this.#measured, format);
   }
 
   /**
@@ -113,7 +88,7 @@ export class FleetProvider extends Provider {
    * disk failed. From then on every call rejects with this reason. The promise stays pending otherwise.
    */
   whenFailed(): Promise<LockError | RangeError> {
-    return this.#failed;
+    return this.failed;
   }
 
   /**

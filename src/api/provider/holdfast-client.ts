@@ -1,8 +1,6 @@
 import type { RemoteGateway } from '../../client/index.ts';
 import { errorFor, type NodeStatus } from '../../gateway/index.ts';
-import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
 import type { Clock, Random } from '../../platform/index.ts';
-import { SessionPool } from '../../session/index.ts';
 import type { ClientSettings } from '../../settings.ts';
 import type { SignalOptions } from '../arguments.ts';
 import { Provider } from './provider.ts';
@@ -18,53 +16,33 @@ interface ClientParts extends Pick<ClientSettings, 'label' | 'sessionTtl' | 'clo
  * A client without a node of its own. It offers the same locks over the network, through any node that can serve it.
  */
 export class HoldfastClient extends Provider {
-  readonly #measured: MetricsSource;
   readonly #label: string;
   readonly #gateway: RemoteGateway;
 
   /** Internal: use `Holdfast.connect`. */
   constructor(gateway: RemoteGateway, parts: ClientParts) {
     const { sessionTtl, label, closeTimeout, logger, clock, random, shutDown } = parts;
-    const pool = new SessionPool({
+    super({
       gateway,
       clock,
       random,
-      ttlMs: sessionTtl,
-      label,
-      isHome: false,
       logger,
+      label,
+      sessionTtlMs: sessionTtl,
+      closeTimeoutMs: closeTimeout,
+      isHome: false,
       outage: () => gateway.delay,
       stoppedBy: () => gateway.dismissal,
+      measured: { type: 'client', clusterId: () => gateway.clusterId, node: undefined },
+      shutDown,
     });
-    const { source, remove } = addSource({
-      type: 'client',
-      name: label,
-      sessions: pool,
-      node: undefined,
-      clusterId: () => gateway.clusterId,
-    });
-    const end = async (): Promise<void> => {
-      shutDown();
-      remove();
-    };
-    super({ gateway, pool, clock, logger, closeTimeout, shutDown: end });
-    this.#measured = source;
     this.#label = label;
     this.#gateway = gateway;
-    pool.metrics.provider = this;
     this.#watchConnection(gateway);
   }
 
-  /**
-   * Returns the metrics of the locks of this client as text. Throws a TypeError for an unknown format. See
-   * docs/metrics.md.
-   */
-  metrics(format?: MetricsFormat): string {
-    return metricsText(this.#measured, format);
-  }
-
   /** Resolves to the status of the node that serves this client, including its view of the cluster. */
-  status(options?: SignalOptions): Promise<NodeStatus> {
+  override status(options?: SignalOptions): Promise<NodeStatus> {
     return this.askStatus(options);
   }
 

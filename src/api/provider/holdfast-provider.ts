@@ -1,7 +1,19 @@
+import type { FleetRole, ServingNode } from '../../client/index.ts';
+import type { LockError } from '../../errors.ts';
 import type { NodeStatus } from '../../gateway/index.ts';
 import type { MetricsFormat } from '../../metrics/index.ts';
 import type { SignalOptions } from '../arguments.ts';
-import type { Provider } from './provider.ts';
+import type { EventSource } from '../event-source.ts';
+import type { LockHandle, TickOptions, TickResult } from '../locks/index.ts';
+import type {
+  AddMemberOptions,
+  ClusterMember,
+  MemberPolicy,
+  RaiseTokensOptions,
+  RemoveMemberOptions,
+} from './administration.ts';
+import type { BackupOptions, RestoreOptions } from './backups.ts';
+import type { LockProvider } from './lock-provider.ts';
 
 /**
  * Everything that `HoldfastNode`, `HoldfastClient` and `FleetProvider` have in common: the calls of `LockProvider`, and
@@ -15,9 +27,137 @@ import type { Provider } from './provider.ts';
  *   holdfast.oncePerTick('reports', slot, send, { at: 'end' });
  * ```
  */
-export interface HoldfastProvider extends Provider {
+export interface HoldfastProvider extends LockProvider, EventSource<ProviderEvents> {
+  /**
+   * Runs a scheduled job once for each scheduled time, however many processes call this. `slot` is that time, not the
+   * time of the call, so late timers and clocks that differ do no harm. The job holds the lock `name`, so two slots never
+   * run at the same time. The register `name` has the newest 100 slots that are done; an earlier one is a RangeError.
+   *
+   * Waits for a cluster that does not answer, for `timeout` at most. Rejects like `createLock(name).use`, with what `work`
+   * throws, and with a TypeError or RangeError for wrong arguments.
+   */
+  oncePerTick<T>(
+    name: string,
+    slot: Date | number,
+    work: (handle: LockHandle) => T | Promise<T>,
+    options: TickOptions,
+  ): Promise<TickResult<T>>;
+
   /** The status of the node that serves this provider. Await it: only an embedded node returns it at once. */
   status(options?: SignalOptions): NodeStatus | Promise<NodeStatus>;
   /** Returns the metrics as text. Throws a TypeError for an unknown format. See docs/metrics.md. */
   metrics(format?: MetricsFormat): string;
+
+  /**
+   * Returns the lines of a backup: the counters, registers, limits of semaphores, sticky holds and the policy for
+   * members. It contains secrets. All lines show one moment, which is not before the call. Sessions and their locks are
+   * not in it, because they end with the cluster. See docs/backup.md.
+   */
+  backup(options?: BackupOptions): AsyncIterableIterator<string>;
+
+  /**
+   * Fills a new cluster from the lines of a backup, and unseals it. Resolves after the longest session of the lost cluster
+   * has certainly ended. Rejects with a RangeError that names the line if the backup is damaged or incomplete, and if the
+   * cluster has granted anything; nothing has changed then. After any other error the cluster stays sealed, and the call
+   * can be repeated.
+   */
+  restore(lines: Iterable<string> | AsyncIterable<string>, options?: RestoreOptions): Promise<void>;
+
+  /**
+   * Opens a sealed cluster that needs no backup. It waits 10 seconds before, because a process of a lost cluster may still
+   * rely on its locks. Has no effect on any other cluster.
+   */
+  unseal(options?: RestoreOptions): Promise<void>;
+
+  /**
+   * Replaces a lost or quarantined node by a new one with the same node id. The new node must be running with an empty
+   * data directory. Resolves when it is a voting member. Rejects with a RangeError if there is no such member, no new
+   * node, or another change in progress, and with a `LockError` of outcome `unknown` otherwise. The call can then be
+   * repeated: it also succeeds if the leader saw the replacement complete within the last minute and the node answers.
+   */
+  replace(nodeId: string, options?: SignalOptions): Promise<void>;
+
+  /**
+   * Raises the counter of fencing tokens, so that all later tokens are higher than `above`, which is 1 to 2^52. Never
+   * lowers it, so the call can be repeated. Use it after a new cluster has taken the place of a lost one: `above` is the
+   * highest token that your resources have seen. Rejects with `UPGRADE_PENDING` while a node runs release 0.1.
+   */
+  raiseTokens(options: RaiseTokensOptions): Promise<void>;
+
+  /**
+   * Returns the members of the cluster, as the node sees them that serves this provider. Only the leader knows how far
+   * the others are behind.
+   */
+  members(options?: SignalOptions): Promise<readonly ClusterMember[]>;
+
+  /**
+   * Admits a new node, or several in one step. They must be running with `join: true` and an empty data directory.
+   * Resolves when they vote, or with `observer`, when they are members. Rejects with a RangeError if a node has not asked
+   * to join, or if there would be more than nine members. The call can be repeated.
+   */
+  addMember(nodeId: string | readonly string[], options?: AddMemberOptions): Promise<void>;
+
+  /**
+   * Removes a node, or several in one step. Rejects with a RangeError if a node is unknown, or is running and `force` is
+   * not set, and with `NOT_READY` if the remaining voters would have no majority. The call can be repeated.
+   */
+  removeMember(nodeId: string | readonly string[], options?: RemoveMemberOptions): Promise<void>;
+
+  /**
+   * Changes how the leader chooses voters by itself; what is undefined stays as it is. At most one voter changes in a
+   * minute. `members` and the event `membership` show the result.
+   */
+  setMemberPolicy(policy: MemberPolicy, options?: SignalOptions): Promise<void>;
+
+  /**
+   * Changes the number of voters. More voters are taken from the standbys. Fewer voters remain by removing nodes: first
+   * those that cannot be reached, then those that are behind, and never the leader.
+   */
+  resizeMembers(voters: number, options?: SignalOptions): Promise<void>;
+
+  /**
+   * Keeps the feature level where it is, so that every node can return to the earlier version. Calls that need a higher
+   * level reject with `UPGRADE_PENDING` until `raiseLevel` is called.
+   */
+  holdLevel(options?: SignalOptions): Promise<void>;
+
+  /**
+   * Raises the feature level of the cluster to that of the leader's version. Nodes of earlier versions cannot return
+   * after that. The first call that needs a level also raises it, but no call needs level 4. Rejects with
+   * `UPGRADE_PENDING` while a node is not connected or runs an earlier version.
+   */
+  raiseLevel(options?: SignalOptions): Promise<void>;
+
+  /**
+   * Hands leadership of the cluster to the voter `nodeId`, or to any other one, and resolves with the id of the new leader.
+   * Locks and sessions stay. Has no effect if `nodeId` leads already. Rejects with a RangeError if there is no such voter,
+   * with `NOT_READY` and the reason if it cannot take over, and with `UPGRADE_PENDING` if the leader runs a release before
+   * 0.3.0.
+   *
+   * @example
+   * ```ts
+   * const leader = await node.transferLeader('b');
+   * ```
+   */
+  transferLeader(nodeId?: string, options?: SignalOptions): Promise<string>;
+}
+
+/**
+ * The events of nodes and clients themselves, with the arguments of their listeners. A node emits only `failed`, and a
+ * client only the others. For the events of locks and sessions, see `LockProvider.events`.
+ */
+export interface ProviderEvents {
+  /**
+   * A node serves this client again, after `disconnected`. Its locks were kept if that took less than the session TTL. The
+   * first connection is made by `Holdfast.connect`, so there is no event of it.
+   */
+  readonly connected: readonly [node: ServingNode];
+  /** No node serves this client. It looks for one, and calls wait. Not emitted by `close`. */
+  readonly disconnected: readonly [reason: LockError | RangeError];
+  /** Another node serves this client than before. If there was an interruption, `connected` comes first. */
+  readonly nodeChanged: readonly [node: ServingNode, former: ServingNode];
+  /** This process hosts the node from now on (`host`), or uses the node of another process (`client`). */
+  readonly role: readonly [role: FleetRole];
+  /** The node has stopped by itself. `HoldfastNode.whenFailed` resolves with the same reason. */
+  readonly failed: readonly [reason: LockError | RangeError];
 }

@@ -14,12 +14,10 @@ export {
   type RemoveMemberOptions,
 } from './administration.ts';
 export type { BackupOptions, RestoreOptions } from './backups.ts';
-export type { GraceOptions } from './cluster-provider.ts';
 export { connect } from './connect.ts';
 export { type FleetEvents, type FleetListener, FleetProvider } from './fleet-provider.ts';
 export { HoldfastClient } from './holdfast-client.ts';
-export type { HoldfastProvider } from './holdfast-provider.ts';
-export type { LockProvider } from './lock-provider.ts';
+export type { HoldfastProvider, ProviderEvents } from './holdfast-provider.ts';
+export type { GraceOptions, LockProvider } from './lock-provider.ts';
 export { opening } from './opening.ts';
 export { Provider } from './provider.ts';
-export type { ProviderEvents } from './provider-events.ts';

@@ -29,7 +29,6 @@ import type {
   QueryOptions,
   SessionList,
 } from '../queries/index.ts';
-import type { GraceOptions } from './cluster-provider.ts';
 
 /** The calls for locks that every provider has. You can implement it. See `HoldfastProvider` for all common calls. */
 export interface LockProvider extends LockOperations, AsyncDisposable {
@@ -144,4 +143,15 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * does `signal`.
    */
   close(options?: GraceOptions): Promise<void>;
+}
+
+/** Options of `close`. */
+export interface GraceOptions {
+  /**
+   * Milliseconds for work that holds locks. Meanwhile the locks stay held, new acquires and those that wait reject with
+   * `SHUTTING_DOWN`, and each `election.run` resigns. The rest happens as soon as all locks are released. Default 0.
+   */
+  readonly gracePeriod?: number | undefined;
+  /** Aborting it ends the grace period early. The provider closes in any case, and `close` does not reject. */
+  readonly signal?: AbortSignal | undefined;
 }

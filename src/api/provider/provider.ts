@@ -1,10 +1,21 @@
+import { type InspectOptions, inspect } from 'node:util';
 import { type HoldName, levelHold } from '../../commands/index.ts';
-import { wrongType } from '../../errors.ts';
-import type { Query } from '../../gateway/index.ts';
-import type { Clock } from '../../platform/index.ts';
-import type { SessionPool } from '../../session/index.ts';
-import { checkName, type SignalOptions, signalIn } from '../arguments.ts';
+import { type LockError, type LockOutcome, ShuttingDownError, wrongType } from '../../errors.ts';
+import {
+  decodeStatus,
+  errorFor,
+  type Failure,
+  failureWithOutage,
+  type NodeStatus,
+  type Query,
+  type QueryOutcome,
+} from '../../gateway/index.ts';
+import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
+import { inspected, type Logger, report, rethrow, whenAborted } from '../../platform/index.ts';
+import { SessionPool, type SessionPoolOptions } from '../../session/index.ts';
+import { cancellable, checkKeys, checkName, type SignalOptions, signalIn } from '../arguments.ts';
 import { Election, type QueryCluster } from '../election/index.ts';
+import { EventSource, ListenerList } from '../event-source.ts';
 import {
   type AcquireOptions,
   type AttachOptions,
@@ -52,6 +63,7 @@ import {
   writeTarget,
 } from '../locks/index.ts';
 import {
+  type AsOf,
   askForEvents,
   type ClusterEvents,
   checkListOptions,
@@ -68,25 +80,92 @@ import {
   type QueryOptions,
   type SessionList,
 } from '../queries/index.ts';
-import { ClusterProvider, type ProviderDeps } from './cluster-provider.ts';
-import type { LockProvider } from './lock-provider.ts';
+import {
+  type AddMemberOptions,
+  Administration,
+  type ClusterMember,
+  type MemberPolicy,
+  membersIn,
+  type RaiseTokensOptions,
+  type RemoveMemberOptions,
+} from './administration.ts';
+import { type BackupOptions, BackupReader, type RestoreOptions, Restorer } from './backups.ts';
+import type { HoldfastProvider, ProviderEvents } from './holdfast-provider.ts';
+import type { GraceOptions } from './lock-provider.ts';
+import { Shutdown } from './shutdown.ts';
 
-/** Implements the common API of nodes and clients on top of a gateway. */
-export class Provider extends ClusterProvider implements LockProvider {
+/** What distinguishes the kinds of providers. `Provider` builds everything else from it. */
+export interface ProviderDeps
+  extends Pick<SessionPoolOptions, 'gateway' | 'clock' | 'random' | 'label' | 'isHome' | 'outage' | 'stoppedBy'> {
+  readonly logger: Logger;
+  readonly sessionTtlMs: number;
+  readonly closeTimeoutMs: number;
+  /** The metrics beyond those of the sessions. */
+  readonly measured: Omit<MetricsSource, 'name' | 'sessions'>;
+  /** For a node that was opened without waiting: resolves when it has caught up or ended. Undefined after that. */
+  readonly catchingUp?: (() => Promise<void> | undefined) | undefined;
+  /** Closes the node or connection after the sessions have ended or their time limit has passed. Never rejects. */
+  readonly shutDown: (leftMs: number) => Promise<void> | void;
+}
+
+const providerEvents: readonly (keyof ProviderEvents)[] = [
+  'connected',
+  'disconnected',
+  'nodeChanged',
+  'role',
+  'failed',
+];
+
+/**
+ * The base class of nodes and clients: all their common calls, on top of a gateway. `LockProvider` and `HoldfastProvider`
+ * describe these calls.
+ */
+export class Provider extends EventSource<ProviderEvents> implements HoldfastProvider {
+  readonly #deps: ProviderDeps;
   readonly #pool: SessionPool;
-  readonly #clock: Clock;
   readonly #context: LockContext;
-  readonly #catchingUp: ProviderDeps['catchingUp'];
+  readonly #measured: MetricsSource;
+  readonly #shutdown: Shutdown;
+  #listeners: ListenerList | undefined;
+  /** Ends each read that has no answer yet. */
+  readonly #reads = new Set<(outcome: QueryOutcome) => void>();
+  /** Rejects each call of `#administer` that has not settled. */
+  readonly #administering = new Set<(error: ShuttingDownError) => void>();
+  /** Why the node of this process has stopped by itself. */
+  #failure: Failure | undefined;
+  #resolveFailed: (reason: LockError | RangeError) => void = () => undefined;
+  readonly #failed = new Promise<LockError | RangeError>((resolve) => {
+    this.#resolveFailed = resolve;
+  });
 
   /** Internal: use `Holdfast.open` or `Holdfast.connect`. */
-  constructor(parts: ProviderDeps) {
-    super(parts);
-    const { pool, logger, clock } = parts;
-    this.#pool = pool;
-    this.#clock = clock;
-    this.#catchingUp = parts.catchingUp;
+  constructor(deps: ProviderDeps) {
+    super();
+    const { gateway, clock, random, logger, label, isHome, outage, stoppedBy, sessionTtlMs, closeTimeoutMs } = deps;
+    const pool = new SessionPool({
+      gateway,
+      clock,
+      random,
+      ttlMs: sessionTtlMs,
+      label,
+      isHome,
+      logger,
+      outage,
+      stoppedBy,
+    });
+    pool.metrics.provider = this;
+    const { source, remove } = addSource({ ...deps.measured, name: label, sessions: pool });
+    const shutDown = async (leftMs: number): Promise<void> => {
+      await deps.shutDown(leftMs);
+      remove();
+      for (const reject of [...this.#administering]) reject(closed('unknown'));
+    };
     const verify: Verify = (hold, options) => this.#verify(hold, options);
+    this.#deps = deps;
+    this.#pool = pool;
     this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify };
+    this.#measured = source;
+    this.#shutdown = new Shutdown({ pool, clock, closeTimeoutMs, shutDown });
   }
 
   createLock(name: string): DistributedLock {
@@ -165,12 +244,12 @@ export class Provider extends ClusterProvider implements LockProvider {
 
   createElection(name: string): Election {
     const ask: QueryCluster = (query, done) => {
-      this.ask(query).then(
+      this.#ask(query).then(
         (answered) => done({ ok: true, ...answered }),
         (error: unknown) => done({ ok: false, error }),
       );
     };
-    return new Election(checkName(name), { ...this.#context, clock: this.#clock, ask });
+    return new Election(checkName(name), { ...this.#context, clock: this.#deps.clock, ask });
   }
 
   async changeSemaphoreLimit(name: string, maxCount: number, options?: GuardOptions): Promise<void> {
@@ -181,18 +260,10 @@ export class Provider extends ClusterProvider implements LockProvider {
     const pool = this.#pool;
     return new DistributedRegister(checkName(name, 'register'), {
       pool,
-      ask: (query, signal) => this.ask(query, signal),
+      ask: (query, signal) => this.#ask(query, signal),
     });
   }
 
-  /**
-   * Runs a scheduled job once for each scheduled time, however many processes call this. `slot` is that time, not the
-   * time of the call, so late timers and clocks that differ do no harm. The job holds the lock `name`, so two slots never
-   * run at the same time. The register `name` has the newest 100 slots that are done; an earlier one is a RangeError.
-   *
-   * Waits for a cluster that does not answer, for `timeout` at most. Rejects like `createLock(name).use`, with what `work`
-   * throws, and with a TypeError or RangeError for wrong arguments.
-   */
   oncePerTick<T>(
     name: string,
     slot: Date | number,
@@ -200,26 +271,26 @@ export class Provider extends ClusterProvider implements LockProvider {
     options: TickOptions,
   ): Promise<TickResult<T>> {
     const named = { lock: this.createLock(name), register: this.createRegister(name) };
-    const parts = { ...this.#context, ...named, clock: this.#clock, inspectLock: () => this.inspect(name) };
+    const parts = { ...this.#context, ...named, clock: this.#deps.clock, inspectLock: () => this.inspect(name) };
     return oncePerTick(parts, slot, work, options);
   }
 
   async inspect(name: string, options: QueryOptions = {}): Promise<LockInspection> {
     const { consistency, signal } = checkQueryOptions(options);
-    const { value, appliedIndex } = await this.ask({ kind: 'inspect', name: checkName(name), consistency }, signal);
+    const { value, appliedIndex } = await this.#ask({ kind: 'inspect', name: checkName(name), consistency }, signal);
     const view = decodeLock(value) ?? noLock(name);
     return { ...view, appliedIndex };
   }
 
   async list(options: ListOptions = {}): Promise<LockList> {
     const { signal, ...range } = checkListOptions(options);
-    const { value, appliedIndex } = await this.ask({ kind: 'list', ...range }, signal);
+    const { value, appliedIndex } = await this.#ask({ kind: 'list', ...range }, signal);
     return { locks: decodeLocks(value), appliedIndex };
   }
 
   async sessions(options: QueryOptions = {}): Promise<SessionList> {
     const { consistency, signal } = checkQueryOptions(options);
-    const { value, appliedIndex } = await this.ask({ kind: 'sessions', consistency }, signal);
+    const { value, appliedIndex } = await this.#ask({ kind: 'sessions', consistency }, signal);
     return { sessions: decodeSessions(value), appliedIndex };
   }
 
@@ -254,52 +325,260 @@ export class Provider extends ClusterProvider implements LockProvider {
 
   events(options: EventOptions = {}): ClusterEvents {
     // Until a node has caught up, it would report the past as new events.
-    const ask = (query: Query): ReturnType<Provider['ask']> =>
-      this.#catchingUp?.()?.then(() => this.ask(query)) ?? this.ask(query);
+    const ask = (query: Query): Promise<Answered> =>
+      this.#deps.catchingUp?.()?.then(() => this.#ask(query)) ?? this.#ask(query);
     return new EventReader((query) => askForEvents(ask, query), options);
   }
 
-  /**
-   * Keeps the feature level where it is, so that every node can return to the earlier version. Calls that need a higher
-   * level reject with `UPGRADE_PENDING` until `raiseLevel` is called.
-   */
+  status(options?: SignalOptions): NodeStatus | Promise<NodeStatus> {
+    return this.askStatus(options);
+  }
+
+  metrics(format?: MetricsFormat): string {
+    return metricsText(this.#measured, format);
+  }
+
+  backup(options: BackupOptions = {}): AsyncIterableIterator<string> {
+    checkKeys(options, ['consistency', 'signal'], 'backup');
+    const { consistency, signal } = checkQueryOptions(options);
+    return new BackupReader(this.#deps.clock, (query) => this.#ask(query, signal)).lines(consistency);
+  }
+
+  restore(lines: Iterable<string> | AsyncIterable<string>, options: RestoreOptions = {}): Promise<void> {
+    return this.#administer(options, (requests) => this.#restorer(requests).restore(lines, options));
+  }
+
+  unseal(options: RestoreOptions = {}): Promise<void> {
+    return this.#administer(options, (requests) => this.#restorer(requests).unseal(options));
+  }
+
+  replace(nodeId: string, options?: SignalOptions): Promise<void> {
+    return this.#administer(options, (requests) => requests.replace(nodeId));
+  }
+
+  raiseTokens(options: RaiseTokensOptions): Promise<void> {
+    return this.#administer(options, (requests) => requests.raiseTokens(options));
+  }
+
+  async members(options?: SignalOptions): Promise<readonly ClusterMember[]> {
+    return membersIn(await this.askStatus(options));
+  }
+
+  addMember(nodeId: string | readonly string[], options: AddMemberOptions = {}): Promise<void> {
+    return this.#administer(options, (requests) => requests.addMembers(nodeId, options));
+  }
+
+  removeMember(nodeId: string | readonly string[], options: RemoveMemberOptions = {}): Promise<void> {
+    return this.#administer(options, (requests) => requests.removeMembers(nodeId, options));
+  }
+
+  setMemberPolicy(policy: MemberPolicy, options?: SignalOptions): Promise<void> {
+    return this.#administer(options, (requests) => requests.setPolicy(policy));
+  }
+
+  resizeMembers(voters: number, options?: SignalOptions): Promise<void> {
+    return this.#administer(options, (requests) => requests.resizeMembers(voters));
+  }
+
   async holdLevel(options?: SignalOptions): Promise<void> {
     await this.changeSemaphoreLimit(levelHold.name, levelHold.held, { signal: signalIn(options) });
   }
 
-  /**
-   * Raises the feature level of the cluster to that of the leader's version. Nodes of earlier versions cannot return
-   * after that. The first call that needs a level also raises it, but no call needs level 4. Rejects with
-   * `UPGRADE_PENDING` while a node is not connected or runs an earlier version.
-   */
   async raiseLevel(options?: SignalOptions): Promise<void> {
     const signal = signalIn(options);
     const { limit } = await this.inspect(levelHold.name, { signal });
     if (limit === levelHold.held) await this.changeSemaphoreLimit(levelHold.name, levelHold.free, { signal });
-    await this.administer({ signal }, (requests) => requests.raiseLevel());
+    await this.#administer({ signal }, (requests) => requests.raiseLevel());
+  }
+
+  transferLeader(nodeId?: string, options?: SignalOptions): Promise<string> {
+    return this.#administer(options, (requests) => requests.transferLeader(nodeId, () => this.askStatus(options)));
+  }
+
+  close(options: GraceOptions = {}): Promise<void> {
+    this.#warnOfIgnored(options);
+    return this.#shutdown.close(options);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** @internal */
+  [inspect.custom](depth: number, options: InspectOptions): string {
+    return inspected(this, this.shown, depth, options);
   }
 
   /**
-   * Hands leadership of the cluster to the voter `nodeId`, or to any other one, and resolves with the id of the new leader.
-   * Locks and sessions stay. Has no effect if `nodeId` leads already. Rejects with a RangeError if there is no such voter,
-   * with `NOT_READY` and the reason if it cannot take over, and with `UPGRADE_PENDING` if the leader runs a release before
-   * 0.3.0.
-   *
-   * @example
-   * ```ts
-   * const leader = await node.transferLeader('b');
-   * ```
+   * Whether a request for a lock, or another one with a session, has no answer yet.
+   * @internal
    */
-  transferLeader(nodeId?: string, options?: SignalOptions): Promise<string> {
-    return this.administer(options, (requests) => requests.transferLeader(nodeId, () => this.askStatus(options)));
+  get isWaiting(): boolean {
+    return this.#pool.openRequests > 0;
+  }
+
+  /** @internal */
+  protected allowsGrace(options: GraceOptions): boolean {
+    return this.#shutdown.allowsGrace(options);
+  }
+
+  /**
+   * The names of the options of `close`.
+   * @internal
+   */
+  protected get closeOptions(): readonly string[] {
+    return ['gracePeriod', 'signal'];
+  }
+
+  /**
+   * What `console.log` shows.
+   * @internal
+   */
+  protected get shown(): Readonly<Record<string, unknown>> {
+    return {};
+  }
+
+  /** @internal */
+  protected get isClosed(): boolean {
+    return this.#shutdown.isClosed;
+  }
+
+  /** @internal */
+  protected get hasFailed(): boolean {
+    return this.#failure !== undefined;
+  }
+
+  /**
+   * Resolves with the reason when `fail` is called.
+   * @internal
+   */
+  protected get failed(): Promise<LockError | RangeError> {
+    return this.#failed;
+  }
+
+  /** @internal */
+  protected override get listenerList(): ListenerList {
+    this.#listeners ??= new ListenerList({
+      owner: 'a node or client',
+      events: providerEvents,
+      logger: this.#deps.logger,
+      about: () => this.shown,
+    });
+    return this.#listeners;
+  }
+
+  /**
+   * Asks the node that serves this provider for its status.
+   * @internal
+   */
+  protected async askStatus(options?: SignalOptions): Promise<NodeStatus> {
+    return decodeStatus((await this.#ask({ kind: 'status' }, signalIn(options))).value);
+  }
+
+  /**
+   * Ends all sessions and reads, and refuses all later calls, because the node has stopped by itself.
+   * @internal
+   */
+  protected fail(failure: Failure): void {
+    this.#failure ??= failure;
+    this.#pool.fail(failure);
+    // The gateway may end its reads itself, with an error of its own.
+    void Promise.resolve().then(() => [...this.#reads].forEach((end) => void end({ ok: false, failure })));
+    const reason = errorFor(failure);
+    this.#resolveFailed(reason);
+    this.emit('failed', reason);
+  }
+
+  /** Sends a query, and rejects if this provider is closed or has failed, or when the signal aborts. */
+  #ask(query: Query, signal?: AbortSignal): Promise<Answered> {
+    const refusal = this.#refusal;
+    if (refusal !== undefined) return Promise.reject(refusal);
+    return cancellable({ signal, what: 'the read', outcome: 'not-applied' }, () => this.#read(query));
+  }
+
+  /**
+   * Runs a call that changes the cluster itself. Rejects if this provider is closed or has failed, and when the signal
+   * aborts. `run` can send nothing after that.
+   */
+  async #administer<T = void>(
+    options: SignalOptions | undefined,
+    run: (requests: Administration) => Promise<T>,
+  ): Promise<T> {
+    const refusal = this.#refusal;
+    if (refusal !== undefined) throw refusal;
+    const { gateway, clock } = this.#deps;
+    const call = new AbortController();
+    const start = (): Promise<T> =>
+      new Promise((resolve, reject) => {
+        this.#administering.add(reject);
+        whenAborted(call.signal, () => this.#administering.delete(reject));
+        const requests = new Administration(gateway, clock, call.signal);
+        const catchingUp = this.#deps.catchingUp?.();
+        const ready = catchingUp && requests.awaitLeader(catchingUp, () => this.#pool.outage);
+        (ready?.then(() => run(requests)) ?? run(requests)).then(resolve, reject);
+      });
+    try {
+      return await cancellable(
+        { signal: signalIn(options), what: 'the change of the cluster', outcome: 'unknown' },
+        start,
+      ).catch(rethrow);
+    } finally {
+      call.abort();
+    }
+  }
+
+  #restorer(requests: Administration): Restorer {
+    return new Restorer(requests, this.#deps.clock, (query) => this.#ask(query));
+  }
+
+  #read(query: Query): Promise<Answered> {
+    const { gateway } = this.#deps;
+    const pool = this.#pool;
+    const end = pool.beginQuery();
+    return new Promise<QueryOutcome>((resolve) => {
+      const settle = (outcome: QueryOutcome): void => {
+        this.#reads.delete(settle);
+        resolve(outcome);
+      };
+      this.#reads.add(settle);
+      gateway.query(query, settle);
+    }).then((outcome) => {
+      end();
+      if (outcome.ok) return { value: outcome.value, appliedIndex: outcome.appliedIndex };
+      // Made here and not in the callback of the gateway, so that the stack has the lines of the callers.
+      throw failureWithOutage(outcome.failure, outcome.failure.code === 'CONNECTION' ? pool.outage : undefined);
+    });
+  }
+
+  /**
+   * A misspelt grace period frees locks while their work is running. It is no error, because a provider must close in any
+   * case. Other values than objects come from events, such as the name of a process signal.
+   */
+  #warnOfIgnored(options: GraceOptions): void {
+    if (typeof options !== 'object') return;
+    const known = this.closeOptions;
+    const ignored = Object.keys(options).filter((key) => !known.includes(key));
+    if (ignored.length === 0) return;
+    const text = `close ignores the unknown option ${ignored.map((key) => JSON.stringify(key)).join(', ')}`;
+    report(this.#deps.logger, { level: 'warn', text, about: { known: known.join(', ') } });
+  }
+
+  get #refusal(): Error | undefined {
+    if (this.isClosed) return closed('not-applied');
+    return this.#failure && errorFor(this.#failure, { outcome: 'not-applied' });
   }
 
   async #verify({ name, token }: HoldName, options: QueryOptions): Promise<boolean> {
     const { consistency, signal } = checkQueryOptions(options);
-    const { value } = await this.ask({ kind: 'verify', name, token, consistency }, signal);
+    const { value } = await this.#ask({ kind: 'verify', name, token, consistency }, signal);
     return decodeFlag(value);
   }
 }
+
+type Answered = { readonly value: unknown } & AsOf;
+
+const closed = (outcome: LockOutcome): ShuttingDownError =>
+  new ShuttingDownError('this node or client is closed', { outcome });
 
 /** The view of a name that is neither held nor waited for. */
 const noLock = (name: string) =>

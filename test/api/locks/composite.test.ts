@@ -10,6 +10,7 @@ import type { AcquireOutcome } from '../../../src/session/acquire/acquisition.ts
 import { acquireParams } from '../../acquire-params.ts';
 import { type Process, simulatedProcesses, ttlMs } from '../../session/process.ts';
 import { outcomeOf } from '../pair.ts';
+import { manualProvider } from '../provider/manual-provider.ts';
 
 const parts: readonly Part[] = ['a', 'b'].map((name) => ({ name, mode: 'X', permits: 1, limit: 0 }));
 
@@ -82,11 +83,10 @@ describe('useAll', () => {
 
   const setUp = () => {
     const { clock, cluster, process, holders } = simulatedProcesses();
-    const { pool, gateway } = process();
+    const { gateway } = process();
     const logged: string[] = [];
     const logger: Logger = { ...silent, warn: (_context, text) => logged.push(text) };
-    const shutDown = async (): Promise<void> => undefined;
-    const provider: LockProvider = new Provider({ gateway, pool, clock, logger, closeTimeout: 100, shutDown });
+    const provider: LockProvider = manualProvider(Provider, { gateway, clock, logger });
     const endSession = (): void => {
       cluster.closeSession(cluster.table.views.sessions()[0]?.session ?? 0);
       clock.pass(20);

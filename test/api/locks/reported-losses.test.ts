@@ -5,10 +5,10 @@ import { Provider } from '../../../src/api/provider/index.ts';
 import { Mutex } from '../../../src/facades/mutex.ts';
 import { WebLocks } from '../../../src/facades/web-locks.ts';
 import type { HoldfastProvider } from '../../../src/index.ts';
-import { silentLogger } from '../../../src/platform/index.ts';
 import type { TestCluster } from '../../../src/testing/public.ts';
 import { simulatedProcesses } from '../../session/process.ts';
 import { codeOf, start } from '../../testing/start.ts';
+import { manualProvider } from '../provider/manual-provider.ts';
 
 const by = { actor: 'a test', reason: '' };
 
@@ -101,9 +101,8 @@ it('a web lock whose grant and loss arrive together rejects, and its callback do
 
 function providerOnManualClock() {
   const { clock, process, holders } = simulatedProcesses();
-  const { gateway, pool } = process();
-  const shutDown = async (): Promise<void> => undefined;
-  const provider = new Provider({ gateway, pool, clock, logger: silentLogger, closeTimeout: 0, shutDown });
+  const { gateway } = process();
+  const provider = manualProvider(Provider, { gateway, clock });
   return { clock, holders, provider };
 }
 

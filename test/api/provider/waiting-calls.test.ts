@@ -5,10 +5,10 @@ import { Mutex } from '../../../src/facades/mutex.ts';
 import { WebLocks } from '../../../src/facades/web-locks.ts';
 import type { Failure } from '../../../src/gateway/index.ts';
 import type { HoldfastProvider, QueuePlace, SignalOptions } from '../../../src/index.ts';
-import { silentLogger } from '../../../src/platform/index.ts';
 import { createTestCluster, type TestCluster } from '../../../src/testing/public.ts';
 import { simulatedProcesses } from '../../session/process.ts';
 import { codeOf, start } from '../../testing/start.ts';
+import { manualProvider } from './manual-provider.ts';
 
 const by = { actor: 'a test', reason: '' };
 const guard = { name: 'guard', token: 1 };
@@ -337,9 +337,8 @@ it('a pending read rejects when the node of its process fails, also if the conne
     }
   }
   const { clock, process } = simulatedProcesses();
-  const { gateway, pool } = process();
-  const shutDown = async (): Promise<void> => undefined;
-  const provider = new FailingProvider({ gateway, pool, clock, logger: silentLogger, closeTimeout: 0, shutDown });
+  const { gateway } = process();
+  const provider = manualProvider(FailingProvider, { gateway, clock });
   const code = codeOf(provider.inspect('x'));
   provider.fail({ code: 'BACKEND', text: 'the disk has failed' });
   expect(await code).toBe('BACKEND');
