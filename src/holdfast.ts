@@ -124,7 +124,7 @@ export class HoldfastNode extends Provider {
   }
 }
 
-/** See `ProviderDeps.catchingUp`. */
+/** See `ClusterCallsDeps.catchingUp`. */
 function catchingUpOf(runtime: NodeEnvironment['runtime']): () => Promise<void> | undefined {
   let isOver = false;
   const over = new Promise<void>((resolve) => {

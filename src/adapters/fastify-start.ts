@@ -10,7 +10,7 @@ const marginMs = 250;
 /** The share of the plugin's time for `readyTimeout`, whose error says more. The rest is for opening the store. */
 const readyShare = 0.9;
 
-const defaultReadyTimeout = 30_000;
+const defaultReadyTimeoutMs = 30_000;
 
 /**
  * Opens a node or client within the time that Fastify gives a plugin, and closes it with the application. `graceMs` is asked
@@ -24,7 +24,7 @@ export async function startProvider(
   const { pluginTimeout = 0 } = app.initialConfig;
   const lastMs = Math.max(pluginTimeout / 2, pluginTimeout - marginMs);
   const limitMs = Math.ceil(lastMs * readyShare);
-  const isCut = limitMs > 0 && limitMs < (options.readyTimeout ?? defaultReadyTimeout);
+  const isCut = limitMs > 0 && limitMs < (options.readyTimeout ?? defaultReadyTimeoutMs);
   // A Fastify without a log has a logger without a level, which would swallow the process warnings.
   const { logger = app.log.level === undefined ? undefined : app.log } = options;
   const all = { ...options, logger, ...(isCut ? { readyTimeout: limitMs } : {}) };

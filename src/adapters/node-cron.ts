@@ -10,7 +10,7 @@ import {
 } from '../api/locks/index.ts';
 import { wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
-import { checkJob } from './job-arguments.ts';
+import { checkJob } from './scheduled-job.ts';
 
 /**
  * Returns a function for `cron.schedule` of node-cron 4. It runs `work` once for each scheduled time, however many processes

@@ -117,12 +117,12 @@ export interface ListenerListOptions {
 /** A function with any arguments. */
 export type AnyListener = (...args: never) => void;
 
-interface Entry {
+interface Subscription {
   readonly listener: AnyListener;
   readonly isOnce: boolean;
 }
 
-interface BoundEntry extends Entry {
+interface BoundSubscription extends Subscription {
   /** Calls the listener in the async context in which it was added. */
   readonly call: (args: readonly unknown[]) => void;
 }
@@ -142,7 +142,7 @@ const errorEvent = 'error';
  */
 export class ListenerList {
   readonly #options: ListenerListOptions;
-  readonly #entries = new Map<string, readonly BoundEntry[]>();
+  readonly #subscriptions = new Map<string, readonly BoundSubscription[]>();
   /** The events that were emitted for good. */
   #final: Map<string, FinalEvent> | undefined;
 
@@ -151,15 +151,15 @@ export class ListenerList {
   }
 
   /** Adding the same function again has no effect. */
-  add(event: string | symbol, entry: Entry, isFirst = false): void {
+  add(event: string | symbol, subscription: Subscription, isFirst = false): void {
     const name = this.#check(event);
-    if (typeof entry.listener !== 'function') throw wrongType('a listener must be a function');
-    const entries = this.#of(name);
-    if (entries.some(({ listener }) => listener === entry.listener)) return;
-    const call = bindContext((args: readonly unknown[]) => Reflect.apply(entry.listener, undefined, args));
-    const bound: BoundEntry = { ...entry, call };
-    this.#entries.set(name, isFirst ? [bound, ...entries] : [...entries, bound]);
-    if (entries.length === 0) this.#options.changed?.(name, true);
+    if (typeof subscription.listener !== 'function') throw wrongType('a listener must be a function');
+    const subscriptions = this.#of(name);
+    if (subscriptions.some(({ listener }) => listener === subscription.listener)) return;
+    const call = bindContext((args: readonly unknown[]) => Reflect.apply(subscription.listener, undefined, args));
+    const bound: BoundSubscription = { ...subscription, call };
+    this.#subscriptions.set(name, isFirst ? [bound, ...subscriptions] : [...subscriptions, bound]);
+    if (subscriptions.length === 0) this.#options.changed?.(name, true);
     const final = this.#final?.get(name);
     if (final === undefined) return;
     void Promise.resolve().then(() => {
@@ -169,10 +169,10 @@ export class ListenerList {
 
   remove(event: string | symbol, listener: unknown): void {
     const name = this.#check(event);
-    const entries = this.#of(name);
-    const rest = entries.filter((entry) => entry.listener !== listener);
-    if (rest.length === entries.length) return;
-    this.#entries.set(name, rest);
+    const subscriptions = this.#of(name);
+    const rest = subscriptions.filter((subscription) => subscription.listener !== listener);
+    if (rest.length === subscriptions.length) return;
+    this.#subscriptions.set(name, rest);
     if (rest.length === 0) this.#options.changed?.(name, false);
   }
 
@@ -186,9 +186,9 @@ export class ListenerList {
   /** Returns whether the event had listeners. */
   emit(event: string | symbol, args: readonly unknown[]): boolean {
     const name = this.#check(event);
-    const entries = this.#of(name);
-    for (const entry of entries) this.#call(name, entry, args);
-    return entries.length > 0;
+    const subscriptions = this.#of(name);
+    for (const subscription of subscriptions) this.#call(name, subscription, args);
+    return subscriptions.length > 0;
   }
 
   /**
@@ -200,7 +200,7 @@ export class ListenerList {
     if (this.#final.has(event)) return;
     const final: FinalEvent = { args, told: new WeakSet() };
     this.#final.set(event, final);
-    for (const entry of this.#of(event)) this.#tell(event, entry, final);
+    for (const subscription of this.#of(event)) this.#tell(event, subscription, final);
   }
 
   /** The listeners of an event, in the order of their calls. */
@@ -210,16 +210,16 @@ export class ListenerList {
 
   /** The events that have listeners. */
   get names(): readonly string[] {
-    return [...this.#entries].filter(([, entries]) => entries.length > 0).map(([name]) => name);
+    return [...this.#subscriptions].filter(([, subscriptions]) => subscriptions.length > 0).map(([name]) => name);
   }
 
-  #tell(name: string, entry: BoundEntry, { args, told }: FinalEvent): void {
-    if (told.has(entry.listener)) return;
-    told.add(entry.listener);
-    this.#call(name, entry, args);
+  #tell(name: string, subscription: BoundSubscription, { args, told }: FinalEvent): void {
+    if (told.has(subscription.listener)) return;
+    told.add(subscription.listener);
+    this.#call(name, subscription, args);
   }
 
-  #call(name: string, { listener, isOnce, call }: BoundEntry, args: readonly unknown[]): void {
+  #call(name: string, { listener, isOnce, call }: BoundSubscription, args: readonly unknown[]): void {
     if (isOnce) this.remove(name, listener);
     try {
       call(args);
@@ -230,8 +230,8 @@ export class ListenerList {
     }
   }
 
-  #of(name: string): readonly BoundEntry[] {
-    return this.#entries.get(name) ?? [];
+  #of(name: string): readonly BoundSubscription[] {
+    return this.#subscriptions.get(name) ?? [];
   }
 
   #check(event: string | symbol): string {

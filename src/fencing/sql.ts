@@ -166,10 +166,10 @@ class Writer {
 
 const columnsOf = (columns: SqlColumns, what: string): readonly (readonly [string, unknown])[] => {
   if (typeof columns !== 'object' || columns === null) throw wrongType(`${what} must be an object of columns`);
-  const entries = Object.entries(columns);
-  const missing = entries.find(([, value]) => value === undefined)?.[0];
+  const pairs = Object.entries(columns);
+  const missing = pairs.find(([, value]) => value === undefined)?.[0];
   if (missing !== undefined) throw wrongType(`${what}: ${JSON.stringify(missing)} is undefined`);
-  return entries;
+  return pairs;
 };
 
 /**
@@ -177,11 +177,11 @@ const columnsOf = (columns: SqlColumns, what: string): readonly (readonly [strin
  * because nothing equals null in SQL.
  */
 const someOf = (columns: SqlColumns, what: string): readonly (readonly [string, unknown])[] => {
-  const entries = columnsOf(columns, what);
-  if (entries.length === 0) throw wrongType(`${what} must have at least one column`);
-  const nothing = entries.find(([, value]) => value === null)?.[0];
+  const pairs = columnsOf(columns, what);
+  if (pairs.length === 0) throw wrongType(`${what} must have at least one column`);
+  const nothing = pairs.find(([, value]) => value === null)?.[0];
   if (nothing !== undefined) throw wrongType(`${what}: ${JSON.stringify(nothing)} is null, which equals nothing`);
-  return entries;
+  return pairs;
 };
 
 const refuseTwice = (columns: readonly (readonly [string, unknown])[]): void => {

@@ -2,7 +2,7 @@
 
 export { NodeClock } from './node-clock.ts';
 export { RandomStream } from './random-stream.ts';
-export { seededRandom } from './seeded-random.ts';
+export { seededRandom } from './random-stream.ts';
 export {
   type ClientRoute,
   type SimulatedClient,

@@ -11,7 +11,7 @@ export interface PeerNetworkDeps {
   processAt(address: string): SimulatedProcess | undefined;
   /** Whether messages from one host to another are lost: all, or those that `path` carries. */
   isCut(from: string, to: string, path?: Path): boolean;
-  /** Delays in ms until each copy of a packet arrives. An empty list loses the packet, two entries duplicate it. */
+  /** Delays in ms until each copy of a packet arrives. An empty list loses the packet, two delays duplicate it. */
   arrivals(from: string, to: string, packet: Packet | undefined): readonly number[];
   /** Returns the packet as the receiver gets it. */
   inTransit(packet: Packet): Packet;

@@ -1,3 +1,5 @@
+import { type Random } from '../platform/index.ts';
+
 /** FNV-1a over 16-bit units, with a final mix so that similar seeds give unrelated values. */
 function hash(text: string, basis: number): number {
   let state = basis >>> 0;
@@ -71,3 +73,9 @@ export class RandomStream {
     return min * (max / min) ** this.unit();
   }
 }
+
+/** The random source of a simulated node, in place of `systemRandom`. All numbers come from one stream. */
+export const seededRandom = (stream: RandomStream): Random => ({
+  u32: () => stream.u32(),
+  hex: (bytes) => Array.from({ length: bytes }, () => (stream.u32() & 0xff).toString(16).padStart(2, '0')).join(''),
+});

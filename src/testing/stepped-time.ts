@@ -1,6 +1,6 @@
 import { type Timer, unpatchedTimers } from '../platform/index.ts';
 import type { TimeControl } from './time-control.ts';
-import { yieldToEventLoop } from './unpatched-timers.ts';
+import { yieldToEventLoop } from './time-control.ts';
 import { VirtualTime } from './virtual-time.ts';
 
 /**

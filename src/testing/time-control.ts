@@ -1,4 +1,5 @@
-import type { VirtualTime } from './virtual-time.ts';
+import { type VirtualTime } from './virtual-time.ts';
+import { unpatchedTimers } from '../platform/index.ts';
 
 /** Controls how time passes in a test cluster. */
 export interface TimeControl {
@@ -10,3 +11,7 @@ export interface TimeControl {
   /** Stops all events. Nothing keeps the process running afterwards. */
   close(): void;
 }
+
+/** Lets pending promise callbacks and I/O events run. */
+export const yieldToEventLoop = (): Promise<void> =>
+  new Promise((resolve) => void unpatchedTimers.setImmediate(resolve));

@@ -9,8 +9,8 @@ import {
 import type { HoldfastClient } from '../../api/provider/index.ts';
 import { ShuttingDownError, wrongType } from '../../errors.ts';
 import type { HoldfastNode } from '../../holdfast.ts';
-import { checkJob } from '../job-arguments.ts';
-import { ManualCalls, manualCallText } from '../manual-calls.ts';
+import { checkJob } from '../scheduled-job.ts';
+import { ManualCalls, manualCallText } from '../scheduled-job.ts';
 import { NameTemplate } from '../name-template.ts';
 import { callValues } from './call-values.ts';
 import { runUnder } from './current-lock.ts';

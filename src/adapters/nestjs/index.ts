@@ -3,4 +3,4 @@
 export { currentLock } from './current-lock.ts';
 export { HOLDFAST, InjectHoldfast, OncePerTick, OnLeader, type OnLeaderOptions, WithLock } from './decorators.ts';
 export { HoldfastModule } from './module.ts';
-export type { HoldfastModuleAsyncOptions, HoldfastModuleOptions } from './options.ts';
+export type { HoldfastModuleAsyncOptions, HoldfastModuleOptions } from './module.ts';

@@ -1,12 +1,23 @@
 import { types } from 'node:util';
 import { type DynamicModule, Logger, Module, type Provider } from '@nestjs/common';
 import { DiscoveryModule, DiscoveryService, MetadataScanner } from '@nestjs/core';
-import type { HoldfastClient } from '../../api/provider/index.ts';
+import { type HoldfastClient } from '../../api/provider/index.ts';
 import { Holdfast, type HoldfastNode } from '../../holdfast.ts';
-import type { Logger as HoldfastLogger } from '../../platform/index.ts';
+import { type Logger as HoldfastLogger } from '../../platform/index.ts';
 import { HOLDFAST } from './decorators.ts';
-import type { HoldfastModuleAsyncOptions, HoldfastModuleOptions } from './options.ts';
 import { HoldfastRuntime } from './runtime.ts';
+import { type InjectionToken, type ModuleMetadata, type OptionalFactoryDependency } from '@nestjs/common';
+import { type ConnectOptions, type HoldfastOptions } from '../../options.ts';
+
+/** Options of `Holdfast.connect` if they have `endpoints`, otherwise those of `Holdfast.open`. */
+export type HoldfastModuleOptions = HoldfastOptions | ConnectOptions;
+
+/** Options of `HoldfastModule.forRootAsync`. */
+export interface HoldfastModuleAsyncOptions extends Pick<ModuleMetadata, 'imports'> {
+  /** What `useFactory` gets as arguments, such as `ConfigService`. */
+  readonly inject?: (InjectionToken | OptionalFactoryDependency)[] | undefined;
+  readonly useFactory: (...args: never[]) => HoldfastModuleOptions | Promise<HoldfastModuleOptions>;
+}
 
 /**
  * A global module with a node or client, for `@InjectHoldfast()`, `@WithLock`, `@OnLeader` and `@OncePerTick`. Closes it in
@@ -54,14 +65,15 @@ const start = (options: HoldfastModuleOptions): Promise<HoldfastNode | HoldfastC
 function nestLogger(): HoldfastLogger {
   const logger = new Logger('Holdfast');
   const log =
-    (level: 'warn' | 'error') =>
+    (logLevel: 'warn' | 'error') =>
     ({ err, ...about }: { readonly err?: unknown }, text: string): void => {
       const subject = Object.entries(about).map(([name, value]) => ` ${name}=${String(value)}`);
       const error = types.isNativeError(err) ? err : undefined;
       const cause = error === undefined ? '' : `: ${error.message}`;
-      if (level === 'warn') logger.warn(`${text}${cause}${subject.join('')}`);
+      if (logLevel === 'warn') logger.warn(`${text}${cause}${subject.join('')}`);
       else logger.error(`${text}${cause}${subject.join('')}`, error?.stack);
     };
   const nothing = (): undefined => undefined;
   return { debug: nothing, info: nothing, warn: log('warn'), error: log('error') };
 }
+

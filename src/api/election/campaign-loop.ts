@@ -1,5 +1,5 @@
 import { LockError } from '../../errors.ts';
-import type { Clock, Timer } from '../../platform/index.ts';
+import { backoffMs, type Clock, type Timer } from '../../platform/index.ts';
 import type { AcquireOutcome, AcquireRequest, Hold, PendingCall, SessionPool } from '../../session/index.ts';
 
 /** What a `CampaignLoop` requests, and how often. */
@@ -169,8 +169,8 @@ export class CampaignLoop {
 
   get #delayMs(): number {
     const { retryDelayMs } = this.#plan;
-    const grown = retryDelayMs * 2 ** Math.max(0, this.#failures - 1);
-    return Math.min(grown, Math.max(retryDelayMs, retryDelayMsMax));
+    const range = { minMs: retryDelayMs, maxMs: Math.max(retryDelayMs, retryDelayMsMax) };
+    return backoffMs(range, Math.max(0, this.#failures - 1));
   }
 
   #end(failure?: { readonly error: unknown }): void {

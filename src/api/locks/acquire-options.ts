@@ -189,7 +189,7 @@ const absent: CheckedOptions = {
 
 /**
  * Neither `reentrant` nor `localHandOff` can be combined with a ticket: several handles share one hold, which can have
- * only the ticket of the first. A further entry would keep the hold from being handed on.
+ * only the ticket of the first. A reentry would keep the hold from being handed on.
  */
 const checkTransfer = (options: ReentrantOptions): boolean => {
   const { transferable = false, sticky = false, secret, reentrant, localHandOff } = options;

@@ -7,7 +7,7 @@ import type { AcquireTarget, LockContext } from './acquire.ts';
 import { LockHandle } from './handle.ts';
 import { type LockRequest, partsOf } from './lock-requests.ts';
 import { ReaderWriterHandle } from './reader-writer-handle.ts';
-import { awaitRelease, releaseOver } from './release-wait.ts';
+import { awaitRelease, releaseOver } from './handle.ts';
 import { SemaphoreHandle } from './semaphore.ts';
 
 /** The handle of one lock of several: the same as from the `acquire` of that lock. */

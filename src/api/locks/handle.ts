@@ -2,12 +2,13 @@ import { type InspectOptions, inspect } from 'node:util';
 import { type ForcedBy, type LockKindName, LockLostError } from '../../errors.ts';
 import { type OutageSource, timeoutError } from '../../gateway/index.ts';
 import { BoundAbortController, inspected, type Logger, withCallerStack } from '../../platform/index.ts';
-import type { Hold, HoldListener, ReleaseOutcome } from '../../session/index.ts';
-import type { SignalOptions } from '../arguments.ts';
+import { type Hold, type HoldListener, type ReleaseOutcome } from '../../session/index.ts';
+import { type SignalOptions } from '../arguments.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
-import type { QueryOptions } from '../queries/index.ts';
-import type { AcquireTarget, LockContext, Verify } from './acquire.ts';
-import { awaitRelease, releaseOver } from './release-wait.ts';
+import { type QueryOptions } from '../queries/index.ts';
+import { type AcquireTarget, type LockContext, type Verify } from './acquire.ts';
+import { rethrow, whenAborted } from '../../platform/index.ts';
+import { cancelledError, signalIn } from '../arguments.ts';
 
 /** The events of a handle, with the arguments of their listeners. */
 export interface HandleEvents {
@@ -347,3 +348,27 @@ export const exclusiveTarget = (name: string, { logger, pool, verify }: LockCont
   shown: () => `lock ${JSON.stringify(name)}`,
   handleOf: (hold) => new LockHandle(hold, { logger, verify, ttlMs: pool.ttlMs, pool }),
 });
+
+/** What further calls of `release` return once the first one has settled. */
+export const releaseOver: Promise<void> = Promise.resolve();
+
+/**
+ * Waits for the release of a handle, which has begun, until the option `signal` aborts. So a signal never keeps a lock from
+ * being released, not even if it has aborted before, which is common in a `finally` block. Nor does it hide a known loss.
+ */
+export function awaitRelease(
+  release: Promise<void>,
+  handle: { readonly loss: LockLostError | undefined },
+  options: SignalOptions | undefined,
+): Promise<void> {
+  if (options === undefined || release === releaseOver) return release;
+  return new Promise<void>((resolve, reject) => {
+    let forget: (() => void) | undefined;
+    release.finally(() => forget?.()).then(resolve, reject);
+    const signal = signalIn(options);
+    const abort = (): void =>
+      reject(handle.loss ?? cancelledError({ signal, what: 'waiting for the release', outcome: 'unknown' }));
+    if (signal?.aborted === true) abort();
+    else forget = signal && whenAborted(signal, abort);
+  }).catch(rethrow);
+}

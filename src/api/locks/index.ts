@@ -59,4 +59,4 @@ export { ReaderWriterHandle, type ReaderWriterMode } from './reader-writer-handl
 export { DistributedReaderWriterLock } from './reader-writer-lock.ts';
 export { DistributedRegister, type RegisterEntry, type RegisterWrite, type RegisterWriteOptions } from './register.ts';
 export { checkMaxCount, DistributedSemaphore, SemaphoreHandle, type SemaphoreOptions } from './semaphore.ts';
-export { changeSemaphoreLimit, type GuardOptions } from './semaphore-limit.ts';
+export { changeSemaphoreLimit, type GuardOptions } from './semaphore.ts';

@@ -1,15 +1,17 @@
 import { types } from 'node:util';
 import { FencedError, LockError, LockLostError, outOfRange, wrongType } from '../../errors.ts';
-import type { Consistency } from '../../gateway/index.ts';
+import { type Consistency } from '../../gateway/index.ts';
 import { type Clock, type Logger, reasonOf, whenAborted } from '../../platform/index.ts';
 import { checkKeys, checkSignal } from '../arguments.ts';
-import type { LockInspection } from '../queries/index.ts';
+import { type LockInspection } from '../queries/index.ts';
 import { runWhileHeld } from './acquire.ts';
 import { type AcquireOptions, checkTimeout } from './acquire-options.ts';
-import type { LockHandle } from './handle.ts';
-import type { DistributedLock } from './lock.ts';
-import type { DistributedRegister } from './register.ts';
-import { TickWait, type TickWaitDeps } from './tick-wait.ts';
+import { type LockHandle } from './handle.ts';
+import { type DistributedLock } from './lock.ts';
+import { type DistributedRegister } from './register.ts';
+import { CancelledError, TimeoutError } from '../../errors.ts';
+import { errorFor, type OutageSource, withOutage } from '../../gateway/index.ts';
+import { rethrow } from '../../platform/index.ts';
 
 /** Options of `oncePerTick`. */
 export interface TickOptions extends Pick<AcquireOptions, 'timeout' | 'signal'> {
@@ -36,6 +38,12 @@ export interface AdapterTickOptions extends TickOptions {
 
 /** `ran`: false if the slot was done already, or was skipped. `value` is what the work has returned. */
 export type TickResult<T> = { readonly ran: true; readonly value: T } | { readonly ran: false };
+
+/** What a `TickWait` needs to know of the node or client. */
+export interface TickWaitDeps {
+  readonly clock: Clock;
+  readonly pool: OutageSource & { whenStopped(listener: () => void): () => void };
+}
 
 /** What a scheduled job uses. The lock and the register have the name of the job. */
 export interface TickParts extends TickWaitDeps {
@@ -275,3 +283,99 @@ function checkSlot(slot: unknown): number {
     throw outOfRange(`slot ${ms} is before the year 2000: expected milliseconds since 1970, not seconds`);
   return ms;
 }
+
+/** How long to rest after an error, in milliseconds: some come at once. */
+const restMs = 200;
+
+/**
+ * The time before the work of `oncePerTick` begins. It has several steps: reads, an acquire, and rests after errors. They
+ * share one deadline and one signal.
+ */
+class TickWait {
+  readonly #deps: TickWaitDeps;
+  readonly #job: string;
+  readonly #timeoutMs: number;
+  readonly #signal: AbortSignal | undefined;
+  readonly #until: number;
+  readonly #forgetPool: () => void;
+  #isStopped = false;
+  #wake: (() => void) | undefined;
+
+  /** A `timeoutMs` of 0 or less allows one attempt, whose steps have their own limits. */
+  constructor(deps: TickWaitDeps, job: string, timeoutMs: number, signal: AbortSignal | undefined) {
+    this.#deps = deps;
+    this.#job = job;
+    this.#timeoutMs = timeoutMs;
+    this.#signal = signal;
+    this.#until = deps.clock.now() + timeoutMs;
+    this.#forgetPool = deps.pool.whenStopped(() => {
+      this.#isStopped = true;
+      this.#wake?.();
+    });
+  }
+
+  /** Whether the node or client has closed or failed since the call. */
+  get isStopped(): boolean {
+    return this.#isStopped;
+  }
+
+  get isOver(): boolean {
+    return this.#deps.clock.now() >= this.#until;
+  }
+
+  /** The `timeout` for an acquire that begins now. */
+  get leftMs(): number | undefined {
+    if (this.#timeoutMs <= 0) return 0;
+    const leftMs = Math.max(1, Math.ceil(this.#until - this.#deps.clock.now()));
+    return leftMs > Number.MAX_SAFE_INTEGER ? undefined : leftMs;
+  }
+
+  /** Settles as the step does, but rejects at the deadline and when the signal aborts. */
+  limit<T>(step: () => Promise<T>): Promise<T> {
+    const { leftMs = 0 } = this;
+    return this.#race(step, leftMs > 0 ? leftMs : undefined);
+  }
+
+  /** Waits a moment, but not beyond the deadline, the signal or the end of the node or client. */
+  async rest(): Promise<void> {
+    if (this.#isStopped) return;
+    const woken = new Promise<void>((resolve) => {
+      this.#wake = resolve;
+    });
+    const timer = this.#deps.clock.after(Math.min(restMs, this.leftMs ?? restMs), () => this.#wake?.());
+    await this.#race(() => woken, undefined).finally(() => timer.cancel());
+  }
+
+  end(): void {
+    this.#forgetPool();
+  }
+
+  #race<T>(step: () => Promise<T>, limitMs: number | undefined): Promise<T> {
+    const signal = this.#signal;
+    if (signal?.aborted === true) return Promise.reject(cancelled(signal));
+    return new Promise<T>((resolve, reject) => {
+      const forget = signal && whenAborted(signal, () => fail(cancelled(signal)));
+      const timer = limitMs === undefined ? undefined : this.#deps.clock.after(limitMs, () => fail(this.#late()));
+      const cleanUp = (): void => {
+        forget?.();
+        timer?.cancel();
+      };
+      const fail = (error: unknown): void => {
+        cleanUp();
+        reject(error);
+      };
+      step().then(resolve, reject).finally(cleanUp);
+    }).catch(rethrow);
+  }
+
+  /** It always has a cause, because a `TimeoutError` without one means that the lock was busy. */
+  #late(): TimeoutError {
+    const { outage } = this.#deps.pool;
+    const text = `job ${JSON.stringify(this.#job)} could not begin within ${this.#timeoutMs} ms`;
+    const why = outage ?? { code: 'CONNECTION', text: 'the cluster has not answered in time' };
+    return new TimeoutError(withOutage(text, why), { cause: errorFor(why) });
+  }
+}
+
+const cancelled = (signal: AbortSignal): CancelledError =>
+  new CancelledError('the signal of oncePerTick aborted', { cause: reasonOf(signal) });

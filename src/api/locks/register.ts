@@ -59,8 +59,8 @@ export class DistributedRegister {
   async get(options: QueryOptions = {}): Promise<RegisterEntry | null> {
     const { consistency, signal } = checkQueryOptions(options);
     const { value, appliedIndex } = await this.#deps.ask({ kind: 'register', name: this.name, consistency }, signal);
-    const entry = decodeRegister(value);
-    return entry === null ? null : { ...entry, appliedIndex };
+    const view = decodeRegister(value);
+    return view === null ? null : { ...view, appliedIndex };
   }
 
   /**

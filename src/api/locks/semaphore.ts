@@ -1,22 +1,27 @@
 import { permitsMax } from '../../commands/index.ts';
 import { outOfRange, wrongType } from '../../errors.ts';
-import type { Hold } from '../../session/index.ts';
-import {
-  type AcquireTarget,
-  acquireHandle,
-  type LockContext,
-  runWhileHeld,
-  type Scope,
-  scopeOf,
-  tryAcquireHandle,
-} from './acquire.ts';
+import { type Hold } from '../../session/index.ts';
+import { type AcquireTarget, acquireHandle, type LockContext, runWhileHeld, type Scope, scopeOf, tryAcquireHandle } from './acquire.ts';
 import { type AcquireOptions, copyOptions } from './acquire-options.ts';
 import { LockHandle } from './handle.ts';
+import { errorForAnswer, type SessionPool } from '../../session/index.ts';
+import { checkKeys, checkSignal, type SignalOptions } from '../arguments.ts';
+import { checkGuard, type HoldReference } from './hold-reference.ts';
+import { answerTo } from './immediate-request.ts';
 
 /** Options for acquiring permits of a semaphore. */
 export interface SemaphoreOptions extends AcquireOptions {
   /** How many permits to acquire, all or none: 1 to the semaphore's `maxCount`. Default: 1. */
   readonly permits?: number | undefined;
+}
+
+/** Options of a call that changes a setting for all processes. */
+export interface GuardOptions extends SignalOptions {
+  /**
+   * A hold that must be current when the cluster makes the change. It can be a hold of any lock and of any process.
+   * Otherwise nothing is changed, and the call rejects with a `FencedError`.
+   */
+  readonly guard?: HoldReference | undefined;
 }
 
 /** Held permits of a semaphore, which are released together. */
@@ -126,3 +131,22 @@ export const checkMaxCount = (maxCount: unknown): number => {
   if (Number.isInteger(maxCount) && maxCount >= 1 && maxCount <= permitsMax) return maxCount;
   throw outOfRange(`maxCount must be a whole number from 1 to ${permitsMax}, not ${maxCount}`);
 };
+
+/** Sets how many permits a semaphore has. See `LockProvider.changeSemaphoreLimit`. */
+export async function changeSemaphoreLimit(
+  pool: SessionPool,
+  { name, limit }: { readonly name: string; readonly limit: number },
+  options: GuardOptions = {},
+): Promise<void> {
+  checkKeys(options, ['guard', 'signal'], 'a change of a limit');
+  const signal = checkSignal(options.signal);
+  const guard = options.guard === undefined ? undefined : checkGuard(options.guard);
+  const request = { kind: 'limit', name, limit } as const;
+  const params = {
+    body: guard === undefined ? request : ({ kind: 'guarded', guard, request } as const),
+    undone: `the limit of semaphore ${JSON.stringify(name)} was not changed`,
+  };
+  const answer = await answerTo(pool, params, { signal, what: `the change of the limit of ${JSON.stringify(name)}` });
+  const parts = [{ name, mode: 'S', permits: 1, limit }] as const;
+  if (answer.kind !== 'limit-changed') throw errorForAnswer({ name, parts, guard }, answer);
+}

@@ -14,7 +14,7 @@ export {
   type RemoveMemberOptions,
 } from './administration.ts';
 export type { BackupOptions, RestoreOptions } from './backups.ts';
-export { connect } from './connect.ts';
+export { connect } from './opening.ts';
 export { type FleetEvents, type FleetListener, FleetProvider } from './fleet-provider.ts';
 export { HoldfastClient } from './holdfast-client.ts';
 export type { HoldfastProvider, ProviderEvents } from './holdfast-provider.ts';

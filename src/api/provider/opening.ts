@@ -1,5 +1,9 @@
 import { outsideCallers } from '../../platform/index.ts';
 import { cancelledError } from '../arguments.ts';
+import { type ConnectOptions } from '../../options.ts';
+import { loadPart } from '../../platform/index.ts';
+import { checkClientOptions, verifyTls } from '../../settings.ts';
+import { type HoldfastClient } from './holdfast-client.ts';
 
 /**
  * Opens a node or client. Its connections serve all callers, so they do not get the async context of this one.
@@ -21,3 +25,13 @@ export async function opening<P extends { close(): Promise<void> }>(
   }
   throw cancelledError({ signal, what, outcome: 'not-applied' });
 }
+
+/** See `Holdfast.connect`. Only a program that connects loads gRPC, which takes longer than the rest of the package. */
+export const connect = async (options: ConnectOptions): Promise<HoldfastClient> => {
+  const settings = checkClientOptions(options);
+  const { openClient } = await loadPart(() => import('./open-client.ts'), 'src/api/provider/open-client.js');
+  return await opening({ signal: settings.signal, what: 'connect' }, async () => {
+    await verifyTls(settings.tls, settings.logger);
+    return await openClient(settings);
+  });
+};

@@ -1,19 +1,17 @@
 import { type InspectOptions, inspect } from 'node:util';
 import { type HoldName, levelHold } from '../../commands/index.ts';
-import { type LockError, type LockOutcome, ShuttingDownError, wrongType } from '../../errors.ts';
+import { type LockError, wrongType } from '../../errors.ts';
 import {
   decodeStatus,
   errorFor,
   type Failure,
-  failureWithOutage,
   type NodeStatus,
   type Query,
-  type QueryOutcome,
-} from '../../gateway/index.ts';
+  } from '../../gateway/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
-import { inspected, type Logger, report, rethrow, whenAborted } from '../../platform/index.ts';
+import { inspected, type Logger, report,  } from '../../platform/index.ts';
 import { SessionPool, type SessionPoolOptions } from '../../session/index.ts';
-import { cancellable, checkKeys, checkName, type SignalOptions, signalIn } from '../arguments.ts';
+import { checkKeys, checkName, type SignalOptions, signalIn } from '../arguments.ts';
 import { Election, type QueryCluster } from '../election/index.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
 import {
@@ -63,7 +61,6 @@ import {
   writeTarget,
 } from '../locks/index.ts';
 import {
-  type AsOf,
   askForEvents,
   type ClusterEvents,
   checkListOptions,
@@ -82,7 +79,7 @@ import {
 } from '../queries/index.ts';
 import {
   type AddMemberOptions,
-  Administration,
+  type Administration,
   type ClusterMember,
   type MemberPolicy,
   membersIn,
@@ -92,18 +89,17 @@ import {
 import { type BackupOptions, BackupReader, type RestoreOptions, Restorer } from './backups.ts';
 import type { HoldfastProvider, ProviderEvents } from './holdfast-provider.ts';
 import type { GraceOptions } from './lock-provider.ts';
+import { type Answered, ClusterCalls, type ClusterCallsDeps } from './cluster-calls.ts';
 import { Shutdown } from './shutdown.ts';
 
 /** What distinguishes the kinds of providers. `Provider` builds everything else from it. */
 export interface ProviderDeps
-  extends Pick<SessionPoolOptions, 'gateway' | 'clock' | 'random' | 'label' | 'isHome' | 'outage' | 'stoppedBy'> {
+  extends Pick<ClusterCallsDeps, 'catchingUp'>, Pick<SessionPoolOptions, 'gateway' | 'clock' | 'random' | 'label' | 'isHome' | 'outage' | 'stoppedBy'> {
   readonly logger: Logger;
   readonly sessionTtlMs: number;
   readonly closeTimeoutMs: number;
   /** The metrics beyond those of the sessions. */
   readonly measured: Omit<MetricsSource, 'name' | 'sessions'>;
-  /** For a node that was opened without waiting: resolves when it has caught up or ended. Undefined after that. */
-  readonly catchingUp?: (() => Promise<void> | undefined) | undefined;
   /** Closes the node or connection after the sessions have ended or their time limit has passed. Never rejects. */
   readonly shutDown: (leftMs: number) => Promise<void> | void;
 }
@@ -125,14 +121,9 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   readonly #pool: SessionPool;
   readonly #context: LockContext;
   readonly #measured: MetricsSource;
+  readonly #calls: ClusterCalls;
   readonly #shutdown: Shutdown;
   #listeners: ListenerList | undefined;
-  /** Ends each read that has no answer yet. */
-  readonly #reads = new Set<(outcome: QueryOutcome) => void>();
-  /** Rejects each call of `#administer` that has not settled. */
-  readonly #administering = new Set<(error: ShuttingDownError) => void>();
-  /** Why the node of this process has stopped by itself. */
-  #failure: Failure | undefined;
   #resolveFailed: (reason: LockError | RangeError) => void = () => undefined;
   readonly #failed = new Promise<LockError | RangeError>((resolve) => {
     this.#resolveFailed = resolve;
@@ -158,13 +149,14 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     const shutDown = async (leftMs: number): Promise<void> => {
       await deps.shutDown(leftMs);
       remove();
-      for (const reject of [...this.#administering]) reject(closed('unknown'));
+      this.#calls.abandon();
     };
     const verify: Verify = (hold, options) => this.#verify(hold, options);
     this.#deps = deps;
     this.#pool = pool;
     this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify };
     this.#measured = source;
+    this.#calls = new ClusterCalls({ gateway, pool, clock, catchingUp: deps.catchingUp, isClosed: () => this.isClosed });
     this.#shutdown = new Shutdown({ pool, clock, closeTimeoutMs, shutDown });
   }
 
@@ -244,7 +236,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
 
   createElection(name: string): Election {
     const ask: QueryCluster = (query, done) => {
-      this.#ask(query).then(
+      this.#calls.ask(query).then(
         (answered) => done({ ok: true, ...answered }),
         (error: unknown) => done({ ok: false, error }),
       );
@@ -260,7 +252,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     const pool = this.#pool;
     return new DistributedRegister(checkName(name, 'register'), {
       pool,
-      ask: (query, signal) => this.#ask(query, signal),
+      ask: (query, signal) => this.#calls.ask(query, signal),
     });
   }
 
@@ -277,20 +269,20 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
 
   async inspect(name: string, options: QueryOptions = {}): Promise<LockInspection> {
     const { consistency, signal } = checkQueryOptions(options);
-    const { value, appliedIndex } = await this.#ask({ kind: 'inspect', name: checkName(name), consistency }, signal);
+    const { value, appliedIndex } = await this.#calls.ask({ kind: 'inspect', name: checkName(name), consistency }, signal);
     const view = decodeLock(value) ?? noLock(name);
     return { ...view, appliedIndex };
   }
 
   async list(options: ListOptions = {}): Promise<LockList> {
     const { signal, ...range } = checkListOptions(options);
-    const { value, appliedIndex } = await this.#ask({ kind: 'list', ...range }, signal);
+    const { value, appliedIndex } = await this.#calls.ask({ kind: 'list', ...range }, signal);
     return { locks: decodeLocks(value), appliedIndex };
   }
 
   async sessions(options: QueryOptions = {}): Promise<SessionList> {
     const { consistency, signal } = checkQueryOptions(options);
-    const { value, appliedIndex } = await this.#ask({ kind: 'sessions', consistency }, signal);
+    const { value, appliedIndex } = await this.#calls.ask({ kind: 'sessions', consistency }, signal);
     return { sessions: decodeSessions(value), appliedIndex };
   }
 
@@ -326,7 +318,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   events(options: EventOptions = {}): ClusterEvents {
     // Until a node has caught up, it would report the past as new events.
     const ask = (query: Query): Promise<Answered> =>
-      this.#deps.catchingUp?.()?.then(() => this.#ask(query)) ?? this.#ask(query);
+      this.#deps.catchingUp?.()?.then(() => this.#calls.ask(query)) ?? this.#calls.ask(query);
     return new EventReader((query) => askForEvents(ask, query), options);
   }
 
@@ -341,23 +333,23 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   backup(options: BackupOptions = {}): AsyncIterableIterator<string> {
     checkKeys(options, ['consistency', 'signal'], 'backup');
     const { consistency, signal } = checkQueryOptions(options);
-    return new BackupReader(this.#deps.clock, (query) => this.#ask(query, signal)).lines(consistency);
+    return new BackupReader(this.#deps.clock, (query) => this.#calls.ask(query, signal)).lines(consistency);
   }
 
   restore(lines: Iterable<string> | AsyncIterable<string>, options: RestoreOptions = {}): Promise<void> {
-    return this.#administer(options, (requests) => this.#restorer(requests).restore(lines, options));
+    return this.#calls.administer(options, (requests) => this.#restorer(requests).restore(lines, options));
   }
 
   unseal(options: RestoreOptions = {}): Promise<void> {
-    return this.#administer(options, (requests) => this.#restorer(requests).unseal(options));
+    return this.#calls.administer(options, (requests) => this.#restorer(requests).unseal(options));
   }
 
   replace(nodeId: string, options?: SignalOptions): Promise<void> {
-    return this.#administer(options, (requests) => requests.replace(nodeId));
+    return this.#calls.administer(options, (requests) => requests.replace(nodeId));
   }
 
   raiseTokens(options: RaiseTokensOptions): Promise<void> {
-    return this.#administer(options, (requests) => requests.raiseTokens(options));
+    return this.#calls.administer(options, (requests) => requests.raiseTokens(options));
   }
 
   async members(options?: SignalOptions): Promise<readonly ClusterMember[]> {
@@ -365,19 +357,19 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   addMember(nodeId: string | readonly string[], options: AddMemberOptions = {}): Promise<void> {
-    return this.#administer(options, (requests) => requests.addMembers(nodeId, options));
+    return this.#calls.administer(options, (requests) => requests.addMembers(nodeId, options));
   }
 
   removeMember(nodeId: string | readonly string[], options: RemoveMemberOptions = {}): Promise<void> {
-    return this.#administer(options, (requests) => requests.removeMembers(nodeId, options));
+    return this.#calls.administer(options, (requests) => requests.removeMembers(nodeId, options));
   }
 
   setMemberPolicy(policy: MemberPolicy, options?: SignalOptions): Promise<void> {
-    return this.#administer(options, (requests) => requests.setPolicy(policy));
+    return this.#calls.administer(options, (requests) => requests.setPolicy(policy));
   }
 
   resizeMembers(voters: number, options?: SignalOptions): Promise<void> {
-    return this.#administer(options, (requests) => requests.resizeMembers(voters));
+    return this.#calls.administer(options, (requests) => requests.resizeMembers(voters));
   }
 
   async holdLevel(options?: SignalOptions): Promise<void> {
@@ -388,11 +380,11 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     const signal = signalIn(options);
     const { limit } = await this.inspect(levelHold.name, { signal });
     if (limit === levelHold.held) await this.changeSemaphoreLimit(levelHold.name, levelHold.free, { signal });
-    await this.#administer({ signal }, (requests) => requests.raiseLevel());
+    await this.#calls.administer({ signal }, (requests) => requests.raiseLevel());
   }
 
   transferLeader(nodeId?: string, options?: SignalOptions): Promise<string> {
-    return this.#administer(options, (requests) => requests.transferLeader(nodeId, () => this.askStatus(options)));
+    return this.#calls.administer(options, (requests) => requests.transferLeader(nodeId, () => this.askStatus(options)));
   }
 
   close(options: GraceOptions = {}): Promise<void> {
@@ -445,7 +437,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
 
   /** @internal */
   protected get hasFailed(): boolean {
-    return this.#failure !== undefined;
+    return this.#calls.hasFailed;
   }
 
   /**
@@ -472,82 +464,22 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
    * @internal
    */
   protected async askStatus(options?: SignalOptions): Promise<NodeStatus> {
-    return decodeStatus((await this.#ask({ kind: 'status' }, signalIn(options))).value);
+    return decodeStatus((await this.#calls.ask({ kind: 'status' }, signalIn(options))).value);
   }
 
   /**
-   * Ends all sessions and reads, and refuses all later calls, because the node has stopped by itself.
+   * The node has stopped by itself: ends all calls, and tells the application.
    * @internal
    */
   protected fail(failure: Failure): void {
-    this.#failure ??= failure;
-    this.#pool.fail(failure);
-    // The gateway may end its reads itself, with an error of its own.
-    void Promise.resolve().then(() => [...this.#reads].forEach((end) => void end({ ok: false, failure })));
+    this.#calls.fail(failure);
     const reason = errorFor(failure);
     this.#resolveFailed(reason);
     this.emit('failed', reason);
   }
 
-  /** Sends a query, and rejects if this provider is closed or has failed, or when the signal aborts. */
-  #ask(query: Query, signal?: AbortSignal): Promise<Answered> {
-    const refusal = this.#refusal;
-    if (refusal !== undefined) return Promise.reject(refusal);
-    return cancellable({ signal, what: 'the read', outcome: 'not-applied' }, () => this.#read(query));
-  }
-
-  /**
-   * Runs a call that changes the cluster itself. Rejects if this provider is closed or has failed, and when the signal
-   * aborts. `run` can send nothing after that.
-   */
-  async #administer<T = void>(
-    options: SignalOptions | undefined,
-    run: (requests: Administration) => Promise<T>,
-  ): Promise<T> {
-    const refusal = this.#refusal;
-    if (refusal !== undefined) throw refusal;
-    const { gateway, clock } = this.#deps;
-    const call = new AbortController();
-    const start = (): Promise<T> =>
-      new Promise((resolve, reject) => {
-        this.#administering.add(reject);
-        whenAborted(call.signal, () => this.#administering.delete(reject));
-        const requests = new Administration(gateway, clock, call.signal);
-        const catchingUp = this.#deps.catchingUp?.();
-        const ready = catchingUp && requests.awaitLeader(catchingUp, () => this.#pool.outage);
-        (ready?.then(() => run(requests)) ?? run(requests)).then(resolve, reject);
-      });
-    try {
-      return await cancellable(
-        { signal: signalIn(options), what: 'the change of the cluster', outcome: 'unknown' },
-        start,
-      ).catch(rethrow);
-    } finally {
-      call.abort();
-    }
-  }
-
   #restorer(requests: Administration): Restorer {
-    return new Restorer(requests, this.#deps.clock, (query) => this.#ask(query));
-  }
-
-  #read(query: Query): Promise<Answered> {
-    const { gateway } = this.#deps;
-    const pool = this.#pool;
-    const end = pool.beginQuery();
-    return new Promise<QueryOutcome>((resolve) => {
-      const settle = (outcome: QueryOutcome): void => {
-        this.#reads.delete(settle);
-        resolve(outcome);
-      };
-      this.#reads.add(settle);
-      gateway.query(query, settle);
-    }).then((outcome) => {
-      end();
-      if (outcome.ok) return { value: outcome.value, appliedIndex: outcome.appliedIndex };
-      // Made here and not in the callback of the gateway, so that the stack has the lines of the callers.
-      throw failureWithOutage(outcome.failure, outcome.failure.code === 'CONNECTION' ? pool.outage : undefined);
-    });
+    return new Restorer(requests, this.#deps.clock, (query) => this.#calls.ask(query));
   }
 
   /**
@@ -563,22 +495,12 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     report(this.#deps.logger, { level: 'warn', text, about: { known: known.join(', ') } });
   }
 
-  get #refusal(): Error | undefined {
-    if (this.isClosed) return closed('not-applied');
-    return this.#failure && errorFor(this.#failure, { outcome: 'not-applied' });
-  }
-
   async #verify({ name, token }: HoldName, options: QueryOptions): Promise<boolean> {
     const { consistency, signal } = checkQueryOptions(options);
-    const { value } = await this.#ask({ kind: 'verify', name, token, consistency }, signal);
+    const { value } = await this.#calls.ask({ kind: 'verify', name, token, consistency }, signal);
     return decodeFlag(value);
   }
 }
-
-type Answered = { readonly value: unknown } & AsOf;
-
-const closed = (outcome: LockOutcome): ShuttingDownError =>
-  new ShuttingDownError('this node or client is closed', { outcome });
 
 /** The view of a name that is neither held nor waited for. */
 const noLock = (name: string) =>

@@ -1,17 +1,10 @@
 import { z } from 'zod';
 import { EventsLostError, outOfRange, wrongType } from '../../errors.ts';
-import {
-  type ClusterEvent,
-  decode,
-  type EventPosition,
-  type EventsAnswer,
-  type EventsQuery,
-  wholeEntry,
-} from '../../gateway/index.ts';
+import { type ClusterEvent, decode, type EventPosition, type EventsAnswer, type EventsQuery, wholeEntry } from '../../gateway/index.ts';
 import { checkKeys, checkSignal, checkWhole } from '../arguments.ts';
 import { Reader, type ReaderSource } from './reader.ts';
-
-export type { ClusterEvent, EventPosition };
+import { type Query } from '../../gateway/index.ts';
+import { type AsOf } from './views.ts';
 
 /** Options of `provider.events`. */
 export interface EventOptions {
@@ -103,6 +96,30 @@ export class EventReader extends Reader<ClusterEvent> implements ClusterEvents {
   }
 }
 
+/** Sends a query through a provider. */
+type AskProvider = (query: Query) => Promise<{ readonly value: unknown } & AsOf>;
+
+/** A linearizable query whose value is not used: only the `appliedIndex` of its answer matters. */
+const whereTheLogEnds = { kind: 'verify', name: 'events', token: 1, consistency: 'linearizable' } as const;
+
+/**
+ * Reads events. Rejects with an `EventsLostError` if the log ends before the requested position. Such a position is
+ * from another cluster, and the reader would miss all events until the log had reached it.
+ */
+export const askForEvents = async (ask: AskProvider, query: EventsQuery): Promise<unknown> => {
+  const { value, appliedIndex } = await ask(query);
+  const index = query.after?.index ?? 0;
+  if (appliedIndex >= index) return value;
+  // The answering node may only lag behind. A linearizable answer includes everything that was committed at the time of
+  // the query, so it shows the true end of the log. Without a quorum the end is unknown, and the reader continues.
+  const end = await ask(whereTheLogEnds).catch(() => undefined);
+  if (end === undefined || end.appliedIndex >= index) return value;
+  const text = `events after log index ${index} were asked for, but the log ends at ${end.appliedIndex}: the position is of another cluster`;
+  throw new EventsLostError(`${text}. See what is held with list(), and begin anew`, {
+    firstIndex: end.appliedIndex + 1,
+  });
+};
+
 const lost = (firstIndex: number): EventsLostError =>
   new EventsLostError(
     `events before log index ${firstIndex} are not kept any more: see what is held with list(), and begin anew`,
@@ -179,3 +196,4 @@ const eventsAnswer = z.union([
 ]);
 
 export const decodeEvents = (value: unknown): EventsAnswer => decode(eventsAnswer, value);
+

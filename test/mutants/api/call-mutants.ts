@@ -75,7 +75,7 @@ export const callMutants: readonly Mutant[] = [
   {
     id: 'administration-goes-on-after-its-end',
     guard: 'a change of the cluster sends nothing after it was cancelled',
-    in: 'Provider',
+    in: 'ClusterCalls',
     find: 'call.abort();',
     plant: '',
     killer: waiting,
