@@ -382,18 +382,10 @@ export interface InvalidArgument {
 
 const invalidArgument: InvalidArgument = { code: 'INVALID_ARGUMENT' };
 
-/**
- * Makes the error for an argument of the wrong type, an unknown option or a malformed text.
- *
- * @deprecated Internal, and exported by mistake. Throw a TypeError of your own.
- */
+/** Makes the error for an argument of the wrong type, an unknown option or a malformed text. */
 export const wrongType = (message: string): TypeError & InvalidArgument =>
   Object.assign(new TypeError(message), invalidArgument);
 
-/**
- * Makes the error for a number out of range.
- *
- * @deprecated Internal, and exported by mistake. Throw a RangeError of your own.
- */
+/** Makes the error for a number out of range. */
 export const outOfRange = (message: string): RangeError & InvalidArgument =>
   Object.assign(new RangeError(message), invalidArgument);

@@ -1,5 +1,7 @@
 /** The public interface of the package: nodes, clients, locks, elections and their errors. */
 
+import { type InvalidArgument, outOfRange as internalOutOfRange, wrongType as internalWrongType } from './errors.ts';
+
 export type { AccessRule, AccessRules } from './access/index.ts';
 export type { SignalOptions } from './api/arguments.ts';
 export type { ElectionView, Leaders, LedView, ObserveOptions, VacantView } from './api/election/index.ts';
@@ -82,3 +84,19 @@ export type {
   TlsOptions,
 } from './options.ts';
 export { type Logger, type MessageFirstLogger, messageFirst } from './platform/index.ts';
+
+// These two take precedence over those of `export *`, so that they are deprecated for users only.
+
+/**
+ * Makes the error for an argument of the wrong type, an unknown option or a malformed text.
+ *
+ * @deprecated Internal, and exported by mistake. Throw a TypeError of your own.
+ */
+export const wrongType: (message: string) => TypeError & InvalidArgument = internalWrongType;
+
+/**
+ * Makes the error for a number out of range.
+ *
+ * @deprecated Internal, and exported by mistake. Throw a RangeError of your own.
+ */
+export const outOfRange: (message: string) => RangeError & InvalidArgument = internalOutOfRange;
