@@ -5,9 +5,8 @@ import type { LockHandle, TickOptions, TickResult } from '../api/locks/index.ts'
 import { LockError, ShuttingDownError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import { messageOf } from '../platform/index.ts';
-import { checkJob } from './scheduled-job.ts';
-import { ManualCalls, manualCallText } from './scheduled-job.ts';
 import { fieldOf } from './name-template.ts';
+import { checkJob, ManualCalls, manualCallText } from './scheduled-job.ts';
 import { warn } from './warning.ts';
 
 /**

@@ -1,8 +1,7 @@
 import type { FastifyInstance } from 'fastify';
-import type { HoldfastClient } from '../api/provider/index.ts';
+import type { HoldfastProvider } from '../api/provider/index.ts';
 import { LockError, NotReadyError } from '../errors.ts';
-import { Holdfast, type HoldfastNode } from '../holdfast.ts';
-import type { ConnectOptions, HoldfastOptions } from '../options.ts';
+import { openProvider, type ProviderOptions } from './open-provider.ts';
 
 /** How long before Fastify's `pluginTimeout` the plugin fails, so that its own error comes first. Milliseconds. */
 const marginMs = 250;
@@ -18,9 +17,9 @@ const defaultReadyTimeoutMs = 30_000;
  */
 export async function startProvider(
   app: FastifyInstance,
-  options: HoldfastOptions | ConnectOptions,
+  options: ProviderOptions,
   graceMs: () => number,
-): Promise<HoldfastNode | HoldfastClient> {
+): Promise<HoldfastProvider> {
   const { pluginTimeout = 0 } = app.initialConfig;
   const lastMs = Math.max(pluginTimeout / 2, pluginTimeout - marginMs);
   const limitMs = Math.ceil(lastMs * readyShare);
@@ -28,7 +27,7 @@ export async function startProvider(
   // A Fastify without a log has a logger without a level, which would swallow the process warnings.
   const { logger = app.log.level === undefined ? undefined : app.log } = options;
   const all = { ...options, logger, ...(isCut ? { readyTimeout: limitMs } : {}) };
-  const opening = 'endpoints' in all ? Holdfast.connect(all) : Holdfast.open(all);
+  const opening = openProvider(all);
   const close = (): Promise<void> =>
     opening.then(
       (provider) => provider.close({ gracePeriod: graceMs() }),

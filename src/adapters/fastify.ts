@@ -2,10 +2,10 @@
 
 import type { FastifyInstance, FastifyPluginCallback, FastifyReply, FastifyRequest, RouteOptions } from 'fastify';
 import { checkAcquireOptions, type LockHandle, type ReentrantOptions } from '../api/locks/index.ts';
-import type { HoldfastClient } from '../api/provider/index.ts';
+import type { FleetProvider, HoldfastClient, HoldfastProvider } from '../api/provider/index.ts';
 import { LockError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
-import type { ConnectOptions, HoldfastOptions } from '../options.ts';
+import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../options.ts';
 import { runHandler } from './fastify-handler.ts';
 import { startProvider } from './fastify-start.ts';
 import { closingWaitMs, closingWorkMs, LockWaits } from './lock-waits.ts';
@@ -14,7 +14,10 @@ import { neutralError, statusOf } from './neutral-error.ts';
 
 declare module 'fastify' {
   interface FastifyInstance {
-    /** The node or client of `holdfast/fastify`. */
+    /**
+     * The node or client of `holdfast/fastify`. With `join: 'auto'` or `shared: true` it is a `FleetProvider`, which has all
+     * the calls that this type allows. Narrow it with `instanceof FleetProvider` for the others.
+     */
     readonly holdfast: HoldfastNode | HoldfastClient;
   }
   interface FastifyRequest {
@@ -41,15 +44,17 @@ export interface ComputedRouteLock extends ReentrantOptions {
 /** Options of `Holdfast.connect` if they have `endpoints`, otherwise those of `Holdfast.open`; or a node or client. */
 export type HoldfastPluginOptions =
   | HoldfastOptions
+  | SharedNodeOptions
+  | JoiningOptions
   | ConnectOptions
-  | { readonly provider: HoldfastNode | HoldfastClient };
+  | { readonly provider: HoldfastNode | HoldfastClient | FleetProvider };
 
 /** Marks the `config` of routes whose handler takes the lock. */
 const locking = Symbol('holdfast.locking');
 
 /** What the routes of an application share. */
 interface RouteLocks {
-  readonly provider: HoldfastNode | HoldfastClient;
+  readonly provider: HoldfastProvider;
   readonly waits: LockWaits;
   readonly held: Set<LockHandle>;
 }
@@ -60,7 +65,8 @@ const setUp = async (app: FastifyInstance, options: HoldfastPluginOptions): Prom
   const graceMs = (): number => (held.size > 0 ? closingWorkMs : 0);
   const provider = 'provider' in options ? options.provider : await startProvider(app, options, graceMs);
   const waits = new LockWaits(closingWaitMs);
-  app.decorate('holdfast', { getter: () => provider });
+  // The declared type lacks `FleetProvider`, because adding it would break programs that rely on the two others.
+  app.decorate<HoldfastProvider, string>('holdfast', { getter: () => provider });
   app.decorateRequest('lock', null);
   app.addHook('onRoute', (route) => lockRoute({ provider, waits, held }, route));
   app.addHook('onRequest', (request, _reply, done) => done(missedRouteError(request)));

@@ -1,11 +1,10 @@
 /** Distributed locks with the interface of the Web Locks API: `holdfast/web-locks`. */
 
-import { cancellable, type SignalOptions, signalIn } from '../api/arguments.ts';
-import { type AcquireOptions, type LockHandle } from '../api/locks/index.ts';
-import { type LockProvider } from '../api/provider/index.ts';
+import { cancellable, checkSignal, type SignalOptions, signalIn } from '../api/arguments.ts';
+import type { AcquireOptions, LockHandle } from '../api/locks/index.ts';
+import type { LockProvider } from '../api/provider/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
 import { isAbortOf, reasonOf, report, silentLogger, systemClock } from '../platform/index.ts';
-import { checkSignal } from '../api/arguments.ts';
 
 /** `exclusive`: one holder at a time. `shared`: several holders at the same time. */
 export type WebLockMode = 'exclusive' | 'shared';

@@ -1,8 +1,7 @@
 /** Whole clusters in virtual time: for the tests of this repository, and behind `public.ts` for those of users. */
 
 export { NodeClock } from './node-clock.ts';
-export { RandomStream } from './random-stream.ts';
-export { seededRandom } from './random-stream.ts';
+export { RandomStream, seededRandom } from './random-stream.ts';
 export {
   type ClientRoute,
   type SimulatedClient,

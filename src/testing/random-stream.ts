@@ -1,4 +1,4 @@
-import { type Random } from '../platform/index.ts';
+import type { Random } from '../platform/index.ts';
 
 /** FNV-1a over 16-bit units, with a final mix so that similar seeds give unrelated values. */
 function hash(text: string, basis: number): number {

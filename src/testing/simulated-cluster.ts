@@ -9,8 +9,7 @@ import type { Hello, Packet } from '../transport/index.ts';
 import { clientDial } from './client-network.ts';
 import { NodeClock } from './node-clock.ts';
 import { type Path, PeerNetwork } from './peer-network.ts';
-import { RandomStream } from './random-stream.ts';
-import { seededRandom } from './random-stream.ts';
+import { RandomStream, seededRandom } from './random-stream.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
 import { VirtualTime } from './virtual-time.ts';
 

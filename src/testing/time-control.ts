@@ -1,5 +1,5 @@
-import { type VirtualTime } from './virtual-time.ts';
 import { unpatchedTimers } from '../platform/index.ts';
+import type { VirtualTime } from './virtual-time.ts';
 
 /** Controls how time passes in a test cluster. */
 export interface TimeControl {

@@ -1,8 +1,9 @@
 import { EventEmitter, once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { holdfastPlugin } from '../../src/adapters/fastify.ts';
+import { afterAll, beforeAll, describe, expect, expectTypeOf, it } from 'vitest';
+import { type HoldfastPluginOptions, holdfastPlugin } from '../../src/adapters/fastify.ts';
+import { FleetProvider, type JoiningOptions } from '../../src/index.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
 import { quick, temporaryDirectory } from '../api/real-cluster.ts';
 
@@ -17,6 +18,18 @@ async function application() {
   await app.register(holdfastPlugin, { provider: cluster.node('a') });
   return app;
 }
+
+it("takes the options of join: 'auto' and of a shared node, and then provides a FleetProvider", async () => {
+  expectTypeOf<JoiningOptions | { provider: FleetProvider }>().toExtend<HoldfastPluginOptions>();
+  await using directory = await temporaryDirectory();
+  const app = Fastify();
+  await app.register(holdfastPlugin, { ...quick, dataDir: directory.path, shared: true });
+  app.get('/', { config: { lock: 'x' } }, async (request) => request.lock?.name);
+
+  expect((await app.inject('/')).body).toBe('x');
+  expect(app.holdfast instanceof FleetProvider && app.holdfast.role).toBe('host');
+  await app.close();
+});
 
 describe('a route with a lock', () => {
   it('holds the lock until the response is sent, also with a callback or an error', async () => {

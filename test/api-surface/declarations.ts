@@ -1,7 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
-import type { Direction, Member, Signature, Surface, TypeSurface, Values } from './surface.ts';
+import {
+  type Direction,
+  isTakenByFramework,
+  type Member,
+  type Signature,
+  type Surface,
+  type TypeSurface,
+  type Values,
+} from './surface.ts';
 
 /**
  * Reads the surface from the built declarations of a package. Types that are not exported appear where they are
@@ -109,7 +117,7 @@ class Reader {
 
   #exportType(symbol: ts.Symbol, name: string): void {
     if (symbol.flags & ts.SymbolFlags.Type && !this.#found.has(name)) {
-      this.#named(this.#checker.getDeclaredTypeOfSymbol(symbol), name, 'given');
+      this.#named(this.#checker.getDeclaredTypeOfSymbol(symbol), name, isTakenByFramework(name) ? 'taken' : 'given');
     }
   }
   /** Only the library makes instances of its classes, and of what these implement: callers pass on what they got. */

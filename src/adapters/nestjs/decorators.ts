@@ -6,12 +6,10 @@ import {
   type ReentrantOptions,
   type TickOptions,
 } from '../../api/locks/index.ts';
-import type { HoldfastClient } from '../../api/provider/index.ts';
+import type { HoldfastProvider } from '../../api/provider/index.ts';
 import { ShuttingDownError, wrongType } from '../../errors.ts';
-import type { HoldfastNode } from '../../holdfast.ts';
-import { checkJob } from '../scheduled-job.ts';
-import { ManualCalls, manualCallText } from '../scheduled-job.ts';
 import { NameTemplate } from '../name-template.ts';
+import { checkJob, ManualCalls, manualCallText } from '../scheduled-job.ts';
 import { callValues } from './call-values.ts';
 import { runUnder } from './current-lock.ts';
 import { callUnderLock } from './locked-call.ts';
@@ -96,7 +94,7 @@ export function OnLeader(election: string, { value }: OnLeaderOptions = {}): Met
 
 /** What Nest injects into an instance whose methods take locks. */
 interface Injected {
-  readonly holdfastProvider?: HoldfastNode | HoldfastClient;
+  readonly holdfastProvider?: HoldfastProvider;
   readonly holdfastModules?: ModulesContainer;
   /** Absent if the application provides `HOLDFAST` itself. */
   holdfastRuntime?: HoldfastRuntime;

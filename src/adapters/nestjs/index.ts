@@ -2,5 +2,5 @@
 
 export { currentLock } from './current-lock.ts';
 export { HOLDFAST, InjectHoldfast, OncePerTick, OnLeader, type OnLeaderOptions, WithLock } from './decorators.ts';
-export { HoldfastModule } from './module.ts';
 export type { HoldfastModuleAsyncOptions, HoldfastModuleOptions } from './module.ts';
+export { HoldfastModule } from './module.ts';

@@ -1,16 +1,23 @@
 import { types } from 'node:util';
-import { type DynamicModule, Logger, Module, type Provider } from '@nestjs/common';
+import {
+  type DynamicModule,
+  type InjectionToken,
+  Logger,
+  Module,
+  type ModuleMetadata,
+  type OptionalFactoryDependency,
+  type Provider,
+} from '@nestjs/common';
 import { DiscoveryModule, DiscoveryService, MetadataScanner } from '@nestjs/core';
-import { type HoldfastClient } from '../../api/provider/index.ts';
-import { Holdfast, type HoldfastNode } from '../../holdfast.ts';
-import { type Logger as HoldfastLogger } from '../../platform/index.ts';
+import type { HoldfastProvider } from '../../api/provider/index.ts';
+import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../../options.ts';
+import type { Logger as HoldfastLogger } from '../../platform/index.ts';
+import { openProvider } from '../open-provider.ts';
 import { HOLDFAST } from './decorators.ts';
 import { HoldfastRuntime } from './runtime.ts';
-import { type InjectionToken, type ModuleMetadata, type OptionalFactoryDependency } from '@nestjs/common';
-import { type ConnectOptions, type HoldfastOptions } from '../../options.ts';
 
 /** Options of `Holdfast.connect` if they have `endpoints`, otherwise those of `Holdfast.open`. */
-export type HoldfastModuleOptions = HoldfastOptions | ConnectOptions;
+export type HoldfastModuleOptions = HoldfastOptions | SharedNodeOptions | JoiningOptions | ConnectOptions;
 
 /** Options of `HoldfastModule.forRootAsync`. */
 export interface HoldfastModuleAsyncOptions extends Pick<ModuleMetadata, 'imports'> {
@@ -32,7 +39,7 @@ export class HoldfastModule {
 
   /** For options that depend on other providers, such as `ConfigService`. */
   static forRootAsync({ imports = [], inject = [], useFactory }: HoldfastModuleAsyncOptions): DynamicModule {
-    const open = async (...args: never[]): Promise<HoldfastNode | HoldfastClient> => start(await useFactory(...args));
+    const open = async (...args: never[]): Promise<HoldfastProvider> => start(await useFactory(...args));
     return moduleWith({ provide: HOLDFAST, inject, useFactory: open }, imports);
   }
 }
@@ -49,16 +56,16 @@ const moduleWith = (provider: Provider, imports: DynamicModule['imports'] = []):
     {
       provide: HoldfastRuntime,
       inject: [HOLDFAST, DiscoveryService, MetadataScanner],
-      useFactory: (node: HoldfastNode | HoldfastClient, discovery: DiscoveryService, scanner: MetadataScanner) =>
+      useFactory: (node: HoldfastProvider, discovery: DiscoveryService, scanner: MetadataScanner) =>
         new HoldfastRuntime(node, { discovery, scanner }),
     },
   ],
   exports: [HOLDFAST, HoldfastRuntime],
 });
 
-const start = (options: HoldfastModuleOptions): Promise<HoldfastNode | HoldfastClient> => {
+const start = (options: HoldfastModuleOptions): Promise<HoldfastProvider> => {
   const { logger = nestLogger() } = options;
-  return 'endpoints' in options ? Holdfast.connect({ ...options, logger }) : Holdfast.open({ ...options, logger });
+  return openProvider({ ...options, logger });
 };
 
 /** Warnings and errors go to the log of the application. */
@@ -76,4 +83,3 @@ function nestLogger(): HoldfastLogger {
   const nothing = (): undefined => undefined;
   return { debug: nothing, info: nothing, warn: log('warn'), error: log('error') };
 }
-

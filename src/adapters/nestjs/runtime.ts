@@ -6,9 +6,8 @@ import {
 } from '@nestjs/common';
 import type { DiscoveryService, MetadataScanner } from '@nestjs/core';
 import type { Leadership } from '../../api/election/index.ts';
-import type { HoldfastClient } from '../../api/provider/index.ts';
+import type { HoldfastProvider } from '../../api/provider/index.ts';
 import { wrongType } from '../../errors.ts';
-import type { HoldfastNode } from '../../holdfast.ts';
 import { closingWaitMs, closingWorkMs, LockWaits } from '../lock-waits.ts';
 import { isJobRegistry, type JobRegistry, scheduledTimeOf } from './cron-slot.ts';
 
@@ -34,7 +33,7 @@ export interface Discovery {
  * are still open. The node or client closes last, because requests and other modules need their locks until then.
  */
 export class HoldfastRuntime implements OnApplicationBootstrap, BeforeApplicationShutdown, OnApplicationShutdown {
-  readonly provider: HoldfastNode | HoldfastClient;
+  readonly provider: HoldfastProvider;
   readonly logger: Logger = new Logger('Holdfast');
   readonly startedAt: number = Date.now();
   /** Of methods with `@WithLock`. */
@@ -52,7 +51,7 @@ export class HoldfastRuntime implements OnApplicationBootstrap, BeforeApplicatio
   #registry: JobRegistry | undefined;
   #hooksTimer: NodeJS.Timeout | undefined;
 
-  constructor(provider: HoldfastNode | HoldfastClient, { discovery, scanner }: Discovery) {
+  constructor(provider: HoldfastProvider, { discovery, scanner }: Discovery) {
     this.provider = provider;
     this.#discovery = discovery;
     this.#scanner = scanner;

@@ -4,10 +4,9 @@ import type { Hold } from '../../session/index.ts';
 import type { SignalOptions } from '../arguments.ts';
 import type { QueryOptions } from '../queries/index.ts';
 import type { AcquireTarget, LockContext } from './acquire.ts';
-import { LockHandle } from './handle.ts';
+import { awaitRelease, LockHandle, releaseOver } from './handle.ts';
 import { type LockRequest, partsOf } from './lock-requests.ts';
 import { ReaderWriterHandle } from './reader-writer-handle.ts';
-import { awaitRelease, releaseOver } from './handle.ts';
 import { SemaphoreHandle } from './semaphore.ts';
 
 /** The handle of one lock of several: the same as from the `acquire` of that lock. */

@@ -1,14 +1,19 @@
 import { type InspectOptions, inspect } from 'node:util';
 import { type ForcedBy, type LockKindName, LockLostError } from '../../errors.ts';
 import { type OutageSource, timeoutError } from '../../gateway/index.ts';
-import { BoundAbortController, inspected, type Logger, withCallerStack } from '../../platform/index.ts';
-import { type Hold, type HoldListener, type ReleaseOutcome } from '../../session/index.ts';
-import { type SignalOptions } from '../arguments.ts';
+import {
+  BoundAbortController,
+  inspected,
+  type Logger,
+  rethrow,
+  whenAborted,
+  withCallerStack,
+} from '../../platform/index.ts';
+import type { Hold, HoldListener, ReleaseOutcome } from '../../session/index.ts';
+import { cancelledError, type SignalOptions, signalIn } from '../arguments.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
-import { type QueryOptions } from '../queries/index.ts';
-import { type AcquireTarget, type LockContext, type Verify } from './acquire.ts';
-import { rethrow, whenAborted } from '../../platform/index.ts';
-import { cancelledError, signalIn } from '../arguments.ts';
+import type { QueryOptions } from '../queries/index.ts';
+import type { AcquireTarget, LockContext, Verify } from './acquire.ts';
 
 /** The events of a handle, with the arguments of their listeners. */
 export interface HandleEvents {

@@ -58,5 +58,11 @@ export type { QueueListener, QueuePlace } from './queue-position.ts';
 export { ReaderWriterHandle, type ReaderWriterMode } from './reader-writer-handle.ts';
 export { DistributedReaderWriterLock } from './reader-writer-lock.ts';
 export { DistributedRegister, type RegisterEntry, type RegisterWrite, type RegisterWriteOptions } from './register.ts';
-export { checkMaxCount, DistributedSemaphore, SemaphoreHandle, type SemaphoreOptions } from './semaphore.ts';
-export { changeSemaphoreLimit, type GuardOptions } from './semaphore.ts';
+export {
+  changeSemaphoreLimit,
+  checkMaxCount,
+  DistributedSemaphore,
+  type GuardOptions,
+  SemaphoreHandle,
+  type SemaphoreOptions,
+} from './semaphore.ts';

@@ -1,17 +1,22 @@
 import { types } from 'node:util';
-import { FencedError, LockError, LockLostError, outOfRange, wrongType } from '../../errors.ts';
-import { type Consistency } from '../../gateway/index.ts';
-import { type Clock, type Logger, reasonOf, whenAborted } from '../../platform/index.ts';
+import {
+  CancelledError,
+  FencedError,
+  LockError,
+  LockLostError,
+  outOfRange,
+  TimeoutError,
+  wrongType,
+} from '../../errors.ts';
+import { type Consistency, errorFor, type OutageSource, withOutage } from '../../gateway/index.ts';
+import { type Clock, type Logger, reasonOf, rethrow, whenAborted } from '../../platform/index.ts';
 import { checkKeys, checkSignal } from '../arguments.ts';
-import { type LockInspection } from '../queries/index.ts';
+import type { LockInspection } from '../queries/index.ts';
 import { runWhileHeld } from './acquire.ts';
 import { type AcquireOptions, checkTimeout } from './acquire-options.ts';
-import { type LockHandle } from './handle.ts';
-import { type DistributedLock } from './lock.ts';
-import { type DistributedRegister } from './register.ts';
-import { CancelledError, TimeoutError } from '../../errors.ts';
-import { errorFor, type OutageSource, withOutage } from '../../gateway/index.ts';
-import { rethrow } from '../../platform/index.ts';
+import type { LockHandle } from './handle.ts';
+import type { DistributedLock } from './lock.ts';
+import type { DistributedRegister } from './register.ts';
 
 /** Options of `oncePerTick`. */
 export interface TickOptions extends Pick<AcquireOptions, 'timeout' | 'signal'> {

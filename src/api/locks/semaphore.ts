@@ -1,11 +1,18 @@
 import { permitsMax } from '../../commands/index.ts';
 import { outOfRange, wrongType } from '../../errors.ts';
-import { type Hold } from '../../session/index.ts';
-import { type AcquireTarget, acquireHandle, type LockContext, runWhileHeld, type Scope, scopeOf, tryAcquireHandle } from './acquire.ts';
+import { errorForAnswer, type Hold, type SessionPool } from '../../session/index.ts';
+import { checkKeys, checkSignal, type SignalOptions } from '../arguments.ts';
+import {
+  type AcquireTarget,
+  acquireHandle,
+  type LockContext,
+  runWhileHeld,
+  type Scope,
+  scopeOf,
+  tryAcquireHandle,
+} from './acquire.ts';
 import { type AcquireOptions, copyOptions } from './acquire-options.ts';
 import { LockHandle } from './handle.ts';
-import { errorForAnswer, type SessionPool } from '../../session/index.ts';
-import { checkKeys, checkSignal, type SignalOptions } from '../arguments.ts';
 import { checkGuard, type HoldReference } from './hold-reference.ts';
 import { answerTo } from './immediate-request.ts';
 

@@ -1,5 +1,12 @@
 import { type LockOutcome, ShuttingDownError } from '../../errors.ts';
-import { errorFor, type Failure, failureWithOutage, type Gateway, type Query, type QueryOutcome } from '../../gateway/index.ts';
+import {
+  errorFor,
+  type Failure,
+  failureWithOutage,
+  type Gateway,
+  type Query,
+  type QueryOutcome,
+} from '../../gateway/index.ts';
 import { type Clock, rethrow, whenAborted } from '../../platform/index.ts';
 import type { SessionPool } from '../../session/index.ts';
 import { cancellable, type SignalOptions, signalIn } from '../arguments.ts';
@@ -113,4 +120,3 @@ export class ClusterCalls {
 
 const closed = (outcome: LockOutcome): ShuttingDownError =>
   new ShuttingDownError('this node or client is closed', { outcome });
-

@@ -14,10 +14,9 @@ export {
   type RemoveMemberOptions,
 } from './administration.ts';
 export type { BackupOptions, RestoreOptions } from './backups.ts';
-export { connect } from './opening.ts';
 export { type FleetEvents, type FleetListener, FleetProvider } from './fleet-provider.ts';
 export { HoldfastClient } from './holdfast-client.ts';
 export type { HoldfastProvider, ProviderEvents } from './holdfast-provider.ts';
 export type { GraceOptions, LockProvider } from './lock-provider.ts';
-export { opening } from './opening.ts';
+export { connect, opening } from './opening.ts';
 export { Provider } from './provider.ts';

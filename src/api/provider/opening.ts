@@ -1,9 +1,8 @@
-import { outsideCallers } from '../../platform/index.ts';
-import { cancelledError } from '../arguments.ts';
-import { type ConnectOptions } from '../../options.ts';
-import { loadPart } from '../../platform/index.ts';
+import type { ConnectOptions } from '../../options.ts';
+import { loadPart, outsideCallers } from '../../platform/index.ts';
 import { checkClientOptions, verifyTls } from '../../settings.ts';
-import { type HoldfastClient } from './holdfast-client.ts';
+import { cancelledError } from '../arguments.ts';
+import type { HoldfastClient } from './holdfast-client.ts';
 
 /**
  * Opens a node or client. Its connections serve all callers, so they do not get the async context of this one.

@@ -1,15 +1,9 @@
 import { type InspectOptions, inspect } from 'node:util';
 import { type HoldName, levelHold } from '../../commands/index.ts';
 import { type LockError, wrongType } from '../../errors.ts';
-import {
-  decodeStatus,
-  errorFor,
-  type Failure,
-  type NodeStatus,
-  type Query,
-  } from '../../gateway/index.ts';
+import { decodeStatus, errorFor, type Failure, type NodeStatus, type Query } from '../../gateway/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
-import { inspected, type Logger, report,  } from '../../platform/index.ts';
+import { inspected, type Logger, report } from '../../platform/index.ts';
 import { SessionPool, type SessionPoolOptions } from '../../session/index.ts';
 import { checkKeys, checkName, type SignalOptions, signalIn } from '../arguments.ts';
 import { Election, type QueryCluster } from '../election/index.ts';
@@ -87,14 +81,15 @@ import {
   type RemoveMemberOptions,
 } from './administration.ts';
 import { type BackupOptions, BackupReader, type RestoreOptions, Restorer } from './backups.ts';
+import { type Answered, ClusterCalls, type ClusterCallsDeps } from './cluster-calls.ts';
 import type { HoldfastProvider, ProviderEvents } from './holdfast-provider.ts';
 import type { GraceOptions } from './lock-provider.ts';
-import { type Answered, ClusterCalls, type ClusterCallsDeps } from './cluster-calls.ts';
 import { Shutdown } from './shutdown.ts';
 
 /** What distinguishes the kinds of providers. `Provider` builds everything else from it. */
 export interface ProviderDeps
-  extends Pick<ClusterCallsDeps, 'catchingUp'>, Pick<SessionPoolOptions, 'gateway' | 'clock' | 'random' | 'label' | 'isHome' | 'outage' | 'stoppedBy'> {
+  extends Pick<ClusterCallsDeps, 'catchingUp'>,
+    Pick<SessionPoolOptions, 'gateway' | 'clock' | 'random' | 'label' | 'isHome' | 'outage' | 'stoppedBy'> {
   readonly logger: Logger;
   readonly sessionTtlMs: number;
   readonly closeTimeoutMs: number;
@@ -156,7 +151,13 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     this.#pool = pool;
     this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify };
     this.#measured = source;
-    this.#calls = new ClusterCalls({ gateway, pool, clock, catchingUp: deps.catchingUp, isClosed: () => this.isClosed });
+    this.#calls = new ClusterCalls({
+      gateway,
+      pool,
+      clock,
+      catchingUp: deps.catchingUp,
+      isClosed: () => this.isClosed,
+    });
     this.#shutdown = new Shutdown({ pool, clock, closeTimeoutMs, shutDown });
   }
 
@@ -269,7 +270,10 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
 
   async inspect(name: string, options: QueryOptions = {}): Promise<LockInspection> {
     const { consistency, signal } = checkQueryOptions(options);
-    const { value, appliedIndex } = await this.#calls.ask({ kind: 'inspect', name: checkName(name), consistency }, signal);
+    const { value, appliedIndex } = await this.#calls.ask(
+      { kind: 'inspect', name: checkName(name), consistency },
+      signal,
+    );
     const view = decodeLock(value) ?? noLock(name);
     return { ...view, appliedIndex };
   }
@@ -384,7 +388,9 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   transferLeader(nodeId?: string, options?: SignalOptions): Promise<string> {
-    return this.#calls.administer(options, (requests) => requests.transferLeader(nodeId, () => this.askStatus(options)));
+    return this.#calls.administer(options, (requests) =>
+      requests.transferLeader(nodeId, () => this.askStatus(options)),
+    );
   }
 
   close(options: GraceOptions = {}): Promise<void> {

@@ -1,10 +1,17 @@
 import { z } from 'zod';
 import { EventsLostError, outOfRange, wrongType } from '../../errors.ts';
-import { type ClusterEvent, decode, type EventPosition, type EventsAnswer, type EventsQuery, wholeEntry } from '../../gateway/index.ts';
+import {
+  type ClusterEvent,
+  decode,
+  type EventPosition,
+  type EventsAnswer,
+  type EventsQuery,
+  type Query,
+  wholeEntry,
+} from '../../gateway/index.ts';
 import { checkKeys, checkSignal, checkWhole } from '../arguments.ts';
 import { Reader, type ReaderSource } from './reader.ts';
-import { type Query } from '../../gateway/index.ts';
-import { type AsOf } from './views.ts';
+import type { AsOf } from './views.ts';
 
 /** Options of `provider.events`. */
 export interface EventOptions {
@@ -196,4 +203,3 @@ const eventsAnswer = z.union([
 ]);
 
 export const decodeEvents = (value: unknown): EventsAnswer => decode(eventsAnswer, value);
-

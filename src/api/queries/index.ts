@@ -1,7 +1,6 @@
 /** Reads of locks, sessions and events. The answers of nodes are validated. */
 
-export { askForEvents } from './events.ts';
-export { type ClusterEvents, decodeEvents, type EventOptions, EventReader } from './events.ts';
+export { askForEvents, type ClusterEvents, decodeEvents, type EventOptions, EventReader } from './events.ts';
 export { Reader } from './reader.ts';
 export {
   type AsOf,
