@@ -41,7 +41,7 @@ const groups = [
   { name: 'errors', test: /src\/errors\.ts/, priority: 1 },
   { name: 'token', test: /src\/fencing\/token\.ts/, priority: 1 },
   // The command line needs these before it knows its command, and `--help` must not load the library.
-  { name: 'basics', test: /src\/platform\/(address|loopback|own-package|thrown)\.ts/, priority: 1 },
+  { name: 'basics', test: /src\/platform\/(address|own-package|thrown)\.ts/, priority: 1 },
   { name: 'files', test: /src\/platform\/files\//, priority: 1 },
   {
     name: 'library',
@@ -52,7 +52,7 @@ const groups = [
         'src/metrics/(?!index|prometheus|opentelemetry)',
         'src/api/(?!provider/open-client)',
         'src/settings.ts',
-        'src/transport/(tls/(?!security)|address|errors)',
+        'src/transport/(tls/(?!security)|errors)',
       ].join('|'),
     ),
   },

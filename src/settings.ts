@@ -4,17 +4,18 @@ import { type Founders, isNodeId, ttlMsMax, ttlMsMin, validateText } from './com
 import { outOfRange, wrongType } from './errors.ts';
 import type { Timings } from './node/index.ts';
 import type { ConnectOptions, HoldfastOptions, SharedNodeOptions } from './options.ts';
-import { guardedLogger, isAbortSignal, isLoopback, type Logger, messageOf, silentLogger } from './platform/index.ts';
 import {
   type Address,
-  type CertificateStore,
-  clientTlsOf,
   formatAddress,
-  type NodeTls,
-  nodeTlsOf,
+  guardedLogger,
+  isAbortSignal,
+  isLoopback,
+  type Logger,
+  messageOf,
   parseAddress,
-  TransportError,
-} from './transport/index.ts';
+  silentLogger,
+} from './platform/index.ts';
+import { type CertificateStore, clientTlsOf, type NodeTls, nodeTlsOf } from './transport/index.ts';
 
 /** Validated options of a node, with defaults. */
 export interface NodeSettings {
@@ -197,7 +198,7 @@ export const checkNodeOptions = (
       ? undefined
       : checkAddress(given.healthListen, { what: 'healthListen', insecure: true });
   const advertise = advertised(given.advertise, listen, members?.[given.nodeId]);
-  const host = advertise === undefined ? listen?.host : parseAddress(advertise).host;
+  const host = advertise === undefined ? listen?.host : parsed(advertise, 'advertise').host;
   const isTlsOptional = given.insecure || listen === undefined;
   const self = { nodeId: given.nodeId, host: wildcards.has(host ?? '') ? undefined : host, isTlsOptional };
   return {
@@ -361,12 +362,9 @@ const checkAddress = (
 };
 
 const parsed = (text: string, what: string): Address => {
-  try {
-    return parseAddress(text, what);
-  } catch (error) {
-    if (error instanceof TransportError) throw wrongType(error.message);
-    throw error;
-  }
+  const { address, refusal } = parseAddress(text);
+  if (address === undefined) throw wrongType(`${what} ${refusal}`);
+  return address;
 };
 
 const wildcards: ReadonlySet<string> = new Set(['0.0.0.0', '::']);

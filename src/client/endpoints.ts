@@ -1,6 +1,5 @@
-import type { Clock, Random } from '../platform/index.ts';
+import { type Clock, isAddress, type Random } from '../platform/index.ts';
 import type { ClusterView } from '../protocol/index.ts';
-import { isAddress } from '../transport/index.ts';
 import type { LinkFailure } from './link.ts';
 
 /** Whom a client dials. */

@@ -1,8 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { NodeStatus } from '../gateway/index.ts';
 import { contentTypes, formatFor, type MetricsFormat } from '../metrics/index.ts';
-import { type Clock, limitConnections } from '../platform/index.ts';
-import type { Address } from '../transport/index.ts';
+import { type Address, type Clock, limitConnections } from '../platform/index.ts';
 
 /** What the checks look at: a node, or a process that uses the nodes of others. */
 export interface CheckedNode {

@@ -1,3 +1,5 @@
+import { type Address, parseAddress } from '../platform/index.ts';
+
 /**
  * - `INVALID_ADDRESS`: not `host:port`.
  * - `INSECURE`: unencrypted connections to other machines are not allowed.
@@ -16,4 +18,11 @@ export class TransportError extends Error {
     super(message, options);
     this.code = code;
   }
+}
+
+/** Parses an address, or throws a `TransportError` (`INVALID_ADDRESS`). `what` names the option in the message. */
+export function requireAddress(text: string, what: string): Address {
+  const { address, refusal } = parseAddress(text);
+  if (address === undefined) throw new TransportError('INVALID_ADDRESS', `${what} ${refusal}`);
+  return address;
 }

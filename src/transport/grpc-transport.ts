@@ -1,9 +1,8 @@
 import { type MemberId, nodeIdOf } from '../../raft/index.ts';
-import type { Clock } from '../platform/index.ts';
-import { type Address, parseAddress } from './address.ts';
+import type { Address, Clock } from '../platform/index.ts';
 import { ClientStreams } from './clients/client-streams.ts';
 import { byRoute, encodeFrames, type Route, routeOf } from './codec/frame-codec.ts';
-import { TransportError } from './errors.ts';
+import { requireAddress, TransportError } from './errors.ts';
 import {
   defaultTransportLimits,
   defaultTransportTiming,
@@ -77,7 +76,7 @@ export class GrpcTransport implements PeerTransport {
   async listen(): Promise<{ readonly port: number }> {
     if (this.#closing !== undefined) throw new TransportError('CLOSED', 'the transport is closed');
     if (this.#options.listen === undefined) return { port: 0 };
-    const address: Address = parseAddress(this.#options.listen, 'listen address');
+    const address: Address = requireAddress(this.#options.listen, 'listen address');
     const exposed = refuseExposure(address, this.#context.security);
     if (exposed !== undefined) throw exposed;
     return { port: await this.#listener.listen(address) };

@@ -3,7 +3,6 @@
  * changed or reordered.
  */
 
-export { type Address, formatAddress, isAddress, parseAddress } from './address.ts';
 export { type ConnectOptions, connectClient } from './clients/connect-client.ts';
 export { LocalServer } from './clients/local-server.ts';
 export { TransportError } from './errors.ts';

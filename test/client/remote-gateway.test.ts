@@ -9,7 +9,8 @@ import {
   serverTuple,
 } from '../../src/protocol/index.ts';
 import { encodeValue } from '../../src/transport/codec/msgpack.ts';
-import { type ConnectOptions, parseAddress, type Value } from '../../src/transport/index.ts';
+import { requireAddress } from '../../src/transport/errors.ts';
+import type { ConnectOptions, Value } from '../../src/transport/index.ts';
 import { defaultTransportLimits } from '../../src/transport/limits.ts';
 import { countingRandom, VirtualClock } from '../api/virtual-clock.ts';
 
@@ -47,7 +48,7 @@ const setUp = ({ requireLeader = true } = {}) => {
     pingIntervalMs: 1_000,
     dial: (options) => {
       // The real function checks the address, too.
-      parseAddress(options.endpoint);
+      requireAddress(options.endpoint, 'endpoint');
       dialled.push(options);
       sent.length = 0;
       const send = (frame: Value): boolean => {

@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { isLoopback } from '../../src/platform/index.ts';
-import { parseAddress } from '../../src/transport/index.ts';
+import { isLoopback, parseAddress } from '../../src/platform/index.ts';
 
-const hostOf = (address: string): string => parseAddress(address).host;
+const hostOf = (address: string): string => parseAddress(address).address?.host ?? expect.unreachable(address);
 
 describe('a loopback address', () => {
   it.each([

@@ -1,5 +1,5 @@
+import { parseAddress } from '../../platform/index.ts';
 import { usageFailure } from '../output/exit-codes.ts';
-import { addressIn } from './address.ts';
 
 export const endpointsDefault = '127.0.0.1:7400';
 
@@ -14,7 +14,7 @@ export function endpointsFrom(flags: EndpointFlags, environment: NodeJS.ProcessE
   const listed = (flags.endpoints ?? ours ?? endpointsDefault).split(',').map((one) => one.trim());
   const endpoints = [...new Set(listed.filter((one) => one !== ''))];
   if (endpoints.length === 0) throw usageFailure(`${where}: expected host:port[,host:port...], got nothing`);
-  const wrong = endpoints.find((one) => (addressIn(one)?.port ?? 0) === 0);
+  const wrong = endpoints.find((one) => (parseAddress(one, 'lenient').address?.port ?? 0) === 0);
   if (wrong !== undefined) throw usageFailure(`${where}: expected host:port[,host:port...], got "${wrong}"`);
   return endpoints;
 }

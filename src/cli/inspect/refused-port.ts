@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { addressIn } from '../common/address.ts';
+import { parseAddress } from '../../platform/index.ts';
 import { codeOf } from '../output/exit-codes.ts';
 
 /**
@@ -8,7 +8,7 @@ import { codeOf } from '../output/exit-codes.ts';
  */
 export function whenRefused(endpoint: string, signal: AbortSignal): Promise<'refused'> {
   return new Promise((resolve) => {
-    const address = addressIn(endpoint);
+    const { address } = parseAddress(endpoint, 'lenient');
     if (address === undefined || signal.aborted) return;
     const socket = connect(address);
     signal.addEventListener('abort', () => socket.destroy(), { once: true });

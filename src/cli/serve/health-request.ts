@@ -1,6 +1,6 @@
 import { get } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { type Address, addressText } from '../common/address.ts';
+import { type Address, formatAddress } from '../../platform/index.ts';
 
 export interface HealthReply {
   readonly code: number | undefined;
@@ -9,7 +9,7 @@ export interface HealthReply {
 
 /** Returns the URL of a health check for a health port at this address. */
 export const healthUrl = ({ host, port }: Address, check: 'livez' | 'readyz'): string =>
-  `http://${addressText({ host: reachable.get(host) ?? host, port })}/${check}`;
+  `http://${formatAddress({ host: reachable.get(host) ?? host, port })}/${check}`;
 
 /** Addresses to connect to if the node listens on all interfaces. */
 const reachable: ReadonlyMap<string, string> = new Map([

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Address, addressIn } from '../common/address.ts';
+import { type Address, parseAddress } from '../../platform/index.ts';
 import { CommandFailure, exitCodes, usageFailure } from '../output/exit-codes.ts';
 import { print } from '../output/output.ts';
 import { askHealth, healthUrl } from './health-request.ts';
@@ -57,7 +57,7 @@ async function answerOf(url: string, timeoutMs: number): Promise<Answer> {
 function healthAddressFrom(flag: string | undefined, environment: NodeJS.ProcessEnv): Address {
   const given = flag ?? environment['HOLDFAST_HEALTH_LISTEN'];
   const listen = environment['HOLDFAST_LISTEN'] ?? '127.0.0.1:7400';
-  const address = addressIn(given ?? listen);
+  const { address } = parseAddress(given ?? listen, 'lenient');
   if (address === undefined) throw usageFailure(`expected host:port of a health port, got "${given ?? listen}"`);
   return given === undefined ? { host: address.host, port: address.port + 1_000 } : address;
 }

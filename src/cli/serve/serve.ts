@@ -4,7 +4,7 @@ import { type LoggerOptions, pino, stdTimeFunctions } from 'pino';
 import type { FleetProvider } from '../../api/provider/index.ts';
 import { Holdfast, HoldfastNode } from '../../holdfast.ts';
 import type { HoldfastOptions } from '../../options.ts';
-import { addressIn } from '../common/address.ts';
+import { parseAddress } from '../../platform/index.ts';
 import { shellPath } from '../common/home-path.ts';
 import type { NameOf } from '../common/typed-names.ts';
 import { codeOf, exitCodeFor, exitCodes, messageFor, usageFailure } from '../output/exit-codes.ts';
@@ -169,7 +169,7 @@ const aliveMsMax = 5_000;
  * is not blocked.
  */
 async function isAlive({ healthListen }: ServeSettings): Promise<boolean> {
-  const address = addressIn(healthListen ?? '');
+  const { address } = parseAddress(healthListen ?? '', 'lenient');
   if (address === undefined || address.port === 0) return true;
   const answer = await askHealth(healthUrl(address, 'livez'), aliveMsMax).catch(() => undefined);
   return answer?.code === 200;

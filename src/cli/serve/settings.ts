@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Address, addressIn, addressText } from '../common/address.ts';
+import { type Address, formatAddress, parseAddress } from '../../platform/index.ts';
 import { durationMs } from '../common/duration.ts';
 import { homePath } from '../common/home-path.ts';
 import { flagName, logLevels, type SettingKey, settingKeys, variableName } from '../common/setting-names.ts';
@@ -77,7 +77,7 @@ const duration = z.union([z.int().nonnegative(), z.string()], 'expected a durati
 });
 
 const address = z.string('expected host:port').transform((given, context) => {
-  const found = addressIn(given);
+  const found = parseAddress(given, 'lenient').address;
   if (found !== undefined) return found;
   context.addIssue(`expected host:port with a port from 0 to 65535, got "${given}"`);
   return z.NEVER;
@@ -112,7 +112,7 @@ const names = z
 const schema = z.object({
   nodeId: z.string('expected a node id').min(1, 'expected a node id, got nothing').optional(),
   listen: address.optional(),
-  advertise: address.transform(addressText).optional(),
+  advertise: address.transform(formatAddress).optional(),
   dataDir: path.optional(),
   dataDirTimeout: duration.optional(),
   members: members.optional(),
@@ -230,7 +230,7 @@ function completed(given: Checked): ServeSettings {
   const tls = nodeFiles(given);
   return {
     nodeId,
-    listen: addressText(listen),
+    listen: formatAddress(listen),
     advertise: given.advertise,
     dataDir: given.dataDir ?? `holdfast-data/${nodeId}`,
     dataDirTimeout: given.dataDirTimeout ?? dataDirTimeoutMs,
@@ -272,25 +272,25 @@ function uiSettings({ ui, uiTokenFile, uiOperate }: Checked, listen: Address): U
   const at = ui === true ? { host: '127.0.0.1', port } : ui;
   if (uiTokenFile === undefined && !['localhost', '127.0.0.1', '::1'].includes(at.host)) {
     throw usageFailure(
-      `--ui-token-file: expected a file with a password, as other machines can reach ${addressText(at)}`,
+      `--ui-token-file: expected a file with a password, as other machines can reach ${formatAddress(at)}`,
     );
   }
-  return { listen: addressText(at), tokenFile: uiTokenFile, operate: uiOperate ?? false };
+  return { listen: formatAddress(at), tokenFile: uiTokenFile, operate: uiOperate ?? false };
 }
 
 function healthAddress(given: Checked['healthListen'], listen: Address): string | undefined {
   if (given === 'off' || given === false) return undefined;
-  if (given !== undefined) return addressText(given);
+  if (given !== undefined) return formatAddress(given);
   // With port 0 the system chooses the port, so there is nothing to add 1,000 to.
   const port = listen.port === 0 ? 0 : listen.port + 1_000;
   if (port > 65_535)
     throw usageFailure(`--health-listen: expected an address, as ${listen.port} + 1000 is not a valid port`);
-  return addressText({ host: listen.host, port });
+  return formatAddress({ host: listen.host, port });
 }
 
 function membersIn(given: z.output<typeof memberList>, context: z.RefinementCtx): Record<string, string> {
   const pairs = typeof given === 'string' ? entriesIn(given).map(pairIn) : Object.entries(given);
-  const wrong = pairs.find(([id, at]) => id === '' || addressIn(at) === undefined);
+  const wrong = pairs.find(([id, at]) => id === '' || parseAddress(at, 'lenient').address === undefined);
   if (wrong !== undefined) {
     const entry = wrong[1] === '' ? wrong[0] : wrong.join('=');
     context.addIssue(`expected a=host:port,b=host:port, got ${entry === '' ? 'an empty entry' : `"${entry}"`}`);

@@ -1,7 +1,5 @@
 import dns from 'node:dns';
-import type { Clock, Logger } from '../../platform/index.ts';
-import { messageOf } from '../../platform/index.ts';
-import { formatAddress, isAddress, parseAddress } from '../../transport/index.ts';
+import { type Clock, formatAddress, isAddress, type Logger, messageOf, parseAddress } from '../../platform/index.ts';
 
 /** Finds addresses of nodes. Calls `done` once, perhaps with none. */
 export type Discover = (done: (addresses: readonly string[]) => void) => void;
@@ -60,7 +58,9 @@ export function discovererOf(
 
 /** All addresses of a name, such as `dns:holdfast.default.svc:7400`. */
 async function lookUp(source: string): Promise<readonly string[]> {
-  const { host, port } = parseAddress(source.slice('dns:'.length), 'discover');
+  const parsed = parseAddress(source.slice('dns:'.length));
+  if (parsed.address === undefined) throw new Error(`discover ${parsed.refusal}`);
+  const { host, port } = parsed.address;
   const found = await dns.promises.lookup(host, { all: true });
   return found.map(({ address }) => formatAddress({ host: address, port }));
 }

@@ -2,9 +2,8 @@ import { networkInterfaces } from 'node:os';
 import { type Founders, fleetTtlMsMax, foundersMax, isNodeId } from '../../commands/index.ts';
 import { outOfRange, wrongType } from '../../errors.ts';
 import type { JoiningOptions } from '../../options.ts';
-import { bindContext, messageOf } from '../../platform/index.ts';
+import { bindContext, formatAddress, isAddress, messageOf, parseAddress } from '../../platform/index.ts';
 import { checkNodeOptions, type NodeSettings } from '../../settings.ts';
-import { formatAddress, isAddress, parseAddress } from '../../transport/index.ts';
 
 /**
  * With fewer, a process that was told only of itself could found a cluster beside that of its fleet.
@@ -74,7 +73,7 @@ export function checkJoiningOptions(options: JoiningOptions): JoiningSettings {
     throw outOfRange(`founders: expected ${foundersMin} to ${foundersMax} nodes, not ${count}; ${why}`);
   }
   const isFounder = Object.hasOwn(founders, rest.nodeId);
-  if (isFounder && isAddress(rest.listen) && parseAddress(rest.listen).port === 0) {
+  if (isFounder && parseAddress(rest.listen).address?.port === 0) {
     throw wrongType('listen: a founder needs a fixed port, because the others find it there');
   }
   const options_ = isFounder ? rest : { ...rest, advertise: rest.advertise ?? reachable(rest.listen) };
@@ -130,9 +129,9 @@ function expand(template: string): Readonly<Record<string, string>> {
 
 /** A wildcard address is of no use to others. Undefined if `listen` says where they reach this node. */
 function reachable(listen: string): string | undefined {
-  if (!isAddress(listen)) return undefined;
-  const { host, port } = parseAddress(listen);
-  if (host !== '0.0.0.0' && host !== '::') return undefined;
+  const { address } = parseAddress(listen);
+  if (address?.host !== '0.0.0.0' && address?.host !== '::') return undefined;
+  const { port } = address;
   if (port === 0) throw advertiseNeeded(listen, 'port 0 is chosen later');
   const found = ownHosts(listen);
   const [only] = found;

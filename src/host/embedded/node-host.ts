@@ -6,7 +6,9 @@ import { errorFor, type Failure, type NodeStatus, withOutage } from '../../gatew
 import { type HeapFigures, type Histogram, type MetricsFormat, metricsText } from '../../metrics/index.ts';
 import { type ApplyTrace, defaultNodeLimits, type NodeLimits, Runtime, type StartOutcome } from '../../node/index.ts';
 import {
+  type Address,
   type Clock,
+  formatAddress,
   keepProcessAlive,
   limitOpening,
   messageOf,
@@ -17,13 +19,7 @@ import {
 } from '../../platform/index.ts';
 import { type Health, LockService } from '../../server/index.ts';
 import type { NodeSettings } from '../../settings.ts';
-import {
-  type Address,
-  type ClientAcceptor,
-  formatAddress,
-  GrpcTransport,
-  TransportError,
-} from '../../transport/index.ts';
+import { type ClientAcceptor, GrpcTransport, TransportError } from '../../transport/index.ts';
 import { healthOf } from './health-checks.ts';
 import { lockFor } from './lock-for.ts';
 import { currentHeap, type MeasuredHost, measuredNode } from './measured-node.ts';

@@ -2,12 +2,12 @@ import type { X509Certificate } from 'node:crypto';
 import { connect } from 'node:net';
 import type { Client, Metadata } from '@grpc/grpc-js';
 import type { LevelRange } from '../../commands/index.ts';
-import { type Clock, isLoopback, type Timer } from '../../platform/index.ts';
-import { type Address, parseAddress } from '../address.ts';
+import { type Address, type Clock, isLoopback, type Timer } from '../../platform/index.ts';
 import { decodeServerHello, encodeClientHello } from '../codec/handshake.ts';
 import { headersWith, levelsIn } from '../codec/levels-header.ts';
 import { addToken } from '../codec/token-header.ts';
 import { type ReachedAddress, reach } from '../dial/reach.ts';
+import { requireAddress } from '../errors.ts';
 import { defaultTransportLimits, defaultTransportTiming, type TransportLimits } from '../limits.ts';
 import { cancelSoon, dial, dialLocally, type OutgoingCall, openClientStream } from '../streams/grpc.ts';
 import { isValidFor, shownNames } from '../tls/certificate-names.ts';
@@ -51,7 +51,7 @@ const keepaliveMs = 5_000;
 export function connectClient(options: ConnectOptions): ClientChannel {
   const { endpoint } = options;
   const local = endpoint.startsWith(localPrefix) ? endpoint.slice(localPrefix.length) : undefined;
-  return new Connecting(options, local ?? parseAddress(endpoint, 'endpoint')).channel;
+  return new Connecting(options, local ?? requireAddress(endpoint, 'endpoint')).channel;
 }
 
 const localPrefix = 'unix:';

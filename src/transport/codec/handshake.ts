@@ -1,4 +1,4 @@
-import { isAddress } from '../address.ts';
+import { isAddress } from '../../platform/index.ts';
 import { printable } from '../rate-limited-log.ts';
 import type { ClientHello, Hello, NamedLeader, RefusalCode, Refused, ServerHello, Value } from '../transport.ts';
 import { MessageReader, reading, refuse } from './message-reader.ts';

@@ -1,6 +1,5 @@
 import { connect, isIP, type Socket } from 'node:net';
-import type { Clock, Timer } from '../../platform/index.ts';
-import type { Address } from '../address.ts';
+import type { Address, Clock, Timer } from '../../platform/index.ts';
 import { type Names, systemNames } from './dns.ts';
 
 /**

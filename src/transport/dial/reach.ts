@@ -1,9 +1,8 @@
 import type { Socket } from 'node:net';
-import type { Clock } from '../../platform/index.ts';
-import { type Address, serverNameOf } from '../address.ts';
+import type { Address, Clock } from '../../platform/index.ts';
 import { type ExpectedServer, refuseExposure, type Security } from '../tls/security.ts';
 import { type Probe, type ProbeOutcome, probe } from './probe.ts';
-import { probeTls, type TlsOutcome } from './tls-probe.ts';
+import { probeTls, serverNameOf, type TlsOutcome } from './tls-probe.ts';
 
 /** An address that can be connected to. `tls`: undefined for an unencrypted connection. */
 export interface ReachedAddress {

@@ -1,8 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
-import type { Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
-import type { Clock } from '../../platform/index.ts';
-import { type Address, serverNameOf } from '../address.ts';
+import { type Address, type Clock, literalOf } from '../../platform/index.ts';
 import { probeProtocol } from '../tls/acceptor.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Probe } from './probe.ts';
@@ -102,3 +101,10 @@ function verdictText(error: Error): string {
       return `its certificate is not from an authority in ca, or not valid: ${error.message}`;
   }
 }
+
+/**
+ * The name that a TLS connection to `host` asks for (SNI), by which proxies route it. Undefined for an IP address, which
+ * TLS does not allow there, just as the dot at the end of a name.
+ */
+export const serverNameOf = (host: string): string | undefined =>
+  isIP(literalOf(host)) === 0 ? host.replace(/\.$/, '') : undefined;

@@ -2,14 +2,15 @@ import { createServer, type Server as Listener, type ListenOptions, type Socket 
 import type { TLSSocket } from 'node:tls';
 import { Server } from '@grpc/grpc-js';
 import {
+  type Address,
   type Clock,
   DescriptorReserve,
+  formatAddress,
   type MeasureDescriptors,
   type ReservePart,
   type Timer,
   waitingConnectionsMin,
 } from '../../platform/index.ts';
-import { type Address, formatAddress } from '../address.ts';
 import { bulkByte } from '../bulk/frames.ts';
 import { bulkProtocol } from '../codec/bulk-protocol.ts';
 import { TransportError } from '../errors.ts';

@@ -1,12 +1,11 @@
 import type { X509Certificate } from 'node:crypto';
 import type { MemberId } from '../../../raft/index.ts';
-import type { Timer } from '../../platform/index.ts';
-import { type Address, parseAddress } from '../address.ts';
+import type { Address, Timer } from '../../platform/index.ts';
 import { BulkRetries } from '../bulk/retries.ts';
 import type { StreamClass } from '../codec/frame-codec.ts';
 import type { Probe } from '../dial/probe.ts';
 import { type ReachedAddress, type ReachOutcome, reach } from '../dial/reach.ts';
-import { TransportError } from '../errors.ts';
+import { requireAddress, TransportError } from '../errors.ts';
 import type { Outbox } from '../streams/outbox.ts';
 import type { StreamContext } from '../streams/stream-context.ts';
 import { nodeRefusal } from '../tls/node-identity.ts';
@@ -149,7 +148,7 @@ export class PeerLink {
   /** An invalid address is reported and skipped. */
   #parse(text: string): Address | undefined {
     try {
-      return parseAddress(text, `address of node ${this.peer.nodeId}`);
+      return requireAddress(text, `address of node ${this.peer.nodeId}`);
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
       this.report({ code: 'UNAUTHENTICATED', text: error.message, by: 'us' });

@@ -6,8 +6,7 @@ import {
   type ServerDuplexStream,
   type ServiceDefinition,
 } from '@grpc/grpc-js';
-import type { Clock } from '../../platform/index.ts';
-import { type Address, formatAddress } from '../address.ts';
+import { type Address, type Clock, formatAddress } from '../../platform/index.ts';
 import { type StreamClass, streamClasses } from '../codec/frame-codec.ts';
 import type { ReachedAddress } from '../dial/reach.ts';
 import type { TransportLimits, TransportTiming } from '../limits.ts';

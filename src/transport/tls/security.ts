@@ -1,7 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { type ChannelCredentials, credentials, ServerCredentials } from '@grpc/grpc-js';
-import { isLoopback } from '../../platform/index.ts';
-import { type Address, formatAddress } from '../address.ts';
+import { type Address, formatAddress, isLoopback } from '../../platform/index.ts';
 import { TransportError } from '../errors.ts';
 import type { Certificates } from './certificates.ts';
 

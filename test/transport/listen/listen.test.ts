@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { isLoopback, systemClock } from '../../../src/platform/index.ts';
 import type { TransportErrorCode } from '../../../src/transport/errors.ts';
-import { formatAddress, GrpcTransport, parseAddress, TransportError } from '../../../src/transport/index.ts';
+import { GrpcTransport, TransportError } from '../../../src/transport/index.ts';
 import { heartbeat, linked, TestNode } from '../node.ts';
 
 const transport = (listen: string | undefined, insecure = false): GrpcTransport =>
@@ -96,36 +96,6 @@ describe('a peer on a non-loopback address', () => {
 });
 
 describe('an address', () => {
-  it.each([
-    ['127.0.0.1:80', { host: '127.0.0.1', port: 80 }],
-    ['node-1.example.org:0', { host: 'node-1.example.org', port: 0 }],
-    ['[::1]:65535', { host: '::1', port: 65_535 }],
-  ])('%s is parsed, and formatted back unchanged', (text, address) => {
-    expect(parseAddress(text)).toEqual(address);
-    expect(formatAddress(address)).toBe(text);
-  });
-
-  it.each([
-    '',
-    ':',
-    'x',
-    'x:',
-    ':1',
-    'x:-1',
-    'x:65536',
-    'x:1e3',
-    '::1:80',
-    '[::1]',
-    '[x]:1',
-    'a b:1',
-    'http://x:1',
-    'x:1/',
-  ])('"%s" is refused with a message that says what is expected', (text) => {
-    expect(() => parseAddress(text, 'listen')).toThrow(
-      /^listen ".*" (has|is) .*; expected host:port or \[ipv6\]:port$/,
-    );
-  });
-
   it('is loopback only if nothing sent there leaves the machine', () => {
     const loopback = ['127.0.0.1', '127.8.8.8', '::1', 'localhost', 'LOCALHOST', '::ffff:127.0.0.1'];
     const beyond = [
