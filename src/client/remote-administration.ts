@@ -32,17 +32,11 @@ export class RemoteAdministration {
     this.#deps = deps;
   }
 
-  replace(nodeId: string, done: Done): void {
-    this.#send(done, (id) => ({ kind: 'replace', id, nodeId }));
-  }
-
   /** Refused at once if the node would end the connection, because it does not know such requests. */
   administer(request: AdminRequest, done: Done): void {
     const { isConnected, levels, view } = this.#deps.connection;
     const level = levelOfMessage('adminRequests', request.kind);
-    if (!isConnected || (levels?.max ?? firstLevel) >= level) {
-      return this.#send(done, (id) => ({ kind: 'admin', id, request }));
-    }
+    if (!isConnected || (levels?.max ?? firstLevel) >= level) return this.#send(request, done);
     const node = `node ${view?.nodeId ?? ''}, which serves this client, runs an earlier version of holdfast`;
     const text = `this needs feature level ${level}, but ${node}: upgrade and start all nodes, then try again`;
     this.#failSoon(done, { code: 'UPGRADE_PENDING', text });
@@ -71,12 +65,12 @@ export class RemoteAdministration {
     }
   }
 
-  #send(done: Done, messageOf: (id: number) => ClientMessage): void {
+  #send(request: AdminRequest, done: Done): void {
     const { clock, connection, takeId } = this.#deps;
     const refusal = this.#refusal ?? (this.#open.size >= openMax ? tooMany : undefined);
     if (refusal !== undefined) return this.#failSoon(done, refusal);
     const id = takeId();
-    const message = messageOf(id);
+    const message = messageOf(request, id);
     const malformed = failureOfMalformed(message);
     if (malformed !== undefined) return this.#failSoon(done, malformed);
     if (!connection.send(message)) return this.#failSoon(done, connection.failure);
@@ -99,3 +93,6 @@ export class RemoteAdministration {
     return pending?.done;
   }
 }
+
+const messageOf = (request: AdminRequest, id: number): ClientMessage =>
+  request.kind === 'replace' ? { kind: 'replace', id, nodeId: request.nodeId } : { kind: 'admin', id, request };

@@ -234,11 +234,6 @@ export class RemoteGateway implements Gateway {
   }
 
   /** The request is not repeated. If the connection to the node is lost, the outcome is unknown. */
-  replace(nodeId: string, done: (outcome: AdminOutcome) => void): void {
-    this.#administration.replace(nodeId, done);
-  }
-
-  /** As `replace`. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     this.#administration.administer(request, done);
   }

@@ -23,7 +23,7 @@ interface Formats {
   /** Between nodes, other than those of Raft: forwarded requests and snapshots, with their answers. */
   readonly forwardedMessages: readonly string[];
   readonly snapshotMessages: readonly string[];
-  /** Requests of administrators, in the messages `admin` of clients and nodes. */
+  /** Requests of administrators, in the messages `admin` and `replace` of clients and nodes. */
   readonly adminRequests: readonly string[];
   readonly answers: readonly string[];
   readonly queries: readonly string[];
@@ -79,7 +79,7 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     ],
     forwardedMessages: ['commands', 'beats', 'beat-acks', 'receipt', 'replace', 'address', 'replaced'],
     snapshotMessages: ['start', 'chunk', 'end', 'done', 'got'],
-    adminRequests: [],
+    adminRequests: ['replace'],
     answers: [
       'queued',
       'granted',

@@ -18,7 +18,25 @@ export function evenVotersWarning(voters: number): string | undefined {
  * An administrator's request to the leader. All can be repeated without harm: what is done already stays as it is, and
  * counts as success.
  */
-export type AdminRequest = RaiseRequest | SealRequest | MemberRequest | JoinRequest | TransferRequest | LeadQuestion;
+export type AdminRequest = ReplaceRequest | GeneralAdminRequest;
+
+/** The requests that travel in the message `admin`, which came with feature level 2. */
+export type GeneralAdminRequest =
+  | RaiseRequest
+  | SealRequest
+  | MemberRequest
+  | JoinRequest
+  | TransferRequest
+  | LeadQuestion;
+
+/**
+ * Replaces a lost or quarantined node by the blank node with the same id that has asked to join. It travels in a message of
+ * its own, which release 0.1.0 knows too.
+ */
+export interface ReplaceRequest {
+  readonly kind: 'replace';
+  readonly nodeId: string;
+}
 
 /**
  * Tells the leader of `term` to hand leadership to the voter `to`, or to any other. Succeeds when that term has no leader
@@ -85,7 +103,7 @@ export type MemberRequest =
 type Cell = string | number | boolean | null | readonly string[];
 
 /** The last values of the messages that carry the request. */
-export const adminCells = (request: AdminRequest): readonly Cell[] => {
+export const adminCells = (request: GeneralAdminRequest): readonly Cell[] => {
   switch (request.kind) {
     case 'level':
       return [request.kind];
@@ -116,7 +134,7 @@ export const adminCells = (request: AdminRequest): readonly Cell[] => {
 };
 
 /** The inverse of `adminCells`; undefined for anything else. */
-export function adminRequestOf(cells: readonly unknown[]): AdminRequest | undefined {
+export function adminRequestOf(cells: readonly unknown[]): GeneralAdminRequest | undefined {
   const [kind, first, second, third] = cells;
   switch (kind) {
     case 'level':

@@ -64,8 +64,6 @@ export interface Gateway {
   unwatchHold(session: SessionId, hold: HoldName): void;
   /** Queries locks, sessions, registers, events or the status of the node. */
   query(query: Query, done: (outcome: QueryOutcome) => void): void;
-  /** Replaces a lost or quarantined node by the blank node with the same id that has asked to join. */
-  replace(nodeId: string, done: (outcome: AdminOutcome) => void): void;
   /** Changes the cluster itself: its members, feature level or counter of tokens. Complete when it is committed. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void;
 }

@@ -10,6 +10,7 @@ export {
   deadAfterMsMax,
   deadAfterMsMin,
   evenVotersWarning,
+  type GeneralAdminRequest,
   type LeadQuestion,
   type MemberRequest,
   type MemberRole,

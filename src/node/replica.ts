@@ -301,7 +301,6 @@ export class Replica {
       reads: this.#reads,
       revocations: this.#revocations,
       wake: () => this.driver.wake(),
-      replace: (nodeId, done) => this.#leaderServices.replace(nodeId, done),
       administer: (request, done) => this.#leaderServices.administer(request, done),
       address: (process) => members.reported(process) && changed(),
       malformed: (from, reason) => options.logger.warn({ from, reason }, 'a forwarded message is malformed'),

@@ -275,10 +275,6 @@ export class Runtime implements Gateway {
     this.#replica?.driver.wake();
   }
 
-  replace(nodeId: string, done: (outcome: AdminOutcome) => void): void {
-    this.#asMember(done, (replica) => replica.admin.replace(nodeId, done));
-  }
-
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     const isOwnLeave = request.kind === 'leave' && request.nodeId === this.#options.nodeId;
     // The leader disconnects a member that it has removed, and its answer is usually lost with the connection. A refusal
@@ -287,13 +283,9 @@ export class Runtime implements Gateway {
       const isUnanswered = !outcome.ok && outcome.failure.code === 'CONNECTION';
       done(isOwnLeave && isUnanswered && this.#lifecycle.isRefusedAsRemoved ? { ok: true } : outcome);
     };
-    this.#asMember(done, (replica) => replica.admin.administer(request, answered));
-  }
-
-  #asMember(done: (outcome: AdminOutcome) => void, run: (replica: Replica) => void): void {
     const replica = this.#replica;
     const failure = this.#unserved();
-    if (failure === undefined && replica !== undefined) return run(replica);
+    if (failure === undefined && replica !== undefined) return replica.admin.administer(request, answered);
     const notYet: Failure = { code: 'NOT_READY', text: 'this node is blank: ask a member' };
     this.#soon(() => done({ ok: false, failure: failure ?? notYet }));
   }

@@ -10,7 +10,7 @@ import {
   type SessionRequest,
   termsCells,
 } from '../commands/index.ts';
-import { type AdminRequest, adminCells, type Failure, type NodeStatus, type Query } from '../gateway/index.ts';
+import { adminCells, type Failure, type GeneralAdminRequest, type NodeStatus, type Query } from '../gateway/index.ts';
 import type { Value } from '../transport/index.ts';
 
 /** The messages of a client after the handshake. The client chooses each `id`, and the answer repeats it. */
@@ -33,7 +33,7 @@ export type ClientMessage =
   | { readonly kind: 'query'; readonly id: number; readonly query: Query }
   | { readonly kind: 'replace'; readonly id: number; readonly nodeId: string }
   /** Answered with `replaced` or `failed`, like `replace`. Only for nodes that announce level 2. */
-  | { readonly kind: 'admin'; readonly id: number; readonly request: AdminRequest }
+  | { readonly kind: 'admin'; readonly id: number; readonly request: GeneralAdminRequest }
   | { readonly kind: 'ping'; readonly id: number }
   /** Starts or stops notifications about waiters for the lock of this hold. */
   | { readonly kind: 'watch-hold' | 'unwatch-hold'; readonly session: SessionId; readonly hold: HoldName };

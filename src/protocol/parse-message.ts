@@ -6,7 +6,13 @@ import {
   type SessionEnd,
   type SessionRequest,
 } from '../commands/index.ts';
-import { type AdminRequest, adminRequestOf, failureCodes, type NodeStatus, type Query } from '../gateway/index.ts';
+import {
+  adminRequestOf,
+  failureCodes,
+  type GeneralAdminRequest,
+  type NodeStatus,
+  type Query,
+} from '../gateway/index.ts';
 import { MessageReader, reading, refuse } from '../transport/codec/message-reader.ts';
 import type { Value } from '../transport/index.ts';
 import { type ClientMessage, type ClusterView, clientTuple, type ServerMessage } from './client-protocol.ts';
@@ -114,7 +120,7 @@ const readClientBody = (kind: (typeof clientKinds)[number], fields: MessageReade
   }
 };
 
-const readAdmin = (fields: MessageReader): AdminRequest => {
+const readAdmin = (fields: MessageReader): GeneralAdminRequest => {
   const cells = fields.any();
   const request = Array.isArray(cells) ? adminRequestOf(cells) : undefined;
   if (request === undefined) return refuse('the administrative request is unknown');

@@ -12,7 +12,7 @@ import {
   type UnguardedCommand,
   withoutGuard,
 } from '../commands/index.ts';
-import type { AdminOutcome, Failure, Gateway, SessionListener } from '../gateway/index.ts';
+import type { AdminRequest, Failure, Gateway, SessionListener } from '../gateway/index.ts';
 import type { Runtime } from '../node/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import {
@@ -62,7 +62,7 @@ export interface ClientStreamDeps {
  * Limits for one stream. A request beyond them is refused or postponed, without an effect on others. A client has
  * several sessions if it has sent thousands of requests while an earlier one still waits; see `SessionPool`.
  */
-const limits = { openings: 16, sessions: 1_024, requests: 32_768, replacements: 1 };
+const limits = { openings: 16, sessions: 1_024, requests: 32_768, adminRequests: 1 };
 
 /** Requests that may wait in a queue for a long time. */
 const waiting: ReadonlySet<UnguardedCommand['kind']> = new Set(['acquire', 'acquire-all', 'upgrade'] as const);
@@ -96,7 +96,7 @@ export class ClientStream {
   readonly #attaching = new Set<SessionId>();
   readonly #timers = new Set<Timer>();
   readonly #denied = new DeniedRequests();
-  #replacements = 0;
+  #adminRequests = 0;
   #requests = 0;
   readonly #batcher: FrameBatcher;
   readonly #queries: ClientQueries;
@@ -167,9 +167,9 @@ export class ClientStream {
       case 'query':
         return this.#queries.ask(message.id, message.query);
       case 'replace':
-        return this.#administer(message.id, (done) => node.replace(message.nodeId, done));
+        return this.#administer(message.id, { kind: 'replace', nodeId: message.nodeId });
       case 'admin':
-        return this.#administer(message.id, (done) => node.administer(message.request, done));
+        return this.#administer(message.id, message.request);
       case 'ping':
         return this.#send({ kind: 'pong', id: message.id });
       case 'watch-hold':
@@ -300,13 +300,13 @@ export class ClientStream {
     this.#deps.node.forget(session, sequence);
   }
 
-  #administer(id: number, run: (done: (outcome: AdminOutcome) => void) => void): void {
-    if (this.#replacements >= limits.replacements) {
+  #administer(id: number, request: AdminRequest): void {
+    if (this.#adminRequests >= limits.adminRequests) {
       return this.#fail(id, { code: 'OVERLOADED', text: 'another request of an administrator is under way already' });
     }
-    this.#replacements += 1;
-    run((outcome) => {
-      this.#replacements -= 1;
+    this.#adminRequests += 1;
+    this.#deps.node.administer(request, (outcome) => {
+      this.#adminRequests -= 1;
       if (outcome.ok) this.#send({ kind: 'replaced', id });
       else this.#fail(id, outcome.failure);
     });

@@ -83,7 +83,6 @@ export class FaultyGateway implements Gateway {
   // These calls belong to no session, and have no faults.
   readonly refusal: Gateway['refusal'] = () => this.#node.refusal();
   readonly query: Gateway['query'] = (query, done) => this.#node.query(query, done);
-  readonly replace: Gateway['replace'] = (nodeId, done) => this.#node.replace(nodeId, done);
   readonly administer: Gateway['administer'] = (request, done) => this.#node.administer(request, done);
 
   #wrap(listener: SessionListener): SessionListener {

@@ -209,7 +209,7 @@ it('a client sends no query and no administrative request at which a node would 
   const { gateway, frames, pass } = withSession();
   const outcomes: unknown[] = [];
   gateway.query({ kind: 'inspect', name: 'x'.repeat(601), consistency: 'local' }, (outcome) => outcomes.push(outcome));
-  gateway.replace('x'.repeat(65), (outcome) => outcomes.push(outcome));
+  gateway.administer({ kind: 'replace', nodeId: 'x'.repeat(65) }, (outcome) => outcomes.push(outcome));
   pass(0);
   const refused = { ok: false, failure: { code: 'INVALID_ARGUMENT' } };
   expect(outcomes).toMatchObject([refused, refused]);

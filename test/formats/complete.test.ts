@@ -60,6 +60,7 @@ describe('the samples of the releases have', () => {
         : [],
     ),
   );
+  if (kindsOfSamples('client').has('replace')) adminRequests.add('replace');
   const frames = new Set(kindsOfSamples('bulk'));
   if (kindsOfSamples('bulk-compact').size > 0) frames.add('compact');
   const log = layoutsInLog();

@@ -65,12 +65,9 @@ it.each(releases)(
       address: (address) => addresses.push(address),
       administer: (request, done) => {
         adminRequests.push(request);
-        done({ ok: true });
+        const isUnknown = request.kind === 'replace' && request.nodeId !== 'c';
+        done(isUnknown ? { ok: false, failure: { code: 'INVALID_ARGUMENT', text: 'no such node' } } : { ok: true });
       },
-      replace: (nodeId, done) =>
-        done(
-          nodeId === 'c' ? { ok: true } : { ok: false, failure: { code: 'INVALID_ARGUMENT', text: 'no such node' } },
-        ),
       malformed: refuse,
     };
     const answered = new Sent();
@@ -89,7 +86,6 @@ it.each(releases)(
       { session: 1, counter: 7 },
       { session: 300, counter: 70_000 },
     ]);
-    for (const nodeId of ['c', 'x']) follower.sendReplace('b/2', nodeId, () => undefined);
     for (const request of adminRequests) follower.sendAdmin('b/2', request, () => undefined);
     for (const address of addresses) follower.sendAddress('b/2', address);
     for (const body of bodiesOf(release, 'forward-reply')) follower.receive('b/2', body);

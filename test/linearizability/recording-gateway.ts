@@ -159,10 +159,6 @@ export class RecordingGateway implements Gateway {
     this.#below.administer(request, done);
   }
 
-  replace(nodeId: string, done: (outcome: AdminOutcome) => void): void {
-    this.#below.replace(nodeId, done);
-  }
-
   #answered(session: SessionId, sequence: Sequence, original: Answer): void {
     const key = keyOf(session, sequence);
     const asked = this.#requests.get(key);

@@ -161,7 +161,7 @@ describe('requests to a leader', () => {
     const [asked, other] = followers;
     let outcome: AdminOutcome | undefined;
 
-    cluster.runtime(asked).replace(other, (result) => {
+    cluster.runtime(asked).administer({ kind: 'replace', nodeId: other }, (result) => {
       outcome = result;
     });
     cluster.kill(leader);
@@ -176,7 +176,7 @@ describe('requests to a leader', () => {
     let outcome: AdminOutcome | undefined;
 
     cluster.cut(asked, leader);
-    cluster.runtime(asked).replace(other, (result) => {
+    cluster.runtime(asked).administer({ kind: 'replace', nodeId: other }, (result) => {
       outcome = result;
     });
     cluster.time.advance(20);
@@ -197,7 +197,7 @@ describe('requests to a leader', () => {
     cluster.time.advance(1_000);
     cluster.linkMs = (_from, to) => (to === lost ? 100_000 : 1);
 
-    cluster.runtime(asked).replace(lost, (result) => {
+    cluster.runtime(asked).administer({ kind: 'replace', nodeId: lost }, (result) => {
       outcome = result;
     });
     cluster.time.advance(6_000);

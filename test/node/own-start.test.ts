@@ -10,7 +10,7 @@ function beginReplacement(cluster: SimulatedCluster, nodeId: string): void {
   cluster.disks.delete(nodeId);
   cluster.start(nodeId);
   cluster.time.advance(200);
-  cluster.runtime(cluster.leader() ?? '').replace(nodeId, () => {});
+  cluster.runtime(cluster.leader() ?? '').administer({ kind: 'replace', nodeId }, () => {});
 }
 
 describe('the start of a node that replaces a voter', () => {

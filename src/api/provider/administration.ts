@@ -125,7 +125,7 @@ export class Administration {
   async replace(nodeId: string): Promise<void> {
     if (typeof nodeId !== 'string') throw wrongType('replace(nodeId): nodeId must be a string');
     if (!isNodeId(nodeId)) throw outOfRange('replace(nodeId): a node id has 1 to 64 characters of A-Z a-z 0-9 . _ -');
-    await this.#ask((done) => this.#gateway.replace(nodeId, done));
+    await this.#ask((done) => this.#gateway.administer({ kind: 'replace', nodeId }, done));
   }
 
   async raiseTokens(options: RaiseTokensOptions): Promise<void> {

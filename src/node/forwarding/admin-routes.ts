@@ -1,5 +1,5 @@
-import type { Core } from '../../../raft/index.ts';
-import { levelOfMessage } from '../../commands/index.ts';
+import type { Core, MemberId } from '../../../raft/index.ts';
+import { firstLevel, levelOfMessage } from '../../commands/index.ts';
 import type { AdminOutcome, AdminRequest, Failure } from '../../gateway/index.ts';
 import type { Driver, RequestSource } from '../driver/driver.ts';
 import type { LeaderServices } from '../leader/leader-services.ts';
@@ -39,25 +39,13 @@ export class AdminRoutes implements RequestSource {
     this.#deps = deps;
   }
 
-  replace(nodeId: string, done: Done): void {
-    const { role, leader } = this.#deps.core;
-    if (role === 'leader') return this.#deps.leader.replace(nodeId, done);
-    if (leader === undefined) return this.#fail(done, noLeader);
-    this.#deps.forwarder.sendReplace(leader, nodeId, this.#whenCaughtUp(done));
-  }
-
-  /** Forwards only to a leader that announces that it knows such requests: others would drop it without an answer. */
   administer(request: AdminRequest, done: Done): void {
-    const { core, members, forwarder } = this.#deps;
-    const { role, leader, configuration } = core;
+    const { core, forwarder } = this.#deps;
+    const { role, leader } = core;
     if (role === 'leader') return this.#deps.leader.administer(request, done);
     if (leader === undefined) return this.#fail(done, noLeader);
-    const hello = members.introductionOf(leader);
-    const level = levelOfMessage('adminRequests', request.kind);
-    if (hello === undefined) return this.#fail(done, { code: 'CONNECTION', text: 'the leader is not connected' });
-    if (levelsOf(hello).max < level) {
-      return this.#fail(done, upgradePending(level, membersBelow(level, configuration, members)));
-    }
+    const obstacle = this.#obstacleAt(leader, levelOfMessage('adminRequests', request.kind));
+    if (obstacle !== undefined) return this.#fail(done, obstacle);
     forwarder.sendAdmin(leader, request, unread.has(request.kind) ? done : this.#whenCaughtUp(done));
   }
 
@@ -67,6 +55,16 @@ export class AdminRoutes implements RequestSource {
     for (const report of this.#confirmed.splice(0)) {
       reads.ask(now, (read) => (read.ok ? reads.whenApplied(read.index, report) : report()));
     }
+  }
+
+  /** A leader must have announced the level of a request, because it drops an unknown one without an answer. */
+  #obstacleAt(leader: MemberId, level: number): Failure | undefined {
+    if (level === firstLevel) return undefined;
+    const { core, members } = this.#deps;
+    const hello = members.introductionOf(leader);
+    if (hello === undefined) return { code: 'CONNECTION', text: 'the leader is not connected' };
+    if (levelsOf(hello).max < level) return upgradePending(level, membersBelow(level, core.configuration, members));
+    return undefined;
   }
 
   #whenCaughtUp(done: Done): Done {

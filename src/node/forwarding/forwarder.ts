@@ -39,7 +39,6 @@ export interface ForwardHandlers {
   readonly reads: Pick<ReadBarriers, 'whenApplied'>;
   readonly revocations: Pick<RevocationIndexes, 'of'>;
   wake(): void;
-  replace(nodeId: string, done: (outcome: AdminOutcome) => void): void;
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void;
   /** A follower has met a member at another address than that in the configuration. */
   address(process: ProcessAddress): void;
@@ -112,17 +111,15 @@ export class Forwarder {
     this.#send(to, false, ['beats', beats.map(beatTuple)]);
   }
 
-  sendReplace(to: MemberId, nodeId: string, done: (outcome: AdminOutcome) => void): void {
-    const id = this.#takeId();
-    this.#adminRequests.add(id, to, done);
-    this.#send(to, false, ['replace', id, nodeId]);
-  }
-
   /** Only for a leader that announces the level of this message. */
   sendAdmin(to: MemberId, request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     const id = this.#takeId();
     this.#adminRequests.add(id, to, done);
-    this.#send(to, false, ['admin', id, adminCells(request)]);
+    this.#send(
+      to,
+      false,
+      request.kind === 'replace' ? ['replace', id, request.nodeId] : ['admin', id, adminCells(request)],
+    );
   }
 
   /**
@@ -177,13 +174,13 @@ export class Forwarder {
       case 'receipt':
         return this.#receiveReceipt(second, third);
       case 'replace':
-        return this.#receiveReplace(from, second, third);
+        return this.#receiveAdmin(from, second, typeof third === 'string' ? { kind, nodeId: third } : undefined);
       case 'admin':
         return this.#receiveAdmin(from, second, Array.isArray(third) ? adminRequestOf(third) : undefined);
       case 'address':
         return this.#receiveAddress(second, third, fourth);
       case 'replaced':
-        return this.#receiveReplaced(second, third, [fourth, fifth]);
+        return this.#receiveAnswer(second, third, [fourth, fifth]);
       default:
         return `its kind is ${String(kind).slice(0, 32)}`;
     }
@@ -243,13 +240,6 @@ export class Forwarder {
     return undefined;
   }
 
-  #receiveReplace(from: MemberId, id: unknown, nodeId: unknown): string | undefined {
-    if (!isCounter(id) || typeof nodeId !== 'string') return 'it names no node';
-    this.#send(from, true, receiptOf(id, 'accepted'));
-    this.#handlers.replace(nodeId, (outcome) => this.#answer(from, id, outcome));
-    return undefined;
-  }
-
   #receiveAdmin(from: MemberId, id: unknown, request: AdminRequest | undefined): string | undefined {
     if (!isCounter(id) || request === undefined) return 'its request is unknown';
     this.#send(from, true, receiptOf(id, 'accepted'));
@@ -257,6 +247,7 @@ export class Forwarder {
     return undefined;
   }
 
+  /** The answer to every admin request is called `replaced`, after the only one that release 0.1.0 had. */
   #answer(to: MemberId, id: number, outcome: AdminOutcome): void {
     const { text, code } = outcome.ok ? { text: '', code: null } : outcome.failure;
     this.#send(to, true, ['replaced', id, outcome.ok, text, code]);
@@ -268,7 +259,7 @@ export class Forwarder {
     return undefined;
   }
 
-  #receiveReplaced(id: unknown, isDone: unknown, [text, code]: readonly unknown[]): string | undefined {
+  #receiveAnswer(id: unknown, isDone: unknown, [text, code]: readonly unknown[]): string | undefined {
     if (!isCounter(id) || typeof isDone !== 'boolean' || typeof text !== 'string') return 'it is not an answer';
     // A leader of another version may use an unknown code. Its text is still shown.
     const known = failureCodes.find((candidate) => candidate === code) ?? 'INVALID_ARGUMENT';

@@ -124,11 +124,6 @@ export class LeaderServices {
     return this.#beginnings.awaitsSeal;
   }
 
-  replace(nodeId: string, done: (outcome: AdminOutcome) => void): void {
-    if (this.#deps.core.role !== 'leader') return done(notLeader);
-    this.#members.replace(nodeId, done);
-  }
-
   /** Changes the cluster itself, if this node leads. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     if (request.kind === 'can-lead') return done(this.#answerTo(request));
@@ -147,6 +142,8 @@ export class LeaderServices {
           { mayAvoid: this.#avoidance !== undefined, now: this.#clock.now() },
           done,
         );
+      case 'replace':
+        return this.#members.replace(request.nodeId, done);
       default:
         return this.#members.administer(request, done);
     }

@@ -8,7 +8,6 @@ export const idleHandlers: ForwardHandlers = {
   reads: { whenApplied: (_, run) => run() },
   revocations: { of: () => undefined },
   deadlines: { beat: () => {} },
-  replace: () => {},
   administer: () => {},
   address: () => {},
   malformed: () => {},

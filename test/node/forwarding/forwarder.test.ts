@@ -17,7 +17,7 @@ const pair = (outcomes: AdminOutcome[]): { readonly asks: Forwarder; readonly ma
   const malformed: string[] = [];
   const handlers: ForwardHandlers = {
     ...idleHandlers,
-    replace: (_, done) => {
+    administer: (_, done) => {
       const next = outcomes.shift();
       if (next !== undefined) done(next);
     },
@@ -46,7 +46,8 @@ it('an admin request that the leader refuses is answered with the code and text 
   const { asks, malformed } = pair([...refusals]);
   const answers: AdminOutcome[] = [];
 
-  for (const _ of refusals) asks.sendReplace(leader, 'c', (outcome) => answers.push(outcome));
+  for (const _ of refusals)
+    asks.sendAdmin(leader, { kind: 'replace', nodeId: 'c' }, (outcome) => answers.push(outcome));
 
   expect(answers).toEqual(refusals);
   expect(malformed).toEqual([]);

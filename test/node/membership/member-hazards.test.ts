@@ -18,7 +18,7 @@ describe('the first node of a cluster that has grown', () => {
     cluster.time.advance(60_000);
     const role = cluster.runtime('a').status().role;
     const outcomes: AdminOutcome[] = [];
-    cluster.runtime('b').replace('a', (outcome) => outcomes.push(outcome));
+    cluster.runtime('b').administer({ kind: 'replace', nodeId: 'a' }, (outcome) => outcomes.push(outcome));
     cluster.time.until(() => outcomes.length > 0, 20_000, 'the replacement');
 
     expect([role, outcomes]).toEqual(['blank', [{ ok: true }]]);
@@ -82,7 +82,9 @@ describe('a new member', () => {
     cluster.start(lost);
     cluster.time.advance(3_000);
     const outcomes: AdminOutcome[] = [];
-    cluster.runtime(cluster.leader() ?? '').replace(lost, (outcome) => outcomes.push(outcome));
+    cluster
+      .runtime(cluster.leader() ?? '')
+      .administer({ kind: 'replace', nodeId: lost }, (outcome) => outcomes.push(outcome));
     cluster.time.advance(2);
     cluster.kill(lost);
     cluster.time.advance(5_000);
@@ -146,7 +148,7 @@ it('a membership request that cannot be completed fails with NOT_READY', () => {
   cluster.disks.delete(one);
   cluster.start(one);
   cluster.time.advance(3_000);
-  cluster.runtime(cluster.leader() ?? '').replace(one, () => {});
+  cluster.runtime(cluster.leader() ?? '').administer({ kind: 'replace', nodeId: one }, () => {});
   cluster.time.advance(2);
   cluster.kill(one);
 

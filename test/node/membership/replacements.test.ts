@@ -16,7 +16,9 @@ function withBlankNode(): SimulatedCluster {
 
 function replace(cluster: SimulatedCluster): AdminOutcome | undefined {
   const outcomes: AdminOutcome[] = [];
-  cluster.runtime(cluster.leader() ?? '').replace('e', (outcome) => outcomes.push(outcome));
+  cluster
+    .runtime(cluster.leader() ?? '')
+    .administer({ kind: 'replace', nodeId: 'e' }, (outcome) => outcomes.push(outcome));
   cluster.time.until(() => outcomes.length > 0, 20_000, 'an answer');
   return outcomes[0];
 }
@@ -27,7 +29,7 @@ describe('a replacement that is requested again, because its answer was lost,', 
       const cluster = withBlankNode();
       const leader = cluster.runtime(cluster.leader() ?? '');
       const index = leader.status().commitIndex + entries;
-      leader.replace('e', () => {});
+      leader.administer({ kind: 'replace', nodeId: 'e' }, () => {});
       cluster.time.until(() => leader.status().commitIndex >= index, 20_000, 'the stage');
 
       expect([entries, replace(cluster), membersOf(cluster)]).toEqual([entries, { ok: true }, 'a b c d e']);
@@ -58,7 +60,7 @@ describe('a replacement that is requested again, because its answer was lost,', 
     const cluster = withBlankNode();
     const others = ['a', 'b', 'c', 'd'];
     cluster.kill('e');
-    cluster.runtime(cluster.leader() ?? '').replace('e', () => {});
+    cluster.runtime(cluster.leader() ?? '').administer({ kind: 'replace', nodeId: 'e' }, () => {});
     cluster.time.advance(100);
 
     for (const id of others) cluster.kill(id);
@@ -74,7 +76,7 @@ describe('a replacement that is requested again, because its answer was lost,', 
     const leader = cluster.leader() ?? '';
     const outcomes: AdminOutcome[] = [];
 
-    cluster.runtime(leader).replace('e', (outcome) => outcomes.push(outcome));
+    cluster.runtime(leader).administer({ kind: 'replace', nodeId: 'e' }, (outcome) => outcomes.push(outcome));
     cluster.isolate(leader);
     cluster.time.advance(5_000);
 

@@ -76,7 +76,7 @@ describe('a replacement blocks other changes for no longer than deadAfter', () =
     restartEmpty(cluster, victim);
     cluster.time.advance(1_000);
     const outcomes: unknown[] = [];
-    cluster.runtime(leader).replace(victim, (outcome) => outcomes.push(outcome));
+    cluster.runtime(leader).administer({ kind: 'replace', nodeId: victim }, (outcome) => outcomes.push(outcome));
     untilListedTwice(cluster, victim);
     cluster.kill(victim);
 
@@ -93,7 +93,7 @@ describe('a replacement blocks other changes for no longer than deadAfter', () =
     const [leader = '', victim = ''] = [cluster.leader(), ...cluster.followers()];
     restartEmpty(cluster, victim);
     cluster.time.advance(1_000);
-    cluster.runtime(leader).replace(victim, () => {});
+    cluster.runtime(leader).administer({ kind: 'replace', nodeId: victim }, () => {});
     untilListedTwice(cluster, victim);
     cluster.kill(victim);
     const outcomes: unknown[] = [];
@@ -116,7 +116,8 @@ describe('a replacement by an administrator', () => {
     restartEmpty(cluster, victim);
     cluster.time.advance(1_000);
     const outcomes: unknown[] = [];
-    const replace = (): void => cluster.runtime(leader).replace(victim, (outcome) => outcomes.push(outcome));
+    const replace = (): void =>
+      cluster.runtime(leader).administer({ kind: 'replace', nodeId: victim }, (outcome) => outcomes.push(outcome));
     return { cluster, victim, outcomes, replace };
   }
 

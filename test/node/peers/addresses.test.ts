@@ -195,7 +195,7 @@ describe('the address of a node that was replaced', () => {
     cluster.start(node);
     cluster.time.advance(1_000);
     let isDone = false;
-    cluster.runtime(leader).replace(node, ({ ok }) => {
+    cluster.runtime(leader).administer({ kind: 'replace', nodeId: node }, ({ ok }) => {
       isDone = ok;
     });
     cluster.time.until(() => isDone, 20_000, 'it is replaced');
@@ -226,7 +226,7 @@ describe('a node with an empty disk that is given the initial addresses', () => 
     cluster.disks.get(lost)?.wipe();
     cluster.start(lost);
     cluster.time.advance(5_000);
-    cluster.runtime(leader).replace(lost, () => {});
+    cluster.runtime(leader).administer({ kind: 'replace', nodeId: lost }, () => {});
 
     cluster.untilReady();
     untilAllShow(cluster);

@@ -58,7 +58,7 @@ describe('a blank node that knows one member', () => {
     joinThrough(cluster, lost, member);
 
     const outcomes: AdminOutcome[] = [];
-    cluster.runtime(member).replace(lost, (outcome) => outcomes.push(outcome));
+    cluster.runtime(member).administer({ kind: 'replace', nodeId: lost }, (outcome) => outcomes.push(outcome));
     cluster.time.until(() => outcomes.length > 0, 10_000, 'an answer');
 
     expect(outcomes).toEqual([{ ok: true }]);

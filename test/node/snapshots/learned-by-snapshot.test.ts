@@ -20,7 +20,7 @@ function renew(cluster: SimulatedCluster, nodeId: string): void {
   cluster.disks.get(nodeId)?.wipe();
   cluster.start(nodeId);
   cluster.time.advance(2_000);
-  cluster.runtime(cluster.leader() ?? '').replace(nodeId, ({ ok }) => {
+  cluster.runtime(cluster.leader() ?? '').administer({ kind: 'replace', nodeId }, ({ ok }) => {
     isDone = ok;
   });
   cluster.time.until(() => isDone, 30_000, 'it is replaced');

@@ -22,7 +22,7 @@ describe('damage and replacement', () => {
     cluster.time.advance(2_000);
     const outside = cluster.runtime(lost).status().role;
     let outcome: unknown;
-    cluster.runtime(cluster.leader() ?? '').replace(lost, (result) => {
+    cluster.runtime(cluster.leader() ?? '').administer({ kind: 'replace', nodeId: lost }, (result) => {
       outcome = result;
     });
     cluster.time.until(() => outcome !== undefined, 20_000, 'the replacement ends');
@@ -44,7 +44,7 @@ describe('damage and replacement', () => {
     cluster.start(lost);
     cluster.time.advance(2_000);
     for (const other of others) cluster.cut(former, other);
-    cluster.runtime(former).replace(lost, () => {});
+    cluster.runtime(former).administer({ kind: 'replace', nodeId: lost }, () => {});
     cluster.time.until(() => cluster.runtime(lost).status().role !== 'blank', 5_000, 'it is let in');
     cluster.isolate(former);
     for (const other of others) {
@@ -56,7 +56,7 @@ describe('damage and replacement', () => {
     cluster.time.advance(5_000);
 
     let outcome: unknown;
-    cluster.runtime(cluster.leader() ?? '').replace(lost, (result) => {
+    cluster.runtime(cluster.leader() ?? '').administer({ kind: 'replace', nodeId: lost }, (result) => {
       outcome = result;
     });
     cluster.time.until(() => outcome !== undefined, 20_000, 'the replacement ends');
@@ -118,7 +118,7 @@ describe('damage and replacement', () => {
       cluster.time.advance(500);
     };
     const replace = (which: string): void =>
-      cluster.runtime(leader).replace(lost, (result) => {
+      cluster.runtime(leader).administer({ kind: 'replace', nodeId: lost }, (result) => {
         outcomes.set(which, result);
       });
     renew();
@@ -142,7 +142,7 @@ describe('damage and replacement', () => {
     const leader = cluster.untilReady();
     let outcome: unknown;
 
-    cluster.runtime(leader).replace('b', (result) => {
+    cluster.runtime(leader).administer({ kind: 'replace', nodeId: 'b' }, (result) => {
       outcome = result;
     });
 

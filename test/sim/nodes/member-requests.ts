@@ -29,7 +29,5 @@ export function requestChange(simulation: NodeSimulation, change: Change, { at, 
     done?.(outcome);
   };
   simulation.trace(at, 'is asked', change);
-  const runtime = simulation.cluster.runtime(at);
-  if (change.kind === 'replace') runtime.replace(change.nodeId, answered);
-  else runtime.administer(change, answered);
+  simulation.cluster.runtime(at).administer(change, answered);
 }
