@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Dial, RemoteGateway } from '../../src/client/index.ts';
-import { probe } from '../../src/host/auto-join/ask-status.ts';
+import { StatusProbes } from '../../src/host/auto-join/ask-status.ts';
 import { silentLogger } from '../../src/platform/index.ts';
 import { type ClientRoute, NodeClock, RandomStream, SimulatedCluster } from '../../src/testing/index.ts';
 import type { Refused } from '../../src/transport/index.ts';
@@ -199,9 +199,35 @@ describe('a distant client', () => {
     cluster.linkMs = () => 300;
     const found: unknown[] = [];
 
-    probe('a:7400', dialling(cluster, slow(tlsSteps(600))), (status) => found.push(status?.nodeId));
+    new StatusProbes(dialling(cluster, slow(tlsSteps(600)))).ask('a:7400', (status) => found.push(status?.nodeId));
     cluster.time.advance(5_000);
 
     expect(found).toEqual(['a']);
+  });
+
+  /** Asks a node every 3 s, as a search does. Returns who has answered, and how long each question took. */
+  const askRepeatedly = (stepMs: number) => {
+    const cluster = readyCluster();
+    const probes = new StatusProbes(dialling(cluster, slow([stepMs])));
+    return Array.from({ length: 5 }, () => {
+      const startedAt = cluster.time.now;
+      let result: { readonly nodeId: string | undefined; readonly ms: number } | undefined;
+      probes.ask('a:7400', (status) => {
+        result = { nodeId: status?.nodeId, ms: Math.round(cluster.time.now - startedAt) };
+      });
+      cluster.time.until(() => result !== undefined, 20_000, 'the probe ends');
+      cluster.time.advance(1_000);
+      return result;
+    });
+  };
+
+  it.each([2_500, 7_000])('finds the cluster of a fleet if a step takes %i ms, after a first timeout', (stepMs) => {
+    const found = askRepeatedly(stepMs).map((result) => result?.nodeId);
+
+    expect([found[0], ...found.slice(-2)]).toEqual([undefined, 'a', 'a']);
+  });
+
+  it('never waits longer than its first limit for a node of a fleet that does not answer at all', () => {
+    expect(askRepeatedly(1e9)).toEqual(Array(5).fill({ nodeId: undefined, ms: 2_000 }));
   });
 });

@@ -1,9 +1,9 @@
 /**
  * Decides for a process of a fleet whether it hosts a node. The process looks for the cluster of its founders, asks for a
- * place in it, and otherwise uses the nodes of others (see docs/members.md).
+ * place in it, and otherwise uses the nodes of others (see docs/fleets.md).
  */
 
-export { probe } from './ask-status.ts';
+export { StatusProbes } from './ask-status.ts';
 export { ClusterSearch, type SearchResult } from './cluster-search.ts';
 export { discovererOf } from './discovery.ts';
 export { JoiningHost } from './joining-host.ts';

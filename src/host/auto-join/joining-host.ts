@@ -14,7 +14,7 @@ import {
 import type { CheckedNode, Health } from '../../server/index.ts';
 import { connectClient } from '../../transport/index.ts';
 import { healthOf, lockFor, measuredNode, memberDataIn, NodeHost, resetDataDir } from '../embedded/index.ts';
-import { probe } from './ask-status.ts';
+import { StatusProbes } from './ask-status.ts';
 import { ClusterSearch } from './cluster-search.ts';
 import { discovererOf } from './discovery.ts';
 import { JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';
@@ -29,6 +29,7 @@ export class JoiningHost {
   readonly connection: FleetConnection;
   readonly #settings: JoiningSettings;
   readonly #joining: JoiningProcess;
+  readonly #probes: StatusProbes;
   readonly #fileWatches: readonly (Timer | undefined)[];
   readonly #release = keepProcessAlive();
   readonly #health: Health | undefined;
@@ -49,11 +50,12 @@ export class JoiningHost {
       pingIntervalMs: Math.min(1_000, sessionTtl / 10),
       whyNeverServed: () => this.#whyNeverServed,
     });
+    this.#probes = new StatusProbes({ ...dialling, dial: connectClient });
     const search = new ClusterSearch({
       founders,
       random,
       discover: discovererOf(settings.discover, { clock, logger }),
-      probe: (address, done) => probe(address, { ...dialling, dial: connectClient }, done),
+      probe: (address, done) => this.#probes.ask(address, done),
     });
     this.#joining = new JoiningProcess({
       nodeId,
@@ -116,6 +118,7 @@ export class JoiningHost {
   async #close(leftMs: number): Promise<void> {
     await new Promise<void>((resolve) => this.#joining.close(leftMs, resolve));
     this.connection.gateway.close();
+    this.#probes.close();
     for (const watch of this.#fileWatches) watch?.cancel();
     await this.#health?.close();
     this.#release();

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { FleetConnection } from '../../../src/client/index.ts';
-import { ClusterSearch, JoiningProcess, probe } from '../../../src/host/auto-join/index.ts';
+import { ClusterSearch, JoiningProcess, StatusProbes } from '../../../src/host/auto-join/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
 import { NodeClock } from '../../../src/testing/index.ts';
 import { FleetProcess } from '../../sim/fleet/fleet-process.ts';
@@ -108,7 +108,7 @@ describe('processes that are no founders leave when they close', () => {
         founders: addresses,
         random,
         discover: (done) => done([]),
-        probe: (address, done) => probe(address, dialling, done),
+        probe: (address, done) => new StatusProbes(dialling).ask(address, done),
       }),
       readData: (done) => clock.soon(() => done({ clusterId: clusterIdOf(fleet) ?? '' })),
       start: (_how, _failed, done) =>

@@ -5,8 +5,8 @@ import {
   JoiningProcess,
   type LocalNode,
   type OwnData,
-  probe,
   type StartNode,
+  StatusProbes,
 } from '../../../src/host/auto-join/index.ts';
 import { leaderlessness } from '../../../src/host/embedded/index.ts';
 import { type Logger, silentLogger } from '../../../src/platform/index.ts';
@@ -73,11 +73,12 @@ export class FleetProcess implements LockUser {
     const dial = dialOf(cluster, name, clock);
     const common = { clock, random, logger: silentLogger, label: name, insecure: true, tls: undefined, dial };
     this.connection = new FleetConnection({ ...common, pingIntervalMs: Math.min(1_000, ttlMs / 10) });
+    const probes = new StatusProbes(common);
     const search = new ClusterSearch({
       founders,
       random,
       discover: (done) => clock.soon(() => done(discover())),
-      probe: (address, done) => probe(address, common, done),
+      probe: (address, done) => probes.ask(address, done),
     });
     this.#joining = new JoiningProcess({
       nodeId: name,
