@@ -42,7 +42,7 @@ export interface LinkEvents {
   closed(link: Link, failure: LinkFailure): void;
 }
 
-export interface LinkOptions {
+export interface LinkOptions extends Pick<ConnectOptions, 'probed' | 'reached'> {
   /** `host:port`. */
   readonly endpoint: string;
   readonly hello: ClientHello;
@@ -110,6 +110,8 @@ export class Link {
       token: options.token,
       dialTimeout: options.dialTimeoutMs,
       attempt: options.attempt,
+      probed: options.probed,
+      reached: options.reached,
       opened: ({ clusterId, levels }) => {
         this.#levels = levels;
         this.#schedulePing();

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { Holdfast } from '../../src/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
 import {
   CertificateStore,
@@ -10,6 +11,7 @@ import {
   sourcesIn,
   type TlsSecurity,
 } from '../../src/transport/index.ts';
+import { freePorts, quick, temporaryDirectory } from '../api/real-cluster.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
 import { TestNode, Waitable } from '../transport/node.ts';
 import { Authority } from './authority.ts';
@@ -170,5 +172,28 @@ describe('a client', () => {
 
     expect(await outcome).toMatchObject({ text: expect.stringContaining('no answer') });
     await closed;
+  });
+});
+
+describe('a lone client behind a balancer that takes two nodes in turn', () => {
+  const { directory: files } = authority.issue('a', { names: ['URI:holdfast:node:a', 'IP:127.0.0.1'] });
+
+  it.each([undefined, files])('reaches the one that works, although its probes use a turn (%#)', async (tls) => {
+    await using directory = await temporaryDirectory();
+    const [port = 0, balancerPort = 0] = await freePorts(2);
+    const options = { ...quick, dataDir: directory.path, nodeId: 'a', listen: `127.0.0.1:${port}`, tls };
+    await using node = await Holdfast.open(options);
+    let turn = 0;
+    const balancer = createServer((socket) => {
+      socket.on('error', ignore);
+      if (++turn % 2 === 0) socket.destroy();
+      else socket.pipe(connect(port, '127.0.0.1').on('error', ignore)).pipe(socket);
+    });
+    await once(balancer.listen(balancerPort, '127.0.0.1'), 'listening');
+    closing.push(() => balancer.close());
+
+    await using client = await Holdfast.connect({ endpoints: [`127.0.0.1:${balancerPort}`], tls });
+
+    expect(await node.verify(await client.acquireLock('job'))).toBe(true);
   });
 });

@@ -33,6 +33,10 @@ export interface ConnectOptions {
   readonly progressed?: (() => void) | undefined;
   /** Counts the attempts at this endpoint. If its name has several addresses, each attempt begins with another one. */
   readonly attempt?: number | undefined;
+  /** The probe of the endpoint has succeeded, and the connection of the stream begins. */
+  readonly probed?: ((reached: ReachedAddress) => void) | undefined;
+  /** What `probed` has reported a moment ago. The stream connects there without a probe of its own. */
+  readonly reached?: ReachedAddress | undefined;
   /** Interval of pings to a silent node, and the maximum time for each reply, in milliseconds. Default: 5,000. */
   readonly keepalive?: number | undefined;
   readonly limits?: Partial<TransportLimits> | undefined;
@@ -87,7 +91,8 @@ class Connecting {
       closed: (reason) => this.#closed(reason),
     });
     if (typeof target === 'string') this.#reachLocally(target);
-    else this.#reach(target);
+    else if (options.reached === undefined) this.#reach(target);
+    else this.#dial(options.reached);
   }
 
   /** The node may be gone, and finding that out with gRPC takes much longer. */
@@ -116,8 +121,10 @@ class Connecting {
           : `its certificate (${shownNames(certificate)}) is not for ${address.host}`,
     };
     const running = reach(address, reaching, (outcome) => {
-      if (outcome.kind === 'reached') this.#dial(outcome);
-      else if (outcome.kind === 'distrusted' && options.tls !== undefined) {
+      if (outcome.kind === 'reached') {
+        options.probed?.(outcome);
+        this.#dial(outcome);
+      } else if (outcome.kind === 'distrusted' && options.tls !== undefined) {
         this.#fail(outcome.text, { code: 'UNAUTHENTICATED', text: outcome.text });
       } else this.#fail(outcome.kind === 'refused' ? 'nobody listens there' : outcome.text);
     });
