@@ -88,11 +88,6 @@ export class Endpoints {
     );
   }
 
-  /** Whether a round has endpoints left. They are tried without a pause. */
-  get isMidRound(): boolean {
-    return this.#round.length > 0;
-  }
-
   /**
    * The endpoint to try next, and how long to wait before. Each round has a random order, which distributes clients
    * over the nodes.

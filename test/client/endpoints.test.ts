@@ -15,11 +15,7 @@ const viewOf = (...addresses: string[]): ClusterView => ({
 const setUp = (...given: string[]) => {
   const clock = new VirtualClock();
   const endpoints = new Endpoints({ endpoints: given }, clock, countingRandom());
-  const round = (): readonly string[] => {
-    const tried = [endpoints.next().endpoint];
-    while (endpoints.isMidRound) tried.push(endpoints.next().endpoint);
-    return tried;
-  };
+  const round = (length: number): readonly string[] => Array.from({ length }, () => endpoints.next().endpoint);
   const fail = (endpoint: string): void => endpoints.failed(endpoint, { text: 'hangs', code: undefined });
   return { clock, endpoints, round, fail };
 };
@@ -28,9 +24,9 @@ it('an endpoint that failed a moment ago comes after all others', () => {
   const { clock, round, fail } = setUp('a:1', 'b:1', 'c:1');
   fail('b:1');
 
-  const rounds = Array.from({ length: 10 }, () => round());
+  const rounds = Array.from({ length: 10 }, () => round(3));
   clock.pass(10_000);
-  const later = Array.from({ length: 10 }, () => round());
+  const later = Array.from({ length: 10 }, () => round(3));
 
   expect(rounds.map((tried) => tried.at(-1))).toEqual(rounds.map(() => 'b:1'));
   expect(new Set(later.map((tried) => tried.at(-1))).size).toBeGreaterThan(1);
@@ -42,7 +38,7 @@ it('addresses that a cluster reported earlier are kept behind the latest ones', 
   endpoints.learn(viewOf('a:2', 'b:1'), 'b:1');
   endpoints.learn(viewOf('a:2', 'b:2'), 'b:2');
 
-  const tried = round();
+  const tried = round(5);
 
   expect(new Set(tried.slice(0, 2))).toEqual(new Set(['a:2', 'b:2']));
   expect(new Set(tried)).toEqual(new Set(['a:0', 'a:1', 'a:2', 'b:1', 'b:2']));

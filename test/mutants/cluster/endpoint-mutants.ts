@@ -57,8 +57,8 @@ export const endpointMutants: readonly Mutant[] = [
     id: 'endpoint-fixed-limit',
     guard: 'time limits grow after a timeout',
     in: 'GrowingLimit',
-    find: '2 * this.#ms',
-    plant: 'this.#ms',
+    find: 'this.isUsedUpBy(elapsedMs)',
+    plant: 'false',
     killer: balancers,
   },
   {
