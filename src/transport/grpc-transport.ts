@@ -16,6 +16,7 @@ import { RateLimitedLog, silentLogger, type TransportLogger } from './rate-limit
 import type { Outbox } from './streams/outbox.ts';
 import { ReceiveWindows } from './streams/receive-windows.ts';
 import type { StreamContext } from './streams/stream-context.ts';
+import { closeDistrusted } from './tls/close-distrusted.ts';
 import { refuseExposure, type TlsSecurity } from './tls/security.ts';
 import type { ClientAcceptor, Packet, PeerAddress, PeerHandlers, PeerTransport } from './transport.ts';
 
@@ -106,10 +107,18 @@ export class GrpcTransport implements PeerTransport {
     for (const [route, group] of byRoute(packets)) this.#offer(to, route, group);
   }
 
-  /** Other certificates are in force. */
+  /**
+   * Other certificates are in force. Connections that they do not trust are closed, first the links of this node. If those
+   * stayed, a leader with the wrong authority would keep its followers by heartbeats, although none of them can reach it.
+   */
   renewCertificates(): void {
-    const { tls } = this.#context.security;
-    if (tls !== undefined) this.#listener.renewCertificates(tls.certificates());
+    const {
+      clock,
+      security: { tls },
+    } = this.#context;
+    if (tls === undefined || !this.#listener.renewCertificates(tls.certificates())) return;
+    const links = [...this.#links.values()].flatMap((link) => link.secured ?? []);
+    closeDistrusted([...links, ...this.#listener.secured], tls, clock);
   }
 
   /**

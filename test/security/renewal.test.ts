@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
-import { afterAll, expect, it, vi } from 'vitest';
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import { tokenIn } from '../../src/cli/common/token-file.ts';
 import { checkJoiningOptions } from '../../src/host/auto-join/joining-settings.ts';
 import { Holdfast } from '../../src/index.ts';
@@ -11,6 +11,7 @@ import { silentLogger, systemClock } from '../../src/platform/index.ts';
 import { clientTlsOf } from '../../src/transport/index.ts';
 import { TlsAcceptor } from '../../src/transport/tls/acceptor.ts';
 import { freePorts, quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { TestNode } from '../transport/node.ts';
 import { Issuer, ofAuthority, ofNodeA, type Pair } from './issuer.ts';
 
 const issuer = new Issuer();
@@ -21,6 +22,8 @@ const other = issuer.issue('other', { extensions: ofAuthority });
 const middle = issuer.issue('middle', { by: root, extensions: ofAuthority });
 const issue = (name: string, by: Pair = root): Pair => issuer.issue(name, { by, extensions: ofNodeA });
 const first = issue('first');
+const belowMiddle = issue('chained', middle);
+const chained = { ...belowMiddle, cert: belowMiddle.cert + middle.cert };
 
 /** Writes the files of the node, and returns their directory. */
 function install({ cert, key }: Pair, ca: string = root.cert): string {
@@ -38,22 +41,40 @@ it('Open connections are checked again only when an authority is removed', () =>
 });
 
 it.each([
-  ['root', other],
-  ['intermediate', middle],
-])('A client is disconnected and refused after its %s authority was removed', async (_kind, authority) => {
+  ['root authority', other, first],
+  ['intermediate authority', middle, first],
+  ['intermediate authority, which is also in the chain of the node,', middle, chained],
+])('A client is disconnected and refused after its %s was removed', async (_kind, authority, ofNode) => {
   await using directory = await temporaryDirectory();
   const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
-  const tls = install(first, root.cert + authority.cert);
+  const tls = install(ofNode, root.cert + authority.cert);
   await using node = await Holdfast.open({ ...quick, dataDir: directory.path, nodeId: 'a', listen, tls });
   const ofOther = { ...issue('app', authority), ca: root.cert };
   await using client = await Holdfast.connect({ endpoints: [listen], tls: ofOther, closeTimeout: 0 });
   const disconnected = new Promise((resolve) => client.on('disconnected', resolve));
 
-  install(first);
+  install(ofNode);
   await node.reload();
 
   await disconnected;
   await expect(Holdfast.connect({ endpoints: [listen], tls: ofOther })).rejects.toThrow('not trusted');
+});
+
+it('A node ends its own link to a peer whose authority was removed, so that it cannot go on leading', async () => {
+  const ofPeer = clientTlsOf({ ...first, ca: root.cert }).current;
+  const ofB = issuer.issue('b', { by: root, extensions: ofNodeA.map((line) => line.replace('node:a', 'node:b')) });
+  let certificates = clientTlsOf({ ...ofB, ca: root.cert }).current;
+  const peer = await new TestNode('a', { tls: { certificates: () => ofPeer } }).start();
+  const node = await new TestNode('b', { tls: { certificates: () => certificates } }).start();
+  onTestFinished(async () => void (await Promise.all([node.transport.close(), peer.transport.close()])));
+  node.transport.setPeers([{ nodeId: 'a', address: peer.address }]);
+  await node.until(() => node.ups.length > 0);
+
+  certificates = clientTlsOf({ ...issue('foreign', other), ca: other.cert }).current;
+  node.transport.renewCertificates();
+
+  expect(node.downs).toMatchObject([{ nodeId: 'a', wasRefused: false }]);
+  expect((await node.until(() => node.refusals[0])).refused.text).toContain('not from an authority in ca');
 });
 
 it('A process that takes over a shared node uses the newest files, not those of its own start', async () => {

@@ -1,3 +1,4 @@
+import type { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Address, Clock } from '../../platform/index.ts';
 import { type ExpectedServer, refuseExposure, type Security } from '../tls/security.ts';
@@ -10,6 +11,8 @@ export interface ReachedAddress {
   /** The name of the host as it was configured; undefined if that was an IP address. */
   readonly serverName: string | undefined;
   readonly tls: ExpectedServer | undefined;
+  /** The certificate that the server has shown to the probe. */
+  readonly certificate?: X509Certificate | undefined;
 }
 
 export type ReachOutcome =
@@ -55,7 +58,8 @@ export function reach(address: Address, options: ReachOptions, done: (outcome: R
     const handshake = { certificates, clock, limitMs: handshakeMs, host: address.host, socket };
     current = probeTls(found.address, handshake, (outcome) => {
       if (outcome.kind === 'plaintext' && security.insecure) return done(unencrypted);
-      done(failureOf(outcome, distrust) ?? { ...unencrypted, tls: { certificates, distrust } });
+      const certificate = outcome.kind === 'trusted' ? outcome.certificate : undefined;
+      done(failureOf(outcome, distrust) ?? { ...unencrypted, tls: { certificates, distrust }, certificate });
     });
   });
   return { cancel: () => current.cancel() };

@@ -27,6 +27,7 @@ import {
   unencrypted,
 } from '../tls/acceptor.ts';
 import type { Certificates } from '../tls/certificates.ts';
+import type { SecuredConnection } from '../tls/close-distrusted.ts';
 import { type Security, serverCredentials } from '../tls/security.ts';
 import { peekByte } from './first-byte.ts';
 import { UnidentifiedConnections } from './unidentified-connections.ts';
@@ -54,11 +55,6 @@ export const callerOn = (socket: Socket): Caller => {
   const name = nameOf(socket);
   return { getPeer: () => name };
 };
-
-/** The pause between two connections that are closed after a change of the trusted authorities, in milliseconds. */
-const distrustedPauseMs = 200;
-
-const checksPerTurn = 50;
 
 /** The first byte of HTTP/2 without TLS. */
 const http2Byte = 0x50;
@@ -202,13 +198,20 @@ export class ConnectionListener {
     return this.#connections.get(caller.getPeer())?.proof ?? unencrypted;
   }
 
-  /**
-   * Uses other certificates for new connections. Connections whose certificate is not trusted any more are closed one
-   * after the other, so that a node never loses all its peers at once.
-   */
-  renewCertificates(certificates: Certificates): void {
-    const hasLostAuthority = this.#tls?.renew(certificates);
-    if (hasLostAuthority) this.#closeDistrusted(certificates, [...this.#connections.values()]);
+  /** Uses other certificates for new connections. Returns whether they lack an authority that open ones may rely on. */
+  renewCertificates(certificates: Certificates): boolean {
+    return this.#tls?.renew(certificates) ?? false;
+  }
+
+  /** The connections whose other side has shown a certificate, the newest first. */
+  get secured(): readonly SecuredConnection[] {
+    return [...this.#connections.values()]
+      .reverse()
+      .flatMap(({ proof: { certificate }, socket }) =>
+        certificate === undefined
+          ? []
+          : [{ certificate, isOpen: () => !socket.destroyed, close: () => socket.destroy() }],
+      );
   }
 
   /** Closes the connection of `caller`. Needed if the other side does not even read the end of the stream. */
@@ -302,21 +305,6 @@ export class ConnectionListener {
     if (!isBulk) this.#injector.injectConnection(socket);
     else if (this.#serveBulk === undefined) socket.destroy();
     else this.#serveBulk(socket);
-  }
-
-  /** A check takes a tenth of a millisecond, so other work has its turn after some of them. */
-  #closeDistrusted(certificates: Certificates, unchecked: InboundConnection[]): void {
-    const goOn = (): void => this.#closeDistrusted(certificates, unchecked);
-    for (let checks = 0; checks < checksPerTurn; checks += 1) {
-      const connection = unchecked.pop();
-      if (connection === undefined || this.#isClosed) return;
-      const { proof, socket } = connection;
-      if (proof.certificate === undefined || socket.destroyed || certificates.trusts(proof.certificate)) continue;
-      socket.destroy();
-      this.#clock.after(distrustedPauseMs, goOn);
-      return;
-    }
-    this.#clock.soon(goOn);
   }
 
   #expectStream(connection: InboundConnection, ms: number): void {

@@ -8,6 +8,7 @@ import { type ReachedAddress, type ReachOutcome, reach } from '../dial/reach.ts'
 import { requireAddress, TransportError } from '../errors.ts';
 import type { Outbox } from '../streams/outbox.ts';
 import type { StreamContext } from '../streams/stream-context.ts';
+import type { SecuredConnection } from '../tls/close-distrusted.ts';
 import { nodeRefusal } from '../tls/node-identity.ts';
 import type { Hello, PeerAddress, Rejection } from '../transport.ts';
 import { LinkTiming } from './link-timing.ts';
@@ -16,7 +17,7 @@ import { PeerConnection } from './peer-connection.ts';
 type Phase =
   | { readonly kind: 'waiting'; readonly timer: Timer }
   | { readonly kind: 'probing'; readonly probe: Probe }
-  | { readonly kind: 'connected'; readonly connection: PeerConnection; isUp: boolean }
+  | { readonly kind: 'connected'; readonly connection: PeerConnection; readonly target: ReachedAddress; isUp: boolean }
   | { readonly kind: 'closed' };
 
 /** Maintains the connection to one peer: probes its addresses, connects, and reconnects until it is closed. */
@@ -55,6 +56,17 @@ export class PeerLink {
   get hosts(): readonly string[] {
     const known = [this.peer.address, ...(this.peer.alternatives?.() ?? [])];
     return known.flatMap((text) => this.#parse(text)?.host ?? []);
+  }
+
+  /** The present connection, if it is encrypted. After its `close`, this link connects again. */
+  get secured(): SecuredConnection | undefined {
+    const phase = this.#phase;
+    if (phase.kind !== 'connected' || phase.target.certificate === undefined) return undefined;
+    const close = (): void => {
+      phase.connection.close();
+      this.#down(undefined);
+    };
+    return { certificate: phase.target.certificate, isOpen: () => this.#phase === phase, close };
   }
 
   /** The queue for requests to `member`; undefined if they would be lost. */
@@ -159,6 +171,10 @@ export class PeerLink {
   #probed(outcome: ReachOutcome): void {
     const elapsedMs = this.#context.clock.now() - this.#dialledAt;
     if (outcome.kind === 'reached') {
+      // The certificates were replaced during the probe, and the new ones may not trust this peer.
+      if (outcome.tls !== undefined && outcome.tls.certificates !== this.#context.security.tls?.certificates()) {
+        return this.#goOn();
+      }
       this.#timing.reached(elapsedMs);
       return this.#connect(outcome);
     }
@@ -187,7 +203,7 @@ export class PeerLink {
         this.#down(rejection);
       },
     });
-    this.#phase = { kind: 'connected', connection, isUp: false };
+    this.#phase = { kind: 'connected', connection, target: address, isUp: false };
   }
 
   #up(member: MemberId, hello: Hello): void {

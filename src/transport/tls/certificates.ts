@@ -24,7 +24,10 @@ export interface Certificates {
   readonly roots: readonly X509Certificate[];
   /** When the first certificate of the chain expires, in milliseconds since 1970. Undefined without a certificate. */
   readonly expiresAt: number | undefined;
-  /** Whether the certificate of an open connection, which TLS has accepted earlier, descends from one of the roots. */
+  /**
+   * Whether the certificate of an open connection, which TLS has accepted earlier, descends from one of the roots. As in
+   * TLS, its chain may use `ca` and what the other side has sent, but not the chain of this process.
+   */
   trusts(certificate: X509Certificate): boolean;
 }
 
@@ -68,7 +71,7 @@ export function readCertificates(files: CertificateFiles, use: CertificateUse, w
     roots,
     expiresAt: own === undefined ? undefined : Math.min(...ends),
     trusts: (other) =>
-      generationsOf(other, [...known, ...sentWith(other)], roots)
+      generationsOf(other, [...authorities, ...sentWith(other)], roots)
         .flat()
         .some((each) => isAmong(each, roots)),
   };
