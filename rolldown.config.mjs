@@ -3,24 +3,16 @@ import { defineConfig } from 'rolldown';
 import { packOnlyPublicDeclarations } from './.ci/declarations.mjs';
 
 const read = (path) => readFileSync(new URL(path, import.meta.url), 'utf8');
-const { dependencies, peerDependencies } = JSON.parse(read('package.json'));
+const { dependencies, peerDependencies, exports } = JSON.parse(read('package.json'));
 const packages = Object.keys({ ...dependencies, ...peerDependencies });
 const isInstalled = new RegExp(`^(${packages.join('|')})(/|$)`);
 
+/** The entries of `exports` in `package.json`, such as `src/index`. */
+const publicEntries = Object.values(exports).flatMap((target) => target.default?.match(/src\/.*(?=\.js$)/) ?? []);
+
 /** The files that packages and programs load. They share chunks, so a class exists once, whatever entries are imported. */
 const entries = [
-  'src/index',
-  'src/testing/public',
-  'src/facades/web-locks',
-  'src/facades/mutex',
-  'src/fencing/index',
-  'src/dashboard/index',
-  'src/metrics/prometheus',
-  'src/metrics/opentelemetry',
-  'src/adapters/nestjs/index',
-  'src/adapters/fastify',
-  'src/adapters/node-cron',
-  'src/adapters/croner',
+  ...publicEntries,
   'src/cli/main',
   'src/cli/watchdog/main',
   'src/cli/demo/node/main',
@@ -68,9 +60,10 @@ const bundled = {
   'ansi-regex': 'license',
 };
 
-/** Bundles the sources and a few packages, because Node takes much longer to load several hundred small files. */
-export default defineConfig({
-  input: Object.fromEntries(entries.map((entry) => [entry, `${entry}.ts`])),
+const inputOf = (names) => Object.fromEntries(names.map((name) => [name, `${name}.ts`]));
+const remove = (path) => rmSync(new URL(path, import.meta.url), { recursive: true, force: true });
+
+const common = {
   platform: 'node',
   external: isInstalled,
   // Its CommonJS file loads others in a way that bundlers of users do not understand.
@@ -78,15 +71,14 @@ export default defineConfig({
   transform: { target: 'node20' },
   // A module is loaded only by programs that use something of it, whatever else its folder exports.
   treeshake: { moduleSideEffects: false },
+};
+
+/** Bundles the sources and a few packages, because Node takes much longer to load several hundred small files. */
+const modules = {
+  ...common,
+  input: inputOf(entries),
   plugins: [
-    {
-      name: 'clean',
-      buildStart: () => {
-        for (const old of ['dist/chunks', 'dist/unbundled/sources']) {
-          rmSync(new URL(old, import.meta.url), { recursive: true, force: true });
-        }
-      },
-    },
+    { name: 'clean', buildStart: () => ['dist/chunks', 'dist/unbundled/sources'].forEach(remove) },
     { name: 'declarations', closeBundle: packOnlyPublicDeclarations },
     {
       name: 'licenses',
@@ -108,4 +100,27 @@ export default defineConfig({
     sourcemap: true,
     sourcemapExcludeSources: true,
   },
-});
+};
+
+/**
+ * A second copy for Jest, whose own loader runs neither ES modules nor `import()` without a flag of Node.js.
+ *
+ * A process with both copies would have each class twice. So `exports` in `package.json` offers this one only to a
+ * `require` that runs on Node.js (`node-addons`, which bundlers do not set) and cannot load ES modules (no `module-sync`).
+ */
+const commonJs = {
+  ...common,
+  input: inputOf(publicEntries),
+  plugins: [{ name: 'clean', buildStart: () => remove('dist/commonjs') }],
+  output: {
+    dir: 'dist/commonjs',
+    format: 'cjs',
+    entryFileNames: '[name].cjs',
+    chunkFileNames: 'chunks/[name].cjs',
+    dynamicImportInCjs: false,
+    strict: true,
+    comments: false,
+  },
+};
+
+export default defineConfig([modules, commonJs]);

@@ -23,6 +23,9 @@ const repository = [
   'test/linearizability/long*.test.ts',
 ];
 
+/** The packed package on other runtimes and under Jest, which these tests download. `npm run test:runtimes` runs them. */
+const runtimes = ['test/runtimes/*.test.ts'];
+
 /**
  * Vitest calls a getter at each use of an import, and one more for each `index.ts` on the way. Reading the imports once
  * is faster, and equivalent because the sources have no import cycles and export no variables.
@@ -80,7 +83,7 @@ export default defineConfig({
           env,
           maxWorkers,
           include: ['test/**/*.test.ts'],
-          exclude: [...scenarios, ...repository],
+          exclude: [...scenarios, ...repository, ...runtimes],
           // These limits only end tests that hang. A busy machine can be several times slower than an idle one.
           testTimeout: 90_000,
           hookTimeout: 60_000,
@@ -122,6 +125,18 @@ export default defineConfig({
           testTimeout: 180_000,
           hookTimeout: 60_000,
           sequence: { groupOrder: 1 },
+        },
+      },
+      {
+        extends: true,
+        test: {
+          name: 'runtimes',
+          env,
+          maxWorkers: 2,
+          include: runtimes,
+          globalSetup: ['test/runtimes/install.ts'],
+          testTimeout: 180_000,
+          sequence: { groupOrder: 4 },
         },
       },
     ],

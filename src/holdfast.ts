@@ -12,7 +12,7 @@ import type { JoiningSettings } from './host/auto-join/index.ts';
 import type { NodeEnvironment } from './host/embedded/index.ts';
 import { measuredNode } from './host/embedded/measured-node.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from './options.ts';
-import { loadPart, messageOf, rethrow, systemClock, systemRandom } from './platform/index.ts';
+import { messageOf, rethrow, systemClock, systemRandom } from './platform/index.ts';
 import { checkNodeOptions, type NodeSettings, verifyTls } from './settings.ts';
 
 /** The settings that `HoldfastNode` uses itself. */
@@ -138,15 +138,15 @@ function catchingUpOf(runtime: NodeEnvironment['runtime']): () => Promise<void> 
 
 /** Clients and tools need neither Raft nor the store, and start in less time and memory without them. */
 const loadHost = (): Promise<typeof import('./host/embedded/index.ts')> =>
-  loadPart(() => import('./host/embedded/index.ts'), 'src/host/embedded/index.js').catch(notLoaded);
+  import('./host/embedded/index.ts').catch(notLoaded);
 
 /** Also for processes that do not host the node at first, because they may have to take over at once. */
 const loadSharing = (): Promise<typeof import('./host/shared/index.ts')> =>
-  loadPart(() => import('./host/shared/index.ts'), 'src/host/shared/index.js').catch(notLoaded);
+  import('./host/shared/index.ts').catch(notLoaded);
 
 /** For `join: 'auto'`. */
 const loadJoining = (): Promise<typeof import('./host/auto-join/index.ts')> =>
-  loadPart(() => import('./host/auto-join/index.ts'), 'src/host/auto-join/index.js').catch(notLoaded);
+  import('./host/auto-join/index.ts').catch(notLoaded);
 
 const notLoaded = (cause: unknown): never => {
   throw new BackendError(`the store cannot be loaded: ${messageOf(cause)}`, { cause });

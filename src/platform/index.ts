@@ -20,7 +20,6 @@ export {
 export { inspected } from './inspected.ts';
 export { keepProcessAlive } from './keep-alive.ts';
 export { limitConnections } from './limit-connections.ts';
-export { loadPart } from './load-part.ts';
 export { guardedLogger, type Logger, report, silentLogger, testLogger } from './logger.ts';
 export { isLoopback, literalOf } from './loopback.ts';
 export { type MessageFirstLogger, messageFirst } from './message-first.ts';

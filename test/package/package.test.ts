@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
@@ -146,35 +146,39 @@ describe('the package', () => {
     expect(await node('--input-type=module', '-e', script)).toBe('admitted');
   });
 
-  it('can be required', async () => {
-    const script =
-      "const { Holdfast, LockError } = require('holdfast'); console.log(typeof Holdfast.open, LockError.name);";
+  it('can be required, and has the same classes then as when it is imported', async () => {
+    const script = `
+      const { Holdfast, LockError } = require('holdfast');
+      import('holdfast').then((imported) => console.log(typeof Holdfast.open, LockError === imported.LockError));`;
 
-    expect(await node('--input-type=commonjs', '-e', script)).toBe('function LockError');
+    expect(await node('--input-type=commonjs', '-e', script)).toBe('function true');
   });
 
-  it('opens a node also where import() fails and modules are CommonJS, as under Jest', async () => {
-    const other = join(project, 'without-import');
-    await cp(join(project, 'package'), other, { recursive: true, verbatimSymlinks: true });
-    const chunks = join(other, 'dist', 'chunks');
-    for (const name of await readdir(chunks)) {
-      const text = name.endsWith('.js') ? await readFile(join(chunks, name), 'utf8') : '';
-      if (text.includes('import("')) await writeFile(join(chunks, name), text.replaceAll('import("', 'refused("'));
-    }
+  it('exports the same names from every entry where require() cannot load ES modules, as under Jest', async () => {
     const script = `
-      globalThis.refused = async () => { throw new Error('import() needs a flag'); };
-      const { Holdfast } = await import('./without-import/dist/src/index.js');
-      const open = () => Holdfast.open({ dataDir: ${JSON.stringify(join(project, 'data'))} });
-      console.log(await open().catch(({ code, message }) => code + ': ' + message));
-      globalThis.module = { filename: ${JSON.stringify(join(chunks, 'library.js'))} };
-      const node = await open();
-      console.log((await node.acquireLock('x')).isHeld);
-      await node.close();`;
+      const entries = Object.keys(require('holdfast/package.json').exports).map((path) => 'holdfast' + path.slice(1));
+      // The installed version of NestJS is an ES module itself. The tests in runtimes/ load that entry.
+      for (const entry of entries.filter((name) => !/nestjs|json/.test(name))) {
+        import(entry).then((imported) => {
+          const required = Object.keys(require(entry)).sort().join();
+          console.log(require.resolve(entry).endsWith('.cjs') && required === Object.keys(imported).sort().join());
+        });
+      }`;
 
-    expect((await node('--input-type=module', '-e', script)).split('\n')).toEqual([
-      'BACKEND: the store cannot be loaded: import() needs a flag',
-      'true',
-    ]);
+    const printed = await node('--no-experimental-require-module', '--input-type=commonjs', '-e', script);
+
+    expect(new Set(printed.split('\n'))).toEqual(new Set(['true']));
+  });
+
+  it('is bundled once into a program that both imports and requires it', async () => {
+    const program = `
+      import { LockError } from 'holdfast';
+      console.log(LockError === require('holdfast').LockError);`;
+    await writeFile(join(project, 'mixed.js'), program);
+    const bundle = await rolldown({ input: join(project, 'mixed.js'), platform: 'node' });
+    await bundle.write({ dir: join(project, 'bundled'), format: 'cjs', codeSplitting: false });
+
+    expect(await node(join(project, 'bundled', 'mixed.js'))).toBe('true');
   });
 
   it('can be bundled with a program that connects, as for a serverless function', async () => {

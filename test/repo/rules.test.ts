@@ -87,15 +87,6 @@ describe('a planted violation is reported', () => {
     expect(violationsFor('src/cli/main.ts', text)).toEqual([]);
   });
 
-  it('a dynamic import, outside the command line', () => {
-    const text = "export const load = () => import('./handle.ts');";
-    const part = "export const load = () => loadPart(() => import('./handle.ts'), 'src/api/locks/handle.js');";
-
-    expect(violationsFor('src/api/locks/lock.ts', text)).toHaveLength(1);
-    expect(violationsFor('src/api/locks/lock.ts', part)).toEqual([]);
-    expect(violationsFor('src/cli/main.ts', text)).toEqual([]);
-  });
-
   it.each([
     ['a long file', '// a line\n'.repeat(601), '601 lines'],
     ['a spread of an object literal', 'export const both = { ...{ a: 1 }, b: 2 };', 'a spread of a literal'],

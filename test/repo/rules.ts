@@ -18,7 +18,6 @@ const violationsOf = (file: Parsed): readonly Violation[] => [
   ...imports(file),
   ...purity(file),
   ...foreignClasses(file),
-  ...dynamicImports(file),
   ...longFile(file),
   ...spreadLiterals(file),
   ...unfinishedWords(file),
@@ -116,22 +115,6 @@ function foreignClasses(file: Parsed): readonly Violation[] {
     const name = node.right.getText(file.tree);
     if (!classesOfEveryContext.has(name)) return;
     violations.push(`${file.path}:${lineOf(file.tree, node)}: instanceof ${name} fails across VM contexts`);
-  });
-  return violations;
-}
-
-/**
- * Jest runs programs in a VM context, where `import()` fails unless Node was started with a special flag. `loadPart` has
- * another way then.
- */
-function dynamicImports(file: Parsed): readonly Violation[] {
-  if (!/^(raft|storage|src(?!\/cli))\//.test(file.path)) return [];
-  const violations: Violation[] = [];
-  file.nodes.forEach((node) => {
-    if (!ts.isCallExpression(node) || node.expression.kind !== ts.SyntaxKind.ImportKeyword) return;
-    const { parent: caller } = node.parent;
-    if (ts.isCallExpression(caller) && caller.expression.getText(file.tree) === 'loadPart') return;
-    violations.push(`${file.path}:${lineOf(file.tree, node)}: import() fails in VM contexts, use loadPart`);
   });
   return violations;
 }

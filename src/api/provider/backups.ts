@@ -1,6 +1,6 @@
 import { ConnectionError, NotReadyError, wrongType } from '../../errors.ts';
 import { type BackupPage, backupPageOf, type Consistency, decodeStatus, type Query } from '../../gateway/index.ts';
-import { type Clock, loadPart, systemRandom } from '../../platform/index.ts';
+import { type Clock, systemRandom } from '../../platform/index.ts';
 import { checkKeys, type SignalOptions } from '../arguments.ts';
 import type { Administration } from './administration.ts';
 
@@ -34,8 +34,7 @@ const linesPerTurn = 250;
 const attemptsMax = 5;
 
 /** Only these calls need the lock table. */
-const loadFormat = (): Promise<typeof import('../../backup/index.ts')> =>
-  loadPart(() => import('../../backup/index.ts'), 'src/backup/index.js');
+const loadFormat = (): Promise<typeof import('../../backup/index.ts')> => import('../../backup/index.ts');
 
 type Ask = (query: Query) => Promise<{ readonly value: unknown }>;
 

@@ -1,5 +1,5 @@
 import type { ConnectOptions } from '../../options.ts';
-import { loadPart, outsideCallers } from '../../platform/index.ts';
+import { outsideCallers } from '../../platform/index.ts';
 import { checkClientOptions, verifyTls } from '../../settings.ts';
 import { cancelledError } from '../arguments.ts';
 import type { HoldfastClient } from './holdfast-client.ts';
@@ -28,7 +28,7 @@ export async function opening<P extends { close(): Promise<void> }>(
 /** See `Holdfast.connect`. Only a program that connects loads gRPC, which takes longer than the rest of the package. */
 export const connect = async (options: ConnectOptions): Promise<HoldfastClient> => {
   const settings = checkClientOptions(options);
-  const { openClient } = await loadPart(() => import('./open-client.ts'), 'src/api/provider/open-client.js');
+  const { openClient } = await import('./open-client.ts');
   return await opening({ signal: settings.signal, what: 'connect' }, async () => {
     await verifyTls(settings.tls, settings.logger);
     return await openClient(settings);

@@ -1,0 +1,119 @@
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { expect, it, onTestFinished } from 'vitest';
+import { freePorts } from '../../src/cli/demo/free-ports.ts';
+import { temporaryDirectory } from '../api/real-cluster.ts';
+import { until } from '../e2e/waiting.ts';
+import { project } from './install.ts';
+
+interface Runtime {
+  readonly name: string;
+  /** The package with the program, as `project/package.json` names it. */
+  readonly source: string;
+  readonly program: string;
+  readonly flags: readonly string[];
+}
+
+const { arch } = process;
+
+const runtimes: readonly Runtime[] = [
+  { name: 'the newest LTS of Node.js', source: `node-linux-${arch}`, program: 'bin/node', flags: [] },
+  {
+    name: 'Bun',
+    source: `@oven/bun-linux-${arch === 'arm64' ? 'aarch64' : arch}`,
+    program: 'bin/bun',
+    flags: ['--no-install'],
+  },
+  { name: 'Deno', source: `@deno/linux-${arch}-glibc`, program: 'deno', flags: ['run', '--allow-all', '--no-lock'] },
+];
+
+const pinned = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')).optionalDependencies;
+
+/** Without these, Deno looks for updates, and Bun reports its crashes. */
+const offline = { DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' };
+
+/** A run of `project/process.mjs`. It is killed at the end of the test. */
+class Process {
+  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #lines: AsyncIterator<string>;
+  readonly #ended: Promise<number | null>;
+  #stderr = '';
+
+  constructor({ source, program, flags }: Runtime, method: 'open' | 'connect', options: object) {
+    const args = [...flags, 'process.mjs', method, JSON.stringify(options)];
+    const env = { ...process.env, ...offline };
+    this.#child = spawn(join(project, 'node_modules', source, program), args, { cwd: project, env });
+    const note = (problem: unknown): void => {
+      this.#stderr += String(problem);
+    };
+    this.#child.on('error', note);
+    this.#child.stdin.on('error', note);
+    this.#child.stderr.on('data', note);
+    this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
+    this.#ended = new Promise((resolve) => this.#child.once('close', resolve));
+    onTestFinished(() => this.kill());
+  }
+
+  async ask(command: string): Promise<unknown> {
+    this.#child.stdin.write(`${command}\n`);
+    const { done, value } = await this.#lines.next();
+    if (done) throw new Error(`the process ended with ${await this.#ended} during "${command}": ${this.#stderr}`);
+    return JSON.parse(value);
+  }
+
+  async kill(): Promise<void> {
+    this.#child.kill('SIGKILL');
+    await this.#ended;
+  }
+
+  /** Lets it close Holdfast, and waits until it exits by itself. */
+  async close(): Promise<{ readonly code: number | null; readonly stderr: string }> {
+    this.#child.stdin.end();
+    return { code: await this.#ended, stderr: this.#stderr };
+  }
+}
+
+const leaderOf = (nodes: readonly Process[]): Promise<Process> =>
+  until('a leader', async () => {
+    const roles = await Promise.all(nodes.map((node) => node.ask('role')));
+    return nodes[roles.indexOf('leader')];
+  });
+
+it.for(runtimes)(
+  'on $name, locks survive a killed leader and a restart from disk, and all processes exit',
+  async (runtime) => {
+    const directory = await temporaryDirectory();
+    onTestFinished(() => directory[Symbol.asyncDispose]());
+    const members = Object.fromEntries((await freePorts(3)).map((port, at) => [`n${at}`, `127.0.0.1:${port}`]));
+    const startNodes = (): readonly Process[] =>
+      Object.entries(members).map(
+        ([nodeId, listen]) =>
+          new Process(runtime, 'open', { nodeId, listen, members, dataDir: join(directory.path, nodeId) }),
+      );
+    const tokens: unknown[] = [];
+
+    const nodes = startNodes();
+    for (const node of nodes) tokens.push(await node.ask('use x'));
+    const client = new Process(runtime, 'connect', { endpoints: Object.values(members), sessionTtl: 120_000 });
+    expect(await client.ask('version')).toBe(pinned[runtime.source]);
+    expect(await client.ask('isLoadedOnce')).toBe(true);
+    const kept = await client.ask('hold kept');
+
+    const leader = await leaderOf(nodes);
+    await leader.kill();
+    tokens.push(await client.ask('use x'));
+    for (const node of nodes.filter((one) => one !== leader)) expect(await node.ask('isFree kept')).toBe(false);
+
+    await Promise.all(nodes.map((node) => node.kill()));
+    const restarted = startNodes();
+    for (const node of restarted) expect(await node.ask('holder kept')).toBe(kept);
+    await client.ask('release kept');
+    for (const user of [...restarted, client]) tokens.push(await user.ask('use x'));
+    expect(await restarted[0]?.ask('isFree kept')).toBe(true);
+
+    expect(tokens).toEqual([...new Set(tokens.map(Number))].sort((one, other) => one - other));
+    for (const user of [client, ...restarted]) expect(await user.close()).toEqual({ code: 0, stderr: '' });
+  },
+);
