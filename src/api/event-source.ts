@@ -226,7 +226,7 @@ export class ListenerList {
     } catch (err) {
       const { logger, owner, about } = this.#options;
       const text = `a listener of ${owner} threw`;
-      report(logger, { level: 'error', text, err, about: { ...about(), event: name } });
+      report(logger, { logLevel: 'error', text, err, about: { ...about(), event: name } });
     }
   }
 

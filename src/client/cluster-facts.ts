@@ -15,7 +15,7 @@ export interface FleetFacts {
   /** All tokens of the cluster are higher. Undefined while a new cluster waits before its first grant. */
   readonly firstToken: number | undefined;
   /** The longest session TTL, in milliseconds. */
-  readonly ttlMax: number;
+  readonly ttlMsMax: number;
 }
 
 /** Reads the answer to a query for the status. Undefined if the node belongs to no cluster, or the answer is no status. */
@@ -28,7 +28,7 @@ export function factsIn(json: string): ClusterFacts | undefined {
     founders: founders.map(String).sort().join(', '),
     firstToken: typeof firstToken === 'number' ? firstToken : undefined,
     // Release 0.2.0 does not report it.
-    ttlMax: typeof fleetTtlMs === 'number' ? fleetTtlMs : fleetTtlMsMax,
+    ttlMsMax: typeof fleetTtlMs === 'number' ? fleetTtlMs : fleetTtlMsMax,
   };
   return { clusterId, mayAwaitRestore, fleet };
 }

@@ -108,7 +108,7 @@ export class Link {
       insecure: options.insecure,
       tls: options.tls,
       token: options.token,
-      dialTimeout: options.dialTimeoutMs,
+      dialTimeoutMs: options.dialTimeoutMs,
       attempt: options.attempt,
       probed: options.probed,
       reached: options.reached,

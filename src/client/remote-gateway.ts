@@ -129,7 +129,7 @@ export class RemoteGateway implements Gateway {
   }
 
   get fleetTtlMs(): number | undefined {
-    return this.#connection.succession.fleet?.ttlMax;
+    return this.#connection.succession.fleet?.ttlMsMax;
   }
 
   /** Why all calls fail for the present, because this client is refused. Its sessions are then reported as unknown. */

@@ -97,7 +97,7 @@ export class Mutex {
     // `isHeld` notices a passed deadline. It is also false when the clocks have jumped, but then the lock is not lost.
     if (held.isHeld || !held.signal.aborted) return held.release(options);
     const text = 'a mutex was lost before its release';
-    report(silentLogger, { level: 'error', text, err: held.signal.reason, about: { lock: this.name } });
+    report(silentLogger, { logLevel: 'error', text, err: held.signal.reason, about: { lock: this.name } });
   }
 
   /** Rejects all pending calls of this object with a `CancelledError` whose `cause` is `reason`. */

@@ -225,7 +225,7 @@ const holding = <T>(handle: LockHandle, work: () => Promise<T>): Promise<T> =>
     released(handle, work).then(resolve, (err: unknown) => {
       // The promise has already been rejected because of the loss, so the error of the callback has no other receiver.
       if (handle.signal.aborted && !isAbortOf(handle.signal, err)) {
-        report(silentLogger, { level: 'error', text: 'a callback threw after its lock was lost', err, about });
+        report(silentLogger, { logLevel: 'error', text: 'a callback threw after its lock was lost', err, about });
       }
       reject(err);
     });

@@ -3,7 +3,7 @@ interface Watch {
   readonly fire: () => void;
 }
 
-/** One entry for each signal that has listeners in this package. */
+/** One item for each signal that has listeners in this package. */
 const watches = new WeakMap<AbortSignal, Watch>();
 
 /**

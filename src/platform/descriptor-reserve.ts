@@ -89,7 +89,7 @@ export function measureDescriptors(directory = '/proc/self'): ReturnType<Measure
     // Listing many descriptors blocks the event loop, and there are never more than their table has slots.
     const slots = numberIn(`${directory}/status`, /^FDSize:\s+([1-9]\d*)/m);
     if (slots !== undefined && slots <= limit / 2) return { limit, open: slots };
-    // Since Linux 6.2, the size of the directory is the number of its entries. Before, it is 0.
+    // Since Linux 6.2, the size of the directory is the number of its files. Before, it is 0.
     return { limit, open: statSync(`${directory}/fd`).size || readdirSync(`${directory}/fd`).length };
   } catch (error) {
     const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined;

@@ -17,7 +17,7 @@ export const testLogger: Logger = { ...silentLogger };
 
 /** An event that must not be lost if there is no logger. */
 export interface Report {
-  readonly level: 'info' | 'warn' | 'error';
+  readonly logLevel: 'info' | 'warn' | 'error';
   readonly text: string;
   /** The thrown value, if any. */
   readonly err?: unknown;
@@ -30,11 +30,11 @@ export interface Report {
  * the process, because other locks and a vote in the cluster depend on the process.
  */
 export const report = (logger: Logger, event: Report): void => {
-  const { level, text, err, about } = event;
+  const { logLevel, text, err, about } = event;
   // Anything can be thrown, also undefined.
   const isThrown = 'err' in event;
-  const isPrinted = logger === silentLogger || (logger === testLogger && level === 'error');
-  if (!isPrinted) return logger[level](isThrown ? { err, ...about } : about, text);
+  const isPrinted = logger === silentLogger || (logger === testLogger && logLevel === 'error');
+  if (!isPrinted) return logger[logLevel](isThrown ? { err, ...about } : about, text);
   const subject = Object.entries(about).map(([name, value]) => `${name} ${JSON.stringify(value)}`);
   const message = `${text} (${subject.join(', ')})${isThrown ? `: ${messageOf(err)}` : ''}`;
   process.emitWarning(message, { type: warningType, ...(isThrown ? { detail: inspect(err) } : {}) });
@@ -50,14 +50,14 @@ export const guardedLogger = (logger: Logger): Logger => {
   if (logger === silentLogger) return logger;
   let isReported = false;
   const guarded =
-    (level: keyof Logger) =>
+    (logLevel: keyof Logger) =>
     (fields: object, text: string): void => {
       try {
-        logger[level](fields, text);
+        logger[logLevel](fields, text);
       } catch (err) {
         if (isReported) return;
         isReported = true;
-        report(silentLogger, { level: 'error', text: 'the logger threw', err, about: { level, text } });
+        report(silentLogger, { logLevel: 'error', text: 'the logger threw', err, about: { level: logLevel, text } });
       }
     };
   return { debug: guarded('debug'), info: guarded('info'), warn: guarded('warn'), error: guarded('error') };

@@ -15,20 +15,23 @@ export interface MessageFirstLogger {
  * method is missing.
  */
 export const messageFirst = (logger: MessageFirstLogger): Logger => {
-  const missing = levels.filter((level) => typeof logger?.[level] !== 'function');
+  const missing = logLevels.filter((logLevel) => typeof logger?.[logLevel] !== 'function');
   if (missing.length > 0) {
     const text = `messageFirst(logger): the logger has no method ${missing.join(', ')}`;
     throw Object.assign(new TypeError(text), { code: 'INVALID_ARGUMENT' });
   }
   const log =
-    (level: keyof MessageFirstLogger) =>
+    (logLevel: keyof MessageFirstLogger) =>
     (fields: object, text: string): void => {
-      logger[level](text, Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, readable(value)])));
+      logger[logLevel](
+        text,
+        Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, readable(value)])),
+      );
     };
   return { debug: log('debug'), info: log('info'), warn: log('warn'), error: log('error') };
 };
 
-const levels = ['debug', 'info', 'warn', 'error'] as const;
+const logLevels = ['debug', 'info', 'warn', 'error'] as const;
 
 /** The message and stack of an error are not enumerable, so JSON would not have them. `console` prints it as before. */
 const readable = (value: unknown): unknown => {

@@ -29,7 +29,7 @@ export function limitOpening(
 ): Timer {
   const slow = clock.after(warnAfterMs, () => {
     const text = `${reason(warnAfterMs).message}; still trying, for up to ${readyTimeout} ms`;
-    report(logger, { level: 'info', text, about: { label } });
+    report(logger, { logLevel: 'info', text, about: { label } });
   });
   const startedAt = clock.now();
   const cancel = (): void => {

@@ -21,7 +21,7 @@ export interface HealthOptions {
   readonly clock: Clock;
   readonly node: () => CheckedNode;
   /** If a write takes longer than this, in milliseconds, a leader steps down, and requests should go to other nodes. */
-  readonly diskStallTimeout: number;
+  readonly diskStallTimeoutMs: number;
   /** When the certificate of the node expires, in milliseconds since 1970. Undefined without TLS. */
   readonly certificateExpiresAt: () => number | undefined;
   /** The text for `/metrics`. Absent: there is no such page. */
@@ -145,7 +145,7 @@ export class Health {
       check('unsealed', status.isSealed !== true, 'sealed until "holdfast restore" or "holdfast unseal"'),
       check('caught-up', node.isReady, 'has not caught up with the cluster'),
       check('place', node.hasPlace, status.reason ?? 'has not taken its place among the members yet'),
-      writing(node, this.#options.diskStallTimeout),
+      writing(node, this.#options.diskStallTimeoutMs),
       check('disk', !node.isDiskLow, 'too little room for new locks'),
       check('certificate', !this.#isExpired, 'the TLS certificate has expired: replace its files'),
     ];

@@ -86,7 +86,7 @@ export class OutageWatch {
     }
     if (found !== undefined && this.#wasOut && waits && this.#reported === undefined) {
       this.#reported = found;
-      report(logger, { level: 'warn', text: `requests wait for ${found.text}`, about: { label } });
+      report(logger, { logLevel: 'warn', text: `requests wait for ${found.text}`, about: { label } });
     }
     this.#wasOut = found !== undefined;
     if (this.#wasOut || waits) this.begin();

@@ -82,7 +82,7 @@ class SimulatedStream {
       client.clock.soon(() => this.#finish(client, `nobody listens at ${options.endpoint}`));
       return;
     }
-    client.clock.after(options.dialTimeout ?? dialTimeoutMs, () => {
+    client.clock.after(options.dialTimeoutMs ?? dialTimeoutMs, () => {
       if (this.#early !== undefined && !client.isOver) this.#close(client, this.#server, 'no answer in time');
     });
     this.#carry(client, this.#server, () => this.#arrived(process, options));

@@ -23,7 +23,7 @@ import type { ClientAcceptor, Packet, PeerAddress, PeerHandlers, PeerTransport }
 export interface GrpcTransportOptions {
   /** `host:port` on which to accept peers and clients. Port 0 selects a free port. Undefined accepts no connections. */
   readonly listen: string | undefined;
-  /** The id of this node. `setPeers` ignores an entry with this id. */
+  /** The id of this node. `setPeers` ignores a peer with this id. */
   readonly selfNodeId: string;
   readonly handlers: PeerHandlers;
   /** If undefined, remote clients get the gRPC status UNIMPLEMENTED. */

@@ -40,49 +40,49 @@ export const defaultTransportLimits: TransportLimits = {
 /** Timeouts and intervals of the transport, in milliseconds. */
 export interface TransportTiming {
   /** From the opening of a stream or connection to the end of its handshake. It grows after timeouts, see `LinkTiming`. */
-  readonly hello: number;
+  readonly helloMs: number;
   /**
    * The same for each step of what others open to this node. It cannot grow for a stranger, so it is long enough for
    * distant and overloaded ones.
    */
-  readonly inboundHello: number;
+  readonly inboundHelloMs: number;
   /** Timeout of a TCP connect. gRPC does not have one. It grows too. */
-  readonly probe: number;
-  /** The delay between two connection attempts to a peer. It begins with `redialMin` and doubles up to `redialMax`. */
-  readonly redialMin: number;
-  readonly redialMax: number;
+  readonly probeMs: number;
+  /** The delay between two connection attempts to a peer. It begins with `redialMsMin` and doubles up to `redialMsMax`. */
+  readonly redialMsMin: number;
+  readonly redialMsMax: number;
   /** If a bulk connection is not open after this time, gRPC carries the log entries until it is. */
-  readonly bulkConnectWait: number;
+  readonly bulkConnectWaitMs: number;
   /**
    * The delay until a bulk connection that has failed is opened again. Meanwhile gRPC carries the log entries. It begins
-   * with `bulkRetryMin` and doubles up to `bulkRetryMax`. After a connection broke in use, it begins with `bulkRetryMax`.
+   * with `bulkRetryMsMin` and doubles up to `bulkRetryMsMax`. After a connection broke in use, it begins with `bulkRetryMsMax`.
    */
-  readonly bulkRetryMin: number;
-  readonly bulkRetryMax: number;
+  readonly bulkRetryMsMin: number;
+  readonly bulkRetryMsMax: number;
   /** Interval of pings on a link, and the maximum time for each reply. It grows for distant peers. */
-  readonly keepalive: number;
+  readonly keepaliveMs: number;
   /**
    * The same for connections that others opened to this node. It also limits how long an unresponsive client occupies a
    * connection.
    */
-  readonly inboundKeepalive: number;
+  readonly inboundKeepaliveMs: number;
   /** A connection without streams is closed after this time. */
-  readonly idle: number;
+  readonly idleMs: number;
   /** How long `close` waits for streams to end. */
-  readonly closeGrace: number;
+  readonly closeGraceMs: number;
 }
 
 export const defaultTransportTiming: TransportTiming = {
-  hello: 2_000,
-  inboundHello: 10_000,
-  probe: 400,
-  redialMin: 50,
-  redialMax: 250,
-  bulkConnectWait: 200,
-  bulkRetryMin: 1_000,
-  bulkRetryMax: 60_000,
-  keepalive: 500,
-  inboundKeepalive: 10_000,
-  idle: 10_000,
-  closeGrace: 500,
+  helloMs: 2_000,
+  inboundHelloMs: 10_000,
+  probeMs: 400,
+  redialMsMin: 50,
+  redialMsMax: 250,
+  bulkConnectWaitMs: 200,
+  bulkRetryMsMin: 1_000,
+  bulkRetryMsMax: 60_000,
+  keepaliveMs: 500,
+  inboundKeepaliveMs: 10_000,
+  idleMs: 10_000,
+  closeGraceMs: 500,
 };

@@ -48,11 +48,11 @@ export class RateLimitedLog {
    * time.
    */
   refused(kind: string, subject: string, { code, text, isExpected }: Refused): void {
-    const level = code === 'NOT_READY' || isExpected === true ? 'debug' : 'warn';
-    this.#say(level, { kind: `${kind}:${code}`, subject, text });
+    const logLevel = code === 'NOT_READY' || isExpected === true ? 'debug' : 'warn';
+    this.#say(logLevel, { kind: `${kind}:${code}`, subject, text });
   }
 
-  #say(level: 'debug' | 'warn', { kind, subject, text }: Notice): void {
+  #say(logLevel: 'debug' | 'warn', { kind, subject, text }: Notice): void {
     const key = `${kind} ${subject}`;
     const now = this.#clock.now();
     const seen = this.#seen.get(key);
@@ -64,7 +64,7 @@ export class RateLimitedLog {
     this.#seen.delete(key);
     if (this.#seen.size >= subjectsMax) this.#forgetOldest();
     this.#seen.set(key, { since: now, suppressed: 0 });
-    this.#logger[level]({ kind, peer: subject, suppressed: seen?.suppressed ?? 0 }, printable(text));
+    this.#logger[logLevel]({ kind, peer: subject, suppressed: seen?.suppressed ?? 0 }, printable(text));
   }
 
   #isFlooded(kind: string, now: number): boolean {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Dial, RemoteGateway } from '../../src/client/index.ts';
-import { StatusProbes } from '../../src/host/auto-join/ask-status.ts';
+import { StatusProbes } from '../../src/host/auto-join/status-probes.ts';
 import { silentLogger } from '../../src/platform/index.ts';
 import { type ClientRoute, NodeClock, RandomStream, SimulatedCluster } from '../../src/testing/index.ts';
 import type { Refused } from '../../src/transport/index.ts';

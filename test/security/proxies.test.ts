@@ -80,7 +80,7 @@ const dial = (endpoint: string, options: Partial<ConnectOptions> = {}): Promise<
       clock: systemClock,
       insecure: false,
       tls: tlsOfB,
-      dialTimeout: 30_000,
+      dialTimeoutMs: 30_000,
       ...options,
     });
     closing.push(() => channel.close());
@@ -97,7 +97,7 @@ describe('a TLS handshake', () => {
     it.each([false, true])('is no refusal, and leads to no plaintext with insecure: %s', async (insecure) => {
       const { endpoint, firsts } = await proxy(treat);
 
-      const outcome = await dial(endpoint, { insecure, dialTimeout: how === 'gets no answer' ? 200 : 30_000 });
+      const outcome = await dial(endpoint, { insecure, dialTimeoutMs: how === 'gets no answer' ? 200 : 30_000 });
 
       expect(outcome).toMatchObject({ refused: undefined });
       expect(firsts.filter((first) => !isTls(first))).toEqual([]);

@@ -257,7 +257,7 @@ describe('A man in the middle with a server certificate of the same authority', 
         insecure: false,
         tls: { certificates: () => store.current },
         token: 'secret',
-        dialTimeout: 700,
+        dialTimeoutMs: 700,
       });
     });
     expect(heard).toEqual([]);

@@ -60,7 +60,7 @@ export class SimulatedBalancer {
   #outOfReach(options: ConnectOptions, clock: NodeClock): ClientChannel {
     this.count('dials of addresses out of reach');
     const isSilent = this.#conditions.otherAddresses === 'silent';
-    return failing(options, clock, { afterMs: isSilent ? (options.dialTimeout ?? 0) : 1, text: 'out of reach' });
+    return failing(options, clock, { afterMs: isSilent ? (options.dialTimeoutMs ?? 0) : 1, text: 'out of reach' });
   }
 
   #choose(): string | undefined {

@@ -58,7 +58,7 @@ class DistantStream implements ClientChannel {
       this.#channel = dial(this.#options);
       return;
     }
-    const limitMs = this.#options.dialTimeout ?? Number.POSITIVE_INFINITY;
+    const limitMs = this.#options.dialTimeoutMs ?? Number.POSITIVE_INFINITY;
     this.#step = clock.after(Math.min(stepMs, limitMs), () => {
       if (stepMs > limitMs) {
         distance.timedOut?.();

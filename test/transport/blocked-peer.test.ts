@@ -9,7 +9,7 @@ const program = fileURLToPath(new URL('programs/blocked-peer.mjs', import.meta.u
 
 // From Node.js 20.13 on, HTTP/2 can loop for ever if a stream is reset before the end of its connection was read.
 it('a process that was stopped until its peers disconnected runs again when resumed', { timeout: 30_000 }, async () => {
-  const node = await new TestNode('a', { timing: { inboundKeepalive: 300 } }).start();
+  const node = await new TestNode('a', { timing: { inboundKeepaliveMs: 300 } }).start();
   const peer = fork(program, [node.address]);
   const ended = once(peer, 'exit');
   expect(await once(peer, 'message')).toEqual(['linked', undefined]);

@@ -138,7 +138,7 @@ describe('a raw connection', () => {
     ['a TLS greeting', Uint8Array.from([0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3])],
     ['half an HTTP/2 preface, and then nothing', 'PRI * HTTP/2.0\r\n'],
   ])('with %s is closed, with one log line, and the peers stay linked', async (_, bytes) => {
-    const { a, stillLinked } = await pair({ timing: { inboundHello: 500 } });
+    const { a, stillLinked } = await pair({ timing: { inboundHelloMs: 500 } });
 
     await raw(a, bytes);
     await a.until(() => a.warnings.length > 0);
@@ -160,7 +160,7 @@ describe('a raw connection', () => {
   });
 
   it('that sends nothing is closed in time, silently', async () => {
-    const { a, stillLinked } = await pair({ timing: { inboundHello: 500 } });
+    const { a, stillLinked } = await pair({ timing: { inboundHelloMs: 500 } });
 
     await raw(a, '');
 
@@ -228,7 +228,7 @@ describe('a raw connection', () => {
     ['half a message, and then nothing', [0, 0, 0, 0, 100, 1, 2, 3]],
     ['a compressed message that is none', [1, 0, 0, 0, 3, 1, 2, 3]],
   ])('with %s as its first message is closed in time', async (_, bytes) => {
-    const { a, stillLinked } = await pair({ timing: { inboundHello: 500 } });
+    const { a, stillLinked } = await pair({ timing: { inboundHelloMs: 500 } });
     const session = connectHttp2(`http://${a.address}`);
     open.push(session);
     session.on('error', () => {});

@@ -107,7 +107,7 @@ export class TestNode extends Waitable implements PeerHandlers {
       },
       limits: options.limits,
       // A machine under load stalls for longer than a link of production would bear; tests of that say so.
-      timing: { keepalive: 10_000, hello: 10_000, bulkConnectWait: 10_000, ...options.timing },
+      timing: { keepaliveMs: 10_000, helloMs: 10_000, bulkConnectWaitMs: 10_000, ...options.timing },
       insecure: false,
       tls: options.tls,
     });

@@ -29,7 +29,7 @@ export interface Pair {
 export const probe = { kind: 'snapshot', isReply: false, body: 'is anybody there?' } as const satisfies Packet;
 
 /** Tests wait for repeated attempts. */
-const timing = { redialMin: 5, redialMax: 10 };
+const timing = { redialMsMin: 5, redialMsMax: 10 };
 
 /** Two nodes on loopback, behind proxies that let all connections through, or only HTTP/2. */
 async function pairOnLoopback(firewall?: typeof onlyHttp2): Promise<Pair> {

@@ -132,7 +132,7 @@ export class Election {
         failed: (error) => {
           if (onError === undefined) {
             const text = 'a term or a campaign failed; it campaigns again';
-            report(logger, { level: 'error', text, err: error, about: { election: name } });
+            report(logger, { logLevel: 'error', text, err: error, about: { election: name } });
             return undefined;
           }
           return thrownBy(() => onError(error));

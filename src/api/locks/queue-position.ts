@@ -37,7 +37,7 @@ export function notifyWhenQueued(listener: QueueListener, name: string, logger: 
       try {
         tell({ position, refresh });
       } catch (err) {
-        report(logger, { level: 'error', text: 'onQueued threw', err, about: { lock: name } });
+        report(logger, { logLevel: 'error', text: 'onQueued threw', err, about: { lock: name } });
       }
     };
     refresh().then(notify, (err: unknown) =>

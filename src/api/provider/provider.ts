@@ -498,7 +498,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     const ignored = Object.keys(options).filter((key) => !known.includes(key));
     if (ignored.length === 0) return;
     const text = `close ignores the unknown option ${ignored.map((key) => JSON.stringify(key)).join(', ')}`;
-    report(this.#deps.logger, { level: 'warn', text, about: { known: known.join(', ') } });
+    report(this.#deps.logger, { logLevel: 'warn', text, about: { known: known.join(', ') } });
   }
 
   async #verify({ name, token }: HoldName, options: QueryOptions): Promise<boolean> {

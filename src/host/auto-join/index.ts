@@ -3,7 +3,6 @@
  * place in it, and otherwise uses the nodes of others (see docs/fleets.md).
  */
 
-export { StatusProbes } from './ask-status.ts';
 export { ClusterSearch, type SearchResult } from './cluster-search.ts';
 export { discovererOf } from './discovery.ts';
 export { JoiningHost } from './joining-host.ts';
@@ -11,3 +10,4 @@ export { JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';
 export { checkJoiningOptions, type JoiningSettings } from './joining-settings.ts';
 export type { LocalNode, StartNode } from './local-node.ts';
 export type { OwnData } from './own-data.ts';
+export { StatusProbes } from './status-probes.ts';

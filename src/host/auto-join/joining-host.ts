@@ -14,12 +14,12 @@ import {
 import type { CheckedNode, Health } from '../../server/index.ts';
 import { connectClient } from '../../transport/index.ts';
 import { healthOf, lockFor, measuredNode, memberDataIn, NodeHost, resetDataDir } from '../embedded/index.ts';
-import { StatusProbes } from './ask-status.ts';
 import { ClusterSearch } from './cluster-search.ts';
 import { discovererOf } from './discovery.ts';
 import { JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';
 import type { JoiningSettings } from './joining-settings.ts';
 import type { LocalNode } from './local-node.ts';
+import { StatusProbes } from './status-probes.ts';
 
 /** Founders wait some seconds for members of an existing cluster, so a first start is slow only after this. Milliseconds. */
 const warnAfterMs = 20_000;

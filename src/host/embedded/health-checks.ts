@@ -15,7 +15,7 @@ export function healthOf(
     clock: systemClock,
     node,
     metrics,
-    diskStallTimeout: timings.diskStallTimeout,
+    diskStallTimeoutMs: timings.diskStallTimeout,
     certificateExpiresAt: () => tls?.certificates.current.expiresAt,
   });
 }

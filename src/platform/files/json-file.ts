@@ -13,7 +13,7 @@ import { placeIn, placeText, textIn } from './text-file.ts';
 /** The size of a JSON file. Tokens and rules for 20,000 clients fit in. */
 export const jsonBytesMax: number = 8 * mebibyte;
 
-/** The parser calls itself for each level. No valid file has more than four. */
+/** The parser calls itself for each bracket and brace. No valid file has more than four within each other. */
 const depthMax = 32;
 
 /** A value of two bytes takes hundreds in memory while it is checked, so the size alone does not protect the heap. */

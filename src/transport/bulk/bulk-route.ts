@@ -77,7 +77,7 @@ export class BulkRoute {
   #dial(control: Hello): void {
     const { clock, timing } = this.#context;
     let openedAt: number | undefined;
-    this.#connectTimer = clock.after(timing.bulkConnectWait, () => this.#events.unavailable());
+    this.#connectTimer = clock.after(timing.bulkConnectWaitMs, () => this.#events.unavailable());
     this.#connection = new OutboundBulk(this.#target, this.#context, {
       greeted: (hello) => otherProcess(hello, control) ?? this.#events.judge(hello),
       opened: () => {

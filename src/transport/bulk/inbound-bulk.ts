@@ -23,10 +23,10 @@ export class InboundBulk implements PeerStream {
     this.#context = context;
     this.#events = events;
     this.#host = String(socket.remoteAddress);
-    const { inboundKeepalive } = context.timing;
+    const { inboundKeepaliveMs } = context.timing;
     this.#channel = new BulkChannel(socket, context, {
       isOpener: false,
-      liveness: { busy: inboundKeepalive, idle: inboundKeepalive, reply: inboundKeepalive },
+      liveness: { busyMs: inboundKeepaliveMs, idleMs: inboundKeepaliveMs, replyMs: inboundKeepaliveMs },
       greeted: (greeting, levels) => this.#greet(greeting, levels),
       used: () => {
         if (!this.#isClosed && this.#hello !== undefined) this.#events.opened(this, this.#hello);

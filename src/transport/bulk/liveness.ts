@@ -2,10 +2,10 @@ import type { Clock, Timer } from '../../platform/index.ts';
 
 export interface LivenessTiming {
   /** A ping is sent after this time without data, while an answer is due and while none is. */
-  readonly busy: number;
-  readonly idle: number;
+  readonly busyMs: number;
+  readonly idleMs: number;
   /** The maximum time for the reply to a ping. */
-  readonly reply: number;
+  readonly replyMs: number;
 }
 
 export interface LivenessEvents {
@@ -32,7 +32,7 @@ export class Liveness {
     this.#clock = clock;
     this.#timing = timing;
     this.#events = events;
-    this.#timer = this.#start(timing.idle);
+    this.#timer = this.#start(timing.idleMs);
   }
 
   /** Data were sent, and an answer is expected. */
@@ -40,7 +40,7 @@ export class Liveness {
     this.#isAwaiting = true;
     if (!this.#isIdle) return;
     this.#isIdle = false;
-    this.#restart(this.#timing.busy);
+    this.#restart(this.#timing.busyMs);
   }
 
   /** Data have arrived. */
@@ -67,11 +67,11 @@ export class Liveness {
 
   #check(): void {
     if (this.#isClosed) return;
-    const { busy, idle, reply } = this.#timing;
+    const { busyMs, idleMs, replyMs } = this.#timing;
     if (this.#wasHeard) {
       this.#wasPinged = false;
       this.#isIdle = !this.#isAwaiting;
-      this.#restart(this.#isIdle ? idle : busy);
+      this.#restart(this.#isIdle ? idleMs : busyMs);
     } else if (this.#wasPinged) {
       this.close();
       this.#events.lost();
@@ -79,7 +79,7 @@ export class Liveness {
       this.#wasPinged = true;
       this.#isIdle = false;
       this.#events.ping();
-      this.#restart(reply);
+      this.#restart(replyMs);
     }
   }
 }

@@ -37,7 +37,7 @@ export class OutboundBulk {
     this.#context = context;
     this.#events = events;
     const { clock, timing } = context;
-    this.#limit = clock.after(timing.hello, () => this.#fail(`no introduction within ${timing.hello} ms`));
+    this.#limit = clock.after(timing.helloMs, () => this.#fail(`no introduction within ${timing.helloMs} ms`));
     this.#socket = this.#dial(target);
     this.#socket.on('error', (error) => this.#fail(error.message));
     // Without replies the connection is of no use, even if the other side still reads.
@@ -108,7 +108,7 @@ export class OutboundBulk {
     this.#self = memberId(own.nodeId, own.incarnation);
     this.#channel = new BulkChannel(this.#socket, this.#context, {
       isOpener: true,
-      liveness: { busy: timing.keepalive, idle: timing.inboundKeepalive, reply: timing.keepalive },
+      liveness: { busyMs: timing.keepaliveMs, idleMs: timing.inboundKeepaliveMs, replyMs: timing.keepaliveMs },
       greeted: (greeting, levels) => this.#greet(greeting, levels),
       used: () => {},
       closed: (mistake) => this.#fail(mistake ?? 'the connection ended'),

@@ -25,9 +25,9 @@ export class BulkRetries {
 
   /** A connection to the process `boot` could not be opened. */
   failed(boot: string, now: number): void {
-    const { bulkRetryMin, bulkRetryMax } = this.#timing;
+    const { bulkRetryMsMin, bulkRetryMsMax } = this.#timing;
     this.#follow(boot);
-    this.#retryAt = now + Math.min(bulkRetryMin * 2 ** this.#failures, bulkRetryMax);
+    this.#retryAt = now + Math.min(bulkRetryMsMin * 2 ** this.#failures, bulkRetryMsMax);
     this.#failures += 1;
   }
 
@@ -36,7 +36,7 @@ export class BulkRetries {
     const { factor, waitMsMax, provenAfterMs } = afterBreak;
     this.#follow(boot);
     if (openMs >= provenAfterMs) this.#breaks = 0;
-    this.#retryAt = now + Math.min(this.#timing.bulkRetryMax * factor ** this.#breaks, waitMsMax);
+    this.#retryAt = now + Math.min(this.#timing.bulkRetryMsMax * factor ** this.#breaks, waitMsMax);
     this.#breaks += 1;
     this.#failures = 0;
   }

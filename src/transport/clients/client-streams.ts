@@ -48,7 +48,7 @@ export class ClientStreams {
   /** Waits for the client's introduction. The node is not involved before it arrives. */
   #greet(call: IncomingCall): void {
     const { clock, timing } = this.#context;
-    const limitMs = timing.inboundHello;
+    const limitMs = timing.inboundHelloMs;
     const limit = clock.after(limitMs, () => this.#fail(call, `no introduction within ${limitMs} ms`));
     // Every stream needs an error listener for its whole life. Without one, an error would end the process.
     call.on('error', () => limit.cancel());
@@ -124,7 +124,7 @@ export class ClientStreams {
     const stream = new SessionStream({
       clock,
       limits,
-      closeGrace: timing.closeGrace,
+      closeGraceMs: timing.closeGraceMs,
       abort: (why) => {
         this.#context.notices.warn('client-cut', hostOf(call), `client stream cut: ${why}`);
         this.#listener.disconnect(call);

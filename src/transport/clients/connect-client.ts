@@ -28,7 +28,7 @@ export interface ConnectOptions {
   /** Proves to the node who this client is. It is sent only over encrypted connections and on loopback. */
   readonly token?: string | undefined;
   /** Maximum time for each step until the node accepts the stream, in milliseconds. Default: 2,000. */
-  readonly dialTimeout?: number | undefined;
+  readonly dialTimeoutMs?: number | undefined;
   /** A step has succeeded, such as a TCP connect or a TLS handshake, and the time for the next one begins. */
   readonly progressed?: (() => void) | undefined;
   /** Counts the attempts at this endpoint. If its name has several addresses, each attempt begins with another one. */
@@ -38,7 +38,7 @@ export interface ConnectOptions {
   /** What `probed` has reported a moment ago. The stream connects there without a probe of its own. */
   readonly reached?: ReachedAddress | undefined;
   /** Interval of pings to a silent node, and the maximum time for each reply, in milliseconds. Default: 5,000. */
-  readonly keepalive?: number | undefined;
+  readonly keepaliveMs?: number | undefined;
   readonly limits?: Partial<TransportLimits> | undefined;
   /** The node has accepted the stream. Messages that were sent earlier are transmitted at this point. */
   readonly opened?: ((hello: ServerHello) => void) | undefined;
@@ -64,7 +64,7 @@ class Connecting {
   readonly channel: SessionStream;
   readonly #options: ConnectOptions;
   readonly #limits: TransportLimits;
-  readonly #dialTimeout: number;
+  readonly #dialTimeoutMs: number;
   #limit: Timer | undefined;
   #isOver = false;
   #client: Client | undefined;
@@ -77,12 +77,12 @@ class Connecting {
   constructor(options: ConnectOptions, target: Address | string) {
     this.#options = options;
     this.#limits = { ...defaultTransportLimits, ...options.limits };
-    this.#dialTimeout = options.dialTimeout ?? defaultTransportTiming.hello;
+    this.#dialTimeoutMs = options.dialTimeoutMs ?? defaultTransportTiming.helloMs;
     const { clock } = options;
     this.channel = new SessionStream({
       clock,
       limits: this.#limits,
-      closeGrace: defaultTransportTiming.closeGrace,
+      closeGraceMs: defaultTransportTiming.closeGraceMs,
       abort: () => this.#hangUp(),
     });
     this.channel.attach({
@@ -111,8 +111,8 @@ class Connecting {
     const options = this.#options;
     const reaching = {
       clock: options.clock,
-      limitMs: this.#dialTimeout,
-      handshakeMs: this.#dialTimeout,
+      limitMs: this.#dialTimeoutMs,
+      handshakeMs: this.#dialTimeoutMs,
       attempt: options.attempt,
       security: { insecure: options.insecure, tls: options.tls },
       distrust: (certificate: X509Certificate) =>
@@ -146,7 +146,7 @@ class Connecting {
   }
 
   #limitStep(): void {
-    const limitMs = this.#dialTimeout;
+    const limitMs = this.#dialTimeoutMs;
     this.#limit?.cancel();
     this.#limit = this.#options.clock.after(limitMs, () => this.#fail(`no answer within ${limitMs} ms`));
   }
@@ -156,8 +156,8 @@ class Connecting {
     this.#open(dialLocally(path, this.#limits, this.#timing), undefined);
   }
 
-  get #timing(): { readonly keepalive: number; readonly redialMax: number } {
-    return { keepalive: this.#options.keepalive ?? keepaliveMs, redialMax: defaultTransportTiming.redialMax };
+  get #timing(): { readonly keepaliveMs: number; readonly redialMsMax: number } {
+    return { keepaliveMs: this.#options.keepaliveMs ?? keepaliveMs, redialMsMax: defaultTransportTiming.redialMsMax };
   }
 
   #open(client: Client, token: string | undefined): void {

@@ -9,7 +9,7 @@ export interface SessionStreamOptions {
   readonly clock: Clock;
   readonly limits: TransportLimits;
   /** How long `close` waits until all accepted messages are sent, in milliseconds. */
-  readonly closeGrace: number;
+  readonly closeGraceMs: number;
   /** Ends the underlying call at once, for the given reason. */
   abort(why: string): void;
 }
@@ -61,7 +61,7 @@ export class SessionStream implements ClientChannel {
 
   close(): void {
     if (this.#state !== 'opening' && this.#state !== 'open') return;
-    const grace = this.#state === 'open' ? this.#options.closeGrace : 0;
+    const grace = this.#state === 'open' ? this.#options.closeGraceMs : 0;
     this.#state = 'ending';
     this.#outbox.end();
     this.#grace = this.#options.clock.after(grace, () => this.#fail(closedHere));

@@ -1,6 +1,6 @@
 import { connect, isIP, type Socket } from 'node:net';
 import type { Address, Clock, Timer } from '../../platform/index.ts';
-import { type Names, systemNames } from './dns.ts';
+import { type DnsCache, systemDnsCache } from './dns-cache.ts';
 
 /**
  * The result of a TCP connect. `refused` means that all addresses of the host refused the connection, so no process
@@ -22,7 +22,7 @@ export interface ProbeOptions {
   /** Timeout for each address. The name lookup has its own limits. */
   readonly limitMs: number;
   /** The system's resolver by default. */
-  readonly names?: Names | undefined;
+  readonly dnsCache?: DnsCache | undefined;
   /**
    * Selects the address of the name that is tried first. A caller that counts its attempts gets to all of them, although
    * the first accepts connections. Default 0.
@@ -49,7 +49,7 @@ export function probe(address: Address, options: ProbeOptions, done: (outcome: P
   };
   if (isIP(host) !== 0) dial([host]);
   else {
-    cancel = (options.names ?? systemNames).find(host, options.clock, (found) => {
+    cancel = (options.dnsCache ?? systemDnsCache).find(host, options.clock, (found) => {
       if (found.ok && found.hosts.length > 0) dial(found.hosts);
       else done({ kind: 'unreachable', text: found.ok ? `${host} has no address` : found.text });
     });

@@ -183,7 +183,7 @@ export class ConnectionListener {
     connection.timer?.cancel();
     return () => {
       connection.streams -= 1;
-      if (connection.streams === 0 && !connection.socket.destroyed) this.#expectStream(connection, this.#timing.idle);
+      if (connection.streams === 0 && !connection.socket.destroyed) this.#expectStream(connection, this.#timing.idleMs);
     };
   }
 
@@ -228,7 +228,7 @@ export class ConnectionListener {
       this.#listener.close(() => resolve());
     });
     for (const connection of this.#connections.values()) if (connection.streams === 0) connection.socket.destroy();
-    const grace = this.#clock.after(this.#timing.closeGrace, () => {
+    const grace = this.#clock.after(this.#timing.closeGraceMs, () => {
       for (const connection of this.#connections.values()) connection.socket.destroy();
     });
     await closed;
@@ -255,7 +255,7 @@ export class ConnectionListener {
     };
     this.#connections.set(name, connection);
     this.#unidentified.add(socket);
-    this.#expectStream(connection, this.#timing.inboundHello);
+    this.#expectStream(connection, this.#timing.inboundHelloMs);
     // The HTTP/2 session has its own error listeners. This one remains when they are removed.
     socket.on('error', () => {});
     socket.once('close', () => {
@@ -288,7 +288,7 @@ export class ConnectionListener {
     }
     connection.proof = proofOf(socket);
     connection.hasGreeted = socket.alpnProtocol === probeProtocol;
-    this.#expectStream(connection, this.#timing.inboundHello);
+    this.#expectStream(connection, this.#timing.inboundHelloMs);
     socket.on('error', () => {});
     this.#serve(socket, socket.alpnProtocol === bulkProtocol);
   }

@@ -35,7 +35,7 @@ export class InboundStream implements PeerStream {
     this.#route = { streamClass, isReply: false };
     const { limits, timing } = context;
     this.#outbox = new Outbox({ bytesMax: limits.queueBytesMax, messagesMax: limits.queueMessagesMax });
-    const limitMs = timing.inboundHello;
+    const limitMs = timing.inboundHelloMs;
     this.#limit = context.clock.after(limitMs, () => this.#fail(`no introduction within ${limitMs} ms`));
     const peer = call.getPeer();
     call.on('data', (bytes: Buffer) => {

@@ -19,14 +19,14 @@ export class LinkTiming {
 
   constructor(first: TransportTiming) {
     this.#first = first;
-    this.#probe = new GrowingLimit(first.probe, factorMax);
-    this.#hello = new GrowingLimit(first.hello, factorMax);
-    this.#keepalive = new GrowingLimit(first.keepalive, factorMax);
+    this.#probe = new GrowingLimit(first.probeMs, factorMax);
+    this.#hello = new GrowingLimit(first.helloMs, factorMax);
+    this.#keepalive = new GrowingLimit(first.keepaliveMs, factorMax);
   }
 
   /** The limits for the next step. */
   get current(): TransportTiming {
-    return { ...this.#first, probe: this.#probe.ms, hello: this.#hello.ms, keepalive: this.#keepalive.ms };
+    return { ...this.#first, probeMs: this.#probe.ms, helloMs: this.#hello.ms, keepaliveMs: this.#keepalive.ms };
   }
 
   /** The probe of an address has failed after this time. */
@@ -50,7 +50,7 @@ export class LinkTiming {
 
   /** The peer has introduced itself this long after the start of a connection. */
   answered(elapsedMs: number): void {
-    if (elapsedMs >= this.#first.probe) return this.#keepalive.took(elapsedMs / 2);
+    if (elapsedMs >= this.#first.probeMs) return this.#keepalive.took(elapsedMs / 2);
     for (const limit of [this.#probe, this.#hello, this.#keepalive]) limit.reset();
   }
 }

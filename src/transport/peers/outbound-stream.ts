@@ -45,7 +45,7 @@ export class OutboundStream {
     this.#call = openPeerStream(client, streamClass, headersWith(own.levels));
     const { limits, timing } = context;
     this.outbox = new Outbox({ bytesMax: limits.queueBytesMax, messagesMax: limits.queueMessagesMax });
-    this.#limit = context.clock.after(timing.hello, () => this.cancel());
+    this.#limit = context.clock.after(timing.helloMs, () => this.cancel());
     this.#call.on('metadata', (headers: Metadata) => {
       this.#levels = levelsIn(headers);
       this.#leadership = { leader: leaderIn(headers), leaderTerm: leaderTermIn(headers) };

@@ -86,7 +86,7 @@ export class PeerConnection {
     if (this.#state !== 'open') return;
     this.#state = 'ending';
     this.#cancelReopenings();
-    this.#grace = this.#context.clock.after(this.#context.timing.closeGrace, () => this.close());
+    this.#grace = this.#context.clock.after(this.#context.timing.closeGraceMs, () => this.close());
     this.#bulk.end();
     for (const stream of [...this.#streams.values()]) stream.end();
   }
@@ -179,7 +179,7 @@ export class PeerConnection {
       this.#streams.delete(bulkClass);
       this.#leaving.set(
         stream,
-        this.#context.clock.after(this.#context.timing.closeGrace, () => stream.cancel()),
+        this.#context.clock.after(this.#context.timing.closeGraceMs, () => stream.cancel()),
       );
       stream.end();
     }
@@ -207,7 +207,7 @@ export class PeerConnection {
       this.#reopenings.delete(streamClass);
       if (client !== undefined) this.#open(streamClass, client);
     };
-    this.#reopenings.set(streamClass, this.#context.clock.after(this.#context.timing.redialMax, reopen));
+    this.#reopenings.set(streamClass, this.#context.clock.after(this.#context.timing.redialMsMax, reopen));
   }
 
   /** Without log entries, heartbeats would only keep others from electing a leader that can replicate. */

@@ -48,7 +48,7 @@ export class PeerLink {
     this.#timing = new LinkTiming(context.timing);
     this.#home = peer.address;
     this.#dialled = peer.address;
-    this.#waitMs = context.timing.redialMin;
+    this.#waitMs = context.timing.redialMsMin;
     this.#phase = this.#wait(0);
   }
 
@@ -105,7 +105,7 @@ export class PeerLink {
 
   /** Limits the rate of attempts, in case the peer closes every connection at once. */
   get #isRetryDue(): boolean {
-    return this.#context.clock.now() - this.#dialledAt >= this.#context.timing.redialMin;
+    return this.#context.clock.now() - this.#dialledAt >= this.#context.timing.redialMsMin;
   }
 
   #wait(ms: number): Phase {
@@ -120,7 +120,7 @@ export class PeerLink {
 
   #waitLonger(): void {
     this.#phase = this.#wait(this.#waitMs);
-    this.#waitMs = Math.min(this.#waitMs * 2, this.#context.timing.redialMax);
+    this.#waitMs = Math.min(this.#waitMs * 2, this.#context.timing.redialMsMax);
   }
 
   #attempt(): void {
@@ -137,8 +137,8 @@ export class PeerLink {
     const claim = { nodeId: this.peer.nodeId, hosts: [address.host] };
     const options = {
       clock,
-      limitMs: timing.probe,
-      handshakeMs: timing.hello,
+      limitMs: timing.probeMs,
+      handshakeMs: timing.helloMs,
       security,
       distrust: (certificate: X509Certificate) => nodeRefusal(certificate, claim, security.tls?.nodeNames),
     };
@@ -212,7 +212,7 @@ export class PeerLink {
     this.#member = member;
     this.#home = this.#dialled;
     this.#untried = [];
-    this.#waitMs = this.#context.timing.redialMin;
+    this.#waitMs = this.#context.timing.redialMsMin;
     this.#context.handlers.linkUp(member, hello);
   }
 

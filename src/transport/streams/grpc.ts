@@ -72,8 +72,8 @@ export function hostOf(call: IncomingCall): string {
 }
 
 interface DialTiming {
-  readonly keepalive: number;
-  readonly redialMax: number;
+  readonly keepaliveMs: number;
+  readonly redialMsMax: number;
 }
 
 /** Creates a client with one connection to an IP address that has just been reached. */
@@ -97,12 +97,12 @@ export const dialLocally = (path: string, limits: TransportLimits, timing: DialT
 function clientOptions(limits: TransportLimits, timing: DialTiming): ChannelOptions {
   return {
     ...messageOptions(limits),
-    'grpc.keepalive_time_ms': timing.keepalive,
-    'grpc.keepalive_timeout_ms': timing.keepalive,
+    'grpc.keepalive_time_ms': timing.keepaliveMs,
+    'grpc.keepalive_timeout_ms': timing.keepaliveMs,
     'grpc.keepalive_permit_without_calls': 1,
     'grpc-node.flow_control_window': receivedAheadBytes,
-    'grpc.initial_reconnect_backoff_ms': timing.redialMax,
-    'grpc.max_reconnect_backoff_ms': timing.redialMax,
+    'grpc.initial_reconnect_backoff_ms': timing.redialMsMax,
+    'grpc.max_reconnect_backoff_ms': timing.redialMsMax,
     // Without this, clients in the same process would share connections and their failures.
     'grpc.use_local_subchannel_pool': 1,
     // A retried stream could send a proposal twice.
@@ -127,8 +127,8 @@ function targetOf(address: Address): string {
 export const serverOptions = (limits: TransportLimits, timing: TransportTiming): ChannelOptions => ({
   ...messageOptions(limits),
   'grpc.max_concurrent_streams': limits.streamsPerConnectionMax,
-  'grpc.keepalive_time_ms': timing.inboundKeepalive,
-  'grpc.keepalive_timeout_ms': timing.inboundKeepalive,
+  'grpc.keepalive_time_ms': timing.inboundKeepaliveMs,
+  'grpc.keepalive_timeout_ms': timing.inboundKeepaliveMs,
 });
 
 const messageOptions = (limits: TransportLimits): ChannelOptions => ({

@@ -46,7 +46,7 @@ export class CertificateStore {
     if (fatal !== undefined) throw new Error(fatal.text);
     const reasons = new Set(faults.filter(({ severity }) => severity === 'warning').map(({ text }) => text));
     for (const reason of reasons) {
-      report(logger, { level: 'warn', text: `some TLS connections will fail: ${reason}`, about: { option: 'tls' } });
+      report(logger, { logLevel: 'warn', text: `some TLS connections will fail: ${reason}`, about: { option: 'tls' } });
     }
   }
 

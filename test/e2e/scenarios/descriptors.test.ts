@@ -52,7 +52,7 @@ async function fill(endpoint: string): Promise<Refused> {
         hello: { clusterId: undefined, label: 'idle', requireLeader: true },
         clock: systemClock,
         insecure: false,
-        dialTimeout: 60_000,
+        dialTimeoutMs: 60_000,
         opened: () => resolve(undefined),
         handlers: { receive: ignore, drained: ignore, closed: ({ refused }) => resolve(refused) },
       });

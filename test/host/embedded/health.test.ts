@@ -125,7 +125,7 @@ describe('health', () => {
       clock: new VirtualClock(),
       node: () => ({ ...serving, status: () => status, writeMs }),
       certificateExpiresAt: () => undefined,
-      diskStallTimeout: 1_000,
+      diskStallTimeoutMs: 1_000,
     });
     const port = await health.listen();
     closing.push(() => health.close());
@@ -142,7 +142,7 @@ describe('health', () => {
       listen: { host: '127.0.0.1', port: 0 },
       clock,
       node: () => ({ ...serving, status: () => node.status() }),
-      diskStallTimeout: 1_000,
+      diskStallTimeoutMs: 1_000,
       certificateExpiresAt: () => expiresAt,
     });
     const other = await health.listen();
@@ -164,7 +164,7 @@ describe('health', () => {
       listen: { host: '127.0.0.1', port: 0 },
       clock: new VirtualClock(),
       node: () => ({ ...serving, status: () => node.status(), hasPlace: false }),
-      diskStallTimeout: 1_000,
+      diskStallTimeoutMs: 1_000,
       certificateExpiresAt: () => undefined,
     });
     const port = await health.listen();

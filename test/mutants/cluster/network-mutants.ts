@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
-const names = { in: 'Names', killer: { tests: ['test/transport/dial/names.test.ts'] } };
+const names = { in: 'DnsCache', killer: { tests: ['test/transport/dial/dns-cache.test.ts'] } };
 const workers = { tests: ['test/e2e/cluster-workers.test.ts'] };
 const hung = { tests: ['test/node/hung-node.test.ts', 'test/client/remote-gateway.test.ts'] };
 const compact = { tests: ['test/transport/bulk/compact-frames.test.ts'] };
@@ -326,7 +326,8 @@ export const networkMutants: readonly Mutant[] = [
     guard: 'a replaced node hears of every refusal, because it gives up only after several',
     in: 'PeerLink',
     find: '    if (rejection !== undefined) this.report(rejection);',
-    plant: '    if (rejection !== undefined && this.#waitMs < this.#context.timing.redialMax) this.report(rejection);',
+    plant:
+      '    if (rejection !== undefined && this.#waitMs < this.#context.timing.redialMsMax) this.report(rejection);',
     killer: { tests: ['test/transport/refusal-contract.test.ts'] },
   },
   {

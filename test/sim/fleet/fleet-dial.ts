@@ -18,7 +18,7 @@ export function dialOf(cluster: SimulatedCluster, host: string, clock: NodeClock
       isOver = true;
       options.handlers.closed({ text, refused: undefined });
     };
-    clock.after(options.dialTimeout ?? dialTimeoutMs, () => finish('no answer in time'));
+    clock.after(options.dialTimeoutMs ?? dialTimeoutMs, () => finish('no answer in time'));
     return { send: () => !isOver, close: () => clock.soon(() => finish('closed')) };
   };
 }

@@ -34,7 +34,7 @@ class TestTimers implements Clock {
   }
 }
 
-const liveness = { busy: 1, idle: 1, reply: 1 };
+const liveness = { busyMs: 1, idleMs: 1, replyMs: 1 };
 
 const [a, b] = [new TestNode('a'), new TestNode('b')];
 

@@ -72,7 +72,7 @@ describe('a bulk connection', () => {
   });
 
   it('that sends nothing after its first byte is closed in time', async () => {
-    const a = await start('a', { timing: { inboundHello: 200 } });
+    const a = await start('a', { timing: { inboundHelloMs: 200 } });
 
     await opened(new RawBulkConnection(a)).sayBytes(Buffer.alloc(1)).ended();
     await a.until(() => a.warnings.length > 0);
@@ -203,7 +203,7 @@ describe('a bulk connection', () => {
   });
 
   it('sends all that was accepted when its node closes', async () => {
-    const timing = { closeGrace: 15_000 };
+    const timing = { closeGraceMs: 15_000 };
     const [a, b] = [await start('a', { timing }), await start('b', { timing })];
     a.transport.setPeers([{ nodeId: 'b', address: b.address }]);
     await a.until(() => a.ups.length > 0);
@@ -249,7 +249,7 @@ describe('a bulk connection', () => {
   });
 
   it('that a firewall silently drops does not delay the start', async () => {
-    const [a, b] = [await start('a', { timing: { hello: 60_000, bulkConnectWait: 0 } }), await start('b')];
+    const [a, b] = [await start('a', { timing: { helloMs: 60_000, bulkConnectWaitMs: 0 } }), await start('b')];
     const swallows = (connection: ProxiedConnection): void => {
       if (connection.kind === 'bulk') connection.hold('up', 'down');
     };
@@ -264,7 +264,7 @@ describe('a bulk connection', () => {
   });
 
   it('takes over from gRPC without a break or a loss, also if it is faster', async () => {
-    const [a, b] = [await start('a', { timing: { bulkConnectWait: 0, closeGrace: 15_000 } }), await start('b')];
+    const [a, b] = [await start('a', { timing: { bulkConnectWaitMs: 0, closeGraceMs: 15_000 } }), await start('b')];
     const late = (connection: ProxiedConnection): void => {
       if (connection.kind === 'bulk') connection.hold('down');
     };
@@ -303,7 +303,7 @@ describe('a bulk connection', () => {
   });
 
   it('that is blocked by a firewall is replaced by gRPC, and tried again later', async () => {
-    const [a, b] = [await start('a', { timing: { bulkRetryMin: 20, bulkRetryMax: 20 } }), await start('b')];
+    const [a, b] = [await start('a', { timing: { bulkRetryMsMin: 20, bulkRetryMsMax: 20 } }), await start('b')];
     let isBlocked = true;
     const firewall = (connection: ProxiedConnection): void => {
       if (connection.kind === 'bulk' && isBlocked) connection.cut();
@@ -325,7 +325,7 @@ describe('a bulk connection', () => {
   });
 
   it('that a firewall cuts after it opens interrupts the link only once', async () => {
-    const [a, b] = [await start('a', { timing: { bulkRetryMin: 0, bulkConnectWait: 60_000 } }), await start('b')];
+    const [a, b] = [await start('a', { timing: { bulkRetryMsMin: 0, bulkConnectWaitMs: 60_000 } }), await start('b')];
     let attempts = 0;
     const proxy = opened(
       new ConnectionProxy(b.port, ({ kind }) => {
@@ -370,7 +370,7 @@ describe('a bulk connection', () => {
   });
 
   it('whose other side has vanished is closed, together with the link', async () => {
-    const [a, b] = [await start('a', { timing: { keepalive: 100 } }), await start('b')];
+    const [a, b] = [await start('a', { timing: { keepaliveMs: 100 } }), await start('b')];
     const proxy = opened(new ConnectionProxy(b.port));
     a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
     await a.until(() => a.ups.length > 0);

@@ -6,7 +6,7 @@ function watched(): { time: VirtualTime; liveness: Liveness; happened: string[] 
   const time = new VirtualTime();
   const happened: string[] = [];
   const say = (what: string) => (): void => void happened.push(`${what} at ${Math.round(time.now)}`);
-  const timing = { busy: 500, idle: 10_000, reply: 400 };
+  const timing = { busyMs: 500, idleMs: 10_000, replyMs: 400 };
   const liveness = new Liveness(new NodeClock(time), timing, { ping: say('ping'), lost: say('lost') });
   return { time, liveness, happened };
 }

@@ -27,7 +27,7 @@ interface Network {
 async function real(clients: ClientAcceptor, events: Waitable): Promise<Network> {
   const node = await new TestNode('a', { clients }).start();
   return {
-    dial: (options) => connectClient({ ...options, endpoint: node.address, clock: systemClock, dialTimeout: 10_000 }),
+    dial: (options) => connectClient({ ...options, endpoint: node.address, clock: systemClock, dialTimeoutMs: 10_000 }),
     until: async (condition) => void (await events.until(condition)),
     close: () => node.transport.close(),
   };

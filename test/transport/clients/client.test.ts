@@ -158,10 +158,10 @@ describe('a client stream', () => {
 
   it('is detected as dead on both sides when the network goes silent', async () => {
     const acceptor = new RecordingAcceptor();
-    const node = await start(acceptor, { timing: { inboundKeepalive: 50 } });
+    const node = await start(acceptor, { timing: { inboundKeepaliveMs: 50 } });
     const proxy = new TcpProxy(node.port);
     open.push(proxy);
-    const { end } = dialled(await proxy.listen(), { keepalive: 50 });
+    const { end } = dialled(await proxy.listen(), { keepaliveMs: 50 });
     const inbound = await acceptor.inbound();
 
     proxy.freeze();
@@ -275,7 +275,7 @@ describe('connecting', () => {
     const endpoint = await proxy.listen();
     proxy.freeze();
 
-    const { end } = dialled(endpoint, { dialTimeout: 80 });
+    const { end } = dialled(endpoint, { dialTimeoutMs: 80 });
     await end.until(() => end.ends.length > 0);
 
     expect(end.ends).toEqual([{ text: `${endpoint}: no answer within 80 ms`, refused: undefined }]);

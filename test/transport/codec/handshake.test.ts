@@ -86,7 +86,7 @@ describe('the handshake', () => {
     ['any other reason is worth one warning', 'OLD_RUN', ['refused:OLD_RUN']],
   ] as const)('%s, however often the peer retries', async (_, code, kinds) => {
     let judged = 0;
-    const [a, b] = [await start('a', { timing: { redialMin: 5, redialMax: 10 } }), await start('b')];
+    const [a, b] = [await start('a', { timing: { redialMsMin: 5, redialMsMax: 10 } }), await start('b')];
     b.judging = () => {
       judged += 1;
       b.happened();
@@ -100,7 +100,7 @@ describe('the handshake', () => {
   });
 
   it('makes the connection for log entries only if the peer has not refused the first one', async () => {
-    const [a, b] = [await start('a', { timing: { redialMin: 5, redialMax: 10 } }), await start('b')];
+    const [a, b] = [await start('a', { timing: { redialMsMin: 5, redialMsMax: 10 } }), await start('b')];
     const proxy = new TcpProxy(b.port);
     open.push(proxy);
     let judged = 0;
@@ -139,7 +139,7 @@ describe('the handshake', () => {
   });
 
   it('closes a stream that sends no hello in time', async () => {
-    const node = await start('a', { timing: { inboundHello: 50 } });
+    const node = await start('a', { timing: { inboundHelloMs: 50 } });
 
     const caller = rawStream(node);
     await caller.ended();

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../src/platform/index.ts';
-import { Names } from '../../../src/transport/dial/dns.ts';
+import { DnsCache } from '../../../src/transport/dial/dns-cache.ts';
 import { type ProbeOutcome, probe } from '../../../src/transport/dial/probe.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
 import { linked, TestNode } from '../node.ts';
@@ -44,8 +44,8 @@ const deadAt = async (port: number): Promise<void> => {
 };
 
 const probed = (port: number, hosts: readonly string[], lookupMs = 0, limitMs = 400): Promise<ProbeOutcome> => {
-  const names = new Names((_name, done) => void setTimeout(() => done({ ok: true, hosts }), lookupMs));
-  const options = { clock: systemClock, limitMs, names };
+  const dnsCache = new DnsCache((_name, done) => void setTimeout(() => done({ ok: true, hosts }), lookupMs));
+  const options = { clock: systemClock, limitMs, dnsCache };
   return new Promise((resolve) => void probe({ host: 'node.test', port }, options, resolve));
 };
 
@@ -73,12 +73,14 @@ describe('a probe', () => {
     const second = createServer((socket) => socket.on('error', () => undefined)).listen(port, '127.0.0.2');
     closing.push(() => second.close());
     await once(second, 'listening');
-    const names = new Names((_name, done) => void setImmediate(done, { ok: true, hosts: ['127.0.0.1', '127.0.0.2'] }));
+    const dnsCache = new DnsCache(
+      (_name, done) => void setImmediate(done, { ok: true, hosts: ['127.0.0.1', '127.0.0.2'] }),
+    );
     // Its timers never fire, so the second address of an attempt is never tried.
     const clock = new VirtualClock();
     const reachedAt = (attempt: number): Promise<ProbeOutcome> =>
       new Promise(
-        (done) => void probe({ host: `${attempt}.test`, port }, { clock, limitMs: 400, names, attempt }, done),
+        (done) => void probe({ host: `${attempt}.test`, port }, { clock, limitMs: 400, dnsCache, attempt }, done),
       );
 
     const outcomes = [await reachedAt(0), await reachedAt(1), await reachedAt(2)];

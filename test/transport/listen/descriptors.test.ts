@@ -32,7 +32,7 @@ class Listening extends Waitable implements ClientAcceptor {
     const context = {
       clock,
       limits: defaultTransportLimits,
-      timing: { ...defaultTransportTiming, inboundHello: 600_000 },
+      timing: { ...defaultTransportTiming, inboundHelloMs: 600_000 },
       notices: new RateLimitedLog({ ...silentLogger, warn: (_, text) => this.warnings.push(text) }, clock),
       windows: new ReceiveWindows(systemClock),
       security: { insecure: false },
@@ -73,7 +73,7 @@ class Listening extends Waitable implements ClientAcceptor {
         hello: { clusterId: undefined, label, requireLeader },
         clock: systemClock,
         insecure: false,
-        dialTimeout: 60_000,
+        dialTimeoutMs: 60_000,
         opened: () => resolve('accepted'),
         handlers: { receive: ignore, drained: ignore, closed: ({ refused }) => resolve(refused) },
       });

@@ -7,8 +7,8 @@ describe('the time limits of a link to a peer', () => {
     const timing = new LinkTiming(defaultTransportTiming);
 
     const limits = Array.from({ length: 4 }, () => {
-      timing.unreached(timing.current.probe);
-      return timing.current.probe;
+      timing.unreached(timing.current.probeMs);
+      return timing.current.probeMs;
     });
 
     expect(limits).toEqual([800, 1_600, 1_600, 1_600]);
@@ -29,7 +29,7 @@ describe('the time limits of a link to a peer', () => {
 
     timing.reached(600);
 
-    expect(timing.current).toMatchObject({ hello: 4_000, keepalive: 1_000 });
+    expect(timing.current).toMatchObject({ helloMs: 4_000, keepaliveMs: 1_000 });
   });
 
   it('grow for pings if a proxy has hidden the distance, and the connection ends before its limit', () => {
@@ -38,15 +38,15 @@ describe('the time limits of a link to a peer', () => {
     timing.reached(1);
     timing.unanswered(1_600);
 
-    expect(timing.current).toMatchObject({ hello: 2_000, keepalive: 1_000 });
+    expect(timing.current).toMatchObject({ helloMs: 2_000, keepaliveMs: 1_000 });
   });
 
   it('do not grow for pings while the peer hangs', () => {
     const timing = new LinkTiming(defaultTransportTiming);
 
-    for (let attempt = 0; attempt < 5; attempt += 1) timing.unanswered(timing.current.hello);
+    for (let attempt = 0; attempt < 5; attempt += 1) timing.unanswered(timing.current.helloMs);
 
-    expect(timing.current).toMatchObject({ hello: 8_000, keepalive: 500 });
+    expect(timing.current).toMatchObject({ helloMs: 8_000, keepaliveMs: 500 });
   });
 
   it('return to the first ones when the peer answers quickly', () => {

@@ -90,7 +90,7 @@ describe('a link that broke', () => {
   });
 
   it('is noticed when the network goes silent without closing anything (S115)', async () => {
-    const [a, b] = [await start('a', { timing: { keepalive: 100 } }), await start('b')];
+    const [a, b] = [await start('a', { timing: { keepaliveMs: 100 } }), await start('b')];
     const proxy = new TcpProxy(b.port);
     open.push(proxy);
     a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);

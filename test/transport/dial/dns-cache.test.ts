@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import { type NameOutcome, Names } from '../../../src/transport/dial/dns.ts';
+import { DnsCache, type NameOutcome } from '../../../src/transport/dial/dns-cache.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
 
 /** A name server that answers when the test says so, and what was found by those who asked. */
 const setUp = () => {
   const clock = new VirtualClock();
   const asked: { readonly name: string; readonly answer: (outcome: NameOutcome) => void }[] = [];
-  const names = new Names((name, answer) => void asked.push({ name, answer }));
+  const names = new DnsCache((name, answer) => void asked.push({ name, answer }));
   const found: (readonly [string, string])[] = [];
   const find = (name: string): (() => void) =>
     names.find(name, clock, (outcome) => found.push([name, outcome.ok ? outcome.hosts.join() : outcome.text]));

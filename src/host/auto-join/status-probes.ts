@@ -108,7 +108,7 @@ class StatusProbe {
       call.handlers.closed(reason);
     };
     const progressed = (): void => this.#beginStep();
-    return { ...call, dialTimeout: stepLimit.maxMs, progressed, handlers: { ...call.handlers, closed } };
+    return { ...call, dialTimeoutMs: stepLimit.maxMs, progressed, handlers: { ...call.handlers, closed } };
   }
 
   #beginStep(): void {

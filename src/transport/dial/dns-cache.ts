@@ -43,7 +43,7 @@ interface PendingLookup {
  * occupied for many seconds. So only one lookup runs at a time, concurrent requests for a name share its result, and
  * the last good result is used when a lookup is late.
  */
-export class Names {
+export class DnsCache {
   readonly #lookup: Lookup;
   /** The requests for each name that must be looked up. */
   readonly #wanted = new Map<string, PendingLookup>();
@@ -122,4 +122,4 @@ export class Names {
 }
 
 /** Shared by all nodes and clients of this process. */
-export const systemNames: Names = new Names();
+export const systemDnsCache: DnsCache = new DnsCache();
