@@ -100,10 +100,6 @@ export class Progress {
     return this.#awaited;
   }
 
-  get flightBytes(): number {
-    return this.#inflightBytes;
-  }
-
   /** The peer answered an append or voted for this leader. */
   recordContact(now: number): void {
     this.#contact.recordContact(now);
@@ -148,9 +144,9 @@ export class Progress {
     return this.#inflight.length < limits.inflightMessagesMax && this.#inflightBytes < limits.inflightBytesMax;
   }
 
-  /** Whether a reply has been due for `patience` ms, which means that a message was probably lost. */
-  isOverdue(now: number, patience: number): boolean {
-    return !this.#reverted && this.#waitsSince !== undefined && now - this.#waitsSince >= patience;
+  /** Whether a reply has been due for `patienceMs`, which means that a message was probably lost. */
+  isOverdue(now: number, patienceMs: number): boolean {
+    return !this.#reverted && this.#waitsSince !== undefined && now - this.#waitsSince >= patienceMs;
   }
 
   /** An append with `entries` was sent from `next`. */
@@ -206,9 +202,9 @@ export class Progress {
     this.#probe(Math.max(this.#match, agreed) + 1, asOf);
   }
 
-  /** A connection to the peer broke. `patience`: see `PeerContact`. */
-  disconnected(now: number, patience: number): void {
-    this.#contact.broke(now, patience);
+  /** A connection to the peer broke. `patienceMs`: see `PeerContact`. */
+  disconnected(now: number, patienceMs: number): void {
+    this.#contact.broke(now, patienceMs);
     // The peer may return with another version.
     this.#knowsDurableNotices = true;
   }

@@ -52,3 +52,10 @@ export interface HardState {
 
 /** Computes the next chain value. The driver provides it, because the core contains no checksum function. */
 export type ChainOf = (previous: Chain, body: EntryBody) => Chain;
+
+/** The format is `<node id>@<incarnation>`. The core itself treats a member id as opaque. */
+export const memberId = (nodeId: string, incarnation: string): MemberId => `${nodeId}@${incarnation}`;
+
+export const nodeIdOf = (member: MemberId): string => member.slice(0, member.lastIndexOf('@'));
+
+export const incarnationOf = (member: MemberId): string => member.slice(member.lastIndexOf('@') + 1);

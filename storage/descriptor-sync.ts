@@ -6,8 +6,8 @@
 import { fdatasync, fsync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { codeOf, messageOf } from './error-facts.ts';
 import { StorageError } from './errors.ts';
+import { codeOf, messageOf } from './translate-error.ts';
 
 /** Makes the content and all attributes durable; for a directory, its names. */
 export const syncFile = (file: FileHandle): Promise<void> =>

@@ -3,15 +3,20 @@
 export type { After } from './after.ts';
 export { copyDataDir } from './directory/copy.ts';
 export type { DirectoryLock } from './directory/directory-lock.ts';
-export { type MemberData, memberDataIn } from './directory/member-data.ts';
+export { type MemberData, memberDataIn } from './directory/identity.ts';
 export { networkFileSystem } from './directory/network-file-system.ts';
 export { resetDataDir } from './directory/quarantine.ts';
 export { lockDataDir } from './directory/wait-for-lock.ts';
 export { StorageError, type StorageErrorCode } from './errors.ts';
 export { chainOf } from './format/chain.ts';
 export { addChunk, noChunks } from './format/chunk.ts';
-export { LevelStore } from './level-store.ts';
-export type { LevelStoreOptions } from './level-store-options.ts';
+// Benchmarks load this module from several revisions, so the former name stays.
+export {
+  LevelDbStore,
+  LevelDbStore as LevelStore,
+  type LevelDbStoreOptions,
+  type LevelDbStoreOptions as LevelStoreOptions,
+} from './leveldb-store.ts';
 export {
   MemoryDisk,
   type MemoryFault,

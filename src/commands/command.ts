@@ -221,7 +221,7 @@ export interface Release extends SessionCommand {
 }
 
 /**
- * Gives up a hold as lost, with all its reentrant entries. It ends like an overdue hold, so its lock delay begins. The
+ * Gives up a hold as lost, with all its reentries. It ends like an overdue hold, so its lock delay begins. The
  * answers are those of a release. Needs level 4.
  */
 export interface Abandon extends SessionCommand {
@@ -368,3 +368,10 @@ export type OperatorRequest = ForceRelease | EndSession | RequestRevoke | Steal;
 
 /** Selects commands. */
 export type CommandFilter = (command: Command) => boolean;
+
+/** A command without a guard. */
+export type UnguardedCommand = Exclude<Command, Guarded> | WriteRegister;
+
+/** The command itself, or the request behind its guard. */
+export const withoutGuard = (command: Command): UnguardedCommand =>
+  command.kind === 'guarded' ? command.request : command;

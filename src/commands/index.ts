@@ -45,6 +45,7 @@ export type {
   Upgrade,
   WriteRegister,
 } from './command.ts';
+export { type UnguardedCommand, withoutGuard } from './command.ts';
 export { commandTuple, homeTuple, parseCommand, parseHome, withHeader } from './command-tuple.ts';
 export type { Emit, SessionEnd, TableEvent } from './event.ts';
 export {
@@ -135,4 +136,3 @@ export type {
   SessionView,
   WaiterView,
 } from './view.ts';
-export { type UnguardedCommand, withoutGuard } from './without-guard.ts';

@@ -1,5 +1,4 @@
-import type { Command } from './command.ts';
-import { withoutGuard } from './without-guard.ts';
+import { type Command, withoutGuard } from './command.ts';
 
 /**
  * Feature levels. A level is a number for everything that the nodes and clients of a cluster must understand of each

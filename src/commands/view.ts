@@ -120,7 +120,7 @@ export interface RevokedHold {
   readonly isHandedOver?: true | undefined;
 }
 
-/** A queue entry, as reported to its session. */
+/** A place in a queue, as reported to its session. */
 export interface QueuedRequest {
   readonly name: string;
   /** The sequence of the waiting acquire. */

@@ -57,8 +57,8 @@ export class SessionLease {
   #inDoubt = false;
   /** How long the machine was suspended since the newest acknowledged heartbeat was sent, in milliseconds. */
   #suspendedMs = 0;
-  #wallLead: number;
-  #uptimeLead: number;
+  #wallLeadMs: number;
+  #uptimeLeadMs: number;
   #uptimeAt: number;
   #isUptimeWhole: boolean;
   #observedAt: number;
@@ -71,10 +71,10 @@ export class SessionLease {
     this.marginMs = marginOf(ttlMs);
     this.#deadline = openedAt + ttlMs - this.marginMs;
     const now = clock.now();
-    this.#wallLead = clock.wall() - now;
+    this.#wallLeadMs = clock.wall() - now;
     const uptime = clock.uptime();
     this.#isUptimeWhole = Number.isInteger(uptime);
-    this.#uptimeLead = uptime * 1_000 - now;
+    this.#uptimeLeadMs = uptime * 1_000 - now;
     this.#uptimeAt = now;
     this.#observedAt = now;
   }
@@ -154,9 +154,9 @@ export class SessionLease {
   observe(uptimeAgeMsMax: number = uptimeEveryMs): boolean {
     const now = this.#clock.now();
     this.#observedAt = now;
-    const wallLead = this.#clock.wall() - now;
-    const wallMoved = wallLead - this.#wallLead;
-    this.#wallLead = wallLead;
+    const wallLeadMs = this.#clock.wall() - now;
+    const wallMoved = wallLeadMs - this.#wallLeadMs;
+    this.#wallLeadMs = wallLeadMs;
     const isRecent = now - this.#uptimeAt < uptimeAgeMsMax && Math.abs(wallMoved) <= wallSlackMs;
     const uptimeJumped = !isRecent && this.#uptimeJumped(now);
     if (!uptimeJumped && wallMoved <= this.marginMs) return false;
@@ -170,9 +170,9 @@ export class SessionLease {
     const lead = uptime * 1_000 - now;
     this.#isUptimeWhole &&= Number.isInteger(uptime);
     const slackMs = this.#isUptimeWhole ? uptimeStepMs : 0;
-    const hasJumped = lead - this.#uptimeLead > this.marginMs + slackMs;
-    if (hasJumped) this.#suspendedMs += lead - this.#uptimeLead;
-    this.#uptimeLead = lead;
+    const hasJumped = lead - this.#uptimeLeadMs > this.marginMs + slackMs;
+    if (hasJumped) this.#suspendedMs += lead - this.#uptimeLeadMs;
+    this.#uptimeLeadMs = lead;
     this.#uptimeAt = now;
     return hasJumped;
   }

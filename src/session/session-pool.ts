@@ -13,15 +13,15 @@ import { type AcquireOutcome, type AcquireParams, Acquisition, type AcquisitionD
 import { surveyHolders } from './acquire/wait-survey.ts';
 import { LocalQueues } from './hand-off/local-queues.ts';
 import type { HoldView } from './holds/hold-view.ts';
-import { Leftovers } from './leftovers.ts';
 import { OutageWatch } from './outage-watch.ts';
 import { PendingReleases } from './pending-releases.ts';
 import { nameOf } from './requests/acquire-request.ts';
 import { type ImmediateOutcome, ImmediateRequest, type ImmediateRequestParams } from './requests/immediate-request.ts';
 import type { PendingCall, WaitReport } from './requests/reply-handler.ts';
-import type { SessionDeps } from './requests/session-deps.ts';
+import type { SessionDeps } from './requests/request-session.ts';
 import { Session } from './session.ts';
 import { StateChanges } from './state-changes.ts';
+import { UnreportedLosses } from './unreported-losses.ts';
 
 export interface SessionPoolOptions extends Pick<SessionDeps, 'gateway' | 'clock' | 'ttlMs' | 'outage' | 'stoppedBy'> {
   readonly random: Random;
@@ -90,8 +90,18 @@ export class SessionPool implements OutageSource {
     const changes = new StateChanges(clock);
     const releases = new PendingReleases(clock, ttlMs);
     this.metrics = metrics;
-    const leftovers = new Leftovers();
-    this.#deps = { gateway, clock, ttlMs, metrics, changes, releases, leftovers, outage: () => this.outage, stoppedBy };
+    const unreported = new UnreportedLosses();
+    this.#deps = {
+      gateway,
+      clock,
+      ttlMs,
+      metrics,
+      changes,
+      releases,
+      unreported,
+      outage: () => this.outage,
+      stoppedBy,
+    };
     const again = (acquisition: Acquisition): void => {
       this.#askedIn.set(acquisition, gateway.clusterId);
       this.#admit(acquisition);

@@ -1,4 +1,13 @@
-import type { Answer, OperatorAction, RequestBody, Sequence, SessionEnd, SessionId } from '../commands/index.ts';
+import {
+  type Answer,
+  type OperatorAction,
+  type RequestBody,
+  type Sequence,
+  type SessionEnd,
+  type SessionId,
+  type SessionRequest,
+  withHeader,
+} from '../commands/index.ts';
 import type { LossReason } from '../errors.ts';
 import { errorFor, type SessionListener, withOutage } from '../gateway/index.ts';
 import type { Timer } from '../platform/index.ts';
@@ -11,11 +20,10 @@ import {
   type TerminationCause,
   whenAnswered,
 } from './requests/reply-handler.ts';
+import type { SessionDeps } from './requests/request-session.ts';
 import { SequenceTracker } from './requests/sequence-tracker.ts';
-import type { SessionDeps } from './requests/session-deps.ts';
 import { sessionEndCause, sessionExpiredError } from './requests/termination-cause.ts';
 import { SessionLease, uptimeEveryMsAtGrant } from './session-lease.ts';
-import { requestOf } from './session-request.ts';
 
 /** Each method is called at most once, in this order. */
 export interface SessionLifecycleListener {
@@ -247,7 +255,7 @@ export class Session implements AcquiringSession {
         failure === undefined ? sessionExpiredError(cause) : (outcome) => errorFor(failure, { outcome });
       this.#endHere({ ...cause, refuse, hasLapsed: false });
     }
-    this.deps.leftovers.remove(this);
+    this.deps.unreported.remove(this);
     this.#lifecycle.gone();
   }
 
@@ -259,7 +267,7 @@ export class Session implements AcquiringSession {
     const waiting = [...this.#handlers.values(), ...this.#parked];
     this.#handlers.clear();
     this.#parked.clear();
-    this.deps.leftovers.add(this, [...grants.map(({ name }) => name), ...waiting.flatMap(({ names = [] }) => names)]);
+    this.deps.unreported.add(this, [...grants.map(({ name }) => name), ...waiting.flatMap(({ names = [] }) => names)]);
     for (const grant of grants) grant.end(termination, 'session');
     this.#lifecycle.over();
     // Requests end after the losses were told: one whose `signal` is that of a lost hold is cancelled by it.
@@ -306,3 +314,24 @@ export class Session implements AcquiringSession {
 }
 
 type Refuse = SessionTermination['refuse'];
+
+/**
+ * Frequent requests are always built with the same properties in the same order, which keeps code that reads them fast
+ * in V8.
+ */
+function requestOf(
+  body: RequestBody,
+  session: SessionId,
+  { sequence, mark }: { readonly sequence: Sequence; readonly mark: Sequence },
+): SessionRequest {
+  switch (body.kind) {
+    case 'acquire':
+      return { kind: 'acquire', session, sequence, mark, name: body.name, mode: body.mode, waits: body.waits };
+    case 'release':
+      return { kind: 'release', session, sequence, mark, name: body.name, token: body.token };
+    case 'cancel':
+      return { kind: 'cancel', session, sequence, mark, target: body.target };
+    default:
+      return withHeader(body, { session, sequence, mark });
+  }
+}

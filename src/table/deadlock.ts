@@ -1,7 +1,6 @@
 import type { CycleStep } from '../commands/index.ts';
 import type { OwnerIndex } from './owner-index.ts';
-import type { Lock, LockEntry } from './records.ts';
-import { mayWaitForItself } from './waiting-for.ts';
+import type { Lock, LockRecord } from './records.ts';
 
 /**
  * Limits the time of one command to some milliseconds. It must be equal on every node, because it affects the answer.
@@ -13,15 +12,15 @@ const headStartSteps = 128;
 
 /** A waiter that the search has reached, and the previous step towards it. */
 interface Visit {
-  readonly entry: LockEntry;
+  readonly record: LockRecord;
   readonly from: Visit | undefined;
 }
 
 /**
- * Finds the deadlock that a request would cause by waiting; undefined if there is none. The entries of the request are
+ * Finds the deadlock that a request would cause by waiting; undefined if there is none. The records of the request are
  * already in their queues.
  *
- * The search follows parties: a party is an owner, or a lock entry without an owner. A waiter waits for the holders
+ * The search follows parties: a party is an owner, or a lock record without an owner. A waiter waits for the holders
  * that exclude it and for the waiter ahead of it. Each waiter is visited once, in an order that depends only on the
  * log, and the result is a shortest cycle. After `searchStepsMax` steps the search ends without a result, and the
  * request waits.
@@ -29,23 +28,23 @@ interface Visit {
  * That search passes the whole queue ahead of the request, but usually few wait for the party of the request. So a
  * backward search runs beside it, and ends it as soon as it has proved that there is no cycle.
  */
-export function cycleThrough(request: readonly LockEntry[], owners: OwnerIndex): readonly CycleStep[] | undefined {
+export function cycleThrough(request: readonly LockRecord[], owners: OwnerIndex): readonly CycleStep[] | undefined {
   const [first] = request;
   if (first === undefined || !mayCloseCycle(first, request.length, owners)) return undefined;
   const backwards = mayWaitForItself(request, owners);
   for (let step = 0; step < headStartSteps; step += 1) if (backwards.next().value === false) return undefined;
   const search = new Search(owners);
-  const visits: Visit[] = request.map((entry) => ({ entry: entry, from: undefined }));
+  const visits: Visit[] = request.map((record) => ({ record: record, from: undefined }));
   search.seen(request);
   let steps = 0;
   // The list grows during the loop.
   for (const visit of visits) {
-    for (const blocker of search.blockersOf(visit.entry)) {
+    for (const blocker of search.blockersOf(visit.record)) {
       steps += 1;
       if (steps > searchStepsMax) return undefined;
       if (isSameParty(blocker, first)) return stepsTo(visit);
       if (backwards.next().value === false) return undefined;
-      for (const entry of search.waitsOf(blocker)) visits.push({ entry: entry, from: visit });
+      for (const record of search.waitsOf(blocker)) visits.push({ record: record, from: visit });
     }
   }
   return undefined;
@@ -55,14 +54,14 @@ export function cycleThrough(request: readonly LockEntry[], owners: OwnerIndex):
  * A cycle is possible only if others can wait for this party: it upgrades a hold, or its owner has other holds or
  * waiters.
  */
-function mayCloseCycle({ terms }: LockEntry, parts: number, owners: OwnerIndex): boolean {
+function mayCloseCycle({ terms }: LockRecord, parts: number, owners: OwnerIndex): boolean {
   if (terms?.upgrades !== undefined) return true;
   const row = terms?.owner === undefined ? undefined : owners.get(terms.owner);
   return row !== undefined && (row.holds.size > 0 || row.waits.size > parts);
 }
 
 /** An upgrade and the hold that it upgrades are one party, even without an owner. */
-function isSameParty(one: LockEntry, other: LockEntry): boolean {
+function isSameParty(one: LockRecord, other: LockRecord): boolean {
   const owner = one.terms?.owner;
   if (owner !== undefined || other.terms?.owner !== undefined) return owner === other.terms?.owner;
   return (one.terms?.upgrades ?? one) === (other.terms?.upgrades ?? other);
@@ -71,7 +70,7 @@ function isSameParty(one: LockEntry, other: LockEntry): boolean {
 function stepsTo(last: Visit): readonly CycleStep[] {
   const steps: CycleStep[] = [];
   for (let visit: Visit | undefined = last; visit !== undefined; visit = visit.from) {
-    const { terms, lock } = visit.entry;
+    const { terms, lock } = visit.record;
     steps.push({ owner: terms?.owner ?? null, lock: lock.name });
   }
   return steps.reverse();
@@ -79,7 +78,7 @@ function stepsTo(last: Visit): readonly CycleStep[] {
 
 class Search {
   readonly #owners: OwnerIndex;
-  readonly #seen = new Set<LockEntry>();
+  readonly #seen = new Set<LockRecord>();
   /** Locks whose holders were already visited: all holders, or only those that exclude an upgradeable read. */
   readonly #walked = new Set<Lock>();
   readonly #walkedForUpgradeable = new Set<Lock>();
@@ -88,24 +87,24 @@ class Search {
     this.#owners = owners;
   }
 
-  seen(entries: readonly LockEntry[]): void {
-    for (const entry of entries) this.#seen.add(entry);
+  seen(records: readonly LockRecord[]): void {
+    for (const record of records) this.#seen.add(record);
   }
 
-  /** The entries that this waiter waits for, without holders that were already visited. */
-  blockersOf(entry: LockEntry): readonly LockEntry[] {
-    const holders = this.#excluding(entry);
-    return entry.ahead === undefined ? holders : [...holders, entry.ahead];
+  /** The records that this waiter waits for, without holders that were already visited. */
+  blockersOf(record: LockRecord): readonly LockRecord[] {
+    const holders = this.#excluding(record);
+    return record.ahead === undefined ? holders : [...holders, record.ahead];
   }
 
   /** The waiters of the blocker's party that were not yet visited. */
-  waitsOf(blocker: LockEntry): readonly LockEntry[] {
-    const fresh = [...this.#allWaitsOf(blocker)].filter((entry) => !this.#seen.has(entry));
+  waitsOf(blocker: LockRecord): readonly LockRecord[] {
+    const fresh = [...this.#allWaitsOf(blocker)].filter((record) => !this.#seen.has(record));
     this.seen(fresh);
     return fresh;
   }
 
-  #allWaitsOf(blocker: LockEntry): Iterable<LockEntry> {
+  #allWaitsOf(blocker: LockRecord): Iterable<LockRecord> {
     const owner = blocker.terms?.owner;
     if (owner !== undefined) return this.#owners.get(owner)?.waits ?? [];
     if (blocker.token === 0) return blocker.terms?.group ?? [blocker];
@@ -113,8 +112,8 @@ class Search {
     return upgrade === undefined ? [] : [upgrade];
   }
 
-  #excluding(entry: LockEntry): readonly LockEntry[] {
-    const { lock, mode, terms } = entry;
+  #excluding(record: LockRecord): readonly LockRecord[] {
+    const { lock, mode, terms } = record;
     switch (mode) {
       case 'R':
         return lock.holders.head?.mode === 'W' ? [lock.holders.head] : [];
@@ -123,7 +122,7 @@ class Search {
       case 'X':
       case 'W':
       case 'S': {
-        if (mode === 'S' && lock.hasPermits(entry.permits)) return [];
+        if (mode === 'S' && lock.hasPermits(record.permits)) return [];
         // Not marked as visited, because the hold that is being upgraded is missing here and other waiters must still
         // find it.
         if (terms?.upgrades !== undefined) return [...lock.holders].filter((holder) => holder !== terms.upgrades);
@@ -134,9 +133,50 @@ class Search {
     }
   }
 
-  #walk(lock: Lock, walked: Set<Lock>): readonly LockEntry[] {
+  #walk(lock: Lock, walked: Set<Lock>): readonly LockRecord[] {
     if (walked.has(lock)) return [];
     walked.add(lock);
     return [...lock.holders];
   }
+}
+
+/**
+ * Follows the edges of the deadlock search backwards: it visits those who wait for the party of a request, those who wait
+ * for them, and so on. It yields after each record, so that the caller decides how much work it gets.
+ *
+ * Returns false if the request is not among them, which proves that it closes no cycle. True proves nothing, because every
+ * waiter of a lock is taken to wait for every holder, whatever their modes.
+ */
+export function* mayWaitForItself(request: readonly LockRecord[], owners: OwnerIndex): Generator<void, boolean> {
+  const waiters = new Set(request);
+  const visitedOwners = new Set<string>();
+  // The set grows during the loop.
+  for (const waiter of waiters) {
+    for (const record of partyOf(waiter, owners, visitedOwners)) {
+      const blocked = firstBlockedBy(record);
+      if (blocked !== undefined && request.includes(blocked)) return true;
+      if (blocked !== undefined) waiters.add(blocked);
+      yield;
+    }
+  }
+  return false;
+}
+
+/** The holds and waiters of the waiter's party, with the waiter itself. Those of an owner come only once. */
+function* partyOf(waiter: LockRecord, owners: OwnerIndex, visitedOwners: Set<string>): Iterable<LockRecord> {
+  const { owner, group = [waiter] } = waiter.terms ?? {};
+  // The hold of an upgrade can be left out: all who wait for it are behind the upgrade.
+  if (owner === undefined) yield* group;
+  else if (!visitedOwners.has(owner)) {
+    visitedOwners.add(owner);
+    yield* owners.get(owner)?.holds ?? [];
+    yield* owners.get(owner)?.waits ?? [];
+  }
+}
+
+/** The first waiter that may wait for this record. The others are reached from there, because each waits for the one ahead. */
+function firstBlockedBy(record: LockRecord): LockRecord | undefined {
+  if (record.token === 0) return record.behind;
+  // An upgrade does not wait for its own hold.
+  return record.pendingUpgrade === undefined ? record.lock.queue.head : record.pendingUpgrade.behind;
 }

@@ -1,6 +1,6 @@
 import type { Answer, Emit, Sequence } from '../commands/index.ts';
 import type { Locks } from './locks.ts';
-import type { Lock, LockEntry } from './records.ts';
+import type { Lock, LockRecord } from './records.ts';
 import type { Sessions } from './sessions.ts';
 
 /** Grants locks to waiting requests, and reports each grant. */
@@ -42,7 +42,7 @@ export class Grants {
         this.convert(upgrades, head.sequence, emit);
       } else {
         this.#locks.grantWaiter(head);
-        for (const entry of group ?? [head]) this.emitGranted(entry, emit);
+        for (const record of group ?? [head]) this.emitGranted(record, emit);
       }
       this.#settleGrant(upgrades ?? group?.[0] ?? head, emit);
       if (group !== undefined) others = [...others, ...this.#partAll(group, lock)];
@@ -52,12 +52,12 @@ export class Grants {
   }
 
   /** After the grant, each part of a request is independent. Returns the locks of all parts except `lock`. */
-  #partAll(group: readonly LockEntry[], lock: Lock): readonly Lock[] {
+  #partAll(group: readonly LockRecord[], lock: Lock): readonly Lock[] {
     for (const { terms } of group) if (terms !== undefined) terms.group = undefined;
     return group.flatMap((part) => (part.lock === lock ? [] : [part.lock]));
   }
 
-  #settleGrant(hold: LockEntry, emit: Emit): void {
+  #settleGrant(hold: LockRecord, emit: Emit): void {
     const { session, sequence } = hold;
     const answer = grantOf(hold);
     this.#sessions.settle(session, sequence, answer);
@@ -65,7 +65,7 @@ export class Grants {
   }
 
   /** Converts an upgradeable read to a write. The hold then belongs to the upgrade and not to the original request. */
-  convert(hold: LockEntry, sequence: Sequence, emit: Emit): void {
+  convert(hold: LockRecord, sequence: Sequence, emit: Emit): void {
     const had = hold.token;
     const former = hold.sequence;
     this.#locks.upgrade(hold, sequence);
@@ -73,11 +73,11 @@ export class Grants {
     this.emitConverted(hold, had, emit);
   }
 
-  emitGranted({ lock, session, token }: LockEntry, emit: Emit): void {
+  emitGranted({ lock, session, token }: LockRecord, emit: Emit): void {
     emit({ kind: 'granted', name: lock.name, session: session.id, token });
   }
 
-  emitConverted(hold: LockEntry, had: number, emit: Emit): void {
+  emitConverted(hold: LockRecord, had: number, emit: Emit): void {
     const { lock, session, token, mode } = hold;
     emit({ kind: 'converted', name: lock.name, session: session.id, had, token, mode });
   }
@@ -85,7 +85,7 @@ export class Grants {
 
 const none: readonly Lock[] = [];
 
-/** For an entry without terms. */
+/** For a record without terms. */
 const plain = { upgrades: undefined, group: undefined };
 
-export const grantOf = (hold: LockEntry): Answer => ({ kind: 'granted', token: hold.token, grantedAt: hold.since });
+export const grantOf = (hold: LockRecord): Answer => ({ kind: 'granted', token: hold.token, grantedAt: hold.since });

@@ -1,6 +1,6 @@
 import { type Answer, answers, type Emit, type TakeOver } from '../commands/index.ts';
 import type { CommandContext } from './command-context.ts';
-import type { LockEntry, Session } from './records.ts';
+import type { LockRecord, Session } from './records.ts';
 import type { TableState } from './state.ts';
 
 /**
@@ -41,7 +41,7 @@ export class HoldTransfers {
     return { kind: 'granted', token: hold.token, grantedAt: hold.since, terms: termsOf(hold) };
   }
 
-  #refusal(session: Session, { session: former, terms }: LockEntry): Answer | undefined {
+  #refusal(session: Session, { session: former, terms }: LockRecord): Answer | undefined {
     const { holdsPerSessionMax } = this.#state.limits;
     if (former !== session && session.holds.size >= holdsPerSessionMax) {
       return answers.exceeded('holds per session', holdsPerSessionMax);
@@ -53,14 +53,14 @@ export class HoldTransfers {
   }
 
   /** A pending upgrade ends with the hold's previous holder. Waiters behind it may be compatible with the hold. */
-  #end({ session, sequence, lock }: LockEntry, emit: Emit): void {
+  #end({ session, sequence, lock }: LockRecord, emit: Emit): void {
     this.#context.sessions.settle(session, sequence, answers.notHeld);
     emit({ kind: 'answered', session: session.id, sequence, answer: answers.notHeld });
     this.#context.grants.next([lock], emit);
   }
 
   /** Finds the hold by secret. Several holds may have the same secret, but only one for each lock name. */
-  #targetHold({ name, secret, token }: TakeOver): LockEntry | undefined {
+  #targetHold({ name, secret, token }: TakeOver): LockRecord | undefined {
     for (const hold of this.#state.locks.get(name)?.holders ?? []) {
       if (hold.terms?.options?.secret !== secret) continue;
       return token === undefined || hold.token === token ? hold : undefined;
@@ -69,7 +69,7 @@ export class HoldTransfers {
   }
 }
 
-const termsOf = ({ mode, permits, terms }: LockEntry) => ({
+const termsOf = ({ mode, permits, terms }: LockRecord) => ({
   mode,
   permits,
   owner: terms?.owner,

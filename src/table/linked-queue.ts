@@ -13,7 +13,7 @@ export interface ReadonlyQueue<T> extends Iterable<T> {
 
 /**
  * A doubly linked list of the holders or waiters of a lock, in order of arrival. Adding and removing take constant
- * time. A lock entry is in at most one queue.
+ * time. A lock record is in at most one queue.
  */
 export class LinkedQueue<T extends Linked<T>> implements ReadonlyQueue<T> {
   #head: T | undefined;
@@ -32,37 +32,37 @@ export class LinkedQueue<T extends Linked<T>> implements ReadonlyQueue<T> {
     return this.#length;
   }
 
-  push(entry: T): void {
-    entry.ahead = this.#tail;
-    entry.behind = undefined;
-    if (this.#tail === undefined) this.#head = entry;
-    else this.#tail.behind = entry;
-    this.#tail = entry;
+  push(record: T): void {
+    record.ahead = this.#tail;
+    record.behind = undefined;
+    if (this.#tail === undefined) this.#head = record;
+    else this.#tail.behind = record;
+    this.#tail = record;
     this.#length += 1;
   }
 
-  /** Adds an entry at the front. */
-  unshift(entry: T): void {
-    entry.ahead = undefined;
-    entry.behind = this.#head;
-    if (this.#head === undefined) this.#tail = entry;
-    else this.#head.ahead = entry;
-    this.#head = entry;
+  /** Adds a record at the front. */
+  unshift(record: T): void {
+    record.ahead = undefined;
+    record.behind = this.#head;
+    if (this.#head === undefined) this.#tail = record;
+    else this.#head.ahead = record;
+    this.#head = record;
     this.#length += 1;
   }
 
-  /** The entry must be in this queue. */
-  remove(entry: T): void {
-    if (entry.ahead === undefined) this.#head = entry.behind;
-    else entry.ahead.behind = entry.behind;
-    if (entry.behind === undefined) this.#tail = entry.ahead;
-    else entry.behind.ahead = entry.ahead;
-    entry.ahead = undefined;
-    entry.behind = undefined;
+  /** The record must be in this queue. */
+  remove(record: T): void {
+    if (record.ahead === undefined) this.#head = record.behind;
+    else record.ahead.behind = record.behind;
+    if (record.behind === undefined) this.#tail = record.ahead;
+    else record.behind.ahead = record.ahead;
+    record.ahead = undefined;
+    record.behind = undefined;
     this.#length -= 1;
   }
 
   *[Symbol.iterator](): Generator<T, void> {
-    for (let entry = this.#head; entry !== undefined; entry = entry.behind) yield entry;
+    for (let record = this.#head; record !== undefined; record = record.behind) yield record;
   }
 }

@@ -1,5 +1,6 @@
 import {
   answerField,
+  areSameOptions,
   exclusiveField,
   FieldError,
   field,
@@ -10,17 +11,28 @@ import {
   memberSettingsField,
   modeField,
   optionsField,
+  type Part,
   parseHome,
+  type RequestBody,
   type TableLimits,
+  type WriteBody,
 } from '../commands/index.ts';
-import { Lock, LockDelay, LockEntry, type LockEntryDetails, noSessionId, RequestRecord, Session } from './records.ts';
+import {
+  Lock,
+  LockDelay,
+  LockRecord,
+  type LockRecordDetails,
+  noSessionId,
+  type RequestFingerprint,
+  RequestRecord,
+  type Revocation,
+  Session,
+} from './records.ts';
 import { restoreRegister } from './register-rows.ts';
-import { revocationField } from './revocation-row.ts';
 import { nameInKey, numbersIn } from './row-keys.ts';
 import { claimWidths, delayField, fingerprintField, rowLetters, rowsVersion } from './rows.ts';
 import { restoreSeal } from './seal.ts';
 import { newState, type TableState } from './state.ts';
-import { isWaiterOf } from './waiter-match.ts';
 
 /** A stored row is invalid, or the rows do not match each other. The data read so far must not be used. */
 export class MalformedRowError extends Error {
@@ -193,28 +205,28 @@ export class TableRestorer {
   }
 
   #hold(key: string, value: unknown): void {
-    const entry = this.#entry(value, 0);
-    const { lock, session } = entry;
-    [entry.token] = numbersIn(key, 1);
-    notAbove(entry.token, this.#state.counters.tokens, 'token');
-    if (entry.terms?.upgrades !== undefined) throw new FieldError('it is a hold that waits for an upgrade');
+    const record = this.#record(value, 0);
+    const { lock, session } = record;
+    [record.token] = numbersIn(key, 1);
+    notAbove(record.token, this.#state.counters.tokens, 'token');
+    if (record.terms?.upgrades !== undefined) throw new FieldError('it is a hold that waits for an upgrade');
     // A lowered limit may stay exceeded until enough holders have released the semaphore.
-    if (!lock.isKept && !lock.admits(entry.mode, entry.permits)) {
+    if (!lock.isKept && !lock.admits(record.mode, record.permits)) {
       throw new FieldError('it conflicts with another hold of its lock');
     }
-    if (entry.terms?.owner !== undefined) this.#state.owners.add(entry.terms.owner, entry);
-    if (entry.terms?.hasBegun === true) this.#begun(entry);
-    if (session === this.#state.orphanSession && !entry.isSticky)
+    if (record.terms?.owner !== undefined) this.#state.owners.add(record.terms.owner, record);
+    if (record.terms?.hasBegun === true) this.#begun(record);
+    if (session === this.#state.orphanSession && !record.isSticky)
       throw new FieldError('it has no session, but is not sticky');
-    if (entry.isSticky) this.#state.totals.sticky += 1;
-    lock.enter(entry);
-    session.holds.set(entry.token, entry);
+    if (record.isSticky) this.#state.totals.sticky += 1;
+    lock.enter(record);
+    session.holds.set(record.token, record);
     this.#state.totals.holds += 1;
   }
 
-  #begun(entry: LockEntry): void {
-    if (entry.terms?.options?.holdMsMax === undefined) throw new FieldError('it has begun, but is not bounded');
-    this.#state.begun.add(entry);
+  #begun(record: LockRecord): void {
+    if (record.terms?.options?.holdMsMax === undefined) throw new FieldError('it has begun, but is not bounded');
+    this.#state.begun.add(record);
   }
 
   #loss(key: string, value: unknown): void {
@@ -237,21 +249,21 @@ export class TableRestorer {
 
   #waiter(key: string, value: unknown): void {
     const [arrival] = numbersIn(key, 1);
-    const entry = this.#entry(value, arrival);
-    if (entry.terms?.hasBegun === true) throw new FieldError('it waits, but has begun');
-    const { lock, session, terms } = entry;
+    const record = this.#record(value, arrival);
+    if (record.terms?.hasBegun === true) throw new FieldError('it waits, but has begun');
+    const { lock, session, terms } = record;
     notAbove(arrival, this.#state.counters.arrivals, 'arrival');
-    const first = session.waiters.get(entry.sequence);
-    if (first === undefined) session.waiters.set(entry.sequence, entry);
-    else joinGroup(first, entry);
+    const first = session.waiters.get(record.sequence);
+    if (first === undefined) session.waiters.set(record.sequence, record);
+    else joinGroup(first, record);
     if (terms?.upgrades?.pendingUpgrade !== undefined) throw new FieldError('its hold waits for an upgrade already');
-    lock.enqueue(entry);
-    if (entry.isSticky) this.#state.totals.sticky += 1;
-    if (terms?.owner !== undefined) this.#state.owners.add(terms.owner, entry);
+    lock.enqueue(record);
+    if (record.isSticky) this.#state.totals.sticky += 1;
+    if (terms?.owner !== undefined) this.#state.owners.add(terms.owner, record);
     this.#state.totals.waiters += 1;
   }
 
-  #entry(value: unknown, arrival: number): LockEntry {
+  #record(value: unknown, arrival: number): LockRecord {
     const cells = field.tuple(value, 'it');
     // Most of up to two million rows are plain, so nothing is allocated for them that is not kept.
     const isPlain = cells.length === claimWidths.plain;
@@ -264,7 +276,7 @@ export class TableRestorer {
     const terms = isPlain ? undefined : termsField(cells.slice(claimWidths.plain), session);
     const lock = this.#lockAt(field.lockName(name, 'its name'), read, terms?.limit ?? 0);
     if (terms?.upgrades !== undefined && terms.upgrades.lock !== lock) throw new FieldError('its hold is another one');
-    const entry = new LockEntry({
+    const record = new LockRecord({
       lock,
       session,
       sequence: field.positive(sequence, 'its sequence'),
@@ -273,8 +285,8 @@ export class TableRestorer {
       since: field.nonNegative(since, 'its time'),
       terms,
     });
-    entry.isPersisted = true;
-    return entry;
+    record.isPersisted = true;
+    return record;
   }
 
   #request(key: string, value: unknown): void {
@@ -317,17 +329,17 @@ export class TableRestorer {
 const termsWidths: readonly number[] = [claimWidths.withOwner, claimWidths.withOptions, claimWidths.begun];
 
 /** The parts of one request are consecutive and in the order of the request. */
-function joinGroup(first: LockEntry, entry: LockEntry): void {
-  if (first.terms === undefined || entry.terms === undefined) throw new FieldError('its acquire waits already');
-  if (first.terms.upgrades !== undefined || entry.terms.upgrades !== undefined) {
+function joinGroup(first: LockRecord, record: LockRecord): void {
+  if (first.terms === undefined || record.terms === undefined) throw new FieldError('its acquire waits already');
+  if (first.terms.upgrades !== undefined || record.terms.upgrades !== undefined) {
     throw new FieldError('its upgrade is part of a request for several locks');
   }
-  const group = [...(first.terms.group ?? [first]), entry];
+  const group = [...(first.terms.group ?? [first]), record];
   for (const { terms } of group) if (terms !== undefined) terms.group = group;
 }
 
-function termsField(cells: readonly unknown[], session: Session): LockEntryDetails {
-  const [permits, limit, upgraded, owner, entries, options, begun] = cells;
+function termsField(cells: readonly unknown[], session: Session): LockRecordDetails {
+  const [permits, limit, upgraded, owner, reentries, options, begun] = cells;
   if (begun !== undefined && begun !== true) throw new FieldError('its last value is not true');
   const token = field.nonNegative(upgraded, 'its hold');
   const upgrades = token === 0 ? undefined : session.holds.get(token);
@@ -338,7 +350,7 @@ function termsField(cells: readonly unknown[], session: Session): LockEntryDetai
     upgrades,
     owner:
       owner === undefined || (owner === null && options !== undefined) ? undefined : field.owner(owner, 'its owner'),
-    entries: cells.length > 3 ? field.nonNegative(entries, 'its entries') : 1,
+    reentries: cells.length > 3 ? field.nonNegative(reentries, 'its reentries') : 1,
     options: options === undefined ? undefined : optionsField(options, 'its options'),
     hasBegun: begun === true,
     group: undefined,
@@ -350,4 +362,52 @@ const isHeld = ({ session, sequence, answer }: RequestRecord): boolean =>
 
 function notAbove(number: number, counter: number, what: string): void {
   if (number > counter) throw new FieldError(`its ${what} is ${number}, but the counter is at ${counter}`);
+}
+
+/** Whether this waiter, together with its group, belongs to the request `asked`. */
+function isWaiterOf(waiter: LockRecord, asked: RequestFingerprint | RequestBody | WriteBody): boolean {
+  const { terms, lock } = waiter;
+  switch (asked.kind) {
+    case 'acquire':
+      return terms === undefined && lock.name === asked.name;
+    case 'acquire-all': {
+      const records = terms?.group ?? [waiter];
+      if (!areSameOptions(terms?.options, asked.options)) return false;
+      return records.length === asked.parts.length && records.every((record, at) => isOfPart(record, asked.parts[at]));
+    }
+    case 'upgrade':
+      return lock.name === asked.name && terms?.upgrades?.token === asked.token;
+    case 'guarded':
+      return isWaiterOf(waiter, asked.request);
+    default:
+      return false;
+  }
+}
+
+const isOfPart = ({ lock, mode, permits, terms }: LockRecord, part: Part | undefined): boolean =>
+  part !== undefined &&
+  terms?.upgrades === undefined &&
+  lock.name === part.name &&
+  mode === part.mode &&
+  permits === part.permits &&
+  (terms?.limit ?? 0) === part.limit;
+
+/**
+ * Reads the value of a revoked hold, without the session id at its beginning. Throws a `FieldError` if it is invalid.
+ */
+function revocationField([session, token]: readonly [Session, number], cells: readonly unknown[]): Revocation {
+  const [name, operator, actor, reason, handedOver] = field.tupleOf(cells, 'it', cells.length === 5 ? 5 : 4);
+  if (handedOver !== undefined && handedOver !== true) throw new FieldError('its last value is not true');
+  return {
+    session,
+    name: field.lockName(name, 'its name'),
+    token,
+    by: {
+      session: field.positive(operator, 'the session that revoked it'),
+      actor: field.actor(actor, 'its actor'),
+      reason: field.reason(reason, 'its reason'),
+    },
+    isHandedOver: handedOver === true,
+    isPersisted: true,
+  };
 }

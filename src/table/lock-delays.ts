@@ -1,5 +1,5 @@
 import type { Emit } from '../commands/index.ts';
-import { LockDelay, type LockEntry } from './records.ts';
+import { LockDelay, type LockRecord } from './records.ts';
 import type { TableState } from './state.ts';
 
 /** Starts and ends lock delays. */
@@ -14,7 +14,7 @@ export class LockDelays {
    * Starts the delay after a hold was lost. Other holds of the lock may still exist. If the lock already has a delay,
    * it restarts with the longer of the two durations, because the table does not know how much of it has passed.
    */
-  begin({ lock, token, terms }: LockEntry, emit: Emit): void {
+  begin({ lock, token, terms }: LockRecord, emit: Emit): void {
     const ms = terms?.options?.delayMs;
     if (ms === undefined) return;
     const { delayed, changes } = this.#state;

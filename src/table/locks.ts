@@ -11,7 +11,7 @@ import {
   queueFull,
   type Sequence,
 } from '../commands/index.ts';
-import { Lock, LockEntry, type LockEntryDetails, type Session } from './records.ts';
+import { Lock, LockRecord, type LockRecordDetails, type Session } from './records.ts';
 import type { TableState } from './state.ts';
 
 /** Adds and removes holds and waiters. It emits no events; the callers do that. */
@@ -39,21 +39,21 @@ export class Locks {
   }
 
   /** Grants an exclusive lock, which must be free. */
-  hold(session: Session, { name, mode, sequence }: Pick<Acquire, 'name' | 'mode' | 'sequence'>): LockEntry {
+  hold(session: Session, { name, mode, sequence }: Pick<Acquire, 'name' | 'mode' | 'sequence'>): LockRecord {
     const lock = this.#at({ name, mode, limit: 0 });
     const since = this.#state.counters.time;
-    const entry = new LockEntry({ lock, session, sequence, mode, arrival: 0, since, terms: undefined });
-    this.#grant(entry);
-    return entry;
+    const record = new LockRecord({ lock, session, sequence, mode, arrival: 0, since, terms: undefined });
+    this.#grant(record);
+    return record;
   }
 
   /** Grants all parts of a request, which must all be free. */
-  holdAll(session: Session, { parts, sequence, owner, options }: AcquireAll): readonly LockEntry[] {
+  holdAll(session: Session, { parts, sequence, owner, options }: AcquireAll): readonly LockRecord[] {
     const since = this.#state.counters.time;
     return parts.map((part) => {
       const lock = this.#at(part);
       const { mode } = part;
-      const entry = new LockEntry({
+      const record = new LockRecord({
         lock,
         session,
         sequence,
@@ -62,36 +62,36 @@ export class Locks {
         since,
         terms: termsOf(part, owner, options),
       });
-      this.#grant(entry);
-      return entry;
+      this.#grant(record);
+      return record;
     });
   }
 
   /** Grants a reader-writer lock for writing. It must have no holders; waiters are bypassed. */
-  holdWrite(session: Session, name: string, sequence: Sequence): LockEntry {
+  holdWrite(session: Session, name: string, sequence: Sequence): LockRecord {
     const part: Part = { name, mode: 'W', permits: 1, limit: 0 };
     const since = this.#state.counters.time;
     const terms = termsOf(part, undefined, undefined);
-    const entry = new LockEntry({ lock: this.#at(part), session, sequence, mode: 'W', arrival: 0, since, terms });
-    this.#grant(entry);
-    return entry;
+    const record = new LockRecord({ lock: this.#at(part), session, sequence, mode: 'W', arrival: 0, since, terms });
+    this.#grant(record);
+    return record;
   }
 
   /** Adds a waiter at the end of the queue of an exclusive lock. */
   wait(session: Session, { name, mode, sequence }: Acquire): void {
     const lock = this.#at({ name, mode, limit: 0 });
-    const entry = this.#waiter({ lock, session, sequence, mode, terms: undefined });
-    lock.enqueue(entry);
-    session.waiters.set(sequence, entry);
+    const record = this.#waiter({ lock, session, sequence, mode, terms: undefined });
+    lock.enqueue(record);
+    session.waiters.set(sequence, record);
   }
 
   /** Adds a waiter at the end of the queue of every part. */
-  waitAll(session: Session, { parts, sequence, owner, options }: AcquireAll): readonly LockEntry[] {
+  waitAll(session: Session, { parts, sequence, owner, options }: AcquireAll): readonly LockRecord[] {
     const claims = parts.map((part) => {
       const lock = this.#at(part);
-      const entry = this.#waiter({ lock, session, sequence, mode: part.mode, terms: termsOf(part, owner, options) });
-      lock.enqueue(entry);
-      return entry;
+      const record = this.#waiter({ lock, session, sequence, mode: part.mode, terms: termsOf(part, owner, options) });
+      lock.enqueue(record);
+      return record;
     });
     const [first] = claims;
     invariant(first !== undefined, 'a request has a part');
@@ -101,35 +101,35 @@ export class Locks {
   }
 
   /** Adds an upgrade of an upgradeable read at the front of the queue. */
-  waitForUpgrade(hold: LockEntry, sequence: Sequence): LockEntry {
+  waitForUpgrade(hold: LockRecord, sequence: Sequence): LockRecord {
     const { lock, session } = hold;
     const { owner, options } = hold.terms ?? plain;
-    const terms: LockEntryDetails = {
+    const terms: LockRecordDetails = {
       permits: 1,
       limit: 0,
       upgrades: hold,
       owner,
-      entries: 0,
+      reentries: 0,
       options,
       hasBegun: false,
       group: undefined,
     };
-    const entry = this.#waiter({ lock, session, sequence, mode: 'W', terms });
-    lock.enqueue(entry);
-    session.waiters.set(sequence, entry);
-    return entry;
+    const record = this.#waiter({ lock, session, sequence, mode: 'W', terms });
+    lock.enqueue(record);
+    session.waiters.set(sequence, record);
+    return record;
   }
 
   /** Removes a hold. The caller must then grant the lock to waiters. */
-  endHold(entry: LockEntry): void {
+  endHold(record: LockRecord): void {
     const { changes, totals } = this.#state;
-    invariant(entry.token > 0 && entry.session.holds.delete(entry.token), 'only a granted entry can end as a hold');
-    if (entry.terms?.owner !== undefined) this.#state.owners.remove(entry.terms.owner, entry);
-    if (entry.terms?.hasBegun === true) this.#state.begun.delete(entry);
-    entry.lock.leave(entry);
+    invariant(record.token > 0 && record.session.holds.delete(record.token), 'only a granted record can end as a hold');
+    if (record.terms?.owner !== undefined) this.#state.owners.remove(record.terms.owner, record);
+    if (record.terms?.hasBegun === true) this.#state.begun.delete(record);
+    record.lock.leave(record);
     totals.holds -= 1;
-    if (entry.isSticky) totals.sticky -= 1;
-    changes.holds.remove(entry);
+    if (record.isSticky) totals.sticky -= 1;
+    changes.holds.remove(record);
   }
 
   /** Adds a sticky hold of a backup, with its former token. Its lock must admit it. */
@@ -137,7 +137,7 @@ export class Locks {
     const { orphanSession, owners, begun, totals, changes, counters } = this.#state;
     const lock = this.#at({ name, mode, limit });
     const terms = { ...termsOf({ permits, limit }, owner ?? undefined, options), hasBegun };
-    const entry = new LockEntry({
+    const record = new LockRecord({
       lock,
       session: orphanSession,
       sequence: 1,
@@ -146,19 +146,19 @@ export class Locks {
       since: counters.time,
       terms,
     });
-    entry.token = token;
-    entry.aheadMs = this.#state.aheadMs;
-    if (owner !== null) owners.add(owner, entry);
-    if (hasBegun) begun.add(entry);
-    lock.enter(entry);
-    orphanSession.holds.set(token, entry);
+    record.token = token;
+    record.aheadMs = this.#state.aheadMs;
+    if (owner !== null) owners.add(owner, record);
+    if (hasBegun) begun.add(record);
+    lock.enter(record);
+    orphanSession.holds.set(token, record);
     totals.holds += 1;
     totals.sticky += 1;
-    changes.holds.put(entry);
+    changes.holds.put(record);
   }
 
   /** Keeps a sticky hold whose session ends. */
-  orphan(hold: LockEntry): void {
+  orphan(hold: LockRecord): void {
     const { orphanSession, changes } = this.#state;
     invariant(hold.isSticky && hold.session.holds.delete(hold.token), 'only a sticky hold outlives its session');
     hold.session = orphanSession;
@@ -170,7 +170,7 @@ export class Locks {
    * Transfers a hold to another session, with a new token. It becomes the newest hold of its lock. Waiters and other
    * holders are not affected.
    */
-  move(hold: LockEntry, session: Session, sequence: Sequence): void {
+  move(hold: LockRecord, session: Session, sequence: Sequence): void {
     const { counters, changes, begun } = this.#state;
     const { lock, terms } = hold;
     invariant(hold.session.holds.delete(hold.token) && terms !== undefined, 'only a hold with a secret is taken over');
@@ -184,7 +184,7 @@ export class Locks {
     hold.sequence = sequence;
     hold.since = counters.time;
     hold.aheadMs = this.#state.aheadMs;
-    terms.entries = 1;
+    terms.reentries = 1;
     terms.hasBegun = false;
     lock.enter(hold);
     session.holds.set(hold.token, hold);
@@ -192,15 +192,15 @@ export class Locks {
   }
 
   /** Removes a request from the queues of all its parts. The caller must then grant these locks to other waiters. */
-  endWait(entry: LockEntry): void {
-    invariant(entry.token === 0 && entry.session.waiters.delete(entry.sequence), 'only a waiter can stop waiting');
-    const group = entry.terms?.group;
-    if (group === undefined) this.#dequeue(entry);
+  endWait(record: LockRecord): void {
+    invariant(record.token === 0 && record.session.waiters.delete(record.sequence), 'only a waiter can stop waiting');
+    const group = record.terms?.group;
+    if (group === undefined) this.#dequeue(record);
     else for (const part of group) this.#dequeue(part);
   }
 
   /** Grants a waiter that is ready, with all parts of its request. */
-  grantWaiter(waiter: LockEntry): void {
+  grantWaiter(waiter: LockRecord): void {
     this.endWait(waiter);
     const group = waiter.terms?.group;
     if (group === undefined) this.#begin(waiter);
@@ -213,7 +213,7 @@ export class Locks {
   }
 
   /** Converts the only hold of a lock to a write. It gets a new token, so that writes with the old token are fenced. */
-  upgrade(hold: LockEntry, sequence: Sequence): void {
+  upgrade(hold: LockRecord, sequence: Sequence): void {
     const { session, lock } = hold;
     this.endHold(hold);
     hold.mode = 'W';
@@ -225,7 +225,7 @@ export class Locks {
   }
 
   /** Starts the time limit of a bounded hold. */
-  begin(hold: LockEntry): void {
+  begin(hold: LockRecord): void {
     const { terms } = hold;
     invariant(terms?.options?.holdMsMax !== undefined, 'only a bounded hold has a time to count');
     terms.hasBegun = true;
@@ -234,15 +234,15 @@ export class Locks {
   }
 
   /** Counts a reentrant acquire or a release of it. The last release ends the hold instead. */
-  enter(hold: LockEntry, by: 1 | -1): void {
+  enter(hold: LockRecord, by: 1 | -1): void {
     const { terms } = hold;
-    invariant(terms !== undefined && terms.entries + by > 0, 'a hold is entered at least once while it exists');
-    terms.entries += by;
+    invariant(terms !== undefined && terms.reentries + by > 0, 'a hold is entered at least once while it exists');
+    terms.reentries += by;
     this.#state.changes.holds.put(hold);
   }
 
   /** Changes the metadata of a hold. All other options stay the same. */
-  label(hold: LockEntry, metadata: string): void {
+  label(hold: LockRecord, metadata: string): void {
     hold.terms ??= termsOf({ permits: 1, limit: 0 }, undefined, undefined);
     // Copied, because the parts of one request share their options.
     hold.terms.options = { ...hold.terms.options, metadata };
@@ -250,7 +250,7 @@ export class Locks {
   }
 
   /** Converts a hold to a weaker mode. The caller must then grant the lock to waiters. */
-  downgrade(hold: LockEntry, mode: Mode): void {
+  downgrade(hold: LockRecord, mode: Mode): void {
     hold.lock.weaken(hold, mode);
     this.#state.changes.holds.put(hold);
   }
@@ -265,11 +265,11 @@ export class Locks {
     return lock;
   }
 
-  #waiter(origin: Omit<ConstructorParameters<typeof LockEntry>[0], 'arrival' | 'since'>): LockEntry {
+  #waiter(origin: Omit<ConstructorParameters<typeof LockRecord>[0], 'arrival' | 'since'>): LockRecord {
     const { counters, changes, totals } = this.#state;
     counters.arrivals += 1;
     const { lock, session, sequence, mode, terms } = origin;
-    const entry = new LockEntry({
+    const record = new LockRecord({
       lock,
       session,
       sequence,
@@ -278,43 +278,43 @@ export class Locks {
       arrival: counters.arrivals,
       since: counters.time,
     });
-    entry.aheadMs = this.#state.aheadMs;
-    if (terms?.owner !== undefined) this.#state.owners.add(terms.owner, entry);
+    record.aheadMs = this.#state.aheadMs;
+    if (terms?.owner !== undefined) this.#state.owners.add(terms.owner, record);
     totals.waiters += 1;
-    if (entry.isSticky) totals.sticky += 1;
-    changes.waiters.put(entry);
-    return entry;
+    if (record.isSticky) totals.sticky += 1;
+    changes.waiters.put(record);
+    return record;
   }
 
-  #dequeue(entry: LockEntry): void {
+  #dequeue(record: LockRecord): void {
     const { changes, totals, owners } = this.#state;
-    if (entry.terms?.owner !== undefined) owners.remove(entry.terms.owner, entry);
-    entry.lock.dequeue(entry);
+    if (record.terms?.owner !== undefined) owners.remove(record.terms.owner, record);
+    record.lock.dequeue(record);
     totals.waiters -= 1;
-    if (entry.isSticky) totals.sticky -= 1;
-    changes.waiters.remove(entry);
+    if (record.isSticky) totals.sticky -= 1;
+    changes.waiters.remove(record);
   }
 
   /** Converts a waiter to a hold. */
-  #begin(entry: LockEntry): void {
-    entry.since = this.#state.counters.time;
-    this.#grant(entry);
+  #begin(record: LockRecord): void {
+    record.since = this.#state.counters.time;
+    this.#grant(record);
   }
 
-  #grant(entry: LockEntry): void {
+  #grant(record: LockRecord): void {
     const { counters, changes, totals } = this.#state;
-    const { lock, terms } = entry;
-    invariant(lock.admits(entry.mode, terms?.permits ?? 1), 'a grant is compatible with all other holds');
+    const { lock, terms } = record;
+    invariant(lock.admits(record.mode, terms?.permits ?? 1), 'a grant is compatible with all other holds');
     invariant(Number.isSafeInteger(counters.tokens + 1), 'there is a next token');
     counters.tokens += 1;
-    entry.token = counters.tokens;
-    entry.aheadMs = this.#state.aheadMs;
-    if (terms?.owner !== undefined) this.#state.owners.add(terms.owner, entry);
-    lock.enter(entry);
-    entry.session.holds.set(entry.token, entry);
+    record.token = counters.tokens;
+    record.aheadMs = this.#state.aheadMs;
+    if (terms?.owner !== undefined) this.#state.owners.add(terms.owner, record);
+    lock.enter(record);
+    record.session.holds.set(record.token, record);
     totals.holds += 1;
-    if (entry.isSticky) totals.sticky += 1;
-    changes.holds.put(entry);
+    if (record.isSticky) totals.sticky += 1;
+    changes.holds.put(record);
   }
 
   #at({ name, mode, limit }: { readonly name: string; readonly mode: Mode; readonly limit: number }): Lock {
@@ -326,19 +326,19 @@ export class Locks {
   }
 }
 
-/** For an entry without terms. */
+/** For a record without terms. */
 const plain = { owner: undefined, options: undefined };
 
 const termsOf = (
   { permits, limit }: Pick<Part, 'permits' | 'limit'>,
   owner: string | undefined,
   options: HoldOptions | undefined,
-): LockEntryDetails => ({
+): LockRecordDetails => ({
   permits,
   limit,
   upgrades: undefined,
   owner,
-  entries: 1,
+  reentries: 1,
   options,
   hasBegun: false,
   group: undefined,

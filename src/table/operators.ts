@@ -9,9 +9,9 @@ import {
   type Steal,
 } from '../commands/index.ts';
 import type { CommandContext } from './command-context.ts';
-import { findHold } from './find-hold.ts';
-import type { LockEntry, Session } from './records.ts';
+import type { LockRecord, Session } from './records.ts';
 import type { TableState } from './state.ts';
+import { findHold } from './state.ts';
 
 /** Executes requests of operators that affect the holds of other sessions. */
 export class Operators {
@@ -86,7 +86,7 @@ export class Operators {
   }
 
   /** In order of their tokens. */
-  #targetHolds({ name, token }: ForceRelease | RequestRevoke): readonly LockEntry[] {
+  #targetHolds({ name, token }: ForceRelease | RequestRevoke): readonly LockRecord[] {
     if (token === undefined) return [...(this.#state.locks.get(name)?.holders ?? [])];
     const hold = findHold(this.#state, { name, token });
     return hold === undefined ? [] : [hold];
@@ -96,7 +96,7 @@ export class Operators {
    * Ends a hold and notifies its holder before any event that follows from it. The caller must then grant the lock to
    * waiters.
    */
-  #end(hold: LockEntry, by: OperatorAction, emit: Emit): void {
+  #end(hold: LockRecord, by: OperatorAction, emit: Emit): void {
     const { locks, sessions } = this.#context;
     const { session, lock, token, sequence } = hold;
     const upgrade = hold.pendingUpgrade;

@@ -1,10 +1,10 @@
-import type { LockEntry } from './records.ts';
+import type { LockRecord } from './records.ts';
 
 /** The holds and waiters of one owner. */
 export interface OwnerUsage {
-  readonly holds: Set<LockEntry>;
+  readonly holds: Set<LockRecord>;
   /** In order of arrival. */
-  readonly waits: Set<LockEntry>;
+  readonly waits: Set<LockRecord>;
 }
 
 /** The owners that have holds or waiters. Kept as an index, so that a lookup needs no search through the locks. */
@@ -15,20 +15,20 @@ export class OwnerIndex {
     return this.#rows.get(owner);
   }
 
-  /** Adds a lock entry with an owner. It counts as a hold if it has a token, otherwise as a waiter. */
-  add(owner: string, entry: LockEntry): void {
+  /** Adds a lock record with an owner. It counts as a hold if it has a token, otherwise as a waiter. */
+  add(owner: string, record: LockRecord): void {
     const row = this.#rows.get(owner) ?? { holds: new Set(), waits: new Set() };
     this.#rows.set(owner, row);
-    if (entry.token > 0) row.holds.add(entry);
-    else row.waits.add(entry);
+    if (record.token > 0) row.holds.add(record);
+    else row.waits.add(record);
   }
 
-  /** Removes a lock entry. Must be called before its token changes. */
-  remove(owner: string, entry: LockEntry): void {
+  /** Removes a lock record. Must be called before its token changes. */
+  remove(owner: string, record: LockRecord): void {
     const row = this.#rows.get(owner);
     if (row === undefined) return;
-    if (entry.token > 0) row.holds.delete(entry);
-    else row.waits.delete(entry);
+    if (record.token > 0) row.holds.delete(record);
+    else row.waits.delete(record);
     if (row.holds.size === 0 && row.waits.size === 0) this.#rows.delete(owner);
   }
 }

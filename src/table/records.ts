@@ -57,7 +57,7 @@ export class RequestRecord {
  * Whether a request can be cancelled. This includes every request that can create a hold, because a client that has
  * given up must not keep one.
  */
-export function mayTake(body: RequestBody): boolean {
+function mayTake(body: RequestBody): boolean {
   const { kind } = body.kind === 'guarded' ? body.request : body;
   return kind === 'acquire' || kind === 'acquire-all' || kind === 'upgrade' || kind === 'steal' || kind === 'take-over';
 }
@@ -108,11 +108,11 @@ export class Session {
    */
   readonly requests: Map<Sequence, RequestRecord> = new Map();
   /** By token, in the order of grants. */
-  readonly holds: Map<number, LockEntry> = new Map();
+  readonly holds: Map<number, LockRecord> = new Map();
   /** Revoked holds by token, until the session releases them. In no particular order. */
   readonly losses: Map<number, Revocation> = new Map();
   /** By sequence, in order of arrival. */
-  readonly waiters: Map<Sequence, LockEntry> = new Map();
+  readonly waiters: Map<Sequence, LockRecord> = new Map();
   /** See `ChangedRows`. */
   isPersisted = false;
 
@@ -127,14 +127,14 @@ export class Session {
 }
 
 /** The queue of all locks for which nobody has waited. */
-const noWaiters: ReadonlyQueue<LockEntry> = new LinkedQueue<LockEntry>();
+const noWaiters: ReadonlyQueue<LockRecord> = new LinkedQueue<LockRecord>();
 
 /**
  * A lock with holders or waiters. An idle lock is deleted and uses no memory. Exceptions are a semaphore whose limit
  * was changed and a lock with a delay. There can be millions, so the lock itself is the list of its holders, and has a
  * queue only after the first waiter.
  */
-export class Lock extends LinkedQueue<LockEntry> {
+export class Lock extends LinkedQueue<LockRecord> {
   readonly name: string;
   readonly kind: LockKind;
   /** Total number of permits of a semaphore; 0 for other locks. */
@@ -145,7 +145,7 @@ export class Lock extends LinkedQueue<LockEntry> {
   delay: LockDelay | undefined = undefined;
   /** See `ChangedRows`. Applies to the row that stores the limit. */
   isPersisted = false;
-  #waiters: LinkedQueue<LockEntry> | undefined = undefined;
+  #waiters: LinkedQueue<LockRecord> | undefined = undefined;
   #permitsOut = 0;
   #writers = 0;
   #upgradeables = 0;
@@ -158,12 +158,12 @@ export class Lock extends LinkedQueue<LockEntry> {
   }
 
   /** In the order of their tokens. */
-  get holders(): ReadonlyQueue<LockEntry> {
+  get holders(): ReadonlyQueue<LockRecord> {
     return this;
   }
 
   /** The waiters, in the order in which they get the lock. */
-  get queue(): ReadonlyQueue<LockEntry> {
+  get queue(): ReadonlyQueue<LockRecord> {
     return this.#waiters ?? noWaiters;
   }
 
@@ -203,102 +203,102 @@ export class Lock extends LinkedQueue<LockEntry> {
   }
 
   /** Adds a hold after the existing ones, whose tokens are lower. */
-  enter(entry: LockEntry): void {
-    this.push(entry);
-    if (entry.terms !== undefined) this.#count(entry, 1);
+  enter(record: LockRecord): void {
+    this.push(record);
+    if (record.terms !== undefined) this.#count(record, 1);
   }
 
-  leave(entry: LockEntry): void {
-    this.remove(entry);
-    if (entry.terms !== undefined) this.#count(entry, -1);
+  leave(record: LockRecord): void {
+    this.remove(record);
+    if (record.terms !== undefined) this.#count(record, -1);
   }
 
   /** Adds a waiter at the end of the queue, or an upgrade at its front. */
-  enqueue(waiter: LockEntry): void {
+  enqueue(waiter: LockRecord): void {
     this.#waiters ??= new LinkedQueue();
     if (waiter.terms?.upgrades === undefined) this.#waiters.push(waiter);
     else this.#waiters.unshift(waiter);
   }
 
   /** The waiter must be in the queue. */
-  dequeue(waiter: LockEntry): void {
+  dequeue(waiter: LockRecord): void {
     this.#waiters?.remove(waiter);
   }
 
   /** Changes the mode of a hold. Its position stays the same. */
-  weaken(entry: LockEntry, mode: Mode): void {
-    this.#count(entry, -1);
-    entry.mode = mode;
-    this.#count(entry, 1);
+  weaken(record: LockRecord, mode: Mode): void {
+    this.#count(record, -1);
+    record.mode = mode;
+    this.#count(record, 1);
   }
 
-  #count({ mode, permits }: LockEntry, by: 1 | -1): void {
+  #count({ mode, permits }: LockRecord, by: 1 | -1): void {
     if (mode === 'S') this.#permitsOut += by * permits;
     else if (mode === 'W') this.#writers += by;
     else if (mode === 'U') this.#upgradeables += by;
   }
 }
 
-/** Properties that the entry of a plain exclusive acquire does not have. */
-export interface LockEntryDetails {
+/** Properties that the record of a plain exclusive acquire does not have. */
+export interface LockRecordDetails {
   readonly permits: number;
   /** The limit of the semaphore in the request; 0 for other locks. */
   readonly limit: number;
   /** The upgradeable read that this waiter converts to a write. */
-  readonly upgrades: LockEntry | undefined;
+  readonly upgrades: LockRecord | undefined;
   /**
-   * All entries with the same owner are one party for deadlock detection. Without an owner, the entry is a party of its
+   * All records with the same owner are one party for deadlock detection. Without an owner, the record is a party of its
    * own.
    */
   readonly owner: string | undefined;
-  /** Number of reentrant acquires that are not yet released. */
-  entries: number;
+  /** How many acquires of this hold are not yet released; more than 1 only for a reentrant lock. */
+  reentries: number;
   options: HoldOptions | undefined;
   /** The holder has reported the start of its bounded time. */
   hasBegun: boolean;
   /** All waiters of a request for several locks, in the order of its parts. Undefined for holds. */
-  group: readonly LockEntry[] | undefined;
+  group: readonly LockRecord[] | undefined;
 }
 
-/** The initial values of a lock entry. */
-export interface LockEntryInit {
+/** The initial values of a lock record. */
+export interface LockRecordInit {
   readonly lock: Lock;
   readonly session: Session;
   /** The sequence of the request that created it. */
   readonly sequence: Sequence;
   readonly mode: Mode;
-  /** The position among all waiters of the table, which rises with each waiter. 0 for an entry that never waited. */
+  /** The position among all waiters of the table, which rises with each waiter. 0 for a record that never waited. */
   readonly arrival: number;
   /** Table time of the request or the grant, in milliseconds. */
   readonly since: number;
   /** Undefined for a plain exclusive acquire. */
-  readonly terms: LockEntryDetails | undefined;
+  readonly terms: LockRecordDetails | undefined;
 }
 
-/** The entry of one session at one lock: a waiter until it is granted, then a hold. */
-export class LockEntry {
+/** The record of one session at one lock: a waiter until it is granted, then a hold. */
+export class LockRecord {
   readonly lock: Lock;
   /** Changes when another session takes over the hold, or when a sticky hold outlives its session. */
   session: Session;
-  /** The sequence of the acquire that created the entry or, after an upgrade, of the upgrade. */
+  /** The sequence of the acquire that created the record or, after an upgrade, of the upgrade. */
   sequence: Sequence;
   mode: Mode;
   readonly arrival: number;
   /** A plain hold gets terms when metadata is first added to it. */
-  terms: LockEntryDetails | undefined;
-  /** The fencing token; 0 while the entry is a waiter. */
+  terms: LockRecordDetails | undefined;
+  /** The fencing token; 0 while the record is a waiter. */
   token = 0;
-  /** Table time since when the entry has been waiting or, after the grant, holding. */
+  /** Table time since when the record has been waiting or, after the grant, holding. */
   since: number;
   /** How far `since` is ahead of the leader's clock at that time. See `TableState`. */
   aheadMs = 0;
   /** The neighbours in its queue. Only the queue writes them. */
-  ahead: LockEntry | undefined = undefined;
-  behind: LockEntry | undefined = undefined;
+  ahead: LockRecord | undefined = undefined;
+  behind: LockRecord | undefined = undefined;
   /** See `ChangedRows`. */
   isPersisted = false;
 
-  constructor(origin: LockEntryInit) {
+  constructor(origin: LockRecordInit) {
     this.lock = origin.lock;
     this.session = origin.session;
     this.sequence = origin.sequence;
@@ -330,7 +330,7 @@ export class LockEntry {
   }
 
   /** The waiting upgrade of this hold. */
-  get pendingUpgrade(): LockEntry | undefined {
+  get pendingUpgrade(): LockRecord | undefined {
     const { head } = this.lock.queue;
     return head?.terms?.upgrades === this ? head : undefined;
   }

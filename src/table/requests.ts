@@ -18,18 +18,16 @@ import {
 } from '../commands/index.ts';
 import type { CommandContext } from './command-context.ts';
 import { cycleThrough } from './deadlock.ts';
-import { findHold } from './find-hold.ts';
 import { Grants, grantOf } from './grants.ts';
 import { HoldTransfers } from './hold-transfers.ts';
 import { LockDelays } from './lock-delays.ts';
 import type { Locks } from './locks.ts';
 import { Operators } from './operators.ts';
-import type { LockEntry, Session } from './records.ts';
+import type { LockRecord, Session } from './records.ts';
 import { Registers } from './registers.ts';
-import { exceededLimit } from './request-limits.ts';
 import { SessionTerminator } from './session-terminator.ts';
 import type { Sessions } from './sessions.ts';
-import type { TableState } from './state.ts';
+import { findHold, type TableState } from './state.ts';
 import { WaiterRemoval } from './waiter-removal.ts';
 
 /** Executes the requests of sessions. Repetitions never get here. */
@@ -155,7 +153,7 @@ export class Requests {
   }
 
   /** Removes a new waiting request from its queues if it causes a deadlock. */
-  #unlessDeadlocked(request: readonly LockEntry[]): Answer {
+  #unlessDeadlocked(request: readonly LockRecord[]): Answer {
     const [first] = request;
     const cycle = cycleThrough(request, this.#state.owners);
     if (first === undefined || cycle === undefined) return answers.queued;
@@ -201,7 +199,7 @@ export class Requests {
       this.#leave(hold, { kind: 'lost', name, session: session.id, token, reason: 'overdue' }, emit);
       return answers.released;
     }
-    if (hold.terms !== undefined && hold.terms.entries > 1) {
+    if (hold.terms !== undefined && hold.terms.reentries > 1) {
       this.#locks.enter(hold, -1);
       return answers.released;
     }
@@ -210,7 +208,7 @@ export class Requests {
   }
 
   /** Ends a hold whose session continues. */
-  #leave(hold: LockEntry, event: TableEvent, emit: Emit): void {
+  #leave(hold: LockRecord, event: TableEvent, emit: Emit): void {
     const upgrade = hold.pendingUpgrade;
     if (upgrade !== undefined) this.#waiterRemoval.end(upgrade, answers.cancelled, emit);
     this.#locks.endHold(hold);
@@ -241,4 +239,25 @@ export class Requests {
     emit({ kind: 'proclaimed', name, session: session.id, token, metadata });
     return answers.proclaimed;
   }
+}
+
+/** The refusal if a request for this number of parts exceeds a limit; otherwise undefined. */
+function exceededLimit(
+  { limits, locks, totals }: TableState,
+  session: Session,
+  params: { readonly isFree: boolean; readonly parts: number; readonly newLocks: number; readonly isSticky: boolean },
+): Answer | undefined {
+  if (session.holds.size + params.parts > limits.holdsPerSessionMax) {
+    return answers.exceeded('holds per session', limits.holdsPerSessionMax);
+  }
+  if (!params.isFree && session.waiters.size >= limits.waitersPerSessionMax) {
+    return answers.exceeded('waiters per session', limits.waitersPerSessionMax);
+  }
+  if (params.newLocks > 0 && locks.size + params.newLocks > limits.locksMax) {
+    return answers.exceeded('locks', limits.locksMax);
+  }
+  if (params.isSticky && totals.sticky + params.parts > limits.stickyMax) {
+    return answers.exceeded('sticky holds', limits.stickyMax);
+  }
+  return undefined;
 }

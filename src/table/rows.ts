@@ -11,7 +11,7 @@ import {
 } from '../commands/index.ts';
 import type { RowForm, RowValue } from './changed-rows.ts';
 import type { NodeRun } from './node-runs.ts';
-import type { Lock, LockDelay, LockEntry, RequestFingerprint, RequestRecord, Revocation, Session } from './records.ts';
+import type { Lock, LockDelay, LockRecord, RequestFingerprint, RequestRecord, Revocation, Session } from './records.ts';
 import { keyOf, nameInKey, nameKey } from './row-keys.ts';
 
 /**
@@ -63,23 +63,23 @@ export const limitForm: RowForm<Lock> = {
 };
 
 /**
- * The number of cells in the row of a lock entry, which identifies its format. `plain` is a plain exclusive acquire.
+ * The number of cells in the row of a lock record, which identifies its format. `plain` is a plain exclusive acquire.
  * The owner may be null only in a row with options. `begun` is a bounded hold whose time has started.
  */
 export const claimWidths = { plain: 5, withTerms: 8, withOwner: 10, withOptions: 11, begun: 12 } as const;
 
-function claimValue({ lock, session, sequence, mode, since, terms }: LockEntry): RowValue {
+function claimValue({ lock, session, sequence, mode, since, terms }: LockRecord): RowValue {
   const cells: (RowCell | readonly RowCell[])[] = [lock.name, session.id, sequence, mode, since];
   if (terms === undefined) return cells;
   cells.push(terms.permits, terms.limit, terms.upgrades?.token ?? 0);
-  const { owner, entries, options } = terms;
-  if (options !== undefined) cells.push(owner ?? null, entries, optionCells(options));
+  const { owner, reentries, options } = terms;
+  if (options !== undefined) cells.push(owner ?? null, reentries, optionCells(options));
   if (terms.hasBegun) cells.push(true);
-  if (options === undefined && owner !== undefined) cells.push(owner, entries);
+  if (options === undefined && owner !== undefined) cells.push(owner, reentries);
   return cells;
 }
 
-export const claimForms: { readonly hold: RowForm<LockEntry>; readonly waiter: RowForm<LockEntry> } = {
+export const claimForms: { readonly hold: RowForm<LockRecord>; readonly waiter: RowForm<LockRecord> } = {
   hold: { key: ({ token }) => keyOf(rowLetters.hold, token), value: claimValue },
   waiter: { key: ({ arrival }) => keyOf(rowLetters.waiter, arrival), value: claimValue },
 };

@@ -12,7 +12,7 @@ import {
   withoutGuard,
 } from '../commands/index.ts';
 import { classifyStart, isAtHome, supersede } from './node-runs.ts';
-import { type LockEntry, type RequestFingerprint, RequestRecord, Session } from './records.ts';
+import { type LockRecord, type RequestFingerprint, RequestRecord, Session } from './records.ts';
 import type { TableState } from './state.ts';
 
 /** The result of an open. */
@@ -145,7 +145,7 @@ export class Sessions {
    * Stores that a hold is about to be forcibly ended or taken over. The record is kept until the session releases the
    * hold, so that the session is notified on any node to which it connects.
    */
-  rememberLoss({ session, lock, token }: LockEntry, by: OperatorAction, isHandedOver = false): void {
+  rememberLoss({ session, lock, token }: LockRecord, by: OperatorAction, isHandedOver = false): void {
     if (session === this.#state.orphanSession) return;
     const { losses } = session;
     const loss = { session, name: lock.name, token, by, isHandedOver, isPersisted: false };

@@ -1,5 +1,6 @@
 import {
   firstLevel,
+  type HoldName,
   type MemberSettings,
   type RecordedFounders,
   type SessionId,
@@ -11,7 +12,7 @@ import { OwnerIndex } from './owner-index.ts';
 import {
   type Lock,
   type LockDelay,
-  type LockEntry,
+  type LockRecord,
   noSessionId,
   type RequestRecord,
   type Revocation,
@@ -65,7 +66,7 @@ export interface TableState {
   readonly owners: OwnerIndex;
   readonly registers: RegisterRows;
   /** Bounded holds whose time has started. */
-  readonly begun: Set<LockEntry>;
+  readonly begun: Set<LockRecord>;
   /** The delays of all locks that have one. */
   readonly delayed: Set<LockDelay>;
   readonly totals: Totals;
@@ -93,9 +94,9 @@ export interface Changes {
   readonly runs: ChangedRows<NodeRun>;
   readonly limits: ChangedRows<Lock>;
   readonly sessions: ChangedRows<Session>;
-  readonly holds: ChangedRows<LockEntry>;
+  readonly holds: ChangedRows<LockRecord>;
   readonly losses: ChangedRows<Revocation>;
-  readonly waiters: ChangedRows<LockEntry>;
+  readonly waiters: ChangedRows<LockRecord>;
   readonly requests: ChangedRows<RequestRecord>;
   readonly registers: ChangedRows<Register>;
   readonly floors: ChangedRows<VersionFloor>;
@@ -142,3 +143,23 @@ export const newState = (limits: TableLimits): TableState => ({
   aheadMs: 0,
   seal: noSeal(),
 });
+
+/** Finds a current hold of any session. Undefined if it never existed, or was released, lost or upgraded. */
+export function findHold(
+  { locks, sessions, orphanSession }: Pick<TableState, 'locks' | 'sessions' | 'orphanSession'>,
+  { name, token }: HoldName,
+): LockRecord | undefined {
+  const lock = locks.get(name);
+  if (lock === undefined) return undefined;
+  // A semaphore may have millions of holders. In that case a search by session is faster.
+  if (lock.holders.length > sessions.size) {
+    for (const { holds } of sessions.values()) {
+      const hold = holds.get(token);
+      if (hold !== undefined) return hold.lock === lock ? hold : undefined;
+    }
+    const hold = orphanSession.holds.get(token);
+    return hold?.lock === lock ? hold : undefined;
+  }
+  for (const hold of lock.holders) if (hold.token === token) return hold;
+  return undefined;
+}

@@ -18,11 +18,11 @@ import {
   type SessionRequest,
   type SessionView,
 } from '../commands/index.ts';
-import { findHold } from './find-hold.ts';
 import { firstNames, rangeOf } from './name-paging.ts';
 import type { NodeRun } from './node-runs.ts';
-import type { Lock, LockEntry, Session } from './records.ts';
+import type { Lock, LockRecord, Session } from './records.ts';
 import type { TableState } from './state.ts';
+import { findHold } from './state.ts';
 
 /** Maximum number of holders, and of waiters, in one view. */
 export const viewMax = 1_000;
@@ -39,10 +39,10 @@ export class TableReader {
   inspect(name: string, present: number = Number.POSITIVE_INFINITY): LockView | undefined {
     const lock = this.#state.locks.get(name);
     if (lock === undefined) return undefined;
-    const queue = firstOf(lock.queue, (entry, at) => ({
+    const queue = firstOf(lock.queue, (record, at) => ({
       position: at + 1,
-      ...whoOf(entry, present),
-      sequence: entry.sequence,
+      ...whoOf(record, present),
+      sequence: record.sequence,
     }));
     return { ...summaryOf(lock, present), queue };
   }
@@ -164,34 +164,34 @@ export class TableReader {
     return revoked.sort((a, b) => a.token - b.token);
   }
 
-  /** The queue entries of a waiting request: one for each of its locks. */
+  /** The queue records of a waiting request: one for each of its locks. */
   waitsAt(id: SessionId, sequence: Sequence): readonly QueuedRequest[] {
-    const entry = this.#state.sessions.get(id)?.waiters.get(sequence);
-    return entry === undefined ? nowhere : waitsOfRequest(entry);
+    const record = this.#state.sessions.get(id)?.waiters.get(sequence);
+    return record === undefined ? nowhere : waitsOfRequest(record);
   }
 
   /** The position of a waiting request in the longest of its queues, where 1 is the next. Null if it does not wait. */
   positionOf(id: SessionId, sequence: Sequence): number | null {
-    const entry = this.#state.sessions.get(id)?.waiters.get(sequence);
-    if (entry === undefined) return null;
-    return Math.max(...(entry.terms?.group ?? [entry]).map(placeOf));
+    const record = this.#state.sessions.get(id)?.waiters.get(sequence);
+    if (record === undefined) return null;
+    return Math.max(...(record.terms?.group ?? [record]).map(placeOf));
   }
 
-  /** The waiters of a lock in queue order, each with all queue entries of its request. */
+  /** The waiters of a lock in queue order, each with all queue records of its request. */
   *waitersAt(name: string): Generator<{ readonly session: SessionId; readonly waits: readonly QueuedRequest[] }, void> {
-    for (const entry of this.#state.locks.get(name)?.queue ?? []) {
-      yield { session: entry.session.id, waits: waitsOfRequest(entry) };
+    for (const record of this.#state.locks.get(name)?.queue ?? []) {
+      yield { session: record.session.id, waits: waitsOfRequest(record) };
     }
   }
 
   /**
-   * The queue entries of a session in order of arrival; empty for an unknown session. Must be read before the next
+   * The queue records of a session in order of arrival; empty for an unknown session. Must be read before the next
    * `apply`.
    */
   *waitsOf(id: SessionId): Generator<QueuedRequest, void> {
     const session = this.#state.sessions.get(id);
     if (session === undefined) return;
-    for (const entry of session.waiters.values()) yield* waitsOfRequest(entry);
+    for (const record of session.waiters.values()) yield* waitsOfRequest(record);
   }
 
   /**
@@ -248,7 +248,7 @@ export class TableReader {
    * each session, and their number is limited.
    */
   oldestWait(): number | undefined {
-    let oldest: LockEntry | undefined;
+    let oldest: LockRecord | undefined;
     for (const { waiters } of this.#state.sessions.values()) {
       if (waiters.size === 0) continue;
       const [first] = waiters.values();
@@ -284,21 +284,21 @@ function unconfirmedRevocations(session: Session | undefined): number {
 
 const pageSize = (limit: number): number => (limit >= 1 ? Math.min(Math.floor(limit), listMax) : 1);
 
-/** The time to display: the timestamp of the entry itself, but never later than `present`. */
+/** The time to display: the timestamp of its log entry, but never later than `present`. */
 const shown = (at: number, aheadMs: number, present: number): number => Math.min(at - aheadMs, present);
 
 function summaryOf(lock: Lock, present: number): LockSummary {
-  const holders = firstOf(lock.holders, (entry) => ({
-    ...whoOf(entry, present),
-    entries: entry.terms?.entries ?? 1,
-    token: entry.token,
+  const holders = firstOf(lock.holders, (record) => ({
+    ...whoOf(record, present),
+    entries: record.terms?.reentries ?? 1,
+    token: record.token,
   }));
   const { name, kind, queue, delay } = lock;
   const limit = kind === 'semaphore' ? lock.limit : null;
   return { name, kind, limit, holders, waiting: queue.length, lockDelay: delay?.ms ?? null };
 }
 
-const whoOf = ({ session, mode, permits, since, aheadMs, terms }: LockEntry, present: number) => ({
+const whoOf = ({ session, mode, permits, since, aheadMs, terms }: LockRecord, present: number) => ({
   session: session.id,
   label: session.label,
   node: session.home?.node ?? null,
@@ -310,16 +310,16 @@ const whoOf = ({ session, mode, permits, since, aheadMs, terms }: LockEntry, pre
   since: shown(since, aheadMs, present),
 });
 
-function firstOf<T>(claims: Iterable<LockEntry>, view: (entry: LockEntry, at: number) => T): readonly T[] {
+function firstOf<T>(claims: Iterable<LockRecord>, view: (record: LockRecord, at: number) => T): readonly T[] {
   const shown: T[] = [];
-  for (const entry of claims) {
+  for (const record of claims) {
     if (shown.length === viewMax) break;
-    shown.push(view(entry, shown.length));
+    shown.push(view(record, shown.length));
   }
   return shown;
 }
 
-function placeOf(waiter: LockEntry): number {
+function placeOf(waiter: LockRecord): number {
   let place = 1;
   for (let { ahead } = waiter; ahead !== undefined; ahead = ahead.ahead) place += 1;
   return place;
@@ -329,8 +329,8 @@ const nowhere: readonly QueuedRequest[] = [];
 
 const nothing: readonly RevokedHold[] = [];
 
-const waitsOfRequest = (entry: LockEntry): readonly QueuedRequest[] =>
-  (entry.terms?.group ?? [entry]).map(({ lock, sequence }) => ({ name: lock.name, sequence }));
+const waitsOfRequest = (record: LockRecord): readonly QueuedRequest[] =>
+  (record.terms?.group ?? [record]).map(({ lock, sequence }) => ({ name: lock.name, sequence }));
 
 const sessionView = (session: Session, present: number): SessionView => ({
   session: session.id,

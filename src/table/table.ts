@@ -164,10 +164,10 @@ export class Table {
     const { hasNewLevel, hasNewMemberSettings, hasNewFounders } = this.#state.changes;
     const { holds, losses, waiters, requests } = this.#state.changes;
     const { isChanged } = this.#state.seal;
-    const entries = holds.length + losses.length + waiters.length + requests.length;
+    const records = holds.length + losses.length + waiters.length + requests.length;
     const kept = limits.length + registers.length + floors.length + delays.length;
     const settings = Number(hasNewLevel) + Number(hasNewMemberSettings) + Number(hasNewFounders) + Number(isChanged);
-    return runs.length + kept + sessions.length + entries + settings + Number(hasNewCounters);
+    return runs.length + kept + sessions.length + records + settings + Number(hasNewCounters);
   }
 
   /**

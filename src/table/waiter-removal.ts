@@ -1,6 +1,6 @@
 import { type Answer, answers, type Cancel, type ChangeLimit, type Emit } from '../commands/index.ts';
 import type { CommandContext } from './command-context.ts';
-import type { LockEntry, Session } from './records.ts';
+import type { LockRecord, Session } from './records.ts';
 import type { TableState } from './state.ts';
 
 /** Ends waiting requests without granting them. */
@@ -46,14 +46,14 @@ export class WaiterRemoval {
   }
 
   /** The caller must then grant the locks that it waited for to other waiters. */
-  end(waiter: LockEntry, answer: Answer, emit: Emit): void {
+  end(waiter: LockRecord, answer: Answer, emit: Emit): void {
     const { session, sequence } = waiter;
     this.#context.locks.endWait(waiter);
     this.#context.sessions.settle(session, sequence, answer);
     emit({ kind: 'answered', session: session.id, sequence, answer });
   }
 
-  #withdraw(waiter: LockEntry, emit: Emit): void {
+  #withdraw(waiter: LockRecord, emit: Emit): void {
     const left = waiter.terms?.group?.map(({ lock }) => lock) ?? [waiter.lock];
     this.end(waiter, answers.cancelled, emit);
     this.#context.grants.next(left, emit);

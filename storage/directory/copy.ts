@@ -1,9 +1,8 @@
 import { chmod, copyFile, mkdir, readdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
-import { messageOf } from '../error-facts.ts';
 import { StorageError } from '../errors.ts';
 import type { Callback } from '../store.ts';
-import { isDiskFull, toStorageError } from '../translate-error.ts';
+import { isDiskFull, messageOf, toStorageError } from '../translate-error.ts';
 import { type DirectoryLock, refuseIfInUse } from './directory-lock.ts';
 import { exists, layoutOf, noNodeData, readText } from './layout.ts';
 import { inStoppedDirectory, type StoppedDirectory } from './stopped-directory.ts';

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import { corrupt, StorageError } from '../errors.ts';
 import type { Identity } from '../store.ts';
-import { exists, type Layout, readText, replaceFile, tableNumbers } from './layout.ts';
+import { exists, type Layout, layoutOf, readText, replaceFile, tableNumbers } from './layout.ts';
 
 const identityFormat = 1;
 /** The format of unreleased builds with another kind of segment files. It must not be reused. */
@@ -117,4 +117,22 @@ function parseFields(path: string, text: string): Fields {
     throw corrupt(`${path} is not JSON`, error);
   }
   throw corrupt(`${path} does not hold an identity`);
+}
+
+/** The cluster that a data directory belongs to. `unreadable`: to an unknown one, so the data are not lost. */
+export type MemberData = { readonly clusterId: string } | 'unreadable' | 'none';
+
+/** Reads only the identity of a data directory, also while a node uses it. */
+export async function memberDataIn(dataDir: string): Promise<MemberData> {
+  const text = await readText(layoutOf(dataDir).identity);
+  if (text === undefined) return 'none';
+  try {
+    const identity: unknown = JSON.parse(text);
+    if (typeof identity !== 'object' || identity === null || !('clusterId' in identity)) return 'unreadable';
+    const { clusterId } = identity;
+    if (clusterId === null) return 'none';
+    return typeof clusterId === 'string' ? { clusterId } : 'unreadable';
+  } catch {
+    return 'unreadable';
+  }
 }

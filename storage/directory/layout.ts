@@ -2,9 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { chmod, lstat, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { syncDirectory, syncFile } from '../descriptor-sync.ts';
-import { codeOf } from '../error-facts.ts';
 import { StorageError } from '../errors.ts';
-import { toStorageError } from '../translate-error.ts';
+import { codeOf, toStorageError } from '../translate-error.ts';
 
 /** The paths in a data directory. */
 export interface Layout {

@@ -2,7 +2,7 @@ import { type BigIntStats, fstat, readlinkSync } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { promisify } from 'node:util';
-import { codeOf } from '../error-facts.ts';
+import { codeOf } from '../translate-error.ts';
 
 const fstatAsync = promisify(fstat);
 

@@ -9,9 +9,8 @@ import { lstat, mkdir, mkdtemp, rm, stat, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { codeOf } from '../error-facts.ts';
 import { StorageError } from '../errors.ts';
-import { toStorageError } from '../translate-error.ts';
+import { codeOf, toStorageError } from '../translate-error.ts';
 import { type DirectoryLock, lockDirectory, openLock } from './directory-lock.ts';
 import { isMissing, type Layout, layoutOf, makeDirectory, noNodeData } from './layout.ts';
 

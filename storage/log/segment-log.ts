@@ -74,7 +74,7 @@ export class SegmentLog implements StoredLog {
     const lock = await lockSegments(place);
     let log: SegmentLog | undefined;
     try {
-      const current = await Segment.create(place, 1, { size: firstSegmentBytes, isSparse: false });
+      const current = await Segment.create(place, 1, { sizeBytes: firstSegmentBytes, isSparse: false });
       log = new SegmentLog(place, { lock, current, finished: [], log: changeOf([]) });
       for (const entries of batchesOf(from.entries)) {
         await log.#append(changeOf(entries));
@@ -169,12 +169,12 @@ export class SegmentLog implements StoredLog {
   }
 
   #createNext(content: Content): Promise<Segment> {
-    const { number, size } = this.#current;
-    const isUrgent = (): boolean => this.#isNextAwaited || this.#current.usedBytes > size / 4;
+    const { number, sizeBytes } = this.#current;
+    const isUrgent = (): boolean => this.#isNextAwaited || this.#current.usedBytes > sizeBytes / 4;
     const shape =
       content.length < largeWriteBytes
-        ? { size: Math.min(growth * size, usualSegmentBytes), isSparse: false, isUrgent }
-        : { size: Math.max(sparseSegmentBytes, segmentBytes(content)), isSparse: true };
+        ? { sizeBytes: Math.min(growth * sizeBytes, usualSegmentBytes), isSparse: false, isUrgent }
+        : { sizeBytes: Math.max(sparseSegmentBytes, segmentBytes(content)), isSparse: true };
     return Segment.create(this.#place, number + 1, shape);
   }
 

@@ -1,12 +1,11 @@
-import { readdir, readFile, rename, rm } from 'node:fs/promises';
+import { type FileHandle, open, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { syncDirectory } from '../descriptor-sync.ts';
+import { syncContent, syncDirectory } from '../descriptor-sync.ts';
 import { corrupt } from '../errors.ts';
 import type { DirectoryTag } from '../format/record.ts';
 import { type Content, decodeFrame, encodeFrame, erasureOf, frameBytes, sectorBytes, tornBytes } from './frame.ts';
 import { SyncedFile } from './synced-file.ts';
-import { createZeroFilled, type FileShape } from './zero-fill.ts';
 
 /** The directory and tag of a log in segments. */
 export interface SegmentPlace {
@@ -17,7 +16,7 @@ export interface SegmentPlace {
 /** Where the next frame of a segment goes. */
 interface Cursor {
   readonly number: number;
-  readonly size: number;
+  readonly sizeBytes: number;
   readonly offset: number;
   /** Of the frame that ends at `offset`. */
   readonly checksum: number;
@@ -62,8 +61,8 @@ export async function readSegment(
   const bytes = await readFile(path);
   const header = decodeFrame(bytes, seedOf(place, number));
   if (header?.content.length !== markerBytes) throw corrupt(`${path} is damaged, renamed or another node's`);
-  const size = header.content.readUInt32BE();
-  if (bytes.length !== size) throw corrupt(`${path} has ${bytes.length} bytes instead of ${size}`);
+  const sizeBytes = header.content.readUInt32BE();
+  if (bytes.length !== sizeBytes) throw corrupt(`${path} has ${bytes.length} bytes instead of ${sizeBytes}`);
   let { checksum } = header;
   let lastAt = 0;
   let offset = sectorBytes;
@@ -81,13 +80,13 @@ export async function readSegment(
   if (torn === 'damaged') throw corrupt(`${path} is damaged at or after byte ${offset}`);
   const lastFrame = Buffer.from(bytes.subarray(lastAt, offset));
   const erasure = erasureOf(bytes.subarray(offset, offset + torn));
-  return { number, size, offset, checksum, isFinished, lastFrame, erasure };
+  return { number, sizeBytes, offset, checksum, isFinished, lastFrame, erasure };
 }
 
 /** A file of the log that is open for writing. Its size never changes, so a write syncs nothing but its own data. */
 export class Segment {
   readonly number: number;
-  readonly size: number;
+  readonly sizeBytes: number;
   readonly #file: SyncedFile;
   #offset: number;
   #checksum: number;
@@ -95,15 +94,15 @@ export class Segment {
   private constructor(file: SyncedFile, cursor: Cursor) {
     this.#file = file;
     this.number = cursor.number;
-    this.size = cursor.size;
+    this.sizeBytes = cursor.sizeBytes;
     this.#offset = cursor.offset;
     this.#checksum = cursor.checksum;
   }
 
   /** Creates a segment, or replaces an unused one. It gets its name only when it is durably filled with zeros. */
   static async create(place: SegmentPlace, number: number, shape: FileShape): Promise<Segment> {
-    const { size } = shape;
-    const { bytes, checksum } = encodeFrame(marker(size), seedOf(place, number));
+    const { sizeBytes } = shape;
+    const { bytes, checksum } = encodeFrame(marker(sizeBytes), seedOf(place, number));
     const unnamed = join(place.path, 'next');
     const path = segmentPath(place, number);
     try {
@@ -114,7 +113,7 @@ export class Segment {
     }
     await rename(unnamed, path);
     await syncDirectory(place.path);
-    return new Segment(await SyncedFile.open(path), { number, size, offset: bytes.length, checksum });
+    return new Segment(await SyncedFile.open(path), { number, sizeBytes, offset: bytes.length, checksum });
   }
 
   /**
@@ -140,7 +139,7 @@ export class Segment {
 
   /** One sector stays free for `finish`. */
   fits(content: Content): boolean {
-    return this.#offset + frameBytes(content.length) + sectorBytes <= this.size;
+    return this.#offset + frameBytes(content.length) + sectorBytes <= this.sizeBytes;
   }
 
   /** The frame is durable when the promise resolves. Calls must not overlap, and none may follow a failed one. */
@@ -159,5 +158,54 @@ export class Segment {
 
   close(): Promise<void> {
     return this.#file.close();
+  }
+}
+
+interface FileShape {
+  readonly sizeBytes: number;
+  /** The zeros are left to the file system instead of being written. */
+  readonly isSparse: boolean;
+  /** Whether the file is needed soon, as by default. If so, pieces are large: each takes a turn of the event loop. */
+  readonly isUrgent?: () => boolean;
+}
+
+/** Zeros are synced after this much, so that a write of the log never waits for many of them. */
+const syncBytes = 1024 * 1024;
+
+/**
+ * Linux can cache a file in units as large as the writes that created it. Each later write then visits all blocks of
+ * its unit, so small pieces make small writes faster.
+ */
+const smallPieceBytes = 32 * 1024;
+
+/** Creates or replaces a file that has zeros after its header. The content is durable when the promise resolves. */
+async function createZeroFilled(path: string, header: Buffer, shape: FileShape): Promise<void> {
+  const file = await open(path, 'w', 0o600);
+  try {
+    if (shape.isSparse) {
+      await file.writeFile(header);
+      await file.truncate(shape.sizeBytes);
+    } else {
+      await writeZeros(file, header, shape);
+    }
+    await syncContent(file);
+  } finally {
+    await file.close();
+  }
+}
+
+async function writeZeros(file: FileHandle, header: Buffer, { sizeBytes, isUrgent }: FileShape): Promise<void> {
+  const part = Buffer.alloc(Math.min(sizeBytes, syncBytes));
+  part.set(header);
+  for (let offset = 0; offset < sizeBytes; ) {
+    const at = offset % syncBytes;
+    if (offset > 0 && at === 0) {
+      await syncContent(file);
+      part.fill(0, 0, header.length);
+    }
+    const length = Math.min(isUrgent?.() === false ? smallPieceBytes : syncBytes, syncBytes - at, sizeBytes - offset);
+    const { bytesWritten } = await file.write(part, at, length, offset);
+    if (bytesWritten === 0) throw new Error('the file system accepts no more bytes');
+    offset += bytesWritten;
   }
 }

@@ -28,7 +28,7 @@ export interface MemoryStoreOptions {
   readonly nodeId: string;
   /** Used for a blank disk. Otherwise the disk keeps its own incarnation. */
   readonly incarnation: string;
-  /** As for a `LevelStore`. */
+  /** As for a `LevelDbStore`. */
   readonly levelMax?: number;
   /**
    * Decides when a write of about `bytes` becomes durable by calling `run`, exactly once and in any order. By default

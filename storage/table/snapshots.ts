@@ -10,7 +10,7 @@ import type { Callback, Chunk, Row, RowReader, SnapshotReader, SnapshotReceiver,
 import { TableDatabase, type TablePlace, type TableSnapshot } from './table-database.ts';
 
 /** Reads the rows of the newest checkpoint. If a row fails its checksum, `next` reports `CORRUPT_STORAGE`. */
-export class LevelRowReader implements RowReader {
+export class LevelDbRowReader implements RowReader {
   readonly #snapshot: TableSnapshot;
   readonly #path: string;
 
@@ -29,7 +29,7 @@ export class LevelRowReader implements RowReader {
 }
 
 /** Reads the rows of the newest checkpoint as chunks. */
-export class LevelSnapshotReader implements SnapshotReader {
+export class LevelDbSnapshotReader implements SnapshotReader {
   readonly #snapshot: TableSnapshot;
   readonly #path: string;
   /** Rows that were read from the table and are not yet in a chunk. */
@@ -98,7 +98,7 @@ function closeQuietly(snapshot: TableSnapshot): void {
 const unfinished = ({ configuration }: SnapshotHead): SnapshotHead => ({ position: emptyLog.base, configuration });
 
 /** Builds `table-N` beside the current table. Nothing refers to it until it is installed. */
-export class LevelSnapshotReceiver implements SnapshotReceiver {
+export class LevelDbSnapshotReceiver implements SnapshotReceiver {
   readonly head: SnapshotHead;
   readonly #place: TablePlace;
   #table: TableDatabase | undefined;

@@ -8,7 +8,7 @@ import { SnapshotSender } from '../../src/node/snapshots/sender.ts';
 import { systemClock } from '../../src/platform/index.ts';
 import { decodeValue, encodeValue } from '../../src/transport/codec/msgpack.ts';
 import type { Packet, PeerTransport, Value } from '../../src/transport/index.ts';
-import { chainOf, LevelStore, type Opened } from '../../storage/index.ts';
+import { chainOf, LevelDbStore, type Opened } from '../../storage/index.ts';
 import { idleHandlers } from '../node/forwarding/forward-handlers.ts';
 import { DirectoriesCopy, levelOf, type Release, releases, wireSamples } from './golden.ts';
 import { settled } from './stored-state.ts';
@@ -94,7 +94,7 @@ it.each(releases)(
 );
 
 /** What a leader sends of its newest checkpoint to a peer that acknowledges each chunk at once. */
-function sentFrom(store: LevelStore, level: number): Promise<readonly Value[]> {
+function sentFrom(store: LevelDbStore, level: number): Promise<readonly Value[]> {
   return new Promise((resolve, reject) => {
     const sent = new Sent((body) => {
       const [kind, id, number]: readonly unknown[] = Array.isArray(body) ? body : [];
@@ -118,9 +118,9 @@ function sentFrom(store: LevelStore, level: number): Promise<readonly Value[]> {
 it.each(releases)('sends a snapshot in the format of release %s, and receives one that it sent', async (release) => {
   const level = levelOf[release];
   using copy = new DirectoriesCopy({ release, name: 'one-node-stopped' });
-  const member = new LevelStore({ dataDir: copy.of('a'), nodeId: 'a', chainOf, levelMax: level });
+  const member = new LevelDbStore({ dataDir: copy.of('a'), nodeId: 'a', chainOf, levelMax: level });
   await settled<Opened>((done) => member.open(() => undefined, done));
-  const joining = new LevelStore({ dataDir: copy.of('b'), nodeId: 'b', chainOf, levelMax: level });
+  const joining = new LevelDbStore({ dataDir: copy.of('b'), nodeId: 'b', chainOf, levelMax: level });
   await settled<Opened>((done) => joining.open(() => undefined, done));
   const configuration = { voters: [], outgoing: [], learners: [] };
   await settled((done) => joining.form({ clusterId: 'c'.repeat(32), configuration }, done));

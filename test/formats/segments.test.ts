@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { expect, it, onTestFinished } from 'vitest';
-import { LevelMachine } from '../storage/level-machine.ts';
+import { LevelDbMachine } from '../storage/leveldb-machine.ts';
 import { asked, entriesAfter, genesis, start, write } from '../storage/samples.ts';
 
 it('a data directory of format 4 keeps the bytes of its identity and of a finished segment', async () => {
-  const machine = await LevelMachine.make({ log: 'segments', random: () => '1'.repeat(32) });
+  const machine = await LevelDbMachine.make({ log: 'segments', random: () => '1'.repeat(32) });
   onTestFinished(() => machine.remove());
   const { store } = await machine.open();
   await asked((done) => store.form(genesis, done));

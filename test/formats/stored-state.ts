@@ -3,7 +3,7 @@ import { defaultTableLimits } from '../../src/commands/index.ts';
 import { decodeBatch } from '../../src/node/state/batch-codec.ts';
 import { TableLoader } from '../../src/node/state/table-loader.ts';
 import type { Table } from '../../src/table/index.ts';
-import { type Callback, chainOf, type Identity, LevelStore, type Opened } from '../../storage/index.ts';
+import { type Callback, chainOf, type Identity, LevelDbStore, type Opened } from '../../storage/index.ts';
 
 /** The outcome of a call of the store as a promise. */
 export const settled = <T>(start: (done: Callback<T>) => void): Promise<T> =>
@@ -21,7 +21,7 @@ export interface StoredState {
 
 /** Opens the data directory of a member, and closes it again. */
 export async function readState(dataDir: string, nodeId: string): Promise<StoredState> {
-  const store = new LevelStore({ dataDir, nodeId, chainOf, levelMax: 3 });
+  const store = new LevelDbStore({ dataDir, nodeId, chainOf, levelMax: 3 });
   const stored = new TableLoader(defaultTableLimits);
   const letters = new Set<string>();
   const opened = await settled<Opened>((done) =>
@@ -43,7 +43,7 @@ export async function readState(dataDir: string, nodeId: string): Promise<Stored
 
 /** Records a feature level in the data directory of a member. */
 export async function raiseStoredLevel(dataDir: string, nodeId: string, level: number): Promise<void> {
-  const store = new LevelStore({ dataDir, nodeId, levelMax: level });
+  const store = new LevelDbStore({ dataDir, nodeId, levelMax: level });
   await settled<Opened>((done) => store.open(() => undefined, done));
   await settled((done) => store.raiseLevel(level, done));
   await settled((done) => store.close(done));

@@ -18,6 +18,12 @@ const anyEvent = fc.oneof(
   fc.record({ kind: fc.constant('snapshot' as const), ends: fc.constantFrom('delivered', 'failed', 'under way') }),
 );
 
+function unacknowledgedBytes({ match, next }: Progress): number {
+  if (next === match + 1) return 0;
+  const entries = log.batch(match + 1, { entriesMax: next - 1 - match, bytesMax: Number.POSITIVE_INFINITY });
+  return entries.reduce((sum, { payload }) => sum + payload.length, 0);
+}
+
 test('for any replies in any order, match never decreases, next stays above it, and the window is bounded', () => {
   fc.assert(
     fc.property(fc.array(anyEvent, { maxLength: 60 }), (events) => {
@@ -44,9 +50,9 @@ test('for any replies in any order, match never decreases, next stays above it, 
 
         expect(progress.match).toBeGreaterThanOrEqual(match);
         expect(progress.next).toBeGreaterThan(progress.match);
-        expect(progress.flightBytes).toBeGreaterThanOrEqual(0);
-        expect(progress.flightBytes).toBeLessThanOrEqual(limits.inflightBytesMax + 30);
-        if (progress.mode !== 'replicate') expect(progress.flightBytes).toBe(0);
+        if (progress.mode === 'replicate') {
+          expect(unacknowledgedBytes(progress)).toBeLessThanOrEqual(limits.inflightBytesMax + 30);
+        }
         match = progress.match;
       }
     }),
@@ -54,17 +60,17 @@ test('for any replies in any order, match never decreases, next stays above it, 
   );
 });
 
-test('bytes in flight return to 0 when everything is acknowledged (S30)', () => {
+test('a window that is full of bytes opens again when everything is acknowledged (S30)', () => {
   const progress = new Progress('b', { next: 1, since: 0, contactAt: 0 });
   progress.sent(log.batch(1, { entriesMax: 1, bytesMax: 99 }), 0);
   progress.accepted(accepted({ term: 5, request: 1, match: 1 }), 1, 0);
+  const oneByte = { ...limits, inflightBytesMax: 1 };
   while (progress.isOpen(limits)) progress.sent(log.batch(progress.next, { entriesMax: 3, bytesMax: 99 }), 0);
-  const full = progress.flightBytes;
+  expect(progress.isOpen(oneByte)).toBe(false);
 
   progress.accepted(accepted({ term: 5, request: 5, match: progress.next - 1 }), 5, 0);
 
-  expect(full).toBeGreaterThan(0);
-  expect(progress.flightBytes).toBe(0);
+  expect(progress.isOpen(oneByte)).toBe(true);
 });
 
 test('replies to requests sent before the progress was created are ignored (S25)', () => {

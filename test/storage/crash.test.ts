@@ -5,8 +5,8 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { Level } from 'level';
 import { afterEach, describe, expect, test } from 'vitest';
-import type { LevelStore, LevelStoreOptions } from '../../storage/index.ts';
-import { LevelMachine, reasonOf } from './level-machine.ts';
+import type { LevelDbStore, LevelDbStoreOptions } from '../../storage/index.ts';
+import { LevelDbMachine, reasonOf } from './leveldb-machine.ts';
 import {
   asked,
   checkpoint,
@@ -20,13 +20,15 @@ import {
   write,
 } from './samples.ts';
 
-const machines: LevelMachine[] = [];
+const machines: LevelDbMachine[] = [];
 afterEach(async () => {
   for (const machine of machines.splice(0)) await machine.remove();
 });
 
-async function member(options: Partial<LevelStoreOptions> = {}): Promise<{ machine: LevelMachine; store: LevelStore }> {
-  const machine = await LevelMachine.make(options);
+async function member(
+  options: Partial<LevelDbStoreOptions> = {},
+): Promise<{ machine: LevelDbMachine; store: LevelDbStore }> {
+  const machine = await LevelDbMachine.make(options);
   machines.push(machine);
   const { store } = await machine.open();
   await asked((done) => store.form(genesis, done));
@@ -34,7 +36,7 @@ async function member(options: Partial<LevelStoreOptions> = {}): Promise<{ machi
 }
 
 /** What a crash now would leave. */
-async function crashed(machine: LevelMachine): Promise<LevelMachine> {
+async function crashed(machine: LevelDbMachine): Promise<LevelDbMachine> {
   const copy = await machine.crashed();
   machines.push(copy);
   return copy;
@@ -44,8 +46,8 @@ const termOne = { term: 1, votedFor: undefined };
 
 /** Writes entries one by one and says each index once it is durable. */
 const writer = `
-  const { LevelStore, chainOf } = await import(process.argv[1]);
-  const store = new LevelStore({ dataDir: process.argv[2], nodeId: 'n1' });
+  const { LevelDbStore, chainOf } = await import(process.argv[1]);
+  const store = new LevelDbStore({ dataDir: process.argv[2], nodeId: 'n1' });
   const none = { hardState: undefined, install: undefined, base: undefined, truncateFrom: undefined, entries: [] };
   const asked = (call) => new Promise((resolve, reject) => call((o) => (o.ok ? resolve(o.value) : reject(o.error))));
   await asked((done) => store.open(() => undefined, done));
@@ -62,7 +64,7 @@ const writer = `
 const built = fileURLToPath(new URL('../../dist/unbundled/storage/index.js', import.meta.url));
 
 test('a process killed while it writes has everything it acknowledged', async () => {
-  const machine = await LevelMachine.make();
+  const machine = await LevelDbMachine.make();
   machines.push(machine);
   const child = spawn(process.execPath, ['--input-type=module', '-e', writer, built, machine.dataDir]);
   let acknowledged = 0;
@@ -157,7 +159,7 @@ describe('a crash while a snapshot is received', () => {
 
 test('a crash while a node becomes a member leaves it blank, and moves the partial data aside', async () => {
   const { machine } = await member();
-  const blank = await LevelMachine.make();
+  const blank = await LevelDbMachine.make();
   machines.push(blank);
   await blank.open();
   await blank.stop();
@@ -173,7 +175,7 @@ test('a crash while a node becomes a member leaves it blank, and moves the parti
 
 describe('the watermark', () => {
   /** A member whose timers fire only when told. */
-  async function watched(options: Partial<LevelStoreOptions> = {}) {
+  async function watched(options: Partial<LevelDbStoreOptions> = {}) {
     const timers = new Set<() => void>();
     const after = (_: number, fire: () => void): { cancel(): void } => {
       timers.add(fire);
@@ -189,13 +191,13 @@ describe('the watermark', () => {
   }
 
   /** What `machine` says after a crash that cost it its whole write-ahead log from `offset` on. */
-  async function afterLoss(machine: LevelMachine, offset: number): Promise<string> {
+  async function afterLoss(machine: LevelDbMachine, offset: number): Promise<string> {
     const image = await crashed(machine);
     await truncate(await image.newest('log', '.log'), offset);
     return reasonOf(image);
   }
 
-  const sizeOf = async (machine: LevelMachine): Promise<number> =>
+  const sizeOf = async (machine: LevelDbMachine): Promise<number> =>
     (await readFile(await machine.newest('log', '.log'))).length;
 
   test('records a new term and vote before their write is acknowledged', async () => {

@@ -6,12 +6,12 @@ import { directoryTagOf, encodeEntry } from '../../storage/format/record.ts';
 import type { Opened } from '../../storage/index.ts';
 import { recordsIn } from './consistency/byte-classes.ts';
 import { never } from './consistency/verdict.ts';
-import { alter, flipBit, type LevelMachine, openBare, reasonOf, usedMachine } from './level-machine.ts';
+import { alter, flipBit, type LevelDbMachine, openBare, reasonOf, usedMachine } from './leveldb-machine.ts';
 import { entriesAfter, lastOf, write } from './samples.ts';
 
 /** A member that was used and stopped in good order; each test damages a copy. */
-let original: { machine: LevelMachine; entries: readonly Entry[] };
-const copies: LevelMachine[] = [];
+let original: { machine: LevelDbMachine; entries: readonly Entry[] };
+const copies: LevelDbMachine[] = [];
 
 beforeAll(async () => {
   original = await usedMachine();
@@ -21,13 +21,13 @@ afterEach(async () => {
 });
 afterAll(() => original.machine.remove());
 
-async function copyOf(machine: LevelMachine): Promise<LevelMachine> {
+async function copyOf(machine: LevelDbMachine): Promise<LevelDbMachine> {
   const copy = await machine.crashed();
   copies.push(copy);
   return copy;
 }
 
-const damaged = (): Promise<LevelMachine> => copyOf(original.machine);
+const damaged = (): Promise<LevelDbMachine> => copyOf(original.machine);
 
 const entriesIn = (found: Opened): readonly number[] =>
   found.kind === 'member' ? found.restored.entries.map((entry) => entry.index) : [];
@@ -115,7 +115,7 @@ describe('a log damaged in the middle', () => {
 
 describe('a truncated log', () => {
   /** A copy with one write more than its watermark knows, which is what a crash leaves. */
-  async function crashedAfterAWrite(): Promise<{ machine: LevelMachine; last: number }> {
+  async function crashedAfterAWrite(): Promise<{ machine: LevelDbMachine; last: number }> {
     const living = await damaged();
     const { store } = await living.open({ after: never });
     const more = entriesAfter(lastOf([...original.entries]), 1, { bytes: 4_096 });

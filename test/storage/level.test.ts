@@ -1,10 +1,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { afterEach, describe, expect, it } from 'vitest';
 import { MemoryDisk, MemoryStore, type Store } from '../../storage/index.ts';
-import { LevelMachine } from './level-machine.ts';
+import { LevelDbMachine } from './leveldb-machine.ts';
 import { asked, genesis, openStore } from './samples.ts';
 
-const machines: LevelMachine[] = [];
+const machines: LevelDbMachine[] = [];
 
 afterEach(async () => {
   for (const machine of machines.splice(0)) await machine.remove();
@@ -13,8 +13,8 @@ afterEach(async () => {
 /** Opens the data of one node as versions that know levels up to the given one do. */
 type Opens = (levelMax: number) => Store;
 
-async function onDisk(): Promise<{ readonly open: Opens; readonly machine: LevelMachine }> {
-  const machine = await LevelMachine.make();
+async function onDisk(): Promise<{ readonly open: Opens; readonly machine: LevelDbMachine }> {
+  const machine = await LevelDbMachine.make();
   machines.push(machine);
   return { machine, open: (levelMax) => machine.store({ levelMax }) };
 }

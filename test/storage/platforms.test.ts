@@ -3,12 +3,12 @@ import { open } from 'node:fs/promises';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { syncContent, syncFile } from '../../storage/descriptor-sync.ts';
 import { systemError, wrapSyncs } from './file-calls.ts';
-import { LevelMachine } from './level-machine.ts';
+import { LevelDbMachine } from './leveldb-machine.ts';
 import { asked, checkpoint, entriesAfter, genesis, positionOf, start, write } from './samples.ts';
 
 const here = { platform: process.platform };
 const undo: (() => void)[] = [];
-const machines: LevelMachine[] = [];
+const machines: LevelDbMachine[] = [];
 afterEach(async () => {
   for (const machine of machines.splice(0)) await machine.remove();
   for (const step of undo.splice(0)) step();
@@ -28,8 +28,8 @@ function refuseToSyncDirectories(code: string): void {
   undo.push(() => refusing[Symbol.dispose]());
 }
 
-async function make(): Promise<LevelMachine> {
-  const machine = await LevelMachine.make();
+async function make(): Promise<LevelDbMachine> {
+  const machine = await LevelDbMachine.make();
   machines.push(machine);
   return machine;
 }

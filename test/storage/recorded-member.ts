@@ -4,22 +4,22 @@ import { onTestFinished } from 'vitest';
 import { copiesRoot, type Image, imageOf } from './consistency/image.ts';
 import { StoreRecorder } from './consistency/store-recorder.ts';
 import { checkDirectory, never } from './consistency/verdict.ts';
-import { LevelMachine } from './level-machine.ts';
+import { LevelDbMachine } from './leveldb-machine.ts';
 import { asked, entriesAfter, genesis } from './samples.ts';
 
 /** A running member of term 1, with the states that it has acknowledged. It is removed after the test. */
 export class RecordedMember {
-  readonly machine: LevelMachine;
+  readonly machine: LevelDbMachine;
   recorder: StoreRecorder;
 
-  private constructor(machine: LevelMachine, recorder: StoreRecorder) {
+  private constructor(machine: LevelDbMachine, recorder: StoreRecorder) {
     this.machine = machine;
     this.recorder = recorder;
   }
 
   static async with(log: 'LevelDB' | 'segments'): Promise<RecordedMember> {
     const root = await mkdtemp(join(copiesRoot, 'holdfast-store-'));
-    const machine = new LevelMachine(root, { log, levelMax: 3, after: never });
+    const machine = new LevelDbMachine(root, { log, levelMax: 3, after: never });
     onTestFinished(() => machine.remove());
     const { store } = await machine.open();
     await asked((done) => store.form(genesis, done));
@@ -41,7 +41,7 @@ export class RecordedMember {
     return asked((done) => this.recorder.store.raiseLevel(level, done));
   }
 
-  async restart(...options: Parameters<LevelMachine['open']>): Promise<void> {
+  async restart(...options: Parameters<LevelDbMachine['open']>): Promise<void> {
     await this.machine.stop();
     this.recorder = new StoreRecorder((await this.machine.open(...options)).store, this.recorder.expected);
   }

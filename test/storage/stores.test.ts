@@ -1,6 +1,6 @@
 import { MemoryDisk, MemoryStore } from '../../storage/index.ts';
 import { storeContract } from './contract.ts';
-import { LevelMachine } from './level-machine.ts';
+import { LevelDbMachine } from './leveldb-machine.ts';
 import { snapshotContract } from './snapshot-contract.ts';
 import type { Machine } from './store-harness.ts';
 
@@ -18,8 +18,8 @@ async function memoryMachine(): Promise<Machine> {
 }
 
 storeContract('MemoryStore', memoryMachine);
-storeContract('LevelStore', () => LevelMachine.make());
+storeContract('LevelDbStore', () => LevelDbMachine.make());
 snapshotContract('MemoryStore', memoryMachine);
-snapshotContract('LevelStore', () => LevelMachine.make());
-storeContract('LevelStore with segments', () => LevelMachine.make({ log: 'segments' }));
-snapshotContract('LevelStore with segments', () => LevelMachine.make({ log: 'segments' }));
+snapshotContract('LevelDbStore', () => LevelDbMachine.make());
+storeContract('LevelDbStore with segments', () => LevelDbMachine.make({ log: 'segments' }));
+snapshotContract('LevelDbStore with segments', () => LevelDbMachine.make({ log: 'segments' }));

@@ -1,5 +1,5 @@
 import { createServer } from 'node:net';
-import { chainOf, type DirectoryLock, LevelStore } from '../../../storage/index.ts';
+import { chainOf, type DirectoryLock, LevelDbStore } from '../../../storage/index.ts';
 import { knownLevels } from '../../commands/index.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
 import { errorFor, type Failure, type NodeStatus, withOutage } from '../../gateway/index.ts';
@@ -107,7 +107,7 @@ export class NodeHost implements NodeEnvironment {
     this.#service = new LockService({ clock, logger, access: settings.access, node: () => this.runtime });
     this.runtime = new Runtime({
       nodeId,
-      store: new LevelStore({
+      store: new LevelDbStore({
         dataDir,
         nodeId,
         levelMax: knownLevels.max,

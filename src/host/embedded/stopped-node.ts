@@ -1,6 +1,6 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { copyDataDir, LevelStore } from '../../../storage/index.ts';
+import { copyDataDir, LevelDbStore } from '../../../storage/index.ts';
 import { knownLevels } from '../../commands/index.ts';
 import { BackendError, DataDirInUseError } from '../../errors.ts';
 import { readStoredBackup, type StoredBackup } from '../../node/index.ts';
@@ -17,7 +17,7 @@ export async function backupOfStoppedNode(dataDir: string, near: string): Promis
     const { nodeId } = await new Promise<{ readonly nodeId: string }>((resolve, reject) =>
       copyDataDir(dataDir, copy, (outcome) => (outcome.ok ? resolve(outcome.value) : reject(outcome.error))),
     );
-    const store = new LevelStore({ dataDir: copy, nodeId, levelMax: knownLevels.max });
+    const store = new LevelDbStore({ dataDir: copy, nodeId, levelMax: knownLevels.max });
     return await new Promise<StoredBackup>((resolve, reject) =>
       readStoredBackup(store, (outcome) => (outcome.ok ? resolve(outcome.value) : reject(outcome.error))),
     );

@@ -9,7 +9,7 @@ import { HoldView } from '../holds/hold-view.ts';
 import { type AcquireRequest, isRepeatable, nameOf, partsOf } from '../requests/acquire-request.ts';
 import { errorForAnswer } from '../requests/answer-errors.ts';
 import type { AskPosition, NotGranted, SessionTermination, WaitReport } from '../requests/reply-handler.ts';
-import type { RequestSession, SessionDeps } from '../requests/session-deps.ts';
+import type { RequestSession, SessionDeps } from '../requests/request-session.ts';
 import { WaitSurvey } from './wait-survey.ts';
 
 export interface AcquireParams {
@@ -40,8 +40,8 @@ export interface AcquisitionDeps extends Pick<SessionDeps, 'clock' | 'gateway' |
   readonly again: (acquisition: Acquisition) => void;
 }
 
-/** One entry that the cluster has granted. */
-interface Entry {
+/** What the cluster has granted for one lock of the request. See `Grant`. */
+interface Reentry {
   readonly grant: Grant;
   readonly terms: GrantTerms;
 }
@@ -54,7 +54,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   readonly #startedAt: number;
   readonly #done: (outcome: AcquireOutcome<HoldView>) => void;
   /** Those of the last grant, one for each lock. */
-  #entries: readonly Entry[] = none;
+  #reentries: readonly Reentry[] = none;
 
   /** `startedAt`: when the caller asked for the lock, on the monotonic clock. `done` is called once. */
   constructor(
@@ -110,11 +110,11 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     grants.setOpen(this, false);
     if (request.kind === 'take-over') this.#deps.changes.tell(() => session.resumeParked());
     if (answer.kind !== 'granted') return;
-    const enter = (name: string, at: number, terms: GrantTerms): Entry => ({
+    const enter = (name: string, at: number, terms: GrantTerms): Reentry => ({
       grant: grants.enter({ name, token: answer.token + at }, terms, this.#mayReenter),
       terms,
     });
-    this.#entries =
+    this.#reentries =
       request.kind === 'acquire-all'
         ? request.parts.map((part, at) =>
             enter(part.name, at, {
@@ -128,29 +128,29 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   }
 
   /**
-   * An entry of a hold whose maximum hold time has passed in this process is of no use:
+   * A reentry of a hold whose maximum hold time has passed in this process is of no use:
    *
    *   1. The deadline of caller A passes, and its handle is lost.
    *   2. Before the cluster ends the hold, caller B of the same owner enters it.
    *
-   * B puts its entry back, and asks again after the next heartbeat. Callers that asked again at once could keep the hold
+   * B puts its reentry back, and asks again after the next heartbeat. Callers that asked again at once could keep the hold
    * alive by entering it in turns.
    */
   protected claim(session: AcquiringSession): AcquireOutcome<HoldView> | 'wait' | 'retry' {
     const { request } = this;
     if (this.#mayReenter && session.grants.isTakingOver(nameOf(request))) return 'wait';
-    for (const { grant } of this.#entries) grant.checkDeadline();
-    if (this.#entries.some(({ grant }) => grant.cause?.reason === 'overdue')) {
+    for (const { grant } of this.#reentries) grant.checkDeadline();
+    if (this.#reentries.some(({ grant }) => grant.cause?.reason === 'overdue')) {
       this.putBack();
       return request.kind === 'acquire-all' && request.waits ? 'retry' : { kind: 'busy' };
     }
-    const [hold, ...others] = this.#entries.map(({ grant, terms }) => new HoldView(grant, terms));
+    const [hold, ...others] = this.#reentries.map(({ grant, terms }) => new HoldView(grant, terms));
     return hold === undefined ? 'retry' : { kind: 'granted', hold, others };
   }
 
   /** A hold that was taken over is not released, because its lock would then be free. */
   protected putBack(): void {
-    for (const { grant, terms } of this.#entries) {
+    for (const { grant, terms } of this.#reentries) {
       if (this.request.kind === 'take-over') grant.leaveUnused(terms.options);
       else grant.putBack();
     }
@@ -194,7 +194,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   }
 }
 
-const none: readonly Entry[] = [];
+const none: readonly Reentry[] = [];
 
 const plainTerms: Readonly<Record<'X' | 'W', GrantTerms>> = {
   X: { mode: 'X', permits: 1, owner: undefined, options: undefined },

@@ -2,7 +2,7 @@ import type { Timer } from '../../platform/index.ts';
 import { type AcquireOutcome, type AcquireParams, measure } from '../acquire/acquisition.ts';
 import type { HoldView } from '../holds/hold-view.ts';
 import type { AbandonReason, AskPosition } from '../requests/reply-handler.ts';
-import type { SessionDeps } from '../requests/session-deps.ts';
+import type { SessionDeps } from '../requests/request-session.ts';
 
 export interface LocalWaiterDeps extends Pick<SessionDeps, 'clock' | 'metrics'> {
   /** When the caller asked for the lock, on the monotonic clock. */

@@ -9,7 +9,7 @@ import {
   type TerminationCause,
   whenAnswered,
 } from '../requests/reply-handler.ts';
-import type { RequestSession } from '../requests/session-deps.ts';
+import type { RequestSession } from '../requests/request-session.ts';
 import { GrantRequest } from './grant-request.ts';
 
 /** `waits`: false makes one attempt. `limitMs`: milliseconds until the upgrade is given up; absent: no limit. */

@@ -10,7 +10,7 @@ import type {
   SessionTermination,
   WaitReport,
 } from '../requests/reply-handler.ts';
-import type { RequestSession } from '../requests/session-deps.ts';
+import type { RequestSession } from '../requests/request-session.ts';
 import type { StateChanges } from '../state-changes.ts';
 
 /** How long a call that was given up waits to learn the outcome of its request, in milliseconds. */
@@ -18,7 +18,7 @@ const answerMs = 10;
 
 type Stage<Session> =
   | { readonly kind: 'unsent' | 'settled' }
-  /** `removals`: see `Leftovers`. */
+  /** `removals`: see `UnreportedLosses`. */
   | { readonly kind: 'sent'; readonly session: Session; readonly sequence: Sequence; readonly removals: number }
   | { readonly kind: 'cancelling'; readonly session: Session; readonly why: AbandonReason }
   /** Both are parked in the session: one to hand its grant to the caller, the other to ask again. */
@@ -72,7 +72,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   protected settled?(): void;
   /** Finds out what the request waits for, when its time limit has passed. */
   protected survey?(session: Session, sequence: Sequence): WaitReport;
-  /** The locks whose leftovers can have caused this refusal. */
+  /** The locks whose unreported losses can have caused this refusal. */
   protected causesOf(refusal: Answer): readonly string[] {
     return refusal.kind === 'deadlock' ? refusal.cycle.map(({ lock }) => lock) : [];
   }
@@ -82,7 +82,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     if (this.#stage.kind !== 'unsent') return false;
     this.wasQueued = false;
     const sequence = session.ask(this.prepare(session), this);
-    if (session.isOpen) this.#stage = { kind: 'sent', session, sequence, removals: session.deps.leftovers.removals };
+    if (session.isOpen) this.#stage = { kind: 'sent', session, sequence, removals: session.deps.unreported.removals };
     return true;
   }
 
@@ -135,9 +135,9 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     }
     if (answer.kind === 'busy') return this.#settle({ kind: 'busy' });
     const causes = this.causesOf(answer);
-    const { leftovers } = session.deps;
-    if (causes.some((name) => leftovers.has(name))) this.#retry(session);
-    else if (causes.length > 0 && leftovers.removals !== stage.removals) this.#askAgain(session);
+    const { unreported } = session.deps;
+    if (causes.some((name) => unreported.has(name))) this.#retry(session);
+    else if (causes.length > 0 && unreported.removals !== stage.removals) this.#askAgain(session);
     else this.#settle({ kind: 'failed', error: this.errorFor(answer) });
   }
 

@@ -2,7 +2,7 @@ import { type Answer, abandonLevel, type HoldName, type HoldOptions, type Mode }
 import type { ForcedBy } from '../../errors.ts';
 import type { Timer } from '../../platform/index.ts';
 import { type ReplyHandler, type TerminationCause, whenAnswered } from '../requests/reply-handler.ts';
-import type { RequestSession } from '../requests/session-deps.ts';
+import type { RequestSession } from '../requests/request-session.ts';
 import { unknownHold } from '../requests/termination-cause.ts';
 import { maxHoldMargin } from '../session-lease.ts';
 import type { Conversions, ConvertedGrant } from './conversion.ts';
@@ -15,7 +15,7 @@ export interface GrantWatcher {
   contended(): void;
 }
 
-/** One holder of a grant: a handle, a reentrant entry or a local turn. */
+/** One holder of a grant: a handle, a reentrant acquire or a local turn. */
 export interface GrantView extends GrantWatcher {
   readonly options: HoldOptions | undefined;
   lose(cause: TerminationCause, by: EndedBy): void;
@@ -30,7 +30,7 @@ export interface GrantRegistry {
   count(grant: Grant, change: 1 | -1): void;
   /** Returns the grant that stood for a revocation of the new token, if one came first. */
   moved(grant: Grant, from: number): Grant | undefined;
-  /** The cluster has no entry of this grant that this process knows of. */
+  /** The cluster has no reentry of this grant that this process knows of. */
   emptied(grant: Grant): void;
 }
 
@@ -40,8 +40,8 @@ const overdue: TerminationCause = { reason: 'overdue', text: 'its maximum hold h
  * One hold of the cluster, from the first answer that grants it until the cluster has ended it. It keeps its identity
  * through upgrades, and has one deadline and one way to be lost, `end`.
  *
- * The cluster counts one *entry* for each granted request, so more than one only for a reentrant lock. An entry is either
- * put back, or used by a *view* until that is released or lost. Callers of one process can use an entry in turns.
+ * The cluster counts one *reentry* for each granted request, so more than one only for a reentrant lock. A reentry is either
+ * put back, or used by a *view* until that is released or lost. Callers of one process can use a reentry in turns.
  */
 export class Grant implements ConvertedGrant {
   readonly session: RequestSession;
@@ -52,14 +52,14 @@ export class Grant implements ConvertedGrant {
   readonly #registry: GrantRegistry;
   #token: number;
   #owner: string | undefined;
-  #entries = 0;
+  #reentries = 0;
   /** Entries that stay in the cluster without a view. */
   #unused = 0;
   readonly #held = new Set<GrantView>();
   #watchers: Set<GrantWatcher> | undefined;
   #cause: TerminationCause | undefined;
   /** The holder has lost it, and the cluster does not know that yet. */
-  #isLeftover = false;
+  #isUnreported = false;
   /** The longest lock delay and the shortest maximum hold time that the cluster may have for it. */
   #delayMs = 0;
   #holdMsMax = Number.POSITIVE_INFINITY;
@@ -104,7 +104,7 @@ export class Grant implements ConvertedGrant {
 
   /** Whether closing the session would skip a lock delay. `isLost`: the views that are held count as lost. */
   owesDelay(isLost: boolean): boolean {
-    return this.#delayMs > 0 && (this.#isLeftover || (isLost && this.#held.size > 0));
+    return this.#delayMs > 0 && (this.#isUnreported || (isLost && this.#held.size > 0));
   }
 
   /** The cluster may have made the hold with these options. */
@@ -117,10 +117,10 @@ export class Grant implements ConvertedGrant {
   enter(mode: Mode, owner: string | undefined): void {
     this.mode = mode;
     this.#owner = mode === 'X' ? owner : undefined;
-    this.#entries += 1;
+    this.#reentries += 1;
   }
 
-  /** Lets a view use an entry. It is lost at once if the grant is. */
+  /** Lets a view use a reentry. It is lost at once if the grant is. */
   add(view: GrantView): void {
     this.#held.add(view);
     this.#registry.count(this, 1);
@@ -137,7 +137,7 @@ export class Grant implements ConvertedGrant {
       this.#timer ??= changes.after(this.remainingMs, () => this.end(overdue, 'holder'));
   }
 
-  /** The view is not held any more. Its entry is not released: another view has it now, or the caller sees to it. */
+  /** The view is not held any more. Its reentry is not released: another view has it now, or the caller sees to it. */
   remove(view: GrantView): void {
     this.#held.delete(view);
     this.#registry.count(this, -1);
@@ -146,14 +146,14 @@ export class Grant implements ConvertedGrant {
     this.#trimDeadline();
   }
 
-  /** Releases the entry of a view, under the token that the hold has when all upgrades are withdrawn. */
+  /** Releases the reentry of a view, under the token that the hold has when all upgrades are withdrawn. */
   release(view: GrantView, handler: ReplyHandler): void {
     this.remove(view);
     this.conversions?.withdraw({ kind: 'abort', reason: 'the lock was released' });
     this.#afterConversions(() => this.putBack(handler));
   }
 
-  /** Releases an entry that no view uses. */
+  /** Releases a reentry that no view uses. */
   putBack(handler?: ReplyHandler): void {
     const answered = (answer: Answer): void => {
       this.noteAnswer(answer);
@@ -193,13 +193,13 @@ export class Grant implements ConvertedGrant {
   end(cause: TerminationCause, by: EndedBy): void {
     this.#cause ??= cause;
     const lost = [...this.#held];
-    const entries = lost.length + this.#unused;
+    const reentries = lost.length + this.#unused;
     this.#unused = 0;
     for (const view of lost) this.remove(view);
     for (const view of lost) view.lose(cause, by);
-    if (by === 'holder') return this.#giveUp(entries);
-    this.#setLeftover(false);
-    this.#leave(entries);
+    if (by === 'holder') return this.#giveUp(reentries);
+    this.#setUnreported(false);
+    this.#leave(reentries);
   }
 
   /** An upgrade was granted with this token. */
@@ -252,7 +252,7 @@ export class Grant implements ConvertedGrant {
     this.session.ask({ kind: 'begun', name: this.name, token: this.#token }, { answered, over: () => undefined });
   }
 
-  /** If only later entries have asked for a maximum hold time, the cluster has none, and the deadline goes with them. */
+  /** If only later reentries have asked for a maximum hold time, the cluster has none, and the deadline goes with them. */
   #trimDeadline(): void {
     if (this.#bounded === 0 && !Number.isFinite(this.#holdMsMax)) this.#deadline = undefined;
     if (this.#deadline !== undefined && this.#held.size > 0) return;
@@ -260,15 +260,15 @@ export class Grant implements ConvertedGrant {
     this.#timer = undefined;
   }
 
-  /** Tells the cluster that the holder has lost these entries. A release would skip the lock delay. */
-  #giveUp(entries: number): void {
-    if (entries === 0) return;
-    this.#setLeftover(true);
+  /** Tells the cluster that the holder has lost these reentries. A release would skip the lock delay. */
+  #giveUp(reentries: number): void {
+    if (reentries === 0) return;
+    this.#setUnreported(true);
     this.#afterConversions(() => {
       const { gateway, ttlMs } = this.session.deps;
-      if (this.#delayMs === 0) return this.#putBackAll(entries);
-      if (gateway.level < abandonLevel) return this.#awaitLeader(entries, ttlMs / 5);
-      const handler = whenAnswered(() => this.#leave(entries));
+      if (this.#delayMs === 0) return this.#putBackAll(reentries);
+      if (gateway.level < abandonLevel) return this.#awaitLeader(reentries, ttlMs / 5);
+      const handler = whenAnswered(() => this.#leave(reentries));
       this.session.ask({ kind: 'abandon', name: this.name, token: this.#token }, handler);
     });
   }
@@ -277,28 +277,28 @@ export class Grant implements ConvertedGrant {
    * Asks at this interval whether the leader has ended the hold at its maximum hold time. If the leader counts none, the
    * lock delay is waited for here.
    */
-  #awaitLeader(entries: number, intervalMs: number): void {
+  #awaitLeader(reentries: number, intervalMs: number): void {
     const { changes } = this.session.deps;
     this.#reportStart((isCounting) => {
-      if (isCounting) changes.after(intervalMs, () => this.#awaitLeader(entries, intervalMs));
-      else changes.after(this.#isCounted ? 0 : this.#delayMs, () => this.#putBackAll(entries));
+      if (isCounting) changes.after(intervalMs, () => this.#awaitLeader(reentries, intervalMs));
+      else changes.after(this.#isCounted ? 0 : this.#delayMs, () => this.#putBackAll(reentries));
     });
   }
 
-  #putBackAll(entries: number): void {
-    for (let entry = 0; entry < entries; entry += 1) this.putBack();
+  #putBackAll(reentries: number): void {
+    for (let reentry = 0; reentry < reentries; reentry += 1) this.putBack();
   }
 
-  #setLeftover(isLeftover: boolean): void {
-    this.#isLeftover = isLeftover;
-    if (isLeftover) this.session.deps.leftovers.add(this, [this.name]);
-    else this.session.deps.leftovers.remove(this);
+  #setUnreported(isUnreported: boolean): void {
+    this.#isUnreported = isUnreported;
+    if (isUnreported) this.session.deps.unreported.add(this, [this.name]);
+    else this.session.deps.unreported.remove(this);
   }
 
-  #leave(entries: number): void {
-    this.#entries -= entries;
-    if (this.#entries > 0) return;
-    if (this.#isLeftover) this.#setLeftover(false);
+  #leave(reentries: number): void {
+    this.#reentries -= reentries;
+    if (this.#reentries > 0) return;
+    if (this.#isUnreported) this.#setUnreported(false);
     this.#registry.emptied(this);
   }
 }

@@ -1,7 +1,7 @@
 import type { HoldName, HoldTerms, RevokedHold, Sequence } from '../../commands/index.ts';
 import { type AcquireRequest, partsOf } from '../requests/acquire-request.ts';
+import type { RequestSession } from '../requests/request-session.ts';
 import type { SequenceTracker } from '../requests/sequence-tracker.ts';
-import type { RequestSession } from '../requests/session-deps.ts';
 import { revocationCause } from '../requests/termination-cause.ts';
 import { Grant, type GrantRegistry } from './grant.ts';
 
@@ -14,7 +14,7 @@ export interface OpenRequest {
 export type GrantTerms = Omit<HoldTerms, 'options'> & { readonly options: HoldTerms['options'] | undefined };
 
 /**
- * The grants of one session, by token. Requests are executed and answered in any order, so the answer for a further entry
+ * The grants of one session, by token. Requests are executed and answered in any order, so the answer for a further reentry
  * can come when all others are gone, and a revocation can come before its grant. Such a grant is therefore remembered
  * until all requests are answered that could have got its token.
  */
@@ -24,7 +24,7 @@ export class Grants implements GrantRegistry {
   readonly #byToken = new Map<number, Grant>();
   /** The grants that are held and that their owner can enter again, by name. */
   readonly #enterable = new Map<string, Grant>();
-  /** Grants without entries, each with the last request that can have entered it. In the order of those requests. */
+  /** Grants without reentries, each with the last request that can have entered it. In the order of those requests. */
   readonly #remembered = new Map<Grant, Sequence>();
   /** The open requests that can give a hold a limit or a delay, by `keyOf`. */
   readonly #open = new Map<string, Set<OpenRequest>>();
@@ -52,7 +52,7 @@ export class Grants implements GrantRegistry {
     return this.#enterable.get(name)?.owner === owner;
   }
 
-  /** Whether a take-over is open. Only its answer tells the terms of the hold, which an entry may have entered already. */
+  /** Whether a take-over is open. Only its answer tells the terms of the hold, which its owner may have entered again already. */
   isTakingOver(name: string): boolean {
     return this.#open.has(keyOf(name, undefined));
   }
@@ -67,7 +67,7 @@ export class Grants implements GrantRegistry {
   }
 
   /**
-   * Counts an entry that the cluster has granted. `mayReenter`: it can be a further entry of a hold that is not known here
+   * Counts a reentry that the cluster has granted. `mayReenter`: it can be a further reentry of a hold that is not known here
    * yet. The hold then has the options of the request that was executed first, which can be any open one of this owner.
    */
   enter(hold: HoldName, { mode, owner, options }: GrantTerms, mayReenter: boolean): Grant {

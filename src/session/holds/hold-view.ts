@@ -3,7 +3,7 @@ import { type ForcedBy, LockLostError } from '../../errors.ts';
 import type { PendingRelease } from '../pending-releases.ts';
 import { shownHold } from '../requests/answer-errors.ts';
 import type { PendingCall, ReleaseOutcome, ReplyHandler, TerminationCause } from '../requests/reply-handler.ts';
-import type { SessionDeps } from '../requests/session-deps.ts';
+import type { SessionDeps } from '../requests/request-session.ts';
 import { unknownHold } from '../requests/termination-cause.ts';
 import { uptimeEveryMsAtGrant } from '../session-lease.ts';
 import { type ConversionOutcome, type ConversionParams, Conversions } from './conversion.ts';
@@ -54,7 +54,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   #proclamations: Proclamations | undefined;
   #isInJeopardy = false;
 
-  /** Uses an entry of the grant. Call it only while the session is certainly alive. */
+  /** Uses a reentry of the grant. Call it only while the session is certainly alive. */
   constructor(grant: Grant, { permits, owner, options }: Omit<GrantTerms, 'mode'>, turn = 1) {
     const { session } = grant;
     this.grant = grant;

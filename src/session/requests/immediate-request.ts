@@ -2,7 +2,7 @@ import type { Answer, OperatorRequest, RequestBody } from '../../commands/index.
 import type { LockError, LockOutcome } from '../../errors.ts';
 import { timeoutError } from '../../gateway/index.ts';
 import type { ReplyHandler, SessionTermination } from './reply-handler.ts';
-import type { RequestSession, SessionDeps } from './session-deps.ts';
+import type { RequestSession, SessionDeps } from './request-session.ts';
 
 /** The parameters of a request that never waits in a queue. */
 export interface ImmediateRequestParams {

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { readHostRecord, writeHostRecord } from '../../../src/host/embedded/index.ts';
 import { HostTerm } from '../../../src/host/shared/host-term.ts';
 import { type FleetProvider, Holdfast, type SharedNodeOptions } from '../../../src/index.ts';
-import { LevelStore, lockDataDir } from '../../../storage/index.ts';
+import { LevelDbStore, lockDataDir } from '../../../storage/index.ts';
 import { quick, temporaryDirectory } from '../../api/real-cluster.ts';
 
 let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
@@ -53,7 +53,7 @@ it('one of several processes hosts the node, and another takes over when it clos
 });
 
 it('the table is checkpointed early, so that the next host has few entries to apply', async () => {
-  const checkpoint = vi.spyOn(LevelStore.prototype, 'checkpoint');
+  const checkpoint = vi.spyOn(LevelDbStore.prototype, 'checkpoint');
   onTestFinished(() => checkpoint.mockRestore());
   const lock = (await share()).createLock('job');
 

@@ -34,8 +34,8 @@ export const delayMutants: readonly Mutant[] = [
     id: 'delay-makes-deadlocks',
     guard: 'a request that waits for the end of a delay waits for no holder',
     in: 'Search',
-    find: "mode === 'S' && lock.hasPermits(entry.permits)",
-    plant: "mode === 'S' && lock.admits(mode, entry.permits)",
+    find: "mode === 'S' && lock.hasPermits(record.permits)",
+    plant: "mode === 'S' && lock.admits(mode, record.permits)",
     killer: ofTable,
   },
   {

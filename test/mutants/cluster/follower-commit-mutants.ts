@@ -120,7 +120,7 @@ export const followerCommitMutants: readonly Mutant[] = [
   },
   {
     id: 'refused-release-keeps-other-entries',
-    guard: 'a refused release ends the other entries of a reentrant lock',
+    guard: 'a refused release ends the other reentries of a reentrant lock',
     in: 'Grant',
     find: '      this.noteAnswer(answer);\n',
     plant: '',
@@ -128,7 +128,7 @@ export const followerCommitMutants: readonly Mutant[] = [
   },
   {
     id: 'revoked-token-entered-again',
-    guard: 'a late entry of a reentrant lock is lost if its token was revoked',
+    guard: 'a late reentry of a reentrant lock is lost if its token was revoked',
     in: 'Grant',
     find: "    if (this.#cause !== undefined) return this.end(this.#cause, 'cluster');\n",
     plant: '',

@@ -67,8 +67,8 @@ export const segmentMutants: readonly Mutant[] = [
     id: 'segment-cut-accepted',
     guard: 'a segment has the size in its header',
     in: 'readSegment',
-    find: 'bytes.length !== size',
-    plant: 'bytes.length > size',
+    find: 'bytes.length !== sizeBytes',
+    plant: 'bytes.length > sizeBytes',
     killer: segments,
   },
   {
@@ -154,7 +154,7 @@ export const segmentMutants: readonly Mutant[] = [
   {
     id: 'segment-move-beside-late-open',
     guard: 'an open that has timed out keeps the directory locked until it ends',
-    in: 'LevelStore',
+    in: 'LevelDbStore',
     find: 'this.#watch === undefined ?',
     plant: 'this.#lock === undefined ?',
     killer: migration,
@@ -186,7 +186,7 @@ export const segmentMutants: readonly Mutant[] = [
   {
     id: 'segment-move-overtaken',
     guard: 'writes wait for the move of the log',
-    in: 'LevelStore',
+    in: 'LevelDbStore',
     find: '    if (this.#migration !== undefined) await this.#migration;\n',
     plant: '',
     killer: migration,
@@ -194,7 +194,7 @@ export const segmentMutants: readonly Mutant[] = [
   {
     id: 'segment-move-overtakes',
     guard: 'the move of the log waits for a write',
-    in: 'LevelStore',
+    in: 'LevelDbStore',
     find: "    await this.#underway.get('write');\n",
     plant: '',
     killer: migration,

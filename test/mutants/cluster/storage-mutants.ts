@@ -82,7 +82,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'retry-after-error',
     guard: 'after a failed write nothing is tried again (S102)',
-    in: 'LevelStore',
+    in: 'LevelDbStore',
     find: '    if (this.#failure === undefined) return true;\n',
     plant: '    if (this.#failure === undefined || !isClosing(this.#failure)) return true;\n',
     killer: storage,
@@ -98,7 +98,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'snapshot-head-early',
     guard: 'a table that lost a chunk is refused (S71)',
-    in: 'LevelSnapshotReceiver',
+    in: 'LevelDbSnapshotReceiver',
     find: 'await table.checkpoint({ head: unfinished(this.head), rows: decodeChunk(own) });',
     plant: 'await table.checkpoint({ head: this.head, rows: decodeChunk(own) });',
     killer: { tests: ['test/storage/crash.test.ts'] },
@@ -154,7 +154,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'vote-mark-skipped',
     guard: 'term and vote are in the watermark before they are acknowledged (S105)',
-    in: 'LevelStore',
+    in: 'LevelDbStore',
     find: 'if (hardState.term !== before.term || hardState.votedFor !== before.votedFor) {',
     plant: 'if (hardState.term < before.term) {',
     killer: { tests: ['test/storage/crash.test.ts'] },
@@ -162,7 +162,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'mark-not-lowered',
     guard: 'the watermark is lowered before entries are dropped (S95)',
-    in: 'LevelStore',
+    in: 'LevelDbStore',
     find: 'beforeTruncation: (from) => member.watermark.lower(from - 1)',
     plant: 'beforeTruncation: async () => undefined',
     killer: { tests: ['test/storage/crash.test.ts'] },

@@ -168,7 +168,7 @@ export const syncMutants: readonly Mutant[] = [
   {
     id: 'no-sync-snapshot-name',
     guard: 'the log names a table only when its directory is durable',
-    in: 'LevelSnapshotReceiver',
+    in: 'LevelDbSnapshotReceiver',
     find: '      await syncDirectory(dirname(this.#place.path));\n',
     plant: '',
     killer: randomCrashes,

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { LevelMachine } from '../level-machine.ts';
+import { LevelDbMachine } from '../leveldb-machine.ts';
 import { asked, entriesAfter, genesis, start } from '../samples.ts';
 import {
   changedPaths,
@@ -18,7 +18,7 @@ const termOne = { term: 1, votedFor: 'a/1' };
 /** Copies of a directory after each write. The writes use all operations of a store. */
 let copies: readonly DirectoryCopy[];
 beforeAll(async () => {
-  const sender = await LevelMachine.make({ after: never });
+  const sender = await LevelDbMachine.make({ after: never });
   const { store } = await sender.open();
   await asked((done) => store.form(genesis, done));
   const other = new StoreRecorder(store);

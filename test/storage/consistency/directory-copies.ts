@@ -1,4 +1,4 @@
-import { LevelMachine } from '../level-machine.ts';
+import { LevelDbMachine } from '../leveldb-machine.ts';
 import { asked, genesis } from '../samples.ts';
 import { changed, type Image, imageOf } from './image.ts';
 import { type ExpectedStates, StoreRecorder } from './store-recorder.ts';
@@ -15,7 +15,7 @@ export async function copiesDuring(
   use: (recorder: StoreRecorder, acknowledged: () => void) => Promise<void>,
   writeBufferBytes?: number,
 ): Promise<readonly DirectoryCopy[]> {
-  const machine = await LevelMachine.make({ after: never, ...(writeBufferBytes && { writeBufferBytes }) });
+  const machine = await LevelDbMachine.make({ after: never, ...(writeBufferBytes && { writeBufferBytes }) });
   try {
     const { store } = await machine.open();
     await asked((done) => store.form(genesis, done));

@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { open, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { LevelMachine } from '../level-machine.ts';
+import { LevelDbMachine } from '../leveldb-machine.ts';
 import { asked, entriesAfter, genesis, rowsOf, start, write } from '../samples.ts';
 import { copiesRoot, imageOf } from './image.ts';
 import { runSteps, Script } from './steps.ts';
@@ -63,14 +63,14 @@ describe('a process out of file descriptors (S38, S102)', () => {
   });
 });
 
-const machines: LevelMachine[] = [];
+const machines: LevelDbMachine[] = [];
 afterEach(async () => {
   for (const machine of machines.splice(0)) await machine.remove();
 });
 
 /** A member that has a term, and whose log files are small. */
-async function member(): Promise<{ readonly machine: LevelMachine; readonly recorder: StoreRecorder }> {
-  const machine = await LevelMachine.make({ after: never, writeBufferBytes: 64 * 1024 });
+async function member(): Promise<{ readonly machine: LevelDbMachine; readonly recorder: StoreRecorder }> {
+  const machine = await LevelDbMachine.make({ after: never, writeBufferBytes: 64 * 1024 });
   machines.push(machine);
   const { store } = await machine.open();
   await asked((done) => store.form(genesis, done));
@@ -107,7 +107,7 @@ async function checkpointUntilRefused(recorder: StoreRecorder): Promise<unknown>
 /** Writes to `/dev/full` fail with ENOSPC, and writes to unmapped memory with EIO. */
 const devices = { ENOSPC: '/dev/full', EIO: '/proc/self/mem' } as const;
 
-const named = (machine: LevelMachine, database: string, ending: string): readonly string[] =>
+const named = (machine: LevelDbMachine, database: string, ending: string): readonly string[] =>
   Array.from({ length: 12 }, (_, place) => machine.path(database, `${String(place + 4).padStart(6, '0')}${ending}`));
 
 describe.each(Object.entries(devices))('a disk that returns %s (S38, S102)', (_name, device) => {
@@ -174,7 +174,7 @@ test('reading a table that was damaged while the node runs fails, and returns no
 });
 
 /** Changes a bit in every twentieth byte of the table files, while the store has them open. */
-async function damageTableFiles(machine: LevelMachine): Promise<void> {
+async function damageTableFiles(machine: LevelDbMachine): Promise<void> {
   const names = (await readdir(machine.path('table-1'))).filter((name) => name.endsWith('.ldb'));
   for (const name of names) {
     const handle = await open(machine.path('table-1', name), 'r+');

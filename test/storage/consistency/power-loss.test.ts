@@ -5,7 +5,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { entryKey, hardStateKey, headKey, rowsBegin, rowsEnd } from '../../../storage/format/keys.ts';
 import { directoryTagOf, encodeHardState, wrapRecord } from '../../../storage/format/record.ts';
 import { visit } from '../../repo/source.ts';
-import { LevelMachine, openBare, reasonOf } from '../level-machine.ts';
+import { LevelDbMachine, openBare, reasonOf } from '../leveldb-machine.ts';
 import { asked, entriesAfter, genesis, lastOf, noWrite, start, write } from '../samples.ts';
 import { changedPaths, copiesDuring, expectedBetween, intervals, mixedImage } from './directory-copies.ts';
 import { changed, type Image, imageOf, writeImage } from './image.ts';
@@ -14,13 +14,13 @@ import { checkDirectory, never } from './verdict.ts';
 
 const termOne = { term: 1, votedFor: 'a/1' };
 
-const machines: LevelMachine[] = [];
+const machines: LevelDbMachine[] = [];
 afterEach(async () => {
   for (const machine of machines.splice(0)) await machine.remove();
 });
 
-async function member(): Promise<{ readonly machine: LevelMachine; readonly recorder: StoreRecorder }> {
-  const machine = await LevelMachine.make({ after: never });
+async function member(): Promise<{ readonly machine: LevelDbMachine; readonly recorder: StoreRecorder }> {
+  const machine = await LevelDbMachine.make({ after: never });
   machines.push(machine);
   const { store } = await machine.open();
   await asked((done) => store.form(genesis, done));
@@ -128,7 +128,7 @@ test('entries that remain after a crash during their deletion have no effect (S1
 
 /** The number of entries up to `index` that the log still stores. */
 async function keysUpTo(index: number, image: Image): Promise<number> {
-  const machine = await LevelMachine.make();
+  const machine = await LevelDbMachine.make();
   machines.push(machine);
   writeImage(image, machine.dataDir);
   const level = await openBare(machine.path('log'));
@@ -157,7 +157,7 @@ test('the store writes only synced batches (S101)', () => {
 
 describe('a hard state (S105)', () => {
   /** Stops a member that has voted in term 2, changes its record of the vote, and opens it again. */
-  async function altered(change: (record: Buffer, tag: number) => Buffer | undefined): Promise<LevelMachine> {
+  async function altered(change: (record: Buffer, tag: number) => Buffer | undefined): Promise<LevelDbMachine> {
     const { machine, recorder } = await member();
     await recorder.write({ hardState: termOne, entries: entriesAfter(start, 3) });
     await recorder.write({ hardState: { term: 2, votedFor: 'b/1' } });
@@ -231,7 +231,7 @@ test('a log whose bounds include a missing last entry is quarantined (S97)', asy
 describe('a table at rest (S71)', () => {
   async function altered(
     change: (level: Awaited<ReturnType<typeof openBare>>) => Promise<void>,
-  ): Promise<LevelMachine> {
+  ): Promise<LevelDbMachine> {
     const { machine, recorder } = await member();
     await recorder.write({ hardState: termOne, entries: entriesAfter(start, 5) });
     await recorder.checkpoint(recorder.at(2), { a: '1', b: '2' });

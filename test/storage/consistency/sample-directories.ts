@@ -1,4 +1,4 @@
-import { LevelMachine } from '../level-machine.ts';
+import { LevelDbMachine } from '../leveldb-machine.ts';
 import { asked, configuration, entriesAfter, genesis, start } from '../samples.ts';
 import { type Image, imageOf } from './image.ts';
 import { type ExpectedStates, StoreRecorder } from './store-recorder.ts';
@@ -17,7 +17,7 @@ export interface SampleDirectory {
 
 /** The store that writes a sample. */
 interface SampleContext {
-  readonly machine: LevelMachine;
+  readonly machine: LevelDbMachine;
   readonly recorder: StoreRecorder;
   /** Takes the older copy. */
   readonly remember: () => void;
@@ -127,7 +127,7 @@ const scripts: readonly SampleScript[] = [
       const { recorder, remember } = context;
       await begin(context);
       await recorder.checkpoint(recorder.at(2), { old: 'row' });
-      const sender = await LevelMachine.make({ after: never });
+      const sender = await LevelDbMachine.make({ after: never });
       try {
         const { store } = await sender.open();
         await asked((done) => store.form(genesis, done));
@@ -172,7 +172,7 @@ export function makeSampleDirectories(names?: readonly string[]): Promise<readon
 
 async function makeSampleDirectory(script: SampleScript): Promise<SampleDirectory> {
   const { name, writeBufferBytes } = script;
-  const machine = await LevelMachine.make({ after: never, ...(writeBufferBytes && { writeBufferBytes }) });
+  const machine = await LevelDbMachine.make({ after: never, ...(writeBufferBytes && { writeBufferBytes }) });
   try {
     const { store } = await machine.open();
     const blankIdentity = imageOf(machine.dataDir).get('identity.json') ?? Buffer.alloc(0);

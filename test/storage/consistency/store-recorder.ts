@@ -1,5 +1,5 @@
 import type { Entry, HardState, LogWrite, Position, SnapshotHead } from '../../../raft/index.ts';
-import type { LevelStore } from '../../../storage/index.ts';
+import type { LevelDbStore } from '../../../storage/index.ts';
 import { asked, checkpoint, chunksOf, headAt, positionOf, start, write } from '../samples.ts';
 
 /** The expected state of the log after an acknowledged write. */
@@ -58,13 +58,13 @@ export function stateAfter(before: LogState, changes: Partial<LogWrite>, table: 
 
 /** Uses a real store, and records all states that it acknowledges. */
 export class StoreRecorder implements ExpectedStates {
-  readonly store: LevelStore;
+  readonly store: LevelDbStore;
   readonly #logs: LogState[];
   readonly #tables: TableState[];
   floor = 0;
 
   /** `before` has the states of an earlier run. Without it, the member was just formed. */
-  constructor(store: LevelStore, before?: ExpectedStates) {
+  constructor(store: LevelDbStore, before?: ExpectedStates) {
     this.store = store;
     this.#logs = [...(before?.logs ?? [genesisState])];
     this.#tables = [...(before?.tables ?? [{ table: 1, position: start, rows: {} }])];
@@ -123,7 +123,7 @@ export class StoreRecorder implements ExpectedStates {
   }
 
   /** Receives a snapshot of `from`, without installing it. */
-  async receive(from: LevelStore): Promise<SnapshotHead> {
+  async receive(from: LevelDbStore): Promise<SnapshotHead> {
     const reader = from.readSnapshot();
     const receiver = this.store.receiveSnapshot(reader.head);
     for (const chunk of await chunksOf(reader)) await asked<void>((done) => receiver.put(chunk, done));

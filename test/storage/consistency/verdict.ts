@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Restored } from '../../../raft/index.ts';
-import { LevelStore, StorageError } from '../../../storage/index.ts';
+import { LevelDbStore, StorageError } from '../../../storage/index.ts';
 import { readLog } from '../../../storage/leveldb/write-ahead-log.ts';
 import { asked, entriesAfter, openStore, type Found as StoreFound, write } from '../samples.ts';
 import { copiesRoot, type Image, imageOf, writeImage } from './image.ts';
@@ -50,7 +50,7 @@ export async function checkDirectory(image: Image, { image: before, expected }: 
 }
 
 async function opened(dataDir: string, image: Image, before: ExpectedDirectory): Promise<Verdict> {
-  const store = new LevelStore({ dataDir, nodeId: 'n1', levelMax: 3, after: never });
+  const store = new LevelDbStore({ dataDir, nodeId: 'n1', levelMax: 3, after: never });
   let reason: string;
   try {
     const found = await openStore(store);
@@ -73,7 +73,7 @@ type Found = Extract<StoreFound, { readonly kind: 'member' }>;
 
 async function checked(
   found: Found,
-  store: LevelStore,
+  store: LevelDbStore,
   { dataDir, expected }: { readonly dataDir: string; readonly expected: ExpectedStates },
 ): Promise<Verdict> {
   const { restored, rows } = found;
@@ -106,12 +106,12 @@ const summary = ({ hardState, base, entries }: Restored): string =>
   `term ${hardState.term}, vote ${hardState.votedFor}, ${entries.length} entries after ${base.index}`;
 
 /** After an incomplete write was removed, new writes must survive the next start. */
-async function acceptsWrites({ restored }: Found, store: LevelStore, dataDir: string): Promise<Verdict> {
+async function acceptsWrites({ restored }: Found, store: LevelDbStore, dataDir: string): Promise<Verdict> {
   const more = entriesAfter(restored.entries.at(-1) ?? restored.base, 1, { bytes: 100 });
   const hardState = { term: Math.max(1, restored.hardState.term), votedFor: restored.hardState.votedFor };
   await write(store, { hardState, entries: more });
   await asked<void>((done) => store.close(done));
-  const again = new LevelStore({ dataDir, nodeId: 'n1', levelMax: 3, after: never });
+  const again = new LevelDbStore({ dataDir, nodeId: 'n1', levelMax: 3, after: never });
   try {
     const found = await openStore(again);
     const entries = found.kind === 'member' ? found.restored.entries : [];

@@ -1,10 +1,10 @@
 import { cp, readdir, rm, truncate, writeFile } from 'node:fs/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { alter, flipBit, LevelMachine, reasonOf, usedMachine } from '../level-machine.ts';
+import { alter, flipBit, LevelDbMachine, reasonOf, usedMachine } from '../leveldb-machine.ts';
 
 /** A member that was used and stopped in good order; each test damages a copy. */
-let original: LevelMachine;
-const copies: LevelMachine[] = [];
+let original: LevelDbMachine;
+const copies: LevelDbMachine[] = [];
 
 beforeAll(async () => {
   original = (await usedMachine(5)).machine;
@@ -14,7 +14,7 @@ afterEach(async () => {
 });
 afterAll(() => original.remove());
 
-async function damaged(): Promise<LevelMachine> {
+async function damaged(): Promise<LevelDbMachine> {
   const copy = await original.crashed();
   copies.push(copy);
   return copy;
@@ -68,7 +68,7 @@ describe('the files beside the databases', () => {
   });
 
   test('an identity of a blank node beside the log of a member is quarantined', async () => {
-    const blank = await LevelMachine.make();
+    const blank = await LevelDbMachine.make();
     copies.push(blank);
     await blank.open();
     await blank.stop();
@@ -79,7 +79,7 @@ describe('the files beside the databases', () => {
   });
 
   test('a blank identity never opens a member as an empty node, even without valid watermarks (S97)', async () => {
-    const blank = await LevelMachine.make();
+    const blank = await LevelDbMachine.make();
     copies.push(blank);
     await blank.open();
     await blank.stop();

@@ -6,9 +6,9 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
 import { makeDirectories } from '../../../storage/directory/layout.ts';
-import { LevelStore, type Opened, resetDataDir } from '../../../storage/index.ts';
+import { LevelDbStore, type Opened, resetDataDir } from '../../../storage/index.ts';
 import { toStorageError } from '../../../storage/translate-error.ts';
-import { LevelMachine } from '../level-machine.ts';
+import { LevelDbMachine } from '../leveldb-machine.ts';
 import {
   asked,
   checkpoint,
@@ -22,23 +22,23 @@ import {
   write,
 } from '../samples.ts';
 
-const machines: LevelMachine[] = [];
+const machines: LevelDbMachine[] = [];
 afterEach(async () => {
   for (const machine of machines.splice(0)) await machine.remove();
 });
 
-async function make(): Promise<LevelMachine> {
-  const machine = await LevelMachine.make();
+async function make(): Promise<LevelDbMachine> {
+  const machine = await LevelDbMachine.make();
   machines.push(machine);
   return machine;
 }
 
-const openAt = (dataDir: string): Promise<Opened> => openStore(new LevelStore({ dataDir, nodeId: 'n1' }));
+const openAt = (dataDir: string): Promise<Opened> => openStore(new LevelDbStore({ dataDir, nodeId: 'n1' }));
 
 /** A process that opens the directory, reports that, and runs until it is killed. */
 const holder = `
-  const { LevelStore } = await import(process.argv[1]);
-  new LevelStore({ dataDir: process.argv[2], nodeId: 'n1' }).open(() => undefined, (outcome) => {
+  const { LevelDbStore } = await import(process.argv[1]);
+  new LevelDbStore({ dataDir: process.argv[2], nodeId: 'n1' }).open(() => undefined, (outcome) => {
     console.log(outcome.ok ? 'open' : outcome.error.code);
     setInterval(() => undefined, 1_000);
   });

@@ -1,12 +1,13 @@
 import { describe, expect, test, vi } from 'vitest';
 import {
   type BlockUnit,
+  DiskSpace,
   type FileSystemBlocks,
+  type SpaceSource,
   unitByDf,
   unitIn,
   unitOf,
-} from '../../../storage/directory/block-unit.ts';
-import { DiskSpace, type SpaceSource } from '../../../storage/directory/disk-space.ts';
+} from '../../../storage/directory/disk-space.ts';
 
 const fuse = 0x65735546;
 

@@ -4,13 +4,13 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { StorageError } from '../../../storage/index.ts';
 import { checkTableFile } from '../../../storage/leveldb/table-file.ts';
 import { blocksIn } from '../consistency/byte-classes.ts';
-import { flipBit, type LevelMachine, openBare, opensBare, reasonOf, usedMachine } from '../level-machine.ts';
+import { flipBit, type LevelDbMachine, openBare, opensBare, reasonOf, usedMachine } from '../leveldb-machine.ts';
 
 /** A member that was used and stopped in good order; each test damages a copy. */
-let original: LevelMachine;
+let original: LevelDbMachine;
 /** The same, with log and table in table files instead of a write-ahead log. */
-let packed: LevelMachine;
-const copies: LevelMachine[] = [];
+let packed: LevelDbMachine;
+const copies: LevelDbMachine[] = [];
 
 beforeAll(async () => {
   original = (await usedMachine()).machine;
@@ -24,15 +24,15 @@ afterAll(async () => {
   await packed.remove();
 });
 
-async function copyOf(machine: LevelMachine): Promise<LevelMachine> {
+async function copyOf(machine: LevelDbMachine): Promise<LevelDbMachine> {
   const copy = await machine.crashed();
   copies.push(copy);
   return copy;
 }
 
-const damaged = (): Promise<LevelMachine> => copyOf(original);
+const damaged = (): Promise<LevelDbMachine> => copyOf(original);
 /** A table of which LevelDB can pack some blocks; where it gains less than an eighth, it leaves them as they are. */
-async function halfPacked(): Promise<LevelMachine> {
+async function halfPacked(): Promise<LevelDbMachine> {
   const machine = await damaged();
   const level = await openBare(machine.path('table-1'));
   for (let row = 0; row < 4; row += 1) {
@@ -45,9 +45,9 @@ async function halfPacked(): Promise<LevelMachine> {
   return machine;
 }
 
-const compacted = (): Promise<LevelMachine> => copyOf(packed);
+const compacted = (): Promise<LevelDbMachine> => copyOf(packed);
 
-async function pack(): Promise<LevelMachine> {
+async function pack(): Promise<LevelDbMachine> {
   const machine = await original.crashed();
   for (const name of ['log', 'table-1']) {
     // LevelDB turns its write-ahead log into table files at each open.

@@ -1,16 +1,16 @@
 import { readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { recordsIn } from '../consistency/byte-classes.ts';
-import { alter, flipBit, LevelMachine, openBare, reasonOf } from '../level-machine.ts';
+import { alter, flipBit, LevelDbMachine, openBare, reasonOf } from '../leveldb-machine.ts';
 import { asked, checkpoint, entriesAfter, genesis, positionOf, start, write } from '../samples.ts';
 
 /** A stopped member whose table had 60 checkpoints, each of which is a batch in LevelDB's write-ahead log. */
-let original: LevelMachine;
-const copies: LevelMachine[] = [];
+let original: LevelDbMachine;
+const copies: LevelDbMachine[] = [];
 const checkpoints = 60;
 
 beforeAll(async () => {
-  original = await LevelMachine.make();
+  original = await LevelDbMachine.make();
   const { store } = await original.open();
   await asked((done) => store.form(genesis, done));
   const entries = entriesAfter(start, checkpoints);
@@ -25,16 +25,16 @@ afterEach(async () => {
 });
 afterAll(() => original.remove());
 
-async function damaged(): Promise<LevelMachine> {
+async function damaged(): Promise<LevelDbMachine> {
   const copy = await original.crashed();
   copies.push(copy);
   return copy;
 }
 
-const tableLog = (machine: LevelMachine): Promise<string> => machine.newest('table-1', '.log');
+const tableLog = (machine: LevelDbMachine): Promise<string> => machine.newest('table-1', '.log');
 
 /** What opens, by its number of rows and its position. */
-async function openedAs(machine: LevelMachine): Promise<string> {
+async function openedAs(machine: LevelDbMachine): Promise<string> {
   const { found } = await machine.open();
   if (found.kind !== 'member') return found.kind;
   const rows = found.rows;

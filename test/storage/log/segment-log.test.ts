@@ -6,7 +6,7 @@ import { RandomStream } from '../../../src/testing/index.ts';
 import { copyDataDir, resetDataDir } from '../../../storage/index.ts';
 import { imageOf } from '../consistency/image.ts';
 import { replaceWrite, systemError, watchFileCalls } from '../file-calls.ts';
-import { openBare } from '../level-machine.ts';
+import { openBare } from '../leveldb-machine.ts';
 import { RecordedMember } from '../recorded-member.ts';
 import { asked, entriesAfter } from '../samples.ts';
 

@@ -7,7 +7,7 @@ import { Watermark } from '../../../storage/log/watermark.ts';
 import { WatermarkFile, type WatermarkRecord } from '../../../storage/log/watermark-file.ts';
 import { changed } from '../consistency/image.ts';
 import { systemError, watchFileCalls } from '../file-calls.ts';
-import { LevelMachine } from '../level-machine.ts';
+import { LevelDbMachine } from '../leveldb-machine.ts';
 import { RecordedMember } from '../recorded-member.ts';
 import { entriesAfter, headAt, lastOf, start } from '../samples.ts';
 
@@ -72,7 +72,7 @@ describe('a watermark whose file is slow', () => {
 });
 
 it.each([1, 2, 3, 4, 5])('no watermark file stays open if call %i of their creation fails', async (failing) => {
-  const machine = await LevelMachine.make();
+  const machine = await LevelDbMachine.make();
   onTestFinished(() => machine.remove());
   await mkdir(machine.dataDir);
   let calls = 0;

@@ -3,7 +3,7 @@ import { RandomStream } from '../../../src/testing/random-stream.ts';
 import type { Opened, Store } from '../../../storage/index.ts';
 import { asked, genesis } from '../samples.ts';
 import type { Counts, Feature } from './counts.ts';
-import type { LevelHost } from './mirrored-level.ts';
+import type { LevelDbHost } from './mirrored-leveldb.ts';
 import { type ProcessPlan, randomPlans, scripted } from './process-plan.ts';
 import { Promises } from './promises.ts';
 import { type Setting, settingOf } from './setting.ts';
@@ -98,7 +98,7 @@ export class Simulation {
     const random = this.#random;
     const process = new SimulatedProcess(random);
     const calls = new SystemCalls(this.#files, process);
-    const host: LevelHost = { files: this.#files, process, calls, databases: new Set() };
+    const host: LevelDbHost = { files: this.#files, process, calls, databases: new Set() };
     if (plan.lacksSpace) calls.freeBytes = 0;
     this.#phase = 'open';
     try {
@@ -123,11 +123,11 @@ export class Simulation {
   }
 
   async #main(code: StoreCode, process: SimulatedProcess, plan: ProcessPlan): Promise<void> {
-    const { LevelStore, WatermarkFile, layoutOf } = code;
+    const { LevelDbStore, WatermarkFile, layoutOf } = code;
     const random = this.#random;
     const peek = (): ReturnType<typeof WatermarkFile.peek> => WatermarkFile.peek(layoutOf(dataDir));
     this.#promises.checkWatermark((await peek())?.hardState);
-    const store = new LevelStore({
+    const store = new LevelDbStore({
       dataDir,
       nodeId: 'n1',
       levelMax: 3,
@@ -173,7 +173,7 @@ export class Simulation {
     for (const [feature, sign] of signs) if (sign.test(line)) this.#counts.add(feature);
   }
 
-  #stopped({ calls, databases }: LevelHost): void {
+  #stopped({ calls, databases }: LevelDbHost): void {
     const left = [...calls.openPaths, ...[...databases].map(({ location }) => location)];
     if (left.length > 0) throw new Error(`still open after close: ${left.join(', ')}`);
     this.#counts.add('orderly stop');

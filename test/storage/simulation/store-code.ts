@@ -2,13 +2,13 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { compileFunction } from 'node:vm';
 import { rolldown } from 'rolldown';
-import { type LevelHost, MirroredLevel } from './mirrored-level.ts';
+import { type LevelDbHost, MirroredLevelDb } from './mirrored-leveldb.ts';
 import type * as storeExports from './store-exports.ts';
 
 export type StoreCode = typeof storeExports;
 
 /** Loads the sources of the store anew, so that they use the files of one simulated process. */
-export type StoreLoader = (host: LevelHost, platform: string) => StoreCode;
+export type StoreLoader = (host: LevelDbHost, platform: string) => StoreCode;
 
 const requireReal = createRequire(import.meta.url);
 
@@ -26,12 +26,12 @@ export async function storeLoader(): Promise<StoreLoader> {
   };
 }
 
-function simulatedModules(host: LevelHost): ReadonlyMap<string, object> {
+function simulatedModules(host: LevelDbHost): ReadonlyMap<string, object> {
   return new Map<string, object>([
     ['node:fs', host.calls.callbacks],
     ['node:fs/promises', host.calls.promises],
     // Only for the names of temporary files, which must be the same whenever a seed runs.
     ['node:crypto', { randomBytes: (length: number) => Buffer.alloc(length) }],
-    ['level', { Level: MirroredLevel.bind(undefined, host) }],
+    ['level', { Level: MirroredLevelDb.bind(undefined, host) }],
   ]);
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Level } from 'level';
 import type { Entry } from '../../raft/index.ts';
 import { rowsBegin, rowsEnd } from '../../storage/format/keys.ts';
-import { LevelStore, type LevelStoreOptions, StorageError } from '../../storage/index.ts';
+import { LevelDbStore, type LevelDbStoreOptions, StorageError } from '../../storage/index.ts';
 import { defaultDatabaseOptions, openDatabase, scan } from '../../storage/leveldb/database.ts';
 import {
   asked,
@@ -18,21 +18,21 @@ import {
   write,
 } from './samples.ts';
 
-type MachineOptions = Partial<LevelStoreOptions> & { readonly log?: 'LevelDB' | 'segments' };
+type MachineOptions = Partial<LevelDbStoreOptions> & { readonly log?: 'LevelDB' | 'segments' };
 
 /** A data directory on a real disk, with the process that may use it. */
-export class LevelMachine {
+export class LevelDbMachine {
   readonly root: string;
   readonly #options: MachineOptions;
-  #stores: LevelStore[] = [];
+  #stores: LevelDbStore[] = [];
 
   constructor(root: string, options: MachineOptions = {}) {
     this.root = root;
     this.#options = options;
   }
 
-  static async make(options: MachineOptions = {}): Promise<LevelMachine> {
-    return new LevelMachine(await mkdtemp(join(tmpdir(), 'holdfast-store-')), options);
+  static async make(options: MachineOptions = {}): Promise<LevelDbMachine> {
+    return new LevelDbMachine(await mkdtemp(join(tmpdir(), 'holdfast-store-')), options);
   }
 
   get dataDir(): string {
@@ -43,14 +43,14 @@ export class LevelMachine {
     return join(this.dataDir, ...parts);
   }
 
-  store(options: Partial<LevelStoreOptions> = {}): LevelStore {
-    const Store = this.#options.log === 'segments' ? SegmentStore : LevelStore;
+  store(options: Partial<LevelDbStoreOptions> = {}): LevelDbStore {
+    const Store = this.#options.log === 'segments' ? SegmentStore : LevelDbStore;
     const store = new Store({ dataDir: this.dataDir, nodeId: 'n1', ...this.#options, ...options });
     this.#stores.push(store);
     return store;
   }
 
-  async open(options: Partial<LevelStoreOptions> = {}): Promise<{ store: LevelStore; found: Found }> {
+  async open(options: Partial<LevelDbStoreOptions> = {}): Promise<{ store: LevelDbStore; found: Found }> {
     const store = this.store(options);
     return { store, found: await openStore(store) };
   }
@@ -61,8 +61,8 @@ export class LevelMachine {
   }
 
   /** What a crash at this moment would leave, as a machine of its own: all files in their current state. */
-  async crashed(): Promise<LevelMachine> {
-    const copy = await LevelMachine.make(this.#options);
+  async crashed(): Promise<LevelDbMachine> {
+    const copy = await LevelDbMachine.make(this.#options);
     await cp(this.dataDir, copy.dataDir, { recursive: true });
     return copy;
   }
@@ -82,12 +82,12 @@ export class LevelMachine {
 }
 
 /** A store whose log is in segments from the time when it is formed. */
-class SegmentStore extends LevelStore {
-  constructor(options: LevelStoreOptions) {
+class SegmentStore extends LevelDbStore {
+  constructor(options: LevelDbStoreOptions) {
     super({ ...options, levelMax: 3 });
   }
 
-  override form(...[first, done]: Parameters<LevelStore['form']>): void {
+  override form(...[first, done]: Parameters<LevelDbStore['form']>): void {
     super.form(first, (formed) => {
       if (!formed.ok) return done(formed);
       const identity = { ...formed.value.identity, level: 3, log: 'segments' } as const;
@@ -112,8 +112,8 @@ export const flipBit = (path: string, offset: number): Promise<void> =>
   });
 
 /** A stopped member with `writes` entries of 1 KiB, each in a synced write of its own, and a checkpoint with 50 rows. */
-export async function usedMachine(writes = 120): Promise<{ machine: LevelMachine; entries: readonly Entry[] }> {
-  const machine = await LevelMachine.make();
+export async function usedMachine(writes = 120): Promise<{ machine: LevelDbMachine; entries: readonly Entry[] }> {
+  const machine = await LevelDbMachine.make();
   const { store } = await machine.open();
   await asked((done) => store.form(genesis, done));
   const entries = entriesAfter(start, writes, { bytes: 1_024 });
@@ -129,7 +129,7 @@ export async function usedMachine(writes = 120): Promise<{ machine: LevelMachine
 }
 
 /** Opens and stops `machine`; why it is quarantined, or what it is instead. */
-export async function reasonOf(machine: LevelMachine): Promise<string> {
+export async function reasonOf(machine: LevelDbMachine): Promise<string> {
   const { found } = await machine.open();
   await machine.stop();
   return found.kind === 'quarantined' ? found.reason : `opened as ${found.kind}`;

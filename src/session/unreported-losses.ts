@@ -6,12 +6,12 @@
  *   - A sticky acquire fails with its session, and the caller tries to attach it. The cluster answers `not-held`, and
  *     then grants the old request.
  */
-export class Leftovers {
+export class UnreportedLosses {
   /** By the grant or session that has left them. */
   readonly #names = new Map<object, ReadonlySet<string>>();
   #removals = 0;
 
-  /** Changes whenever leftovers go. An answer to a request that was sent before may still have seen them. */
+  /** Changes whenever the cluster has learnt of some. An answer to a request that was sent before may still have seen them. */
   get removals(): number {
     return this.#removals;
   }

@@ -2,9 +2,9 @@ import type { RequestBody, Sequence, SessionId } from '../../commands/index.ts';
 import type { Failure, Gateway } from '../../gateway/index.ts';
 import type { LockMetrics } from '../../metrics/index.ts';
 import type { Clock } from '../../platform/index.ts';
-import type { Leftovers } from '../leftovers.ts';
 import type { PendingReleases } from '../pending-releases.ts';
 import type { StateChanges } from '../state-changes.ts';
+import type { UnreportedLosses } from '../unreported-losses.ts';
 import type { ParkedRequest, ReplyHandler } from './reply-handler.ts';
 
 /** What all sessions of a process share. */
@@ -14,7 +14,7 @@ export interface SessionDeps {
   readonly ttlMs: number;
   readonly metrics: LockMetrics;
   readonly changes: StateChanges;
-  readonly leftovers: Leftovers;
+  readonly unreported: UnreportedLosses;
   readonly releases: PendingReleases;
   /** Why the cluster cannot be reached; undefined if it can. */
   readonly outage?: (() => Failure | undefined) | undefined;

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import type { LogWrite, Restored, SnapshotHead } from '../raft/index.ts';
+import type { ChainOf, LogWrite, Restored, SnapshotHead } from '../raft/index.ts';
 import { type After, afterByTimer } from './after.ts';
 import { closeAll, toCallback } from './callbacks.ts';
 import type { DirectoryLock } from './directory/directory-lock.ts';
@@ -12,7 +12,6 @@ import { StallWatch } from './directory/stall-watch.ts';
 import { assertContract, StorageError } from './errors.ts';
 import { chainOf } from './format/chain.ts';
 import { type LogPlan, planWrite } from './format/log-plan.ts';
-import type { LevelStoreOptions } from './level-store-options.ts';
 import { defaultDatabaseOptions } from './leveldb/database.ts';
 import { LogDatabase } from './log/log-database.ts';
 import { isMigrationDue, migrateLog, newLogEntriesMax } from './log/migration.ts';
@@ -31,9 +30,43 @@ import type {
   SnapshotReceiver,
   Store,
 } from './store.ts';
-import { LevelRowReader, LevelSnapshotReader, LevelSnapshotReceiver } from './table/snapshots.ts';
+import { LevelDbRowReader, LevelDbSnapshotReader, LevelDbSnapshotReceiver } from './table/snapshots.ts';
 import type { TableDatabase } from './table/table-database.ts';
 import { toStorageError } from './translate-error.ts';
+
+export interface LevelDbStoreOptions {
+  /** A directory for this node alone. It is created if it does not exist, and closed to other users. */
+  readonly dataDir: string;
+  /** Must match the node for which the directory was created. */
+  readonly nodeId: string;
+  /** The lock of `dataDir`, from `lockDataDir`. The store closes it at the end. Default: `open` locks the directory. */
+  readonly lock?: DirectoryLock | undefined;
+  /**
+   * The highest feature level that the caller can read. Data of a higher level is refused with `NEWER_FORMAT`. Default: 1.
+   */
+  readonly levelMax?: number;
+  /** For tests. Returns the incarnation for a new directory: 32 unique hexadecimal digits. */
+  readonly random?: () => string;
+  /** Timers for the watermark and for the timeout of `open`. They must not keep the process alive. */
+  readonly after?: After;
+  /** For tests. Must be the function that the core uses, because `open` verifies the entries with it. */
+  readonly chainOf?: ChainOf;
+  /** For tests. Maximum time until the watermark file records a durable index, in milliseconds. Default: 1,000. */
+  readonly watermarkIntervalMs?: number;
+  /** For tests. Maximum number of durable entries that the watermark file may be behind. Default: 1,000. */
+  readonly watermarkEntriesMax?: number;
+  /** For tests. `open` fails after this time without progress, in milliseconds. Default: 30,000. */
+  readonly openTimeoutMs?: number;
+  /**
+   * For tests. The amount of data that LevelDB collects in memory and in one write-ahead log, separately for log and
+   * table. Default: 16 MiB.
+   */
+  readonly writeBufferBytes?: number;
+  /** The log is moved into segments only if this much disk space stays free. Default: 0. */
+  readonly reserveBytes?: number;
+  /** Called if the log stays in LevelDB for lack of disk space. */
+  readonly postponed?: (reason: string) => void;
+}
 
 /** The open data of a member. */
 interface OpenedMember {
@@ -47,16 +80,16 @@ interface OpenedMember {
  * Stores the table of a node in LevelDB, and its log in segment files or LevelDB. The README in this folder describes
  * what is synced and what `open` verifies.
  */
-export class LevelStore implements Store {
+export class LevelDbStore implements Store {
   readonly #layout: Layout;
-  readonly #options: LevelStoreOptions;
+  readonly #options: LevelDbStoreOptions;
   readonly #after: After;
   readonly #recovery: RecoveryOptions;
   #lock: DirectoryLock | undefined;
   #identity: Identity | undefined;
   #blank: Identity | undefined;
   #member: OpenedMember | undefined;
-  #receiver: LevelSnapshotReceiver | undefined;
+  #receiver: LevelDbSnapshotReceiver | undefined;
   #failure: Error | undefined;
   /** Operations that use the files. `close` waits for them. */
   readonly #underway = new Map<string, Promise<unknown>>();
@@ -68,7 +101,7 @@ export class LevelStore implements Store {
   #watch: StallWatch | undefined;
   readonly #space: DiskSpace;
 
-  constructor(options: LevelStoreOptions) {
+  constructor(options: LevelDbStoreOptions) {
     this.#layout = layoutOf(options.dataDir);
     this.#space = new DiskSpace(this.#layout.root);
     this.#options = options;
@@ -147,7 +180,7 @@ export class LevelStore implements Store {
   }
 
   readSnapshot(): SnapshotReader {
-    return new LevelSnapshotReader(this.#living().table);
+    return new LevelDbSnapshotReader(this.#living().table);
   }
 
   receiveSnapshot(head: SnapshotHead): SnapshotReceiver {
@@ -156,12 +189,12 @@ export class LevelStore implements Store {
     const options = { ...this.#recovery.database, create: true };
     const place = tablePlace(this.#layout, member.nextTable, { tag: member.parts.tag, options });
     member.nextTable += 1;
-    this.#receiver = new LevelSnapshotReceiver(head, place);
+    this.#receiver = new LevelDbSnapshotReceiver(head, place);
     return this.#receiver;
   }
 
   rows(): RowReader {
-    return new LevelRowReader(this.#living().table);
+    return new LevelDbRowReader(this.#living().table);
   }
 
   bytesFree(): number | undefined {

@@ -9,12 +9,12 @@ import type { SimulatedProcess } from './simulated-process.ts';
 import type { SystemCalls } from './system-calls.ts';
 
 /** What the databases of one simulated process share. */
-export interface LevelHost {
+export interface LevelDbHost {
   readonly files: SimulatedFileSystem;
   readonly process: SimulatedProcess;
   readonly calls: SystemCalls;
   /** Those that are open. */
-  readonly databases: Set<MirroredLevel>;
+  readonly databases: Set<MirroredLevelDb>;
 }
 
 type RealLevel = Level<Buffer, Buffer>;
@@ -30,15 +30,15 @@ const openedLocks = new Map<string, Image>();
  * The real LevelDB on the simulated file system. Its native code needs real files, so it works on a copy. What it
  * changes there is repeated in the simulated files, with the calls and syncs that LevelDB makes, in their order.
  */
-export class MirroredLevel {
+export class MirroredLevelDb {
   readonly location: string;
-  readonly #host: LevelHost;
+  readonly #host: LevelDbHost;
   readonly #options: Options;
   #opened: { readonly level: RealLevel; readonly copy: string } | undefined;
   /** The name of the write-ahead log. */
   #log = '';
 
-  constructor(host: LevelHost, location: string, options: Options) {
+  constructor(host: LevelDbHost, location: string, options: Options) {
     this.#host = host;
     this.location = location;
     this.#options = options;
