@@ -2,8 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { configFileOf, type ServeFlags, serveSettings } from '../../src/cli/serve/settings.ts';
-import { serveWarnings } from '../../src/cli/serve/warnings.ts';
+import { configFileOf, type ServeFlags, serveSettings, serveWarnings } from '../../src/cli/serve/settings.ts';
 import { temporaryDirectory } from '../api/real-cluster.ts';
 
 const warningsFor = (flags: ServeFlags, environment: NodeJS.ProcessEnv = {}) =>

@@ -3,12 +3,31 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import { flagName } from '../../src/cli/common/setting-names.ts';
+import { type SettingKind, settingKinds } from '../../src/cli/serve/setting-kinds.ts';
+import { settingKeys, settingOf } from '../../src/cli/serve/setting-table.ts';
 import { serveSettings } from '../../src/cli/serve/settings.ts';
 
-const text = readFileSync(new URL('../../holdfast.schema.json', import.meta.url), 'utf8');
-const schema: Parameters<typeof z.fromJSONSchema>[0] & { readonly properties: Readonly<Record<string, unknown>> } =
-  JSON.parse(text);
-const checked = z.fromJSONSchema(schema);
+/** holdfast.schema.json, made from the table of settings. */
+const schema = {
+  $schema: 'http://json-schema.org/draft-07/schema#',
+  title: 'Configuration file of "holdfast serve"',
+  description:
+    'All settings have a flag and an environment variable as well, which take precedence. See docs/configuration.md.',
+  type: 'object',
+  additionalProperties: false,
+  properties: {
+    $schema: { description: 'The path of this schema, for editors.', type: 'string' },
+    ...Object.fromEntries(
+      settingKeys.map((key) => {
+        const { kind, help, default: fallback } = settingOf(key);
+        return [key, { description: `${flagName(key)}: ${help}`, default: fallback, ...settingKinds[kind].json }];
+      }),
+    ),
+  },
+};
+const text = `${JSON.stringify(schema, null, 2)}\n`;
+const checked = z.fromJSONSchema(JSON.parse(text));
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-schema-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -25,45 +44,52 @@ const errorOf = (values: object): string | undefined => {
   }
 };
 
-/** For each setting, values that are right and wrong. */
-const examples: Readonly<Record<string, { readonly right: readonly unknown[]; readonly wrong: readonly unknown[] }>> = {
-  address: { right: ['127.0.0.1:7400', '[::1]:7400'], wrong: ['127.0.0.1', 7_400] },
-  duration: { right: ['5s', '250ms', 5_000, '0'], wrong: ['5 seconds', -1, true] },
-  switch: { right: [true, 'false', '1'], wrong: ['yes', 1] },
-  count: { right: [9_000, '9000'], wrong: ['many', 1.5] },
-  path: { right: ['somewhere'], wrong: ['', 5] },
-};
+interface Examples {
+  readonly right: readonly unknown[];
+  readonly wrong: readonly unknown[];
+}
 
-const kinds: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(['listen', 'advertise', 'healthListen', 'ui'].map((key) => [key, 'address'])),
-  ...Object.fromEntries(
-    ['drain', 'sessionTtl', 'heartbeatInterval', 'electionTimeout', 'closeTimeout'].map((key) => [key, 'duration']),
-  ),
-  ...Object.fromEntries(['join', 'sealed', 'leaveOnStop', 'insecure'].map((key) => [key, 'switch'])),
-  ...Object.fromEntries(['checkpointEntries', 'keptEntries', 'keptEvents'].map((key) => [key, 'count'])),
-  ...Object.fromEntries(['dataDir', 'auth', 'journal'].map((key) => [key, 'path'])),
+const addresses: Examples = { right: ['127.0.0.1:7400', '[::1]:7400'], wrong: ['127.0.0.1', 7_400] };
+const durations: Examples = { right: ['5s', '250ms', 5_000, '0'], wrong: ['5 seconds', -1, true] };
+const switches: Examples = { right: [true, 'false', '1'], wrong: ['yes', 1] };
+const three = { a: 'a:1', b: 'b:1', c: 'c:1' };
+
+const examples: Readonly<Record<SettingKind, Examples>> = {
+  switch: switches,
+  count: { right: [9_000, '9000'], wrong: ['many', 1.5] },
+  duration: durations,
+  durationUpToAnHour: durations,
+  path: { right: ['somewhere'], wrong: ['', 5] },
+  names: { right: ['a,b', ['a']], wrong: [1, [1]] },
+  address: addresses,
+  hostAndPort: addresses,
+  addressOrOff: { right: [...addresses.right, 'off', false], wrong: [...addresses.wrong, true] },
+  addressOrSwitch: { right: [...addresses.right, true, '1'], wrong: addresses.wrong },
+  nodeId: { right: ['a'], wrong: ['', 1] },
+  members: { right: [three, 'a=a:1'], wrong: ['a', { a: 'a' }] },
+  founders: { right: [three, 'h-{0..2}.h:1'], wrong: ['a', { ...three, a: 'a' }] },
+  join: { right: [...switches.right, 'auto'], wrong: switches.wrong },
+  discover: { right: ['dns:h:1'], wrong: [1] },
+  logLevel: { right: ['debug'], wrong: ['loud'] },
 };
 
 describe('the schema of the configuration file', () => {
-  it('has each setting, and no other', () => {
-    const known = /known are (.*)/.exec(errorOf({ unknown: 1 }) ?? '')?.[1]?.split(', ') ?? [];
-    const { $schema, ...settings } = schema.properties;
-
-    expect(known.length).toBeGreaterThan(20);
-    expect(Object.keys(settings).sort()).toEqual([...known].sort());
+  it('is what the table of settings gives', async () => {
+    await expect(text).toMatchFileSnapshot('../../holdfast.schema.json', 'run "npm run schema" to write it anew');
   });
 
-  it.each(Object.entries(kinds))('agrees with the program about %s', (key, kind) => {
-    // A node that joins needs others to join.
-    const others = key === 'join' ? { nodeId: 'b', members: { a: '127.0.0.1:1' } } : {};
+  it.each(settingKeys)('agrees with the program about %s', (key) => {
+    const { right, wrong } = examples[settingOf(key).kind];
+    // Some settings are refused without these.
+    const others = { nodeId: 'a', ui: true, tlsDir: 'certs' };
     const disagreements = (values: readonly unknown[], isRight: boolean): readonly unknown[] =>
       values.filter((value) => {
         const file = { ...others, [key]: value };
         return checked.safeParse(file).success !== isRight || (errorOf(file) === undefined) !== isRight;
       });
 
-    expect(disagreements(examples[kind]?.right ?? [], true)).toEqual([]);
-    expect(disagreements(examples[kind]?.wrong ?? [], false)).toEqual([]);
+    expect(disagreements(right, true)).toEqual([]);
+    expect(disagreements(wrong, false)).toEqual([]);
   });
 
   it('accepts what the manual shows, and refuses a misspelt setting', () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { flagName, settingKeys, variableName } from '../../src/cli/common/setting-names.ts';
+import { flagName, variableName } from '../../src/cli/common/setting-names.ts';
+import { settingKeys } from '../../src/cli/serve/setting-table.ts';
 import { defaultNodeLimits } from '../../src/node/options.ts';
 import { checkClientOptions, checkNodeOptions } from '../../src/settings.ts';
 import { membersOf } from './declarations.ts';

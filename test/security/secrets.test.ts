@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { AccessControl } from '../../src/access/index.ts';
 import { flagName, variableName } from '../../src/cli/common/setting-names.ts';
 import { program } from '../../src/cli/program.ts';
-import { openDashboard } from '../../src/cli/serve/dashboard-server.ts';
+import { openDashboard } from '../../src/cli/serve/serve.ts';
 import { type ServeFlags, serveSettings } from '../../src/cli/serve/settings.ts';
 import { serveUi } from '../../src/dashboard/index.ts';
 import { Holdfast, type HoldfastNode } from '../../src/index.ts';

@@ -6,10 +6,9 @@ import { isReporting, printError, type ReportFlags } from '../output/output.ts';
 import { withoutMajority } from './cluster-outage.ts';
 import { type EndpointFlags, endpointsFrom } from './endpoints.ts';
 import { homePath } from './home-path.ts';
-import { flagName, variableName } from './setting-names.ts';
+import { flagName, inTypedNames, variableName } from './setting-names.ts';
 import { clientTls, type TlsSettings, tlsKeys } from './tls-settings.ts';
 import { tokenIn } from './token-file.ts';
-import { inTypedNames } from './typed-names.ts';
 
 /** Flags of every command that connects to a cluster. */
 export interface ClientFlags extends EndpointFlags, TlsSettings, ReportFlags {

@@ -1,43 +1,3 @@
-/** The name of a setting of `holdfast serve` in a configuration file. */
-export type SettingKey = (typeof settingKeys)[number];
-
-export const settingKeys = [
-  'nodeId',
-  'listen',
-  'advertise',
-  'dataDir',
-  'dataDirTimeout',
-  'members',
-  'join',
-  'founders',
-  'discover',
-  'founded',
-  'sealed',
-  'avoidLeadership',
-  'leaveOnStop',
-  'drain',
-  'insecure',
-  'tlsDir',
-  'tlsCert',
-  'tlsKey',
-  'tlsCa',
-  'tlsNodeNames',
-  'auth',
-  'sessionTtl',
-  'heartbeatInterval',
-  'electionTimeout',
-  'closeTimeout',
-  'healthListen',
-  'ui',
-  'uiTokenFile',
-  'uiOperate',
-  'logLevel',
-  'journal',
-  'checkpointEntries',
-  'keptEntries',
-  'keptEvents',
-] as const;
-
 export const logLevels = ['fatal', 'error', 'warn', 'info', 'debug', 'silent'] as const;
 
 /** Returns the flag of a setting: `sessionTtl` is `--session-ttl`. */
@@ -45,3 +5,38 @@ export const flagName = (key: string): string => `--${key.replace(/[A-Z]/g, (let
 
 export const variableName = (key: string): string =>
   `HOLDFAST_${key.replace(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase()}`;
+
+/** Returns what the user typed for an option of the library: a flag, a variable, or a place in a file. */
+export type NameOf = (option: string) => string | undefined;
+
+/** Options that are also ordinary words. They count as names only at the begin of a message. */
+const words = new Set([
+  'listen',
+  'members',
+  'join',
+  'sealed',
+  'advertise',
+  'journal',
+  'auth',
+  'tls',
+  'token',
+  'endpoints',
+]);
+
+const isDuration = (option: string): boolean => /(?:Interval|Timeout|Ttl)$/.test(option);
+
+/** Replaces the names of the library's options in an error message by those that the user typed. */
+export function inTypedNames(message: string, nameOf: NameOf): string {
+  const [, first = ''] = /^(?:limits\.)?(\w+)/.exec(message) ?? [];
+  const named = message
+    .replace(/\. To share its node, set shared: true in all processes/, '')
+    .replace(/^limits\./, '')
+    .replace(/the option insecure: true/g, nameOf('insecure') ?? '--insecure')
+    .replace(/\bset join: true/g, `pass ${nameOf('join') ?? '--join'}`)
+    .replace(/\b[a-z]+(?:[A-Z][a-z]+)*\b/g, (word, at: number) => {
+      const isName = words.has(word) ? at === 0 && /^\w+(?::|\.| must| is)/.test(message) : /[A-Z]/.test(word);
+      return isName ? (nameOf(word) ?? word) : word;
+    });
+  // The library counts in milliseconds, and flags have a unit.
+  return isDuration(first) ? named.replace(/(?<=(?:least|most|got) |\()(\d+)(?![\d.]| times)/g, '$1ms') : named;
+}

@@ -1,20 +1,18 @@
 import { constants } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type LoggerOptions, pino, stdTimeFunctions } from 'pino';
+import { destination, type LoggerOptions, pino, stdTimeFunctions } from 'pino';
 import type { FleetProvider } from '../../api/provider/index.ts';
 import { Holdfast, HoldfastNode } from '../../holdfast.ts';
-import type { HoldfastOptions } from '../../options.ts';
 import { parseAddress } from '../../platform/index.ts';
 import { shellPath } from '../common/home-path.ts';
-import type { NameOf } from '../common/typed-names.ts';
+import type { NameOf } from '../common/setting-names.ts';
+import { tokenIn } from '../common/token-file.ts';
 import { codeOf, exitCodeFor, exitCodes, messageFor, usageFailure } from '../output/exit-codes.ts';
 import { printError } from '../output/output.ts';
 import { endProcess } from '../output/process-end.ts';
-import { openDashboard } from './dashboard-server.ts';
 import { askHealth, healthUrl } from './health-request.ts';
-import { LogOutput } from './log-output.ts';
 import { ServeReport } from './report.ts';
-import type { ServeSettings } from './settings.ts';
+import { passedTo, type ServeSettings, type UiSettings } from './settings.ts';
 import { startErrorText } from './start-error.ts';
 import { SystemdNotifier } from './systemd-notifier.ts';
 import { type NodeLog, TerminalLog } from './terminal-log.ts';
@@ -53,6 +51,26 @@ export async function serve(settings: ServeSettings, { json, nameOf, warnings }:
   }
 }
 
+/** Serves the dashboard of a node. Returns a function that ends that. Without the dashboard, the node goes on. */
+export async function openDashboard(
+  node: ServedProcess,
+  settings: UiSettings | undefined,
+  logger: NodeLog,
+): Promise<() => Promise<void>> {
+  if (settings === undefined) return async () => undefined;
+  const { listen, tokenFile, operate } = settings;
+  try {
+    const token = tokenFile === undefined ? undefined : tokenIn(tokenFile, '--ui-token-file');
+    const { serveUi } = await import('../../dashboard/index.ts');
+    const server = await serveUi(node, { listen, token, operate });
+    logger.info({ url: server.url }, 'the dashboard is open');
+    return () => server.close();
+  } catch (error) {
+    logger.error({ reason: messageFor(error) }, 'the dashboard cannot be opened');
+    return async () => undefined;
+  }
+}
+
 function jsonLogger(settings: ServeSettings, output: LogOutput): NodeLog {
   const options: LoggerOptions = {
     level: settings.logLevel,
@@ -64,9 +82,6 @@ function jsonLogger(settings: ServeSettings, output: LogOutput): NodeLog {
 }
 
 type ServedProcess = HoldfastNode | FleetProvider;
-
-type OpenSettings = Omit<HoldfastOptions, 'join'> &
-  Pick<ServeSettings, 'nodeId' | 'listen' | 'join' | 'founders' | 'discover' | 'founded'>;
 
 interface ServeOutput {
   /** Writes to standard output. */
@@ -80,17 +95,14 @@ interface ServeOutput {
 async function serving(settings: ServeSettings, outputs: ServeOutput): Promise<number> {
   const { logger, printMessage } = outputs;
   const signals = new StopSignals(logger);
-  const { logLevel: _ours, ui, drain, leaveOnStop, checkpointEntries, keptEntries, keptEvents, ...forNode } = settings;
-  const { nodeId } = settings;
+  const { nodeId, ui, drain, leaveOnStop } = settings;
   let running: ServedProcess | undefined;
   // On a terminal the signal means that the terminal is closed, and ends the process.
   if (!process.stdin.isTTY) process.on('SIGHUP', () => void running?.reload());
   if (settings.join === 'auto' && leaveOnStop) {
     throw usageFailure('--leave-on-stop: not with --join auto, where founders stay and all others leave by themselves');
   }
-  const limits = { checkpointEntries, keptEntries, keptEvents };
-  const opening = open({ ...forNode, limits, logger, readyTimeout: readyTimeoutMs });
-  const node = await Promise.race([opening, signals.first]).catch((error: unknown) =>
+  const node = await Promise.race([open(settings, logger), signals.first]).catch((error: unknown) =>
     refused(error, settings, outputs),
   );
   if (typeof node === 'number') return node;
@@ -150,7 +162,10 @@ async function serveOn(
 }
 
 /** Opens a node, or a process that hosts one when the cluster needs it. */
-async function open({ join, founders, discover, founded, members, ...options }: OpenSettings): Promise<ServedProcess> {
+async function open(settings: ServeSettings, logger: NodeLog): Promise<ServedProcess> {
+  const { join, founders, discover, founded, members, tls } = settings;
+  const limits = passedTo('limits', settings);
+  const options = { ...passedTo('options', settings), limits, tls, logger, readyTimeout: readyTimeoutMs };
   if (join !== 'auto') {
     if (founded) throw usageFailure('--founded: expected --join auto as well; with --members, --join has that effect');
     if (founders === undefined && discover === undefined) return Holdfast.open({ ...options, members, join });
@@ -210,6 +225,37 @@ class StopSignals {
       };
       process.on('SIGTERM', take);
       process.on('SIGINT', take);
+    });
+  }
+}
+
+/**
+ * Maximum number of buffered bytes if the reader of standard output is slow. Further log lines are dropped, so that the
+ * node is not affected.
+ */
+const bufferedBytesMax = 4 * 1024 * 1024;
+
+/** Standard output for log lines. The node continues if their reader ends or the disk is full. */
+class LogOutput {
+  readonly stream: ReturnType<typeof destination> = destination({ fd: 1, sync: false, maxLength: bufferedBytesMax });
+  #isLost = false;
+
+  constructor() {
+    this.stream.on('error', () => {
+      this.#isLost = true;
+      // pino also calls `flushSync` when the process exits. On a full disk or a closed terminal it would retry without
+      // end.
+      this.stream.flushSync = () => undefined;
+    });
+  }
+
+  /** Resolves when the last lines are written, or when writing has failed. */
+  async end(): Promise<void> {
+    if (this.#isLost) return;
+    await new Promise<void>((resolve) => {
+      this.stream.once('close', resolve);
+      this.stream.once('error', () => resolve());
+      this.stream.end();
     });
   }
 }

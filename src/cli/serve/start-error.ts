@@ -1,4 +1,4 @@
-import { inTypedNames, type NameOf } from '../common/typed-names.ts';
+import { inTypedNames, type NameOf } from '../common/setting-names.ts';
 import { codeOf, messageFor } from '../output/exit-codes.ts';
 import type { ServeSettings } from './settings.ts';
 

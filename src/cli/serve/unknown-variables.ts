@@ -1,5 +1,6 @@
-import { settingKeys, variableName } from '../common/setting-names.ts';
+import { variableName } from '../common/setting-names.ts';
 import { printError } from '../output/output.ts';
+import { settingKeys } from './setting-table.ts';
 
 /** A variable that begins with `HOLDFAST_`, and that no command reads. */
 export interface UnknownVariable {

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { durationMs } from '../../../src/cli/common/duration.ts';
-import { serveSettings } from '../../../src/cli/serve/settings.ts';
+import { passedTo, serveSettings } from '../../../src/cli/serve/settings.ts';
+import { checkNodeOptions } from '../../../src/settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-settings-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -63,6 +64,22 @@ describe('the configuration of serve', () => {
     expect(serveSettings({ config }, {})).toMatchObject({ keptEvents: 1_024, keptEntries: 7 });
     expect(serveSettings({ config }, { HOLDFAST_KEPT_EVENTS: '2048' }).keptEvents).toBe(2_048);
     expect(serveSettings({ config, keptEvents: '4096' }, { HOLDFAST_KEPT_EVENTS: '2048' }).keptEvents).toBe(4_096);
+  });
+
+  it('reaches the library under the same names', () => {
+    const settings = serveSettings({ sessionTtl: '3s', sealed: true, keptEvents: '2048', keptEntries: '7' }, {});
+
+    const node = checkNodeOptions({ ...passedTo('options', settings), limits: passedTo('limits', settings) });
+
+    expect(node).toMatchObject({ sessionTtl: 3_000, dataDirTimeout: 15_000, sealed: true });
+    expect(node.limits).toMatchObject({ keptEvents: 2_048, keptEntries: 7 });
+  });
+
+  it('needs a password for the dashboard only beyond loopback', () => {
+    expect(serveSettings({ ui: '127.0.0.2:9400' }, {}).ui?.listen).toBe('127.0.0.2:9400');
+    expect(() => serveSettings({ ui: '10.0.0.1:9400' }, {})).toThrow(
+      '--ui-token-file: expected a file with a password',
+    );
   });
 
   it('can turn the health port off, and uses a free one if the listen port is 0', () => {

@@ -36,9 +36,9 @@ export const cliMutants: readonly Mutant[] = [
   {
     id: 'cli-kept-events',
     guard: 'serve keeps the configured number of events',
-    in: 'completed',
-    find: 'keptEvents: given.keptEvents,',
-    plant: 'keptEvents: given.keptEntries,',
+    in: 'passedTo',
+    find: '[key, settings[key]]',
+    plant: "[key, settings[key === 'keptEvents' ? 'keptEntries' : key]]",
     killer: { tests: ['test/e2e/cli/serve-settings.test.ts'] },
   },
   {

@@ -1,0 +1,168 @@
+import { z } from 'zod';
+import { type Address, formatAddress, parseAddress } from '../../platform/index.ts';
+import { durationMs } from '../common/duration.ts';
+import { homePath } from '../common/home-path.ts';
+import { logLevels } from '../common/setting-names.ts';
+
+/** The kinds of values that settings take, each with its type after validation. Durations are milliseconds. */
+export interface SettingValues {
+  readonly switch: boolean;
+  readonly count: number;
+  readonly duration: number;
+  readonly durationUpToAnHour: number;
+  readonly path: string;
+  readonly names: readonly string[];
+  readonly address: string;
+  readonly hostAndPort: Address;
+  readonly addressOrOff: Address | 'off' | false;
+  readonly addressOrSwitch: Address | boolean;
+  readonly nodeId: string;
+  readonly members: Members;
+  readonly founders: Members | string;
+  readonly join: boolean | 'auto';
+  readonly discover: string;
+  readonly logLevel: (typeof logLevels)[number];
+}
+
+export type SettingKind = keyof SettingValues;
+
+/** Addresses by node id. */
+type Members = Readonly<Record<string, string>>;
+
+interface Kind<Value> {
+  /** Takes the text of a flag or variable, or any JSON value of the file. Ranges are left to the library. */
+  readonly check: z.ZodType<Value>;
+  /** What holdfast.schema.json tells editors about such a value. */
+  readonly json: object;
+}
+
+const switchTexts = ['true', 'false', '1', '0'] as const;
+
+const onOrOff: Kind<boolean> = {
+  check: z.union([z.boolean(), z.enum(switchTexts)], 'expected true or false').transform(isOn),
+  json: { enum: [true, false, ...switchTexts] },
+};
+
+const duration: Kind<number> = {
+  check: z.union([z.int().nonnegative(), z.string()], 'expected a duration').transform((given, context) => {
+    const ms = typeof given === 'number' ? given : durationMs(given);
+    if (ms !== undefined) return ms;
+    context.addIssue(`expected a duration such as 250ms, 5s or 2m, got "${given}"`);
+    return z.NEVER;
+  }),
+  json: {
+    anyOf: [
+      { type: 'string', pattern: '^\\s*(0+|\\d{1,12}(\\.\\d{1,6})?(ms|s|m|h))\\s*$', examples: ['250ms', '5s', '2m'] },
+      { type: 'integer', minimum: 0, description: 'milliseconds' },
+    ],
+  },
+};
+
+const hostAndPort: Kind<Address> = {
+  check: z.string('expected host:port').transform((given, context) => {
+    const { address } = parseAddress(given, 'lenient');
+    if (address !== undefined) return address;
+    context.addIssue(`expected host:port with a port from 0 to 65535, got "${given}"`);
+    return z.NEVER;
+  }),
+  json: { type: 'string', pattern: ':\\d{1,5}$' },
+};
+
+const memberList = z.union(
+  [z.record(z.string(), z.string()), z.string()],
+  'expected a=host:port,b=host:port or an object of them',
+);
+
+const memberListJson = (minProperties: number, pattern: string): object => ({
+  anyOf: [
+    { type: 'object', minProperties, maxProperties: 9, additionalProperties: hostAndPort.json },
+    { type: 'string', pattern },
+  ],
+});
+
+export const settingKinds: { readonly [Name in SettingKind]: Kind<SettingValues[Name]> } = {
+  switch: onOrOff,
+  count: {
+    check: z
+      .union([z.int(), z.string().regex(/^\d{1,9}$/, 'expected a whole number')], 'expected a whole number')
+      .transform(Number),
+    json: {
+      anyOf: [
+        { type: 'integer', minimum: 0 },
+        { type: 'string', pattern: '^\\d{1,9}$' },
+      ],
+    },
+  },
+  duration,
+  durationUpToAnHour: {
+    check: duration.check.refine((ms) => ms <= 3_600_000, 'expected at most 1h'),
+    json: duration.json,
+  },
+  path: {
+    check: z.string('expected a path').min(1, 'expected a path, got nothing').transform(homePath),
+    json: { type: 'string', minLength: 1 },
+  },
+  names: {
+    check: z
+      .union([z.array(z.string()), z.string()], 'expected names')
+      .transform((given) => (typeof given === 'string' ? itemsIn(given) : given)),
+    json: { anyOf: [{ type: 'array', items: { type: 'string' } }, { type: 'string' }] },
+  },
+  address: { check: hostAndPort.check.transform(formatAddress), json: hostAndPort.json },
+  hostAndPort,
+  addressOrOff: {
+    check: z.union([z.literal(['off', false]), hostAndPort.check], 'expected host:port or off'),
+    json: { anyOf: [hostAndPort.json, { enum: ['off', false] }] },
+  },
+  addressOrSwitch: {
+    check: z.union([onOrOff.check, hostAndPort.check], 'expected host:port, or true for a port on this machine'),
+    json: { anyOf: [hostAndPort.json, onOrOff.json] },
+  },
+  nodeId: {
+    check: z.string('expected a node id').min(1, 'expected a node id, got nothing'),
+    json: { type: 'string', pattern: '^[A-Za-z0-9._-]{1,64}$' },
+  },
+  members: { check: memberList.transform(membersIn), json: memberListJson(1, '=') },
+  founders: {
+    // A template such as `holdfast-{0..2}.holdfast:7400` is expanded by the library.
+    check: memberList.transform((given, context) =>
+      typeof given === 'string' && given.includes('{') ? given : membersIn(given, context),
+    ),
+    json: memberListJson(3, '[={]'),
+  },
+  join: {
+    check: z.union([z.literal('auto'), onOrOff.check], 'expected true, false or auto'),
+    json: { anyOf: [{ const: 'auto' }, onOrOff.json] },
+  },
+  discover: { check: z.string('expected dns:name:port'), json: { type: 'string', pattern: '^dns:.+:[0-9]+$' } },
+  logLevel: { check: z.enum(logLevels, `expected one of ${logLevels.join(', ')}`), json: { enum: logLevels } },
+};
+
+function isOn(given: boolean | string): boolean {
+  return given === true || given === 'true' || given === '1';
+}
+
+function membersIn(given: Members | string, context: z.RefinementCtx): Members {
+  const pairs = typeof given === 'string' ? itemsIn(given).map(pairIn) : Object.entries(given);
+  const wrong = pairs.find(([id, at]) => id === '' || parseAddress(at, 'lenient').address === undefined);
+  if (wrong !== undefined) {
+    const item = wrong[1] === '' ? wrong[0] : wrong.join('=');
+    context.addIssue(`expected a=host:port,b=host:port, got ${item === '' ? 'an empty entry' : `"${item}"`}`);
+  }
+  const ids = pairs.map(([id]) => id);
+  const twice = ids.find((id, at) => id !== '' && ids.indexOf(id) !== at);
+  if (twice !== undefined) context.addIssue(`the member "${twice}" is listed twice`);
+  return Object.fromEntries(pairs);
+}
+
+/** Splits a list at its commas. One may follow the last item, as loops in templates leave it. */
+const itemsIn = (list: string): readonly string[] =>
+  list
+    .replace(/,\s*$/, '')
+    .split(',')
+    .map((item) => item.trim());
+
+function pairIn(text: string): [string, string] {
+  const at = text.indexOf('=');
+  return at === -1 ? [text.trim(), ''] : [text.slice(0, at).trim(), text.slice(at + 1).trim()];
+}

@@ -1,0 +1,259 @@
+// The settings of `holdfast serve`. One row gives a setting its flag, variable, file key, type, validation, help and
+// place in holdfast.schema.json. `--help` loads this file, so it must not import values.
+
+import type { SettingKind } from './setting-kinds.ts';
+
+export interface Setting {
+  /** Its heading in `--help`. */
+  readonly group: string;
+  /** Which values it takes: see `setting-kinds.ts`. */
+  readonly kind: SettingKind;
+  /** What follows the flag in `--help`. A switch has nothing. */
+  readonly value?: string;
+  /** As a user would write it. Without one, the default of the library applies. */
+  readonly default?: string | boolean;
+  /** Passes it to `Holdfast.open` under its own name, in `options` or `options.limits`. Otherwise `serve` reads it. */
+  readonly to?: 'options' | 'limits';
+  readonly help: string;
+}
+
+/** The name of a setting in a configuration file. `sessionTtl` is also `--session-ttl` and `HOLDFAST_SESSION_TTL`. */
+export type SettingKey = keyof typeof settingTable;
+
+/** In the order of `--help`. */
+export const settingTable = {
+  nodeId: {
+    group: 'This node',
+    kind: 'nodeId',
+    value: '<id>',
+    to: 'options',
+    help: 'the name of this node among the members',
+  },
+  listen: {
+    group: 'This node',
+    kind: 'hostAndPort',
+    value: '<host:port>',
+    default: '127.0.0.1:7400',
+    to: 'options',
+    help: 'address for other nodes and clients; default 127.0.0.1:7400',
+  },
+  advertise: {
+    group: 'This node',
+    kind: 'address',
+    value: '<host:port>',
+    to: 'options',
+    help: 'the address that others use for this node; default: as in --members, or --listen',
+  },
+  dataDir: {
+    group: 'This node',
+    kind: 'path',
+    value: '<path>',
+    to: 'options',
+    help: 'where the node keeps its data; default holdfast-data/<node id>',
+  },
+  // Its default is longer than a node needs to close, so that the next process can start before the former has ended.
+  dataDirTimeout: {
+    group: 'This node',
+    kind: 'duration',
+    value: '<duration>',
+    default: '15s',
+    to: 'options',
+    help: 'how long to wait for a data directory that is in use; default 15s',
+  },
+
+  members: {
+    group: 'Its cluster',
+    kind: 'members',
+    value: '<a=host:port,...>',
+    help: 'the first members of the cluster; default: this node alone',
+  },
+  join: {
+    group: 'Its cluster',
+    kind: 'join',
+    value: '[auto]',
+    default: false,
+    help: 'join the cluster of --members, which admits this node by "holdfast members add"; auto: join the cluster of --founders by itself',
+  },
+  founders: {
+    group: 'Its cluster',
+    kind: 'founders',
+    value: '<a=host:port,...>',
+    help: 'with --join auto: who founds the cluster, or a template like h-{0..2}.h:7400',
+  },
+  discover: {
+    group: 'Its cluster',
+    kind: 'discover',
+    value: '<dns:name:port>',
+    help: 'with --join auto: where else nodes of the cluster can be found',
+  },
+  founded: {
+    group: 'Its cluster',
+    kind: 'switch',
+    default: false,
+    help: 'with --join auto: the fleet has its cluster, so never found another',
+  },
+  sealed: {
+    group: 'Its cluster',
+    kind: 'switch',
+    default: false,
+    to: 'options',
+    help: 'grant nothing in a new cluster before "holdfast restore" or "holdfast unseal"',
+  },
+  avoidLeadership: {
+    group: 'Its cluster',
+    kind: 'switch',
+    default: false,
+    to: 'options',
+    help: 'hand leadership on whenever another voter can take it',
+  },
+
+  insecure: {
+    group: 'Security',
+    kind: 'switch',
+    default: false,
+    to: 'options',
+    help: 'allow unencrypted connections beyond loopback, on a private network',
+  },
+  tlsDir: {
+    group: 'Security',
+    kind: 'path',
+    value: '<path>',
+    help: 'encrypt all connections: directory with tls.crt, tls.key and ca.crt',
+  },
+  tlsCert: {
+    group: 'Security',
+    kind: 'path',
+    value: '<file>',
+    help: 'certificate of this node; default: in --tls-dir',
+  },
+  tlsKey: { group: 'Security', kind: 'path', value: '<file>', help: 'its private key; default: in --tls-dir' },
+  tlsCa: {
+    group: 'Security',
+    kind: 'path',
+    value: '<file>',
+    help: 'certificates of the trusted authorities; default: in --tls-dir',
+  },
+  tlsNodeNames: {
+    group: 'Security',
+    kind: 'names',
+    value: '<name,...>',
+    help: 'names that only certificates of nodes have, such as *.holdfast.prod.svc',
+  },
+  auth: {
+    group: 'Security',
+    kind: 'path',
+    value: '<file>',
+    to: 'options',
+    help: 'JSON file that says what clients may do; default: everything',
+  },
+
+  drain: {
+    group: 'Stopping',
+    kind: 'durationUpToAnHour',
+    value: '<duration>',
+    help: 'after a stop signal, fail /readyz first and serve on for this time; default: none',
+  },
+  leaveOnStop: {
+    group: 'Stopping',
+    kind: 'switch',
+    default: false,
+    help: 'give up the membership when the node is stopped, if the cluster stays as safe',
+  },
+  closeTimeout: {
+    group: 'Stopping',
+    kind: 'duration',
+    value: '<duration>',
+    to: 'options',
+    help: 'time limit for a graceful stop; default 5s',
+  },
+
+  healthListen: {
+    group: 'Monitoring',
+    kind: 'addressOrOff',
+    value: '<host:port|off>',
+    to: 'options',
+    help: 'address for HTTP /livez, /readyz and /metrics; default: the port of --listen + 1000',
+  },
+  ui: {
+    group: 'Monitoring',
+    kind: 'addressOrSwitch',
+    value: '[host:port]',
+    help: 'serve the dashboard; default: on 127.0.0.1, at the port of --listen + 2000',
+  },
+  uiTokenFile: {
+    group: 'Monitoring',
+    kind: 'path',
+    value: '<file>',
+    help: 'file with the password of the dashboard; required beyond loopback',
+  },
+  uiOperate: {
+    group: 'Monitoring',
+    kind: 'switch',
+    default: false,
+    help: 'let the dashboard release locks and close sessions',
+  },
+  logLevel: {
+    group: 'Monitoring',
+    kind: 'logLevel',
+    value: '<level>',
+    default: 'info',
+    help: 'default info; as JSON lines on stdout unless that is a terminal',
+  },
+  journal: {
+    group: 'Monitoring',
+    kind: 'path',
+    value: '<file>',
+    to: 'options',
+    help: 'for debugging: append applied entries and votes to this file as JSON lines; default: none',
+  },
+
+  sessionTtl: {
+    group: 'Tuning',
+    kind: 'duration',
+    value: '<duration>',
+    to: 'options',
+    help: 'session TTL of locks that this process holds; default 10s',
+  },
+  heartbeatInterval: {
+    group: 'Tuning',
+    kind: 'duration',
+    value: '<duration>',
+    to: 'options',
+    help: 'interval between heartbeats of the leader; default 100ms',
+  },
+  electionTimeout: {
+    group: 'Tuning',
+    kind: 'duration',
+    value: '<duration>',
+    to: 'options',
+    help: 'time without heartbeats after which a new leader is elected; default 1s',
+  },
+  checkpointEntries: {
+    group: 'Tuning',
+    kind: 'count',
+    value: '<count>',
+    to: 'limits',
+    help: 'number of log entries between two checkpoints of the table; default 8192',
+  },
+  keptEntries: {
+    group: 'Tuning',
+    kind: 'count',
+    value: '<count>',
+    to: 'limits',
+    help: 'number of log entries kept for nodes that are behind; default 4096',
+  },
+  keptEvents: {
+    group: 'Tuning',
+    kind: 'count',
+    value: '<count>',
+    to: 'limits',
+    help: 'number of events kept for watchers, 1024 to 1000000; default 32768',
+  },
+} as const;
+
+export const isSettingKey = (key: string): key is SettingKey => Object.hasOwn(settingTable, key);
+
+export const settingKeys: readonly SettingKey[] = Object.keys(settingTable).filter(isSettingKey);
+
+/** A row, with the fields that it leaves out. */
+export const settingOf = (key: SettingKey): Setting => settingTable[key];
