@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { eventLine } from '../../src/cli/inspect/event-line.ts';
-import { SessionLabels } from '../../src/cli/inspect/session-labels.ts';
+import { eventLine } from '../../src/cli/inspect/watch.ts';
 import { visibleJson } from '../../src/cli/output/visible.ts';
 import { leaderLine } from '../../src/cli/run/elect.ts';
 
@@ -11,7 +10,7 @@ const hidden = /[\p{Cc}\p{Cf}]/u;
 
 it('events and leaders are printed without characters that could control the terminal', () => {
   const at = { index: 1, place: 0, time: 0 } as const;
-  const labels = new SessionLabels();
+  const labels = undefined;
   const lines = [
     eventLine({ ...at, kind: 'proclaimed', name: 'a\u202eb', session: 1, token: 2, metadata: sequence }, labels),
     eventLine({ ...at, kind: 'session-opened', session: 1, label: 'a\u202eb', node: null, ttlMs: 1_000 }, labels),

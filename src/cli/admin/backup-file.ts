@@ -5,7 +5,8 @@ import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { lineCharsMax } from '../../backup/index.ts';
 import { decodedChunks } from '../../platform/files/index.ts';
-import { CommandFailure, codeOf, exitCodes, usageFailure } from '../output/exit-codes.ts';
+import { codeOf, messageOf } from '../../platform/index.ts';
+import { CommandFailure, exitCodes, usageFailure } from '../output/exit-codes.ts';
 import { outputFailure, outputTaken } from '../output/output.ts';
 
 /** In place of a file: standard output for `backup`, and standard input for `restore`. */
@@ -120,9 +121,6 @@ async function syncDirectory(path: string): Promise<void> {
     await directory.close();
   }
 }
-
-/** Only the message, because a stack trace does not help with a full disk. */
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 export const isFileError = (error: unknown): error is NodeJS.ErrnoException =>
   error instanceof Error && 'syscall' in error;

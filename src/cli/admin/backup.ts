@@ -1,10 +1,11 @@
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { backupLines, headOf, readBackup } from '../../backup/index.ts';
+import { codeOf, messageOf } from '../../platform/index.ts';
 import { type ClientFlags, connectToRead, connectWith } from '../common/connect.ts';
-import { CommandFailure, codeOf, exitCodes, usageFailure } from '../output/exit-codes.ts';
+import { CommandFailure, exitCodes, usageFailure } from '../output/exit-codes.ts';
 import { print, printError, printJson } from '../output/output.ts';
-import { isFileError, linesOfFile, messageOf, printBackup, standardStream, writeBackupFile } from './backup-file.ts';
+import { isFileError, linesOfFile, printBackup, standardStream, writeBackupFile } from './backup-file.ts';
 
 export interface BackupFlags extends ClientFlags {
   readonly json?: boolean;

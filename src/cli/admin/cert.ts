@@ -15,6 +15,7 @@ import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import { isNodeId } from '../../commands/index.ts';
 import { textFileAt } from '../../platform/files/index.ts';
+import { codeOf } from '../../platform/index.ts';
 import { CommandFailure, exitCodes, usageFailure } from '../output/exit-codes.ts';
 import { print, printError, printJson } from '../output/output.ts';
 
@@ -267,7 +268,7 @@ function openssl(cwd: string, words: readonly string[]): void {
   try {
     execFileSync('openssl', words, { cwd, stdio: ['ignore', 'ignore', 'pipe'], encoding: 'utf8' });
   } catch (error) {
-    const isMissing = error instanceof Error && 'code' in error && error.code === 'ENOENT';
+    const isMissing = codeOf(error) === 'ENOENT';
     const output = error instanceof Error && 'stderr' in error ? String(error.stderr).trim() : String(error);
     const text = isMissing ? 'the program openssl is needed, and was not found' : `openssl failed: ${output}`;
     throw new CommandFailure(exitCodes.internal, text);

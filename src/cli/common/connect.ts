@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { connect, type HoldfastClient } from '../../api/provider/index.ts';
-import { parseAddress } from '../../platform/index.ts';
-import { CommandFailure, codeOf, exitCodeFor, exitCodes, messageFor, usageFailure } from '../output/exit-codes.ts';
+import { codeOf, isLoopback, parseAddress } from '../../platform/index.ts';
+import { CommandFailure, exitCodeFor, exitCodes, messageFor, usageFailure } from '../output/exit-codes.ts';
 import { isReporting, printError, type ReportFlags } from '../output/output.ts';
 import { withoutMajority } from './cluster-outage.ts';
 import { type EndpointFlags, endpointsFrom } from './endpoints.ts';
@@ -71,7 +71,7 @@ export async function connectToRead(flags: ClientFlags & { readonly local?: bool
  * unless the user has allowed that.
  */
 export const mayContact = (endpoint: string, flags: ClientFlags): boolean =>
-  ['localhost', '127.0.0.1', '::1'].includes(parseAddress(endpoint, 'lenient').address?.host ?? '') ||
+  isLoopback(parseAddress(endpoint, 'lenient').address?.host ?? '') ||
   isInsecure(flags, process.env) ||
   clientTls(tlsSettings(flags, process.env)) !== undefined;
 

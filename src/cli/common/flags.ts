@@ -38,3 +38,11 @@ export const count =
     if (Number.isInteger(found) && found >= min && found <= max) return found;
     throw new InvalidArgumentError(`${flag}: expected a whole number from ${min} to ${max}.`);
   };
+
+type Example = readonly [purpose: string, commandLine: string];
+
+/** The end of the help of a command, for its last `addHelpText('after', ...)`. */
+export function examples(...shown: readonly Example[]): string {
+  const lines = shown.map(([purpose, commandLine]) => `  # ${purpose}\n  ${commandLine}`);
+  return `\n${lines.length === 1 ? 'Example' : 'Examples'}:\n${lines.join('\n')}`;
+}

@@ -1,7 +1,7 @@
 import { lstatSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { codeOf } from '../output/exit-codes.ts';
+import { codeOf } from '../../platform/index.ts';
 
 /**
  * Replaces a leading `~/` by the home directory. Shells do that only at the begin of a word, so not in `--flag=~/x`, and

@@ -1,4 +1,5 @@
 import { secretBytesAt, textIn } from '../../platform/files/index.ts';
+import { messageOf } from '../../platform/index.ts';
 import { usageFailure } from '../output/exit-codes.ts';
 
 /** The longest token fits in many times, also in UTF-16. */
@@ -10,7 +11,7 @@ export function tokenIn(path: string, where: string): string {
     const token = textIn(secretBytesAt(path, bytesMax), path).trim();
     if (/^[\x21-\x7e]+$/.test(token)) return token;
   } catch (error) {
-    throw usageFailure(`${where}: ${error instanceof Error ? error.message : String(error)}`);
+    throw usageFailure(`${where}: ${messageOf(error)}`);
   }
   throw usageFailure(`${where}: expected one line with a token in ${path}`);
 }

@@ -17,7 +17,7 @@ const workersPerNode = 2;
  * Milliseconds. Shorter than the default of the library, so that the locks of the killed process are released during
  * the demo.
  */
-export const sessionTtl = 2_000;
+export const sessionTtlMs = 2_000;
 
 /** Events that are printed in the timeline. */
 export type DemoEvent =
@@ -85,7 +85,7 @@ export class DemoCluster {
 
   start(node: string): void {
     const dataDir = join(this.#folder, node);
-    const settings = { nodeId: node, members: this.#members, dataDir, sessionTtl, locks, workers: workersPerNode };
+    const settings = { nodeId: node, members: this.#members, dataDir, sessionTtlMs, locks, workers: workersPerNode };
     this.#processes.set(node, new NodeProcess(settings, (report) => this.#hear(node, report)));
   }
 

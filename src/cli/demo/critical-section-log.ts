@@ -11,7 +11,7 @@ interface CriticalSectionVisit {
 }
 
 /** What a process reports when it enters a critical section. */
-export interface Entry {
+export interface Arrival {
   readonly lock: string;
   readonly token: number;
   /** When the lock was requested. Default: `at`. */
@@ -33,11 +33,11 @@ export class CriticalSectionLog {
   readonly #inside: Map<number, CriticalSectionVisit> = new Map();
   readonly #grants: Map<string, number> = new Map();
 
-  entered(node: string, visit: Entry): void {
-    const { lock, token, at, requestedAt = at } = visit;
-    const entry: CriticalSectionVisit = { node, lock, token, requestedAt, enteredAt: at, leftAt: undefined };
-    this.#visits.push(entry);
-    this.#inside.set(token, entry);
+  entered(node: string, arrival: Arrival): void {
+    const { lock, token, at, requestedAt = at } = arrival;
+    const visit: CriticalSectionVisit = { node, lock, token, requestedAt, enteredAt: at, leftAt: undefined };
+    this.#visits.push(visit);
+    this.#inside.set(token, visit);
     this.#grants.set(node, this.grantsOf(node) + 1);
   }
 

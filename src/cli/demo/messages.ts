@@ -3,7 +3,7 @@ export interface DemoNodeSettings {
   readonly nodeId: string;
   readonly members: Readonly<Record<string, string>>;
   readonly dataDir: string;
-  readonly sessionTtl: number;
+  readonly sessionTtlMs: number;
   readonly locks: readonly string[];
   readonly workers: number;
 }

@@ -1,5 +1,5 @@
 import { formatDuration } from '../common/duration.ts';
-import { type DemoCluster, sessionTtl } from './cluster.ts';
+import { type DemoCluster, sessionTtlMs } from './cluster.ts';
 
 /** The result of the demo; `--json` prints these fields. */
 export interface DemoSummary {
@@ -101,7 +101,7 @@ export function summaryText(summary: DemoSummary): string {
     ['next grant after', failoverMs === undefined ? 'never' : formatDuration(failoverMs)],
     [
       'longest gap',
-      `${formatDuration(summary.longestGapMs)}; a killed process keeps its locks for a TTL of ${formatDuration(sessionTtl)}`,
+      `${formatDuration(summary.longestGapMs)}; a killed process keeps its locks for a TTL of ${formatDuration(sessionTtlMs)}`,
     ],
     ['after its restart', `${summary.grantsAfterRestart} critical sections on the killed node`],
   ];

@@ -31,7 +31,7 @@ export function witnessesOf(answers: readonly Answer[]): ReadonlyMap<string, str
   return new Map(reached.filter(([id]) => !statuses.some(({ nodeId }) => nodeId === id)));
 }
 
-/** A member that the leader has not heard for this long counts as down, in milliseconds. */
+/** A member that the leader has not heard for this long counts as down. */
 const silentMsMax = 3_000;
 
 /** A fleet admits new nodes and replaces lost ones by itself. */

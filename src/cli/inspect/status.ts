@@ -1,10 +1,11 @@
+import { connect } from 'node:net';
 import type { NodeStatus } from '../../gateway/index.ts';
+import { codeOf, parseAddress } from '../../platform/index.ts';
 import { type ClientFlags, connectWith, mayContact } from '../common/connect.ts';
 import { endpointsFrom } from '../common/endpoints.ts';
 import { type Cell, columns } from '../output/columns.ts';
 import { exitCodeFor, exitCodes, messageFor } from '../output/exit-codes.ts';
-import { print, printError, printJson } from '../output/output.ts';
-import type { Style } from '../output/style.ts';
+import { print, printError, printJson, type Style } from '../output/output.ts';
 import { lasting } from '../output/times.ts';
 import {
   type Answer,
@@ -15,7 +16,6 @@ import {
   membersKnown,
   witnessesOf,
 } from './cluster-advice.ts';
-import { whenRefused } from './refused-port.ts';
 
 /** Prints the status of all endpoints and of all members that they report. Returns 0 if one of them knows a leader. */
 export async function showStatus(flags: ClientFlags & { readonly json?: boolean }): Promise<number> {
@@ -107,7 +107,7 @@ function rowOf(answer: Answer, answers: readonly Answer[]): readonly Cell[] {
 const reasonIn = (text: string, endpoint: string): string =>
   text.split(`(${endpoint}: `)[1]?.replace(/\)$/, '') ?? text;
 
-/** Clocks may differ by this much without a remark, in milliseconds. The answer takes a moment, too. */
+/** Clocks may differ by this much without a remark. The answer takes a moment, too. */
 const clockMsMax = 5_000;
 
 function remarksOn(status: NodeStatus, answers: readonly Answer[]): readonly string[] {
@@ -133,4 +133,21 @@ function remarksOn(status: NodeStatus, answers: readonly Answer[]): readonly str
 function styleOf(role: NodeStatus['role']): Style {
   if (role === 'leader' || role === 'follower' || role === 'learner') return 'good';
   return role === 'candidate' || role === 'blank' ? 'warning' : 'bad';
+}
+
+/**
+ * Resolves if the host refuses connections at this address, because nobody listens there. Otherwise it stays pending.
+ * `signal` ends the attempt.
+ */
+function whenRefused(endpoint: string, signal: AbortSignal): Promise<'refused'> {
+  return new Promise((resolve) => {
+    const { address } = parseAddress(endpoint, 'lenient');
+    if (address === undefined || signal.aborted) return;
+    const socket = connect(address);
+    signal.addEventListener('abort', () => socket.destroy(), { once: true });
+    socket.once('connect', () => socket.destroy());
+    socket.once('error', (error) => {
+      if (codeOf(error) === 'ECONNREFUSED') resolve('refused');
+    });
+  });
 }

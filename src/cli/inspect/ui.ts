@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import type { HoldfastClient } from '../../api/provider/index.ts';
 import { serveUi } from '../../dashboard/index.ts';
+import { codeOf } from '../../platform/index.ts';
 import { type ClientFlags, connectWith } from '../common/connect.ts';
-import { codeOf, usageFailure } from '../output/exit-codes.ts';
+import { usageFailure } from '../output/exit-codes.ts';
 import { print } from '../output/output.ts';
 
 export interface UiFlags extends ClientFlags {

@@ -1,9 +1,11 @@
-import type { EventPosition } from '../../gateway/index.ts';
+import type { HoldfastClient } from '../../api/provider/index.ts';
+import type { ClusterEvent, EventPosition } from '../../gateway/index.ts';
+import { BoundedMap } from '../../platform/index.ts';
 import { type ClientFlags, connectWith } from '../common/connect.ts';
 import { usageFailure } from '../output/exit-codes.ts';
 import { outputTaken, print, printJson } from '../output/output.ts';
-import { eventLine } from './event-line.ts';
-import { SessionLabels } from './session-labels.ts';
+import { shownTime } from '../output/times.ts';
+import { visible } from '../output/visible.ts';
 
 export interface WatchFlags extends ClientFlags {
   readonly json?: boolean;
@@ -14,9 +16,9 @@ export interface WatchFlags extends ClientFlags {
 /** Prints one line for each event until the program is ended, its output is closed, or events are no longer stored. */
 export async function watch({ json, prefix, after, ...flags }: WatchFlags): Promise<void> {
   await using client = await connectWith(flags);
-  const labels = new SessionLabels();
-  if (json !== true && process.stdout.isTTY) await labels.load(client);
+  const labels = json !== true && process.stdout.isTTY ? await currentLabels(client) : undefined;
   for await (const event of client.events({ prefix, after })) {
+    if (event.kind === 'session-opened') labels?.set(event.session, event.label);
     if (json === true) printJson(event);
     else print(eventLine(event, labels));
     // Wait for a slow reader, so that output does not accumulate in memory.
@@ -31,4 +33,59 @@ export function positionOf(text: string): EventPosition | number {
     throw usageFailure(`--after: expected a position such as 1234.0, or a log index such as 1234, got "${text}"`);
   }
   return place === undefined ? Number(index) : { index: Number(index), place: Number(place) };
+}
+
+/** An event as `holdfast watch` prints it. Its names and texts come from other clients. */
+export function eventLine(event: ClusterEvent, labels: Labels): string {
+  const words = [`${event.index}.${event.place}`, shownTime(event.time), event.kind, ...wordsOf(event, labels)];
+  return visible(words.join('  '));
+}
+
+/** Actor and reason as JSON strings, because they are free text and could otherwise break the columns. */
+const byWords = (by: { readonly actor: string; readonly reason: string } | undefined): readonly string[] =>
+  by === undefined ? [] : [`by ${JSON.stringify(by.actor)}`, `because ${JSON.stringify(by.reason)}`];
+
+function wordsOf(event: ClusterEvent, labels: Labels): readonly string[] {
+  switch (event.kind) {
+    case 'granted':
+    case 'released':
+    case 'orphaned':
+      return [event.name, `token ${event.token}`, sessionText(event.session, labels)];
+    case 'lost': {
+      const why = event.reason === undefined ? [] : [event.reason];
+      return [event.name, `token ${event.token}`, sessionText(event.session, labels), ...why, ...byWords(event.by)];
+    }
+    case 'revoke-requested':
+      return [event.name, `token ${event.token}`, sessionText(event.session, labels), ...byWords(event.by)];
+    case 'converted':
+      return [event.name, `mode ${event.mode}`, `token ${event.token}`, sessionText(event.session, labels)];
+    case 'proclaimed':
+      return [event.name, `token ${event.token}`, sessionText(event.session, labels), JSON.stringify(event.metadata)];
+    case 'queued':
+    case 'cancelled':
+      return [event.name, sessionText(event.session, labels)];
+    case 'session-opened':
+      return [`session ${event.session}`, event.label, event.node === null ? 'remote' : `at ${event.node}`];
+    case 'session-ended':
+      return [sessionText(event.session, labels), event.end, ...byWords(event.by)];
+    case 'membership':
+      return event.members.map(({ id, address, voter }) => `${id}=${address}${voter ? '' : ' (learner)'}`);
+    default:
+      return event satisfies never;
+  }
+}
+
+const sessionText = (session: number, labels: Labels): string => labels?.get(session) || `session ${session}`;
+
+/** The labels of sessions, to show a person who did something. Without them, sessions appear by number. */
+type Labels = ReadonlyMap<number, string> | undefined;
+
+const labelsMax = 100_000;
+
+/** A client without the permission to see sessions starts with none. */
+async function currentLabels(client: HoldfastClient): Promise<Map<number, string>> {
+  const labels = new BoundedMap<number, string>(labelsMax);
+  const list = await client.sessions({ consistency: 'local' }).catch(() => undefined);
+  for (const { session, label } of list?.sessions ?? []) labels.set(session, label);
+  return labels;
 }

@@ -1,5 +1,5 @@
 import stringWidth from 'string-width';
-import { type Style, styled } from './style.ts';
+import { type Style, styled } from './output.ts';
 import { visible } from './visible.ts';
 
 /** Text in a column, with a colour or without one. */

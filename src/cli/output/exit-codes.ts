@@ -1,3 +1,5 @@
+import { codeOf } from '../../platform/index.ts';
+
 /**
  * Exit codes of `holdfast` itself. Otherwise it exits with the code of the command that it runs, or with 128 + n after
  * signal n.
@@ -66,12 +68,6 @@ const byErrorCode: ReadonlyMap<string, number> = new Map([
   ['EADDRINUSE', exitCodes.unavailable],
   ['EADDRNOTAVAIL', exitCodes.unavailable],
 ]);
-
-/** Returns the `code` of an error of Holdfast or Node, or undefined if it has none. */
-export function codeOf(error: unknown): string | undefined {
-  if (!(error instanceof Error) || !('code' in error)) return undefined;
-  return typeof error.code === 'string' ? error.code : undefined;
-}
 
 /** Returns the exit code for an error. */
 export function exitCodeFor(error: unknown): number {

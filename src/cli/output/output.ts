@@ -1,5 +1,6 @@
 import { fstatSync } from 'node:fs';
 import { constants } from 'node:os';
+import { styleText } from 'node:util';
 import { endProcess } from './process-end.ts';
 import { visible, visibleJson } from './visible.ts';
 
@@ -98,3 +99,12 @@ export interface ReportFlags {
 /** Whether standard error is a terminal, and the user did not ask for silence or JSON. */
 export const isReporting = ({ quiet, json }: ReportFlags): boolean =>
   process.stderr.isTTY === true && quiet !== true && json !== true;
+
+const formats = { heading: 'bold', good: 'green', warning: 'yellow', bad: 'red', quiet: 'dim' } as const;
+
+/** What a coloured text means. The same colour means the same thing in all commands. */
+export type Style = keyof typeof formats;
+
+/** Colours text for a stream, if it is a terminal with colours. `NO_COLOR` and `FORCE_COLOR` take precedence. */
+export const styled = (style: Style, text: string, stream: NodeJS.WriteStream = process.stdout): string =>
+  text === '' ? text : styleText(formats[style], text, { stream });

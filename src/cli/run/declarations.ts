@@ -1,12 +1,10 @@
 import { type Command, Option } from 'commander';
 import { durationFlag } from '../common/duration.ts';
-import { addClientFlags, addJson, count, durationOption, type End } from '../common/flags.ts';
-import type { LocksFlags } from '../inspect/locks.ts';
-import type { OperatorFlags, ReleaseFlags } from '../inspect/release.ts';
+import { addClientFlags, count, durationOption, type End, examples } from '../common/flags.ts';
 import type { ElectFlags } from './elect.ts';
 import type { LockFlags } from './lock.ts';
 
-// Commands that hold locks or end the holds of others. Their modules are loaded only when the command is used.
+// Commands that run a program under a lock, or as the leader of an election.
 
 const ttlDefaultMs = 10_000;
 const retryDelayMs = 1_000;
@@ -40,6 +38,16 @@ export function addLock(root: Command, end: End): void {
     .option('--json', 'report acquired, released and lost locks as JSON lines on standard error')
     .usage('[options] <name...> -- <command...>')
     .addHelpText('after', lockHelp)
+    .addHelpText(
+      'after',
+      examples(
+        [
+          'Run a job, unless another holds its lock for 5 more seconds',
+          'holdfast lock nightly --timeout 5s -- ./report.sh',
+        ],
+        ['Run at most three at a time', 'holdfast lock encoders --semaphore 3 -- ./encode.sh'],
+      ),
+    )
     .action(async (name: string, words: readonly string[], flags: LockFlags) => {
       const [{ runUnderLock }, { splitWords }] = await Promise.all([import('./lock.ts'), import('./lock-kind.ts')]);
       const { names, command: guarded } = splitWords([name, ...words], process.argv);
@@ -90,6 +98,13 @@ export function addElect(root: Command, end: End): void {
     )
     .usage('[options] <name> -- <command...>')
     .addHelpText('after', electHelp)
+    .addHelpText(
+      'after',
+      examples(
+        ['Run one scheduler among all machines', 'holdfast elect scheduler --value 10.0.0.7:8080 -- ./scheduler'],
+        ['Show who leads', 'holdfast elect scheduler --observe'],
+      ),
+    )
     .action(async (name: string, words: readonly string[], flags: ElectFlags) => {
       const { elect } = await import('./elect.ts');
       end(await elect(name, words, flags));
@@ -106,47 +121,3 @@ before another process can lead. When it has ended, holdfast resigns, and campai
 A signal ends the campaign. If the command is running, it gets the signal, and holdfast resigns when
 the command has ended, and exits with its code. With --once, exit code 76 means that the leadership
 was lost and the command was killed.`;
-
-export function addSessions(root: Command, end: End): void {
-  const command = root
-    .command('sessions')
-    .description('show the sessions of all nodes and clients, or close one of them')
-    .option('--local', 'read the table of the connected node, without asking a quorum')
-    .option(
-      '--close <session>',
-      'close this session at once and release its locks; its process can open another session',
-      count('--close', Number.MAX_SAFE_INTEGER),
-    )
-    .action(async ({ close, ...flags }: LocksFlags & OperatorFlags & { readonly close?: number }) => {
-      if (close !== undefined) {
-        const { closeSession } = await import('../inspect/release.ts');
-        return end(await closeSession(close, flags));
-      }
-      const { showSessions } = await import('../inspect/locks.ts');
-      await showSessions(flags);
-    });
-  addClientFlags(addJson(addOperatorFlags(command)));
-}
-
-export function addRelease(root: Command, end: End): void {
-  const command = root
-    .command('release')
-    .description('release a lock of another process by force; see docs/administration.md')
-    .argument('<name>', 'the lock')
-    .option(
-      '--force',
-      'required without --ask: the holder may still be working, and may notice the loss after another process has the lock',
-    )
-    .option('--ask', 'only ask the holder, whose program may listen for "revokeRequested"')
-    .option('--token <token>', 'only the hold with this fencing token', count('--token', Number.MAX_SAFE_INTEGER))
-    .action(async (name: string, flags: ReleaseFlags) => {
-      const { releaseLock } = await import('../inspect/release.ts');
-      end(await releaseLock(name, flags));
-    });
-  addClientFlags(addJson(addOperatorFlags(command)));
-}
-
-const addOperatorFlags = (command: Command): Command =>
-  command
-    .option('--actor <text>', 'who does this, for the log and the affected holder; default user@host')
-    .option('--reason <text>', 'the reason; default: none');

@@ -1,11 +1,12 @@
 import type { ElectionView, Leadership } from '../../api/election/index.ts';
 import type { HoldfastClient } from '../../api/provider/index.ts';
+import { codeOf } from '../../platform/index.ts';
 import { type ClientFlags, connectWith } from '../common/connect.ts';
-import { CommandFailure, codeOf, exitCodes, inPlainWords, messageFor, usageFailure } from '../output/exit-codes.ts';
+import { CommandFailure, exitCodes, inPlainWords, messageFor, usageFailure } from '../output/exit-codes.ts';
 import { isReporting, outputTaken, print, printError, printJson, type ReportFlags } from '../output/output.ts';
 import { shownTime } from '../output/times.ts';
 import { visible } from '../output/visible.ts';
-import { closeClient, graceOf, pollIntervalMs, Signals, signalCode } from './lock.ts';
+import { closeClient, graceMsOf, pollIntervalMs, Signals, signalCode } from './lock.ts';
 import { SupervisedCommand, type SupervisedEnd } from './supervised-command.ts';
 import { terminalUse } from './terminal.ts';
 import { reportWait } from './wait-report.ts';
@@ -30,7 +31,7 @@ export async function elect(name: string, words: readonly string[], flags: Elect
     return await observe(name, flags);
   }
   if (command === undefined) throw usageFailure('expected a command after --, or --observe');
-  const graceMs = graceOf(flags);
+  const graceMs = graceMsOf(flags);
   const signals = new Signals();
   try {
     const connecting = connectWith(flags, { sessionTtl: flags.ttl });

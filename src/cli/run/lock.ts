@@ -1,9 +1,10 @@
 import { constants } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { HoldfastClient } from '../../api/provider/index.ts';
+import { codeOf } from '../../platform/index.ts';
 import { clusterOutage } from '../common/cluster-outage.ts';
 import { type ClientFlags, connectWith } from '../common/connect.ts';
-import { CommandFailure, codeOf, exitCodes, inPlainWords, messageFor, usageFailure } from '../output/exit-codes.ts';
+import { CommandFailure, exitCodes, inPlainWords, messageFor, usageFailure } from '../output/exit-codes.ts';
 import { isReporting, printError, type ReportFlags } from '../output/output.ts';
 import { type ForwardedSignal, forwardedSignals } from '../watchdog/protocol.ts';
 import { acquireByKind, type Held, type KindFlags, locksOf, shown, shownLoss } from './lock-kind.ts';
@@ -30,7 +31,7 @@ export async function runUnderLock(
   command: readonly [string, ...string[]],
   flags: LockFlags,
 ): Promise<number> {
-  const grace = graceOf(flags);
+  const graceMs = graceMsOf(flags);
   if (flags.permits !== undefined && flags.semaphore === undefined) {
     throw usageFailure('--permits requires --semaphore');
   }
@@ -46,7 +47,7 @@ export async function runUnderLock(
       const report = lockEventPrinter(handle, flags);
       if (isReporting(flags)) printError(`holding ${shown(handle)}`);
       report('acquired', { deadlineMs: Math.floor(Date.now() + handle.remaining()) });
-      const end = await guarded(handle, command, grace, signals);
+      const end = await guarded(handle, command, graceMs, signals);
       return await concluded(end, handle, report);
     } finally {
       await closeClient(client);
@@ -57,7 +58,7 @@ export async function runUnderLock(
 }
 
 /** Returns the milliseconds from SIGTERM to SIGKILL. */
-export function graceOf({ grace, ttl }: Pick<LockFlags, 'grace' | 'ttl'>): number {
+export function graceMsOf({ grace, ttl }: Pick<LockFlags, 'grace' | 'ttl'>): number {
   const ms = grace ?? Math.min(graceMsMax, ttl / 5);
   // With a longer time, a single late heartbeat could cause a SIGTERM right after the start.
   if (ms > ttl / 3) throw usageFailure(`--grace: expected at most a third of --ttl, ${ttl / 3} ms`);

@@ -1,19 +1,17 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { HoldfastClient } from '../../api/provider/index.ts';
 import type { LockView } from '../../commands/index.ts';
+import { Backoff, codeOf } from '../../platform/index.ts';
 import { clusterOutage } from '../common/cluster-outage.ts';
 import { ownLabel } from '../common/connect.ts';
-import { codeOf, messageFor } from '../output/exit-codes.ts';
+import { messageFor } from '../output/exit-codes.ts';
 import { holderText } from '../output/holder-text.ts';
 import { printError } from '../output/output.ts';
 import { localTime } from '../output/times.ts';
 import { visible } from '../output/visible.ts';
 
-/** Most locks are free, and granted before this time. */
-const firstPollMs = 300;
-
-/** The time between two polls doubles up to this one. */
-const pollMsMax = 8_000;
+/** The time before each poll. Most locks are free, and granted before the first. */
+const pollRange = { minMs: 300, maxMs: 8_000 };
 
 /**
  * Tells on standard error for whom this process waits and at which position, now and after each change. Ends when
@@ -21,9 +19,10 @@ const pollMsMax = 8_000;
  */
 export async function reportWait(client: HoldfastClient, names: readonly string[], signal: AbortSignal): Promise<void> {
   let last: string | undefined;
-  for (let ms = firstPollMs; !signal.aborted; ms = Math.min(pollMsMax, ms * 2)) {
+  const backoff = new Backoff(pollRange);
+  while (!signal.aborted) {
     // The signal ends the pause by an error.
-    await pause(ms, undefined, { signal, ref: false }).catch(() => undefined);
+    await pause(backoff.next(), undefined, { signal, ref: false }).catch(() => undefined);
     const seen = signal.aborted ? [] : await Promise.all(names.map((name) => inspectWait(client, name)));
     const waits = seen.filter((wait) => wait !== undefined);
     // Of several locks, those that are free wait for the others.

@@ -1,4 +1,5 @@
 import { FileError, jsonFileAt } from '../../platform/files/index.ts';
+import { messageOf } from '../../platform/index.ts';
 import { usageFailure } from '../output/exit-codes.ts';
 
 /** The settings of a configuration file, with their positions. */
@@ -22,7 +23,7 @@ export function configFileAt(path: string): ConfigFile {
       whereIs: (key) => file.whereIs([key]),
     };
   } catch (error) {
-    const text = error instanceof Error ? error.message : String(error);
+    const text = messageOf(error);
     const why = error instanceof FileError ? text : `${path}: cannot be read as a JSON configuration file: ${text}`;
     throw usageFailure(why);
   }

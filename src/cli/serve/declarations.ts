@@ -1,16 +1,29 @@
 import { type Command, Option } from 'commander';
-import type { End } from '../common/flags.ts';
+import { durationOption, type End, examples } from '../common/flags.ts';
 import { flagName, logLevels } from '../common/setting-names.ts';
+import type { HealthFlags } from './health.ts';
 import { type SettingKey, settingKeys, settingOf } from './setting-table.ts';
 import type { ServeFlags, ServeSettings } from './settings.ts';
 import { warnOfMisspeltVariables } from './unknown-variables.ts';
 
-/** `holdfast serve` and its flags. */
+const healthTimeoutMs = 2_000;
+
+/** `holdfast serve`. Its flags come from the table of settings. */
 export function addServe(root: Command, end: End): void {
   const serve = root
     .command('serve')
     .description('run one node')
     .addHelpText('after', serveHelp)
+    .addHelpText(
+      'after',
+      examples(
+        ['One node on this machine, with a dashboard', 'holdfast serve --ui'],
+        [
+          'The first of three nodes on a private network',
+          'holdfast serve --node-id a --listen 10.0.0.1:7400 --insecure \\\n    --members a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400',
+        ],
+      ),
+    )
     .action(async (flags: ServeFlags) => end(await run(flags)));
   serve.optionsGroup('This node:').option('--config <file>', 'JSON file with these settings in camel case');
   for (const key of settingKeys) {
@@ -18,6 +31,24 @@ export function addServe(root: Command, end: End): void {
     // It is no setting, but belongs beside the other flag of the log.
     if (key === 'logLevel') serve.option('--json', jsonHelp);
   }
+}
+
+export function addHealth(root: Command): void {
+  root
+    .command('health')
+    .description("ask a node's health port, for container health checks")
+    .option('--address <host:port>', 'default: from HOLDFAST_HEALTH_LISTEN or HOLDFAST_LISTEN, else 127.0.0.1:8400')
+    .option('--live', 'check that the process is alive, not that it can serve')
+    .addOption(durationOption('--timeout', 'how long to wait for one answer', healthTimeoutMs))
+    .addOption(durationOption('--wait', 'how long to wait until the node is ready', 0))
+    .addHelpText(
+      'after',
+      examples(['Wait up to a minute until the node on this machine is ready', 'holdfast health --wait 60s']),
+    )
+    .action(async (flags: HealthFlags) => {
+      const { checkHealth } = await import('./health.ts');
+      await checkHealth(flags);
+    });
 }
 
 function optionFor(key: SettingKey): Option {

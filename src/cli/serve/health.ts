@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Address, parseAddress } from '../../platform/index.ts';
+import { type Address, messageOf, parseAddress } from '../../platform/index.ts';
 import { CommandFailure, exitCodes, usageFailure } from '../output/exit-codes.ts';
 import { print } from '../output/output.ts';
 import { askHealth, healthUrl } from './health-request.ts';
@@ -46,7 +46,7 @@ async function answerOf(url: string, timeoutMs: number): Promise<Answer> {
     if (code === 200) return { isHealthy: true, isFinal: true, text: body === '' ? 'ok' : body };
     return { isHealthy: false, isFinal: code !== 503, text: `${url} answered ${code}: ${body}` };
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     return { isHealthy: false, isFinal: false, text: `${url} cannot be reached: ${reason}` };
   }
 }

@@ -1,5 +1,6 @@
+import { codeOf } from '../../platform/index.ts';
 import { inTypedNames, type NameOf } from '../common/setting-names.ts';
-import { codeOf, messageFor } from '../output/exit-codes.ts';
+import { messageFor } from '../output/exit-codes.ts';
 import type { ServeSettings } from './settings.ts';
 
 /** Explains in one sentence why a node cannot start, and what to do next. */

@@ -1,4 +1,4 @@
-import { type Style, styled } from '../output/style.ts';
+import { type Style, styled } from '../output/output.ts';
 import { localTime } from '../output/times.ts';
 import { visible } from '../output/visible.ts';
 
@@ -11,10 +11,10 @@ export interface NodeLog {
   fatal(context: object, text: string): void;
 }
 
-const levels = ['debug', 'info', 'warn', 'error', 'fatal'] as const;
-type Level = (typeof levels)[number];
+const bySeverity = ['debug', 'info', 'warn', 'error', 'fatal'] as const;
+type LogLevel = (typeof bySeverity)[number];
 
-const styles: Readonly<Record<Level, Style | undefined>> = {
+const styles: Readonly<Record<LogLevel, Style | undefined>> = {
   debug: 'quiet',
   info: undefined,
   warn: 'warning',
@@ -31,10 +31,10 @@ export class TerminalLog implements NodeLog {
   readonly #lowest: number;
   #last = '';
 
-  /** `level`: the lowest one that is shown, or `silent`. */
-  constructor(write: (text: string) => void, level: Level | 'silent') {
+  /** `logLevel`: the lowest one that is shown, or `silent`. */
+  constructor(write: (text: string) => void, logLevel: LogLevel | 'silent') {
     this.#write = write;
-    this.#lowest = level === 'silent' ? levels.length : levels.indexOf(level);
+    this.#lowest = logLevel === 'silent' ? bySeverity.length : bySeverity.indexOf(logLevel);
   }
 
   readonly debug = (context: object, text: string): void => this.#log('debug', context, text);
@@ -51,13 +51,13 @@ export class TerminalLog implements NodeLog {
     if (text !== this.#last) this.#line(text, 'bad');
   }
 
-  #log(level: Level, context: object, text: string): void {
-    if (levels.indexOf(level) < this.#lowest) return;
+  #log(logLevel: LogLevel, context: object, text: string): void {
+    if (bySeverity.indexOf(logLevel) < this.#lowest) return;
     const fields = Object.entries(context).flatMap(([name, value]) =>
       text.includes(String(value)) ? [] : shownField(name, value),
     );
     this.#last = text;
-    this.#line(fields.length === 0 ? text : `${text} (${fields.join(', ')})`, styles[level]);
+    this.#line(fields.length === 0 ? text : `${text} (${fields.join(', ')})`, styles[logLevel]);
   }
 
   #line(text: string, style: Style | undefined): void {

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
+import { codeOf } from '../../platform/index.ts';
 
 /** How the leader of a group has ended. */
 export interface Exit {
@@ -82,8 +83,8 @@ export function signalProcess(pid: number, signal: NodeJS.Signals | 0): boolean 
     return true;
   } catch (error) {
     // EPERM: the remaining processes belong to another user, as those of a set-user-id program do. They exist.
-    if (error instanceof Error && 'code' in error && error.code === 'EPERM') return true;
-    if (error instanceof Error && 'code' in error && error.code === 'ESRCH') return false;
+    if (codeOf(error) === 'EPERM') return true;
+    if (codeOf(error) === 'ESRCH') return false;
     throw error;
   }
 }

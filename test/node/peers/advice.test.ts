@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { membersIn } from '../../../src/api/provider/administration.ts';
-import { admissionWaits } from '../../../src/cli/admin/admission-report.ts';
+import { admissionWaits } from '../../../src/cli/admin/members.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { readyCluster, three } from '../client.ts';
 import { recorded } from '../founded-cluster.ts';

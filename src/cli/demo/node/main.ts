@@ -2,6 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { LockHandle } from '../../../api/locks/index.ts';
 import { LockError } from '../../../errors.ts';
 import { Holdfast } from '../../../holdfast.ts';
+import { messageOf } from '../../../platform/index.ts';
 import { monotonicNow } from '../../watchdog/protocol.ts';
 import type { DemoNodeSettings, NodeCommand, NodeReport } from '../messages.ts';
 
@@ -31,17 +32,17 @@ process.once('disconnect', orphaned);
 try {
   await run();
 } catch (error) {
-  tell({ kind: 'failed', text: error instanceof Error ? error.message : String(error) });
+  tell({ kind: 'failed', text: messageOf(error) });
   process.exitCode = 1;
 }
 process.off('disconnect', orphaned);
 if (process.connected) process.disconnect();
 
 async function run(): Promise<void> {
-  const { nodeId, members, dataDir, sessionTtl, locks, workers } = settings;
+  const { nodeId, members, dataDir, sessionTtlMs, locks, workers } = settings;
   const listen = members[nodeId];
   if (listen === undefined) throw new Error(`${nodeId} is not among the members`);
-  await using node = await Holdfast.open({ nodeId, listen, members, dataDir, sessionTtl });
+  await using node = await Holdfast.open({ nodeId, listen, members, dataDir, sessionTtl: sessionTtlMs });
   tell({ kind: 'ready' });
   let lastReported: string | undefined;
   const watch = setInterval(() => {
