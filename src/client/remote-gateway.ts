@@ -26,7 +26,6 @@ import type { Targets } from './endpoints.ts';
 import { answerToMalformed } from './malformed.ts';
 import { RemoteAdministration } from './remote-administration.ts';
 import { RemoteQueries } from './remote-queries.ts';
-import { RemoteSession } from './remote-session.ts';
 
 interface Opening {
   readonly request: OpenRequest;
@@ -382,5 +381,26 @@ export class RemoteGateway implements Gateway {
   #nextId(): number {
     this.#ids += 1;
     return this.#ids;
+  }
+}
+
+/** A session of this client. It can be attached to different nodes over time. */
+class RemoteSession {
+  readonly id: SessionId;
+  readonly nonce: string;
+  readonly listener: SessionListener;
+  /** Requests without a final answer, in the order in which they were made. */
+  readonly open: Map<Sequence, SessionRequest> = new Map();
+  /** By token: holds whose handles listen for `contended`. */
+  readonly watched: Map<number, HoldName> = new Map();
+  /** Whether the session is attached to the node that serves this client. */
+  isAttached: boolean = false;
+  /** The kind of message that closes the session, once that was requested. */
+  closesWith: 'end' | 'abandon' | undefined = undefined;
+
+  constructor(id: SessionId, opening: { readonly nonce: string; readonly listener: SessionListener }) {
+    this.id = id;
+    this.nonce = opening.nonce;
+    this.listener = opening.listener;
   }
 }

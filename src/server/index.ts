@@ -1,4 +1,3 @@
-/** Serves remote clients at a node, and has the endpoint for health checks. */
+/** Serves remote clients at a node. */
 
-export { type CheckedNode, Health } from './health.ts';
 export { LockService } from './lock-service.ts';

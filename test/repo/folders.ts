@@ -77,7 +77,7 @@ export const folders: readonly Folder[] = [
     packages: ['msgpackr'],
   }),
   folder('client', { values: 'commands platform gateway protocol transport', types: 'metrics' }),
-  folder('server', { values: 'commands platform gateway protocol access metrics', types: 'transport node' }),
+  folder('server', { values: 'commands platform gateway protocol access', types: 'transport node' }),
   folder('settings.ts', {
     values: 'errors.ts commands platform access transport node options.ts',
     packages: ['zod'],
@@ -100,8 +100,7 @@ export const folders: readonly Folder[] = [
     values: 'storage errors.ts platform gateway transport server settings.ts client host/embedded',
   }),
   folder('host/auto-join', {
-    values:
-      'errors.ts commands platform gateway metrics client transport node server options.ts settings.ts host/embedded',
+    values: 'errors.ts commands platform gateway metrics client transport node options.ts settings.ts host/embedded',
   }),
   folder('holdfast.ts', {
     values: `${api} transport metrics session client options.ts settings.ts api/event-source.ts api/queries api/provider host/embedded host/shared host/auto-join`,

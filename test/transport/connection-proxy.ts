@@ -1,5 +1,5 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { bulkProtocol } from '../../src/transport/codec/bulk-protocol.ts';
+import { bulkProtocol } from '../../src/transport/tls/acceptor.ts';
 import { Flow, type LinkConditions } from '../chaos/flow.ts';
 
 export type Direction = 'up' | 'down';

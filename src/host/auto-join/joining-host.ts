@@ -11,8 +11,8 @@ import {
   systemRandom as random,
   type Timer,
 } from '../../platform/index.ts';
-import type { CheckedNode, Health } from '../../server/index.ts';
 import { connectClient } from '../../transport/index.ts';
+import type { CheckedNode, Health } from '../embedded/index.ts';
 import { healthOf, lockFor, measuredNode, memberDataIn, NodeHost, resetDataDir } from '../embedded/index.ts';
 import { ClusterSearch } from './cluster-search.ts';
 import { discovererOf } from './discovery.ts';

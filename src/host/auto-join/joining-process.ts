@@ -2,7 +2,7 @@ import type { FleetConnection } from '../../client/index.ts';
 import { invariant } from '../../commands/index.ts';
 import { type Failure, leaveCluster } from '../../gateway/index.ts';
 import { type Clock, jittered, type Logger, type Random, type Timer } from '../../platform/index.ts';
-import type { CheckedNode } from '../../server/index.ts';
+import type { CheckedNode } from '../embedded/index.ts';
 import { ClusterFollower } from './cluster-follower.ts';
 import type { ClusterSearch, SearchResult } from './cluster-search.ts';
 import type { LocalNode, StartNode } from './local-node.ts';

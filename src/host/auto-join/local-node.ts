@@ -1,6 +1,6 @@
 import type { HostedNode } from '../../client/index.ts';
 import type { Runtime } from '../../node/index.ts';
-import type { CheckedNode } from '../../server/index.ts';
+import type { CheckedNode } from '../embedded/index.ts';
 
 /** A node in this process, from its start on. */
 export interface LocalNode extends HostedNode {

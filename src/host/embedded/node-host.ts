@@ -17,10 +17,10 @@ import {
   systemRandom,
   type Timer,
 } from '../../platform/index.ts';
-import { type Health, LockService } from '../../server/index.ts';
+import { LockService } from '../../server/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { type ClientAcceptor, GrpcTransport, TransportError } from '../../transport/index.ts';
-import { healthOf } from './health-checks.ts';
+import { type Health, healthOf } from './health.ts';
 import { lockFor } from './lock-for.ts';
 import { currentHeap, type MeasuredHost, measuredNode } from './measured-node.ts';
 import { PeerFailures } from './peer-failures.ts';

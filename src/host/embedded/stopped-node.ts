@@ -1,10 +1,10 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { copyDataDir, LevelDbStore } from '../../../storage/index.ts';
+import { copyDataDir, LevelDbStore, resetDataDir as reset } from '../../../storage/index.ts';
 import { knownLevels } from '../../commands/index.ts';
 import { BackendError, DataDirInUseError } from '../../errors.ts';
 import { readStoredBackup, type StoredBackup } from '../../node/index.ts';
-import { messageOf } from '../../platform/index.ts';
+import { codeOf, messageOf } from '../../platform/index.ts';
 
 /**
  * Reads a backup from the data directory of a stopped node, without changing its data. A copy of the data is read, which
@@ -22,11 +22,18 @@ export async function backupOfStoppedNode(dataDir: string, near: string): Promis
       readStoredBackup(store, (outcome) => (outcome.ok ? resolve(outcome.value) : reject(outcome.error))),
     );
   } catch (error) {
-    const isInUse = typeof error === 'object' && error !== null && 'code' in error && error.code === 'DATA_DIR_IN_USE';
     // Messages about the copy must name the directory that was given.
-    const text = messageOf(error).replaceAll(copy, dataDir);
-    throw new (isInUse ? DataDirInUseError : BackendError)(text, { cause: error });
+    throw publicErrorOf(error, messageOf(error).replaceAll(copy, dataDir));
   } finally {
     await rm(copy, { recursive: true, force: true });
   }
 }
+
+/** See `resetDataDir` of the package. */
+export const resetDataDir = (dataDir: string): Promise<void> =>
+  new Promise((resolve, reject) => {
+    reset(dataDir, (outcome) => (outcome.ok ? resolve() : reject(publicErrorOf(outcome.error, outcome.error.message))));
+  });
+
+const publicErrorOf = (cause: unknown, text: string): Error =>
+  new (codeOf(cause) === 'DATA_DIR_IN_USE' ? DataDirInUseError : BackendError)(text, { cause });

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { type DirectoryLock, lockDataDir, networkFileSystem, StorageError } from '../../../storage/index.ts';
 import { FleetConnection } from '../../client/index.ts';
 import { DataDirInUseError, LockError, wrongType } from '../../errors.ts';
@@ -14,7 +15,6 @@ import type { NodeSettings } from '../../settings.ts';
 import { type HostRecord, readHostRecord, sharingAdvice } from '../embedded/index.ts';
 import { contradictionWith } from './contradiction.ts';
 import { HostTerm } from './host-term.ts';
-import { isRunning } from './is-running.ts';
 
 /** Between two attempts to host the node or to find its host, in milliseconds: a random time. */
 const pauseMs = { min: 20, max: 100 };
@@ -284,4 +284,23 @@ function silence({ pid, socket }: HostRecord, { text }: Failure): string {
 function failureFor(error: unknown): Failure {
   const given = typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined;
   return { code: failureCodes.find((code) => code === given) ?? 'BACKEND', text: messageOf(error) };
+}
+
+/**
+ * Whether there is a process with this id. One that has ended counts as gone before its parent has asked for its result.
+ * The answer is only a hint: ids are reused, and other containers have their own.
+ */
+function isRunning(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+  } catch (error) {
+    // A process of another user cannot be asked, but exists.
+    return typeof error === 'object' && error !== null && 'code' in error && error.code === 'EPERM';
+  }
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
+    return !/^[ZX]/.test(stat.slice(stat.lastIndexOf(')') + 2));
+  } catch {
+    return true;
+  }
 }

@@ -1,16 +1,23 @@
 import type { Socket } from 'node:net';
 import type { LevelRange } from '../../commands/index.ts';
-import { capabilities, readsCompactFrames } from '../codec/bulk-protocol.ts';
 import { decodeFrame } from '../codec/frame-codec.ts';
 import { greetingBytesMax } from '../codec/handshake.ts';
-import { levelsOfText, textOfLevels } from '../codec/levels-header.ts';
+import { levelsOfText, textOfLevels } from '../codec/headers.ts';
 import { addressingError, type Ends } from '../codec/sender-check.ts';
 import { FlowWindow } from '../streams/flow-window.ts';
 import { type FrameSink, Outbox } from '../streams/outbox.ts';
 import type { StreamContext } from '../streams/stream-context.ts';
 import type { Packet } from '../transport.ts';
 import { decodeCompact, encodeCompact } from './compact-frames.ts';
-import { type BulkClass, type FrameKind, FrameReader, frameOf, headerOf } from './frames.ts';
+import {
+  type BulkClass,
+  capabilities,
+  type FrameKind,
+  FrameReader,
+  frameOf,
+  headerOf,
+  readsCompactFrames,
+} from './frames.ts';
 import { Liveness, type LivenessTiming } from './liveness.ts';
 import { confirmedBytes, PacedWriter } from './paced-writer.ts';
 

@@ -6,6 +6,11 @@ import type { StreamClass } from '../codec/frame-codec.ts';
  */
 export const bulkByte: number = 0;
 
+/** The body of `ping` and `alive` frames. Its lowest bit offers to read compact frames. Earlier versions ignore it. */
+export const capabilities: Buffer = Buffer.of(1);
+
+export const readsCompactFrames = (body: Buffer): boolean => ((body[0] ?? 0) & 1) === 1;
+
 /** The classes of messages that bulk connections carry. */
 export type BulkClass = Extract<StreamClass, 'append' | 'snapshot'>;
 

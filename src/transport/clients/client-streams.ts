@@ -1,8 +1,7 @@
 import { type Server, status } from '@grpc/grpc-js';
 import type { ReservePart, Timer } from '../../platform/index.ts';
 import { decodeClientHello, encodeRefusal, encodeServerHello } from '../codec/handshake.ts';
-import { headersWith, levelsIn } from '../codec/levels-header.ts';
-import { tokenIn } from '../codec/token-header.ts';
+import { headersWith, levelsIn, tokenIn } from '../codec/headers.ts';
 import type { ConnectionListener } from '../listen/connection-listener.ts';
 import { clientService, hostOf, type IncomingCall } from '../streams/grpc.ts';
 import type { StreamContext } from '../streams/stream-context.ts';

@@ -12,13 +12,13 @@ import {
   waitingConnectionsMin,
 } from '../../platform/index.ts';
 import { bulkByte } from '../bulk/frames.ts';
-import { bulkProtocol } from '../codec/bulk-protocol.ts';
 import { TransportError } from '../errors.ts';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
 import { serverOptions } from '../streams/grpc.ts';
 import type { ReceiveWindows } from '../streams/receive-windows.ts';
 import {
+  bulkProtocol,
   type ConnectionProof,
   handshakeByte,
   probeProtocol,
@@ -29,7 +29,6 @@ import {
 import type { Certificates } from '../tls/certificates.ts';
 import type { SecuredConnection } from '../tls/close-distrusted.ts';
 import { type Security, serverCredentials } from '../tls/security.ts';
-import { peekByte } from './first-byte.ts';
 import { UnidentifiedConnections } from './unidentified-connections.ts';
 
 /** An accepted connection. `streams` is the number of open streams with a completed handshake. */
@@ -327,4 +326,18 @@ function explain(error: Error, where: string): TransportError {
     });
   }
   return new TransportError('LISTEN_FAILED', `cannot listen on ${where}: ${error.message}`, { cause: error });
+}
+
+/** Calls `decide` with the first byte that arrives. The byte stays in the stream. */
+function peekByte(socket: Socket, decide: (byte: number | undefined) => void): void {
+  const read = (): void => {
+    const bytes: Buffer | null = socket.read();
+    if (bytes === null) {
+      if (!socket.readableEnded && !socket.destroyed) socket.once('readable', read);
+      return;
+    }
+    socket.unshift(bytes);
+    decide(bytes[0]);
+  };
+  socket.once('readable', read);
 }

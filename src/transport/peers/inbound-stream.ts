@@ -1,10 +1,8 @@
 import { status } from '@grpc/grpc-js';
 import type { Timer } from '../../platform/index.ts';
-import { announceBulk } from '../codec/bulk-protocol.ts';
 import { decodeFrame, type Route, type StreamClass } from '../codec/frame-codec.ts';
 import { encodePeerHello, encodeRefusal } from '../codec/handshake.ts';
-import { headersBefore } from '../codec/leader-header.ts';
-import { headersWith, levelsIn } from '../codec/levels-header.ts';
+import { announceBulk, headersBefore, headersWith, levelsIn } from '../codec/headers.ts';
 import { addressingError, type Ends } from '../codec/sender-check.ts';
 import { hostOf, type IncomingCall } from '../streams/grpc.ts';
 import { Outbox } from '../streams/outbox.ts';

@@ -1,7 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { bulkProtocol } from '../codec/bulk-protocol.ts';
 import { type Certificates, isAmong } from './certificates.ts';
 
 /** What an accepted connection proves about the other side. */
@@ -14,6 +13,9 @@ export interface ConnectionProof {
 }
 
 export const unencrypted: ConnectionProof = { isEncrypted: false, certificate: undefined, certificateError: undefined };
+
+/** The application protocol (ALPN) of bulk connections. */
+export const bulkProtocol = 'holdfast-bulk/1';
 
 /** The application protocol of connections that end after the handshake; see `probeTls`. */
 export const probeProtocol = 'holdfast-probe';

@@ -4,8 +4,8 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { NodeStatus } from '../../../src/gateway/index.ts';
+import { Health } from '../../../src/host/embedded/health.ts';
 import { Holdfast, type HoldfastNode } from '../../../src/index.ts';
-import { Health } from '../../../src/server/index.ts';
 import { freePorts, quick, RealCluster, temporaryDirectory } from '../../api/real-cluster.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
 

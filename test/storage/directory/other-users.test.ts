@@ -17,8 +17,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
-import { resetDataDir } from '../../../src/host/embedded/reset-data-dir.ts';
-import { backupOfStoppedNode } from '../../../src/host/embedded/stopped-node.ts';
+import { backupOfStoppedNode, resetDataDir } from '../../../src/host/embedded/stopped-node.ts';
 import { temporaryDirectory } from '../../api/real-cluster.ts';
 import { DirectoriesCopy } from '../../formats/golden.ts';
 

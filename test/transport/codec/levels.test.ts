@@ -1,7 +1,7 @@
 import { Metadata } from '@grpc/grpc-js';
 import { afterEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../src/platform/index.ts';
-import { headersWith, levelsIn } from '../../../src/transport/codec/levels-header.ts';
+import { headersWith, levelsIn } from '../../../src/transport/codec/headers.ts';
 import { type ClientHello, connectClient, type Hello, type ServerHello } from '../../../src/transport/index.ts';
 import { TestNode, type TestNodeOptions } from '../node.ts';
 

@@ -1,7 +1,25 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { NodeStatus } from '../gateway/index.ts';
-import { contentTypes, formatFor, type MetricsFormat } from '../metrics/index.ts';
-import { type Address, type Clock, limitConnections } from '../platform/index.ts';
+import type { NodeStatus } from '../../gateway/index.ts';
+import { contentTypes, formatFor, type MetricsFormat } from '../../metrics/index.ts';
+import { type Address, type Clock, limitConnections, systemClock } from '../../platform/index.ts';
+import type { NodeSettings } from '../../settings.ts';
+
+/** The health checks of a process, however it hosts its node. Undefined without the option `healthListen`. */
+export function healthOf(
+  { healthListen, timings, tls }: NodeSettings,
+  node: () => CheckedNode,
+  metrics: (format: MetricsFormat) => string,
+): Health | undefined {
+  if (healthListen === undefined) return undefined;
+  return new Health({
+    listen: healthListen,
+    clock: systemClock,
+    node,
+    metrics,
+    diskStallTimeoutMs: timings.diskStallTimeout,
+    certificateExpiresAt: () => tls?.certificates.current.expiresAt,
+  });
+}
 
 /** What the checks look at: a node, or a process that uses the nodes of others. */
 export interface CheckedNode {
@@ -16,7 +34,7 @@ export interface CheckedNode {
   readonly writeMs: number;
 }
 
-export interface HealthOptions {
+interface HealthOptions {
   readonly listen: Address;
   readonly clock: Clock;
   readonly node: () => CheckedNode;
@@ -48,8 +66,8 @@ const writeMsMax = 30_000;
 
 /**
  * The HTTP endpoint for health checks and metrics. `/livez`: whether the process works; if not, restart it. It does not
- * depend on a quorum. `/readyz`: whether the node can serve requests, and the next one may be restarted. Both answer 200 or 503, with the results of the
- * single checks as JSON. `/metrics`: text for Prometheus.
+ * depend on a quorum. `/readyz`: whether the node can serve requests, and the next one may be restarted. Both answer 200
+ * or 503, with the results of the single checks as JSON. `/metrics`: text for Prometheus.
  */
 export class Health {
   readonly #options: HealthOptions;
