@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { FileError, jsonBytesMax, jsonIn, rereadSecret, secretBytesAt } from '../platform/files/index.ts';
-import { type Clock, type Logger, messageOf, repeat, type Timer } from '../platform/index.ts';
+import { BoundedMap, type Clock, type Logger, messageOf, repeat, type Timer } from '../platform/index.ts';
 import { type AccessRules, Permissions, parseAccessRules } from './access-rules.ts';
 
 /** How a client proves who it is. */
@@ -28,7 +28,7 @@ export class AccessControl {
   #text: string | undefined;
   #version = 0;
   #digest: string | undefined;
-  #permissions = new Map<string | undefined, Permissions>();
+  readonly #permissions = new BoundedMap<string | undefined, Permissions>(identitiesMax);
   #reloading: Promise<void> = Promise.resolve();
   #lastError = '';
 
@@ -70,7 +70,6 @@ export class AccessControl {
     const known = this.#permissions.get(identity);
     if (known !== undefined) return known;
     const permissions = new Permissions(this.#rules.rules.filter(({ who }) => isNamed(who, identity)));
-    if (this.#permissions.size >= identitiesMax) this.#permissions.clear();
     this.#permissions.set(identity, permissions);
     return permissions;
   }
@@ -110,7 +109,7 @@ export class AccessControl {
     this.#text = text;
     this.#version += 1;
     this.#digest = undefined;
-    this.#permissions = new Map();
+    this.#permissions.clear();
     return true;
   }
 }

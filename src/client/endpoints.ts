@@ -1,4 +1,4 @@
-import { type Clock, isAddress, type Random } from '../platform/index.ts';
+import { type BackoffRange, backoffMs, type Clock, isAddress, jittered, type Random } from '../platform/index.ts';
 import type { ClusterView } from '../protocol/index.ts';
 import type { LinkFailure } from './link.ts';
 
@@ -14,11 +14,11 @@ export interface Targets {
   readonly clusterId?: string | undefined;
 }
 
-/** The pause between two rounds over all endpoints, in milliseconds. It starts at `min` and doubles up to `max`. */
-const roundPauseMs = { min: 100, max: 2_000 };
+/** The pause between two rounds over all endpoints. It doubles with each round. */
+const roundPause = { minMs: 100, maxMs: 2_000 };
 
 /** The same for a fixed list. Its owner gives a new one when the nodes are elsewhere. */
-const fixedPauseMs = { min: 50, max: 500 };
+const fixedPause = { minMs: 50, maxMs: 500 };
 
 /** How long an endpoint that failed is tried after all others, in milliseconds. */
 const avoidMs = 10_000;
@@ -96,7 +96,7 @@ export class Endpoints {
     const first = this.#round.shift();
     if (first !== undefined) return { endpoint: first, pauseMs: 0 };
     this.#round = this.#ordered();
-    const pauseMs = this.#rounds === 0 ? 0 : this.#pauseMs(this.#isFixed ? fixedPauseMs : roundPauseMs);
+    const pauseMs = this.#rounds === 0 ? 0 : this.#pauseMs(this.#isFixed ? fixedPause : roundPause);
     this.#rounds += 1;
     return { endpoint: this.#round.shift() ?? this.#given[0] ?? '', pauseMs };
   }
@@ -174,12 +174,10 @@ export class Endpoints {
   }
 
   /** A random time from half of the pause to all of it. */
-  #pauseMs({ min, max }: typeof roundPauseMs): number {
+  #pauseMs(range: BackoffRange): number {
     // Somebody with a wrong token should not wait long for the verdict.
     const isVerdictDue = this.#denials > 0 && this.#denials < refusalsForVerdict;
-    const doublings = isVerdictDue ? 0 : Math.min(this.#rounds - 1, 8);
-    const bounded = Math.min(min * 2 ** doublings, max);
-    return bounded / 2 + (this.#random.u32() / 2 ** 32) * (bounded / 2);
+    return jittered(this.#random, backoffMs(range, isVerdictDue ? 0 : this.#rounds - 1));
   }
 
   #shuffled(endpoints: readonly string[]): string[] {

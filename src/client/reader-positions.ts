@@ -1,4 +1,5 @@
 import type { EventPosition, QueryOutcome } from '../gateway/index.ts';
+import { BoundedMap } from '../platform/index.ts';
 
 /** The most positions that are remembered. Readers that have stopped leave theirs behind. */
 const positionsMax = 10_000;
@@ -9,16 +10,14 @@ const positionsMax = 10_000;
  */
 export class ReaderPositions {
   /** How many readers have each position. */
-  #current = new Map<string, number>();
-  #former = new Map<string, number>();
+  readonly #current = new BoundedMap<string, number>(positionsMax);
+  readonly #former = new Map<string, number>();
 
   /** A reader was answered, and will continue from the position in the answer. */
   record(outcome: QueryOutcome): void {
     const next = outcome.ok ? nextIn(outcome.value) : undefined;
     if (next === undefined) return;
     add(this.#current, keyOf(next), 1);
-    const [oldest] = this.#current.keys();
-    if (this.#current.size > positionsMax && oldest !== undefined) this.#current.delete(oldest);
   }
 
   /** A reader continues from this position. Returns whether it is one of the former cluster. */
@@ -32,7 +31,7 @@ export class ReaderPositions {
   /** Another cluster has taken the place of the former one. */
   clusterChanged(): void {
     for (const [key, count] of this.#current) add(this.#former, key, count);
-    this.#current = new Map();
+    this.#current.clear();
   }
 }
 

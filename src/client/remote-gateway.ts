@@ -19,7 +19,7 @@ import {
   type QueryOutcome,
   type SessionListener,
 } from '../gateway/index.ts';
-import type { Clock, Random, Timer } from '../platform/index.ts';
+import { type Clock, jittered, type Random, type Timer } from '../platform/index.ts';
 import type { ClusterView, ServerMessage } from '../protocol/index.ts';
 import { Connection, type ConnectionOptions, type ServingNode } from './connection.ts';
 import type { Targets } from './endpoints.ts';
@@ -337,7 +337,7 @@ export class RemoteGateway implements Gateway {
   }
 
   #later(session: SessionId, sequence: Sequence): void {
-    const waitMs = laterMs / 2 + (this.#random.u32() / 2 ** 32) * (laterMs / 2);
+    const waitMs = jittered(this.#random, laterMs);
     const timer = this.#clock.after(waitMs, () => {
       this.#delayed.delete(timer);
       const known = this.#sessions.get(session);

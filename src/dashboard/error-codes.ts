@@ -1,11 +1,10 @@
 import type { LockErrorCode } from '../errors.ts';
+import { codeOf } from '../platform/index.ts';
 
 // `instanceof` would fail for a provider of another copy of this package.
 
 const fieldOf = (error: unknown, name: string): unknown =>
   typeof error === 'object' && error !== null ? Reflect.get(error, name) : undefined;
-
-export const codeOf = (error: unknown): unknown => fieldOf(error, 'code');
 
 /** Whether a call failed with a `LockError` of this code. */
 export const hasCode = (error: unknown, code: LockErrorCode): boolean => codeOf(error) === code;

@@ -1,5 +1,5 @@
-import { messageOf } from '../platform/index.ts';
-import { codeOf, isLockError } from './error-codes.ts';
+import { codeOf, messageOf } from '../platform/index.ts';
+import { isLockError } from './error-codes.ts';
 
 /** A request that is not executed. The page and scripts show the text to their user. */
 export class RefusedRequest extends Error {

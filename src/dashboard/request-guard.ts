@@ -2,21 +2,25 @@ import type { IncomingMessage } from 'node:http';
 import { wrongType } from '../errors.ts';
 import { RefusedRequest } from './refusal.ts';
 
-const loopbackNames = ['localhost', '127.0.0.1', '[::1]'];
+/**
+ * Allowed in `Host` wherever the server listens, because a tunnel leads to it under these names. This is a list of names
+ * that users type, and not `isLoopback`: it is shown in refusals, and every further name must be asked for.
+ */
+const defaultHosts = ['localhost', '127.0.0.1', '[::1]'];
 
 /** A name or address as it appears in the header `Host`, without a port. */
 const hostPattern = /^([a-z0-9._-]{1,253}|\[[0-9a-f:.]{2,45}\])$/;
 
-/** Returns the names under which the page may be opened: these and the loopback names. Throws a TypeError. */
+/** Returns the names under which the page may be opened: these and the default ones. Throws a TypeError. */
 export function checkHosts(hosts: unknown): ReadonlySet<string> {
-  if (hosts === undefined) return new Set(loopbackNames);
+  if (hosts === undefined) return new Set(defaultHosts);
   if (!Array.isArray(hosts)) throw wrongType("hosts must be an array of names, such as ['ops.example.org']");
   const names = hosts.map((host: unknown) => {
     const name = typeof host === 'string' ? host.toLowerCase() : '';
     if (hostPattern.test(name)) return name;
     throw wrongType(`hosts: expected a name without scheme and port, such as "ops.example.org", not ${quoted(host)}`);
   });
-  return new Set([...loopbackNames, ...names]);
+  return new Set([...defaultHosts, ...names]);
 }
 
 /**

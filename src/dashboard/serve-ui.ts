@@ -2,7 +2,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { checkKeys } from '../api/arguments.ts';
 import { outOfRange, wrongType } from '../errors.ts';
-import { limitConnections, systemClock } from '../platform/index.ts';
+import { type Address, isLoopback, limitConnections, literalOf, parseAddress, systemClock } from '../platform/index.ts';
 import { pageHandler, type UiHandler, type UiOptions } from './ui-handler.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
@@ -12,8 +12,8 @@ export interface ServeUiOptions extends UiOptions {
   readonly listen: string;
   /**
    * The password of the page, 16 to 256 characters of ASCII. Browsers ask for it; any user name is accepted. Without it,
-   * the host of `listen` must be `localhost`, `127.0.0.1` or `[::1]`. With it, the page opens under any name, unless
-   * `hosts` is given.
+   * the host of `listen` must be `localhost` or a loopback address: `[::1]`, or one of 127.0.0.0/8. With it, the page
+   * opens under any name, unless `hosts` is given.
    */
   readonly token?: string | undefined;
 }
@@ -34,12 +34,14 @@ export async function serveUi(provider: WatchedProvider, options: ServeUiOptions
   checkKeys(options, ['listen', 'token', 'operate', 'hosts'], 'serveUi');
   const { host, port } = checkListen(options.listen);
   const token = checkToken(options.token);
-  if (token === undefined && !['localhost', '127.0.0.1', '[::1]'].includes(host)) {
+  if (token === undefined && !isOnlyLocal(host)) {
     throw wrongType(
       `serveUi: other machines can reach ${JSON.stringify(options.listen)}, so the option "token" is needed. Or listen on 127.0.0.1`,
     );
   }
-  const hosts = [...(options.hosts ?? []), ...(host === '0.0.0.0' || host === '[::]' ? [] : [host])];
+  // As browsers write it in the header `Host`.
+  const ownHost = host.includes(':') ? `[${host}]` : literalOf(host);
+  const hosts = [...(options.hosts ?? []), ...(host === '0.0.0.0' || host === '::' ? [] : [ownHost])];
   // The check of `Host` keeps out foreign pages that let their name resolve to this server. So does a password, because
   // browsers send it only to the name for which it was entered.
   const isAnyHost = token !== undefined && options.hosts === undefined;
@@ -47,23 +49,26 @@ export async function serveUi(provider: WatchedProvider, options: ServeUiOptions
   const server = createServer({ requestTimeout: 10_000, headersTimeout: 10_000 }, withToken(page, token));
   limitConnections(server, systemClock);
   server.on('clientError', (_error, socket) => socket.destroy());
-  const bound = await listening(server, host.replace(/^\[|\]$/g, ''), port);
+  const bound = await listening(server, host, port);
   const close = (): Promise<void> =>
     new Promise((resolve) => {
       server.close(() => resolve());
       server.closeAllConnections();
     });
-  return { url: `http://${host}:${bound}/`, close, [Symbol.asyncDispose]: close };
+  return { url: `http://${ownHost}:${bound}/`, close, [Symbol.asyncDispose]: close };
 }
 
-function checkListen(listen: unknown): { readonly host: string; readonly port: number } {
-  const text = typeof listen === 'string' ? listen : '';
-  const match = /^(\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):(\d{1,5})$/.exec(text);
-  const [, host = '', port = ''] = match ?? [];
-  if (match === null) throw wrongType(`serveUi({ listen }): expected host:port, such as 127.0.0.1:7500`);
+function checkListen(listen: unknown): Address {
+  const text = typeof listen === 'string' ? listen.toLowerCase() : '';
+  const { address } = parseAddress(text, 'lenient');
+  if (address !== undefined) return address;
+  const [, port] = /:(\d{5})$/.exec(text) ?? [];
   if (Number(port) > 65_535) throw outOfRange(`serveUi({ listen }): a port is at most 65535, not ${port}`);
-  return { host: host.toLowerCase(), port: Number(port) };
+  throw wrongType('serveUi({ listen }): expected host:port, such as 127.0.0.1:7500');
 }
+
+/** The system may ask a name server for a name that ends with a dot, so that could be any address. */
+const isOnlyLocal = (host: string): boolean => isLoopback(host) && !host.endsWith('.');
 
 function checkToken(token: unknown): string | undefined {
   if (token === undefined) return undefined;

@@ -1,4 +1,5 @@
 import type { Attributes, Span, SpanStatusCode, Tracer } from '@opentelemetry/api';
+import { codeOf } from '../platform/index.ts';
 import { type AcquireMessage, acquireChannel, type UseMessage, useChannel } from './channels.ts';
 
 /** `SpanStatusCode.ERROR`. The types alone are imported, so this package works with every copy of the API. */
@@ -69,6 +70,6 @@ function fail(span: Span, error: unknown): void {
 function describe(error: unknown): { readonly code: string; readonly message: string } {
   if (typeof error !== 'object' || error === null) return { code: typeof error, message: String(error) };
   const name = 'name' in error ? String(error.name) : 'Error';
-  const code = 'code' in error && typeof error.code === 'string' ? error.code : name;
+  const code = codeOf(error) ?? name;
   return { code, message: 'message' in error ? String(error.message) : '' };
 }

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import type { Clock } from './clock.ts';
+import { codeOf } from './thrown.ts';
 
 /** The limit on file descriptors of this process, and an upper bound of those in use, including the application's. */
 export interface DescriptorUse {
@@ -92,7 +93,7 @@ export function measureDescriptors(directory = '/proc/self'): ReturnType<Measure
     // Since Linux 6.2, the size of the directory is the number of its files. Before, it is 0.
     return { limit, open: statSync(`${directory}/fd`).size || readdirSync(`${directory}/fd`).length };
   } catch (error) {
-    const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined;
+    const code = codeOf(error);
     return code === 'EMFILE' || code === 'ENFILE' ? 'exhausted' : 'unknown';
   }
 }

@@ -1,7 +1,7 @@
 import { AccessControl } from '../access/index.ts';
 import { firstLevel } from '../commands/index.ts';
 import type { NodeStatus } from '../gateway/index.ts';
-import type { Clock, Logger } from '../platform/index.ts';
+import { BoundedMap, type Clock, type Logger } from '../platform/index.ts';
 import type { ClusterView } from '../protocol/index.ts';
 import type {
   ClientAcceptor,
@@ -43,7 +43,7 @@ export class LockService implements ClientAcceptor {
   /** Set while there are clients. */
   #endWatch: (() => void) | undefined;
   /** When each kind of denial was logged last. */
-  readonly #deniedAt = new Map<string, number>();
+  readonly #deniedAt = new BoundedMap<string, number>(denialsMax);
   #isClosed = false;
   #noticedAt = Number.NEGATIVE_INFINITY;
 
@@ -159,7 +159,6 @@ export class LockService implements ClientAcceptor {
   #logDenial(text: string, kind: string): void {
     const now = this.#options.clock.now();
     if (now - (this.#deniedAt.get(kind) ?? Number.NEGATIVE_INFINITY) < noticeMs) return;
-    if (this.#deniedAt.size >= denialsMax) this.#deniedAt.clear();
     this.#deniedAt.set(kind, now);
     this.#options.logger.warn({ reason: text }, 'a client was denied permission');
   }

@@ -1,4 +1,4 @@
-import type { Clock } from '../platform/index.ts';
+import { BoundedMap, type Clock } from '../platform/index.ts';
 import type { Refused } from './transport.ts';
 
 /** The part of a pino-compatible logger that the transport uses. */
@@ -29,7 +29,7 @@ const linesMax = 1_000;
 export class RateLimitedLog {
   readonly #logger: TransportLogger;
   readonly #clock: Clock;
-  readonly #seen = new Map<string, { readonly since: number; suppressed: number }>();
+  readonly #seen = new BoundedMap<string, { readonly since: number; suppressed: number }>(subjectsMax);
   /** By kind: the lines since the begin of its current minute. */
   readonly #lines = new Map<string, { readonly since: number; count: number }>();
 
@@ -61,8 +61,6 @@ export class RateLimitedLog {
       return;
     }
     if (this.#isFlooded(kind, now)) return;
-    this.#seen.delete(key);
-    if (this.#seen.size >= subjectsMax) this.#forgetOldest();
     this.#seen.set(key, { since: now, suppressed: 0 });
     this.#logger[logLevel]({ kind, peer: subject, suppressed: seen?.suppressed ?? 0 }, printable(text));
   }
@@ -73,14 +71,6 @@ export class RateLimitedLog {
     this.#lines.set(kind, lines);
     lines.count += 1;
     return lines.count > linesMax;
-  }
-
-  /** A map keeps the order of insertion, so the first key is the oldest. */
-  #forgetOldest(): void {
-    for (const key of this.#seen.keys()) {
-      this.#seen.delete(key);
-      return;
-    }
   }
 }
 

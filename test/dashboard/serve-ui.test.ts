@@ -57,10 +57,22 @@ it('without a token, a foreign name is refused', async () => {
   expect((await send(server.url, { headers: { host: 'locks.example.org' } })).status).toBe(421);
 });
 
+it.runIf(process.platform === 'linux')(
+  'any address of 127.0.0.0/8 needs no token, and no other name opens it',
+  async () => {
+    await using server = await serveUi(node, { listen: '127.0.0.2:0' });
+
+    expect((await send(server.url)).status).toBe(200);
+    expect((await send(server.url, { headers: { host: '127.0.0.3' } })).status).toBe(421);
+  },
+);
+
 describe('options', () => {
   it.each([
     [{ listen: '0.0.0.0:7500' }, 'so the option "token" is needed'],
     [{ listen: '10.0.0.1:7500' }, 'so the option "token" is needed'],
+    [{ listen: 'localhost.:7500' }, 'so the option "token" is needed'],
+    [{ listen: '127.0.0.1.example:7500' }, 'so the option "token" is needed'],
     [{ listen: '7500' }, 'expected host:port'],
     [{ listen: '127.0.0.1:70000' }, 'at most 65535'],
     [{ listen: '127.0.0.1:0', token: 'short' }, 'expected 16 to 256'],

@@ -1,5 +1,5 @@
 import type { FleetConnection } from '../../client/index.ts';
-import { type Clock, jittered, type Logger, type Random } from '../../platform/index.ts';
+import { backoffMs, type Clock, jittered, type Logger, type Random } from '../../platform/index.ts';
 import type { ClusterSearch, SearchResult } from './cluster-search.ts';
 import type { FleetCluster } from './fleet-cluster.ts';
 
@@ -11,8 +11,8 @@ interface ClusterFollowerDeps {
   readonly search: ClusterSearch;
 }
 
-/** The pause between two searches for the cluster, in milliseconds. */
-const searchMs = { min: 300, max: 5_000 } as const;
+/** The pause between two searches for the cluster. It doubles with each one in vain. */
+const searchPause = { minMs: 300, maxMs: 5_000 } as const;
 
 /** After so many searches without a result, the former cluster counts as lost. */
 const searchesMax = 3;
@@ -90,8 +90,7 @@ export class ClusterFollower {
     }
     this.#lastSearch = result;
     this.#searches += 1;
-    const pauseMs = Math.min(searchMs.max, searchMs.min * 2 ** Math.min(this.#searches, 10));
-    this.#searchAt = clock.now() + jittered(random, pauseMs, 0.5);
+    this.#searchAt = clock.now() + jittered(random, backoffMs(searchPause, this.#searches));
     if (cluster !== undefined) this.#use(cluster);
     // An election is over by then. Founders must not wait for a cluster that is lost.
     else if (this.#searches >= searchesMax) this.#cluster = undefined;

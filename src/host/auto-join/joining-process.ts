@@ -1,7 +1,7 @@
 import type { FleetConnection } from '../../client/index.ts';
 import { invariant } from '../../commands/index.ts';
 import { type Failure, leaveCluster } from '../../gateway/index.ts';
-import { type Clock, jittered, type Logger, type Random, type Timer } from '../../platform/index.ts';
+import { Backoff, type Clock, jittered, type Logger, type Random, type Timer } from '../../platform/index.ts';
 import type { CheckedNode } from '../embedded/index.ts';
 import { ClusterFollower } from './cluster-follower.ts';
 import type { ClusterSearch, SearchResult } from './cluster-search.ts';
@@ -48,9 +48,6 @@ const renewMs = 5_000;
 /** How long a node may be without a leader before its process uses others, in milliseconds. Elections are shorter. */
 const graceMs = 3_000;
 
-/** The pause after a node has failed, in milliseconds. It doubles with each failure in a row. */
-const failureMs = { min: 1_000, max: 60_000 } as const;
-
 /** Failures after which it makes sense to ask again soon. A new cluster gives no places before it has recorded its founders. */
 const passing: ReadonlySet<Failure['code']> = new Set(['CONNECTION', 'OVERLOADED', 'NOT_READY', 'SHUTTING_DOWN']);
 
@@ -93,7 +90,8 @@ export class JoiningProcess {
   #isDamaged = false;
   /** The last failure of a node of this process, since one has served. */
   #failure: Failure | undefined;
-  #failures = 0;
+  /** The pause after a node has failed. It doubles with each failure in a row. */
+  readonly #failurePause = new Backoff({ minMs: 1_000, maxMs: 60_000 });
   #hostAt = 0;
   #refused: (failure: Failure) => void = () => undefined;
   #isClosed = false;
@@ -212,7 +210,7 @@ export class JoiningProcess {
     if (clusterId !== undefined) this.#data = { clusterId };
     this.#isMissed = false;
     this.#failure = undefined;
-    this.#failures = 0;
+    this.#failurePause.reset();
     this.#servedAt = this.#deps.clock.now();
     this.#deps.connection.host(node, role === 'learner' ? 'standby' : 'voter');
   }
@@ -343,8 +341,7 @@ export class JoiningProcess {
   #failed(hosting: Hosting, failure: Failure): void {
     const { clock, setAside } = this.#deps;
     this.#report(failure);
-    this.#hostAt = clock.now() + Math.min(failureMs.max, failureMs.min * 2 ** Math.min(this.#failures, 10));
-    this.#failures += 1;
+    this.#hostAt = clock.now() + this.#failurePause.next();
     this.#servedAt = Number.NEGATIVE_INFINITY;
     this.#isDamaged = failure.code === 'QUARANTINED';
     this.#stop(hosting, (done) => (failure.code === 'REMOVED' ? setAside(done) : done()));

@@ -5,6 +5,7 @@ import { DataDirInUseError, LockError, wrongType } from '../../errors.ts';
 import { errorFor, type Failure, type FailureCode, failureCodes } from '../../gateway/index.ts';
 import {
   type Clock,
+  codeOf,
   keepProcessAlive,
   limitOpening,
   messageOf,
@@ -282,7 +283,7 @@ function silence({ pid, socket }: HostRecord, { text }: Failure): string {
 }
 
 function failureFor(error: unknown): Failure {
-  const given = typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined;
+  const given = codeOf(error);
   return { code: failureCodes.find((code) => code === given) ?? 'BACKEND', text: messageOf(error) };
 }
 
@@ -295,7 +296,7 @@ function isRunning(pid: number): boolean {
     process.kill(pid, 0);
   } catch (error) {
     // A process of another user cannot be asked, but exists.
-    return typeof error === 'object' && error !== null && 'code' in error && error.code === 'EPERM';
+    return codeOf(error) === 'EPERM';
   }
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');

@@ -1,3 +1,4 @@
+import { Backoff } from '../../platform/index.ts';
 import type { TransportTiming } from '../limits.ts';
 
 const hourMs = 3_600_000;
@@ -13,32 +14,28 @@ const afterBreak = { factor: 10, waitMsMax: 24 * hourMs, provenAfterMs: hourMs }
  * All delays begin anew with another process of the peer.
  */
 export class BulkRetries {
-  readonly #timing: TransportTiming;
+  readonly #failurePause: Backoff;
+  readonly #breakPause: Backoff;
   #boot = '';
-  #failures = 0;
-  #breaks = 0;
   #retryAt = Number.NEGATIVE_INFINITY;
 
-  constructor(timing: TransportTiming) {
-    this.#timing = timing;
+  constructor({ bulkRetryMsMin, bulkRetryMsMax }: TransportTiming) {
+    this.#failurePause = new Backoff({ minMs: bulkRetryMsMin, maxMs: bulkRetryMsMax });
+    this.#breakPause = new Backoff({ minMs: bulkRetryMsMax, maxMs: afterBreak.waitMsMax, factor: afterBreak.factor });
   }
 
   /** A connection to the process `boot` could not be opened. */
   failed(boot: string, now: number): void {
-    const { bulkRetryMsMin, bulkRetryMsMax } = this.#timing;
     this.#follow(boot);
-    this.#retryAt = now + Math.min(bulkRetryMsMin * 2 ** this.#failures, bulkRetryMsMax);
-    this.#failures += 1;
+    this.#retryAt = now + this.#failurePause.next();
   }
 
   /** A connection to the process `boot` broke after it had been open for `openMs`. */
   broke(boot: string, now: number, openMs: number): void {
-    const { factor, waitMsMax, provenAfterMs } = afterBreak;
     this.#follow(boot);
-    if (openMs >= provenAfterMs) this.#breaks = 0;
-    this.#retryAt = now + Math.min(this.#timing.bulkRetryMsMax * factor ** this.#breaks, waitMsMax);
-    this.#breaks += 1;
-    this.#failures = 0;
+    if (openMs >= afterBreak.provenAfterMs) this.#breakPause.reset();
+    this.#retryAt = now + this.#breakPause.next();
+    this.#failurePause.reset();
   }
 
   /** Milliseconds until the next attempt; 0 if there is nothing to wait for. */
@@ -49,7 +46,7 @@ export class BulkRetries {
   #follow(boot: string): void {
     if (boot === this.#boot) return;
     this.#boot = boot;
-    this.#failures = 0;
-    this.#breaks = 0;
+    this.#failurePause.reset();
+    this.#breakPause.reset();
   }
 }

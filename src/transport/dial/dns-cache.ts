@@ -1,5 +1,5 @@
 import dns from 'node:dns';
-import type { Clock } from '../../platform/index.ts';
+import { BoundedMap, type Clock } from '../../platform/index.ts';
 
 /** The addresses of a name in order of preference, or the reason why they are unknown. */
 export type NameOutcome =
@@ -49,7 +49,7 @@ export class DnsCache {
   readonly #wanted = new Map<string, PendingLookup>();
   /** Names whose last lookup failed. It may have taken long, so other names come first. */
   readonly #failed = new Set<string>();
-  readonly #known = new Map<string, { readonly outcome: NameOutcome; readonly at: number }>();
+  readonly #known = new BoundedMap<string, { readonly outcome: NameOutcome; readonly at: number }>(namesMax);
   #isAsking = false;
 
   constructor(lookup: Lookup = systemLookup) {
@@ -114,10 +114,7 @@ export class DnsCache {
 
   #keep(name: string, outcome: NameOutcome, at: number): void {
     this.#failed.delete(name);
-    this.#known.delete(name);
     this.#known.set(name, { outcome, at });
-    const [oldest] = this.#known.keys();
-    if (this.#known.size > namesMax && oldest !== undefined) this.#known.delete(oldest);
   }
 }
 

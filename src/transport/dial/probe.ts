@@ -1,5 +1,5 @@
 import { connect, isIP, type Socket } from 'node:net';
-import type { Address, Clock, Timer } from '../../platform/index.ts';
+import { type Address, type Clock, codeOf, type Timer } from '../../platform/index.ts';
 import { type DnsCache, systemDnsCache } from './dns-cache.ts';
 
 /**
@@ -98,7 +98,7 @@ class Race {
     this.#attempts.set(socket, limit);
     socket.once('connect', () => this.#connected(socket, host));
     // The listener stays for the life of the socket. Without it, a later error would end the process.
-    socket.on('error', (error) => this.#failed(socket, isRefusal(error) ? undefined : error.message));
+    socket.on('error', (error) => this.#failed(socket, codeOf(error) === 'ECONNREFUSED' ? undefined : error.message));
     if (this.#left.length > 0) this.#headStart = clock.after(headStartMs, () => this.#next());
   }
 
@@ -139,6 +139,3 @@ class Race {
     this.#attempts.delete(socket);
   }
 }
-
-/** Checks only the code: under Jest, system errors are not instances of this context's `Error`. */
-const isRefusal = (error: object): boolean => 'code' in error && error.code === 'ECONNREFUSED';

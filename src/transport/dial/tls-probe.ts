@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
-import { type Address, type Clock, literalOf } from '../../platform/index.ts';
+import { type Address, type Clock, codeOf, literalOf } from '../../platform/index.ts';
 import { probeProtocol } from '../tls/acceptor.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Probe } from './probe.ts';
@@ -83,7 +83,7 @@ const notTlsCodes: readonly unknown[] = ['ERR_SSL_WRONG_VERSION_NUMBER', 'ERR_SS
 
 function outcomeOf(error: Error, socket: TLSSocket): TlsOutcome {
   if (socket.authorizationError) return { kind: 'untrusted', text: verdictText(error) };
-  const code = 'code' in error ? error.code : undefined;
+  const code = codeOf(error);
   if (notTlsCodes.includes(code)) {
     return { kind: 'plaintext', text: 'it answers without TLS: set the option tls at that node, or check the port' };
   }
@@ -92,7 +92,7 @@ function outcomeOf(error: Error, socket: TLSSocket): TlsOutcome {
 
 /** What is wrong with the certificate of the other side, and what to do. */
 function verdictText(error: Error): string {
-  switch ('code' in error ? error.code : undefined) {
+  switch (codeOf(error)) {
     case 'CERT_HAS_EXPIRED':
       return 'its certificate, or that of its authority, has expired: replace the files at that node';
     case 'CERT_NOT_YET_VALID':

@@ -4,6 +4,7 @@ import { Server } from '@grpc/grpc-js';
 import {
   type Address,
   type Clock,
+  codeOf,
   DescriptorReserve,
   formatAddress,
   type MeasureDescriptors,
@@ -319,8 +320,7 @@ export class ConnectionListener {
 const nameOf = (socket: Socket): string => `${socket.remoteAddress}:${socket.remotePort}`;
 
 function explain(error: Error, where: string): TransportError {
-  const code = 'code' in error ? error.code : undefined;
-  if (code === 'EADDRINUSE') {
+  if (codeOf(error) === 'EADDRINUSE') {
     return new TransportError('ADDRESS_IN_USE', `cannot listen on ${where}: something listens there already`, {
       cause: error,
     });

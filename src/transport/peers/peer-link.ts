@@ -1,6 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
 import type { MemberId } from '../../../raft/index.ts';
-import type { Address, Timer } from '../../platform/index.ts';
+import { type Address, Backoff, type Timer } from '../../platform/index.ts';
 import { BulkRetries } from '../bulk/retries.ts';
 import type { StreamClass } from '../codec/frame-codec.ts';
 import type { Probe } from '../dial/probe.ts';
@@ -38,7 +38,7 @@ export class PeerLink {
   #dialled: string;
   /** The addresses that remain in the current round. */
   #untried: string[] = [];
-  #waitMs: number;
+  readonly #redialPause: Backoff;
   #dialledAt = Number.NEGATIVE_INFINITY;
 
   constructor(peer: PeerAddress, context: StreamContext) {
@@ -48,7 +48,7 @@ export class PeerLink {
     this.#timing = new LinkTiming(context.timing);
     this.#home = peer.address;
     this.#dialled = peer.address;
-    this.#waitMs = context.timing.redialMsMin;
+    this.#redialPause = new Backoff({ minMs: context.timing.redialMsMin, maxMs: context.timing.redialMsMax });
     this.#phase = this.#wait(0);
   }
 
@@ -115,12 +115,7 @@ export class PeerLink {
   /** Tries the next address of the round at once. After the last one, waits before the next round. */
   #goOn(): void {
     if (this.#untried.length > 0) this.#attempt();
-    else this.#waitLonger();
-  }
-
-  #waitLonger(): void {
-    this.#phase = this.#wait(this.#waitMs);
-    this.#waitMs = Math.min(this.#waitMs * 2, this.#context.timing.redialMsMax);
+    else this.#phase = this.#wait(this.#redialPause.next());
   }
 
   #attempt(): void {
@@ -212,7 +207,7 @@ export class PeerLink {
     this.#member = member;
     this.#home = this.#dialled;
     this.#untried = [];
-    this.#waitMs = this.#context.timing.redialMsMin;
+    this.#redialPause.reset();
     this.#context.handlers.linkUp(member, hello);
   }
 

@@ -327,7 +327,7 @@ export const networkMutants: readonly Mutant[] = [
     in: 'PeerLink',
     find: '    if (rejection !== undefined) this.report(rejection);',
     plant:
-      '    if (rejection !== undefined && this.#waitMs < this.#context.timing.redialMsMax) this.report(rejection);',
+      '    if (rejection !== undefined && this.#redialPause.ms < this.#context.timing.redialMsMax) this.report(rejection);',
     killer: { tests: ['test/transport/refusal-contract.test.ts'] },
   },
   {
