@@ -45,8 +45,8 @@ export const errorMutants: readonly Mutant[] = [
     id: 'callback-errors-silent',
     guard: 'what a callback throws is seen without a logger',
     in: 'report',
-    find: 'if (!isPrinted) return logger[level]',
-    plant: 'if (logger !== undefined) return logger[level]',
+    find: 'if (!isPrinted) return logger[logLevel]',
+    plant: 'if (logger !== undefined) return logger[logLevel]',
     killer: callbacks,
   },
   {

@@ -47,6 +47,22 @@ export const certificateMutants: readonly Mutant[] = [
     killer: renewal,
   },
   {
+    id: 'certificate-own-chain-trusted',
+    guard: 'an intermediate authority that was removed does not count because it is in the chain of the node',
+    in: 'readCertificates',
+    find: '[...authorities, ...sentWith(other)]',
+    plant: '[...known, ...sentWith(other)]',
+    killer: renewal,
+  },
+  {
+    id: 'certificate-own-links-stay',
+    guard: 'a node ends its own links to peers that it does not trust any more',
+    in: 'GrpcTransport',
+    find: '[...links, ...this.#listener.secured]',
+    plant: 'this.#listener.secured',
+    killer: renewal,
+  },
+  {
     id: 'certificate-stale-takeover',
     guard: 'a process that takes over a shared node reads the files first',
     in: 'NodeHost',

@@ -62,6 +62,14 @@ export const endpointMutants: readonly Mutant[] = [
     killer: balancers,
   },
   {
+    id: 'endpoint-fixed-fleet-limit',
+    guard: 'a process of a fleet waits longer for a node that has answered late',
+    in: 'StatusProbes',
+    find: 'this.#limitsMs.get(address) ?? stepLimit.firstMs',
+    plant: 'stepLimit.firstMs',
+    killer: balancers,
+  },
+  {
     id: 'endpoint-plaintext-after-reset',
     guard: 'only an answer in plaintext leads to a connection without TLS',
     in: 'reach',
