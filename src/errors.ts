@@ -47,6 +47,16 @@ export type LockErrorCode =
 /**
  * Base class of all errors of locks and of the cluster. Only wrong arguments are reported as TypeError or RangeError
  * instead.
+ *
+ * @example
+ * ```ts
+ * try {
+ *   await holdfast.createLock('invoices').use({ timeout: 5_000 }, () => work());
+ * } catch (error) {
+ *   if (!(error instanceof LockError) || !error.retryable) throw error;
+ *   console.warn(`try again later: ${error.code}`);
+ * }
+ * ```
  */
 export abstract class LockError extends Error {
   /** Identifies the class in a `switch`. */
@@ -61,6 +71,7 @@ export abstract class LockError extends Error {
     this.outcome = init.outcome ?? 'not-applied';
   }
 
+  /** The name of the class. */
   override get name(): string {
     return this.constructor.name;
   }
@@ -88,6 +99,11 @@ export interface TimeoutErrorInit extends LockErrorInit {
 
 /**
  * The time limit of a call has passed. `cause` is set if the cluster did not answer; without it, the lock was busy.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof TimeoutError) console.log('held by', error.holders[0]?.label);
+ * ```
  */
 export class TimeoutError extends LockError {
   readonly code = 'TIMEOUT' as const;
@@ -105,13 +121,27 @@ export class TimeoutError extends LockError {
   }
 }
 
-/** The caller's `signal` aborted. `cause` is the reason of the signal, unchanged. */
+/**
+ * The caller's `signal` aborted. `cause` is the reason of the signal, unchanged.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof CancelledError) console.log('aborted because of', error.cause);
+ * ```
+ */
 export class CancelledError extends LockError {
   readonly code = 'CANCELLED' as const;
   readonly retryable: boolean = false;
 }
 
-/** No node was reachable, or the connection broke during a call that cannot be repeated. */
+/**
+ * No node was reachable, or the connection broke during a call that cannot be repeated.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof ConnectionError) console.warn(`the outcome is ${error.outcome}`);
+ * ```
+ */
 export class ConnectionError extends LockError {
   readonly code = 'CONNECTION' as const;
   readonly retryable: boolean = true;
@@ -141,6 +171,11 @@ export interface ForcedBy {
 /**
  * The hold has ended, and another process may already have the lock. This is final: the library never acquires the lock
  * again by itself.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof LockLostError) console.warn(`lost: ${error.reason}`, error.by?.actor);
+ * ```
  */
 export class LockLostError extends LockError {
   readonly code = 'LOCK_LOST' as const;
@@ -170,6 +205,11 @@ export interface FencedErrorInit extends LockErrorInit {
 /**
  * A resource rejected a fencing token because it has seen a higher one, so the hold of that token has ended. Or the
  * cluster refused a call because the hold that guards it is not current.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof FencedError) console.warn(`token ${error.token} is outdated`);
+ * ```
  */
 export class FencedError extends LockError {
   readonly code = 'FENCED' as const;
@@ -187,13 +227,25 @@ export class FencedError extends LockError {
 /**
  * The name breaks a rule, which the message states. A name has 1 to 512 bytes of well-formed Unicode, no control
  * characters and no leading `$`.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof InvalidNameError) response.writeHead(400).end(error.message);
+ * ```
  */
 export class InvalidNameError extends LockError {
   readonly code = 'INVALID_NAME' as const;
   readonly retryable: boolean = false;
 }
 
-/** The node has stopped because its disk or an internal check failed. It serves no further calls. */
+/**
+ * The node has stopped because its disk or an internal check failed. It serves no further calls.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof BackendError) process.exitCode = 1;
+ * ```
+ */
 export class BackendError extends LockError {
   readonly code = 'BACKEND' as const;
   readonly retryable: boolean = false;
@@ -202,19 +254,38 @@ export class BackendError extends LockError {
 /**
  * The session ended while the call was waiting. All its holds have ended, except sticky ones. The next acquire opens a
  * new session.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof SessionExpiredError) await holdfast.createLock('invoices').use(() => work());
+ * ```
  */
 export class SessionExpiredError extends LockError {
   readonly code = 'SESSION_EXPIRED' as const;
   readonly retryable: boolean = true;
 }
 
-/** A limit on holds, waiters, sessions or locks is reached. The message names the limit. */
+/**
+ * A limit on holds, waiters, sessions or locks is reached. The message names the limit.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof LimitExceededError) console.error(error.message);
+ * ```
+ */
 export class LimitExceededError extends LockError {
   readonly code = 'LIMIT_EXCEEDED' as const;
   readonly retryable: boolean = false;
 }
 
-/** The handle is not held in the mode that the call needs, or no hold has the given ticket. */
+/**
+ * The handle is not held in the mode that the call needs, or no hold has the given ticket.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof NotHeldError) console.warn('the ticket is of no use any more');
+ * ```
+ */
 export class NotHeldError extends LockError {
   readonly code = 'NOT_HELD' as const;
   readonly retryable: boolean = false;
@@ -230,7 +301,14 @@ export interface DeadlockStep {
   readonly lock: string;
 }
 
-/** The request was refused because it would complete a cycle of owners that wait for each other. */
+/**
+ * The request was refused because it would complete a cycle of owners that wait for each other.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof DeadlockError) console.error(error.cycle.map(({ lock }) => lock).join(' > '));
+ * ```
+ */
 export class DeadlockError extends LockError {
   readonly code = 'DEADLOCK' as const;
   readonly retryable: boolean = false;
@@ -249,7 +327,14 @@ export class DeadlockError extends LockError {
 /** The kinds of locks, as views and errors show them. */
 export type LockKindName = 'exclusive' | 'reader-writer' | 'semaphore';
 
-/** The name is in use as another kind of lock. A name has one kind while it is held or waited for. */
+/**
+ * The name is in use as another kind of lock. A name has one kind while it is held or waited for.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof KindMismatchError) console.error(`wanted ${error.wanted}, found ${error.actual}`);
+ * ```
+ */
 export class KindMismatchError extends LockError {
   readonly code = 'KIND_MISMATCH' as const;
   readonly retryable: boolean = false;
@@ -268,6 +353,11 @@ export class KindMismatchError extends LockError {
 /**
  * The semaphore has another limit than the call named, or the limit was lowered below the permits that the call
  * requested.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof SemaphoreLimitError) await holdfast.acquireSemaphore('renderers', error.actual);
+ * ```
  */
 export class SemaphoreLimitError extends LockError {
   readonly code = 'SEMAPHORE_LIMIT' as const;
@@ -284,49 +374,105 @@ export class SemaphoreLimitError extends LockError {
   }
 }
 
-/** At least `maxQueueLength` requests are already waiting for the lock. Retry later. */
+/**
+ * At least `maxQueueLength` requests are already waiting for the lock. Retry later.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof QueueFullError) response.writeHead(429).end();
+ * ```
+ */
 export class QueueFullError extends LockError {
   readonly code = 'QUEUE_FULL' as const;
   readonly retryable: boolean = true;
 }
 
-/** There are too many unanswered requests. The call was not executed; retry later. */
+/**
+ * There are too many unanswered requests. The call was not executed; retry later.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof OverloadedError) response.writeHead(503, { 'retry-after': 1 }).end();
+ * ```
+ */
 export class OverloadedError extends LockError {
   readonly code = 'OVERLOADED' as const;
   readonly retryable: boolean = true;
 }
 
-/** This node or client is closed or closing. */
+/**
+ * This node or client is closed or closing.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof ShuttingDownError) response.writeHead(503, { connection: 'close' }).end();
+ * ```
+ */
 export class ShuttingDownError extends LockError {
   readonly code = 'SHUTTING_DOWN' as const;
   readonly retryable: boolean = false;
 }
 
-/** No leader was known within the time limit, or this node has not joined its cluster yet. */
+/**
+ * No leader was known within the time limit, or this node has not joined its cluster yet.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof NotReadyError) console.error(`are the other members running? ${error.message}`);
+ * ```
+ */
 export class NotReadyError extends LockError {
   readonly code = 'NOT_READY' as const;
   readonly retryable: boolean = true;
 }
 
-/** The node's data is damaged or lost. The node neither votes nor serves until it is replaced. */
+/**
+ * The node's data is damaged or lost. The node neither votes nor serves until it is replaced.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof QuarantinedError) console.error(`replace this node: ${error.message}`);
+ * ```
+ */
 export class QuarantinedError extends LockError {
   readonly code = 'QUARANTINED' as const;
   readonly retryable: boolean = false;
 }
 
-/** The data directory does not contain what this node wrote, or it belongs to another node. */
+/**
+ * The data directory does not contain what this node wrote, or it belongs to another node.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof CorruptStorageError) console.error(`check dataDir: ${error.message}`);
+ * ```
+ */
 export class CorruptStorageError extends LockError {
   readonly code = 'CORRUPT_STORAGE' as const;
   readonly retryable: boolean = false;
 }
 
-/** The node at this address belongs to another cluster. */
+/**
+ * The node at this address belongs to another cluster.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof WrongClusterError) await holdfast.close();
+ * ```
+ */
 export class WrongClusterError extends LockError {
   readonly code = 'WRONG_CLUSTER' as const;
   readonly retryable: boolean = false;
 }
 
-/** Another process has the data directory open. */
+/**
+ * Another process has the data directory open.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof DataDirInUseError) await Holdfast.open({ dataDir: './data', dataDirTimeout: 30_000 });
+ * ```
+ */
 export class DataDirInUseError extends LockError {
   readonly code = 'DATA_DIR_IN_USE' as const;
   readonly retryable: boolean = false;
@@ -335,6 +481,14 @@ export class DataDirInUseError extends LockError {
 /**
  * The requested events are no longer stored, or the position is beyond the end of the log and therefore from another
  * cluster. Read the current state, and start again from there.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof EventsLostError) {
+ *   const { locks, appliedIndex } = await holdfast.list();
+ *   for await (const event of holdfast.events({ after: appliedIndex })) console.log(event.kind);
+ * }
+ * ```
  */
 export class EventsLostError extends LockError {
   readonly code = 'EVENTS_LOST' as const;
@@ -349,8 +503,13 @@ export class EventsLostError extends LockError {
 }
 
 /**
- * The call needs a feature that some nodes do not know yet, because they run an earlier version. The message names them.
- * Upgrade and start all nodes, then retry.
+ * The call needs a feature that some nodes do not know yet, because they run an earlier version. The message names
+ * them. Upgrade and start all nodes, then retry.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof UpgradePendingError) console.warn(`finish the upgrade first: ${error.message}`);
+ * ```
  */
 export class UpgradePendingError extends LockError {
   readonly code = 'UPGRADE_PENDING' as const;
@@ -358,8 +517,13 @@ export class UpgradePendingError extends LockError {
 }
 
 /**
- * This node was removed from its cluster, so its data directory is of no more use. To let the node join again, delete the
- * directory.
+ * This node was removed from its cluster, so its data directory is of no more use. To let the node join again, delete
+ * the directory.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof RemovedError) await holdfast.close();
+ * ```
  */
 export class RemovedError extends LockError {
   readonly code = 'REMOVED' as const;
@@ -369,6 +533,11 @@ export class RemovedError extends LockError {
 /**
  * The node did not accept the certificate or token of this client, or its rules do not allow the call. The message says
  * who the client is for the node, and what it may do.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof PermissionDeniedError) console.error(`check the rules: ${error.message}`);
+ * ```
  */
 export class PermissionDeniedError extends LockError {
   readonly code = 'PERMISSION_DENIED' as const;

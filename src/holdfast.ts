@@ -24,7 +24,16 @@ export interface CloseOptions extends GraceOptions {
   readonly leave?: boolean | undefined;
 }
 
-/** An embedded node: a cluster member that runs in this process, and a provider of locks. */
+/**
+ * An embedded node: a cluster member that runs in this process, and a provider of locks. It has all calls of
+ * {@link HoldfastProvider}.
+ *
+ * @example
+ * ```ts
+ * await using node = await Holdfast.open({ dataDir: './data' });
+ * await node.createLock('invoices').use((handle) => save(invoice, handle.fencingToken));
+ * ```
+ */
 export class HoldfastNode extends Provider {
   readonly #host: NodeEnvironment;
   readonly #settings: NodeProviderSettings;
@@ -76,15 +85,28 @@ export class HoldfastNode extends Provider {
   /**
    * Resolves with the reason if the node stops by itself: its disk failed, an internal check failed, or a newer process
    * of this node has started. From then on every call rejects with this reason. The process keeps running. The promise
-   * stays pending otherwise.
+   * stays pending otherwise, and never rejects.
+   *
+   * @example
+   * ```ts
+   * void node.whenFailed().then((reason) => {
+   *   console.error(reason);
+   *   process.exit(1);
+   * });
+   * ```
    */
   whenFailed(): Promise<LockError | RangeError> {
     return this.failed;
   }
 
   /**
-   * Reads the files of the options `tls` and `auth` at once, which otherwise happens every 10 seconds. If they are wrong,
-   * the former ones stay in force, and the reason is logged.
+   * Reads the files of the options `tls` and `auth` at once, which otherwise happens every 10 seconds. It never
+   * rejects: if the files are wrong, the former ones stay in force, and the reason is logged.
+   *
+   * @example
+   * ```ts
+   * process.on('SIGHUP', () => void node.reload());
+   * ```
    */
   reload(): Promise<void> {
     return this.#host.reload();
@@ -99,9 +121,8 @@ export class HoldfastNode extends Provider {
   }
 
   /**
-   * Releases all locks and closes the node, at once or after a `gracePeriod`. With `leave`, the node also gives up its
-   * membership, unless the cluster would then survive fewer failures: that is logged, and the node stays a member. Never
-   * rejects.
+   * Like {@link LockProvider.close}, and closes the node. With `leave`, the node also gives up its membership, unless
+   * the cluster would then survive fewer failures: that is logged, and the node stays a member.
    */
   override close(options: CloseOptions = {}): Promise<void> {
     if (options.leave === true) this.#isLeaving = true;
@@ -225,39 +246,89 @@ async function openJoining(settings: JoiningSettings): Promise<FleetProvider> {
   return provider;
 }
 
-/** The entry points: open a node in this process, or connect to nodes elsewhere. */
+/**
+ * The entry points: open a node in this process, or connect to nodes elsewhere.
+ *
+ * @example
+ * ```ts
+ * await using node = await Holdfast.open({ dataDir: './data' });
+ * await node.createLock('invoices').use(() => work());
+ * ```
+ */
 export const Holdfast: {
   /**
-   * Opens the node of a data directory for all processes of this machine that call this with the same options. One of them
-   * hosts the node, and another takes over when it ends. Rejects as for an embedded node, with a TypeError if the options
-   * contradict those of the host, and with `DATA_DIR_IN_USE` if the directory has a node that is not shared.
+   * Opens the node of a data directory for all processes of this machine that call this with the same options. One of
+   * them hosts the node, and another takes over when it ends.
+   *
+   * @example
+   * ```ts
+   * await using worker = await Holdfast.open({ dataDir: './data', shared: true });
+   * ```
+   * @throws Rejects as for an embedded node, and with a TypeError if the options contradict those of the host.
+   * @throws Rejects with {@link DataDirInUseError} if the directory has a node that is not shared.
    */
   open(options: SharedNodeOptions): Promise<FleetProvider>;
   /**
-   * Opens an embedded node. Resolves when the node has joined its cluster and knows a leader. Rejects with a TypeError
-   * or RangeError for wrong options, with `NOT_READY` if there is no leader within `readyTimeout`, and with another
-   * `LockError` if the node cannot start. After a rejection nothing stays open. With `waitForLeader: false`, this and the
-   * other forms resolve without a leader.
+   * Opens an embedded node. Resolves when the node has joined its cluster and knows a leader. With
+   * `waitForLeader: false`, this and the other forms resolve without a leader. After a rejection nothing stays open.
+   *
+   * @example
+   * ```ts
+   * const members = { a: '127.0.0.1:7401', b: '127.0.0.1:7402', c: '127.0.0.1:7403' };
+   * await using node = await Holdfast.open({ dataDir: './data/a', nodeId: 'a', listen: members.a, members });
+   * ```
+   * @throws Rejects with a TypeError or RangeError for wrong options.
+   * @throws Rejects with {@link NotReadyError} if there is no leader within `readyTimeout`.
+   * @throws Rejects with {@link DataDirInUseError} if another process has the directory open.
+   * @throws Rejects with another {@link LockError} if the node cannot start, such as {@link QuarantinedError} for
+   * damaged data.
    */
   open(options: HoldfastOptions): Promise<HoldfastNode>;
   /**
-   * Opens a process that joins by itself. Resolves when a node serves it, in this process or in another one. Rejects like the
-   * form above, and after `readyTimeout` with `NOT_READY` and the next step.
+   * Opens a process that joins by itself. Resolves when a node serves it, in this process or in another one.
+   *
+   * @example
+   * ```ts
+   * import { hostname } from 'node:os';
+   *
+   * await using member = await Holdfast.open({
+   *   join: 'auto',
+   *   nodeId: hostname(),
+   *   dataDir: '/var/lib/holdfast',
+   *   listen: `${hostname()}.holdfast:7400`,
+   *   founders: 'holdfast-{0..2}.holdfast:7400',
+   *   tls: '/etc/holdfast/tls',
+   * });
+   * ```
+   * @throws Rejects as for an embedded node. The message of a {@link NotReadyError} names the next step.
    */
   open(options: JoiningOptions): Promise<FleetProvider>;
   /**
    * Connects to any node that knows a leader. The client then follows the cluster and changes nodes when it has to.
-   * Rejects after `readyTimeout` with `CONNECTION`, `NOT_READY`, `WRONG_CLUSTER` or `QUARANTINED`, with the result of
-   * each attempt in the message. Rejects with a TypeError or RangeError for wrong options.
+   *
+   * @example
+   * ```ts
+   * await using client = await Holdfast.connect({ endpoints: ['127.0.0.1:7401', '127.0.0.1:7402'], label: 'billing' });
+   * ```
+   * @throws Rejects with a TypeError or RangeError for wrong options.
+   * @throws Rejects after `readyTimeout` with {@link ConnectionError}, {@link NotReadyError}, {@link WrongClusterError}
+   * or {@link QuarantinedError}. The message has the result of each attempt.
+   * @throws Rejects with {@link PermissionDeniedError} if the client and the nodes do not trust each other.
    */
   connect(options: ConnectOptions): Promise<HoldfastClient>;
 } = { open, connect };
 
 /**
  * Resets the data directory of a stopped node, so that the node can be replaced. It starts as a new, blank node
- * afterwards. The old data is moved to the subdirectory `quarantine`. Rejects with `DATA_DIR_IN_USE` while a process
- * has the directory open, and with `BACKEND` if the directory is not that of a node, which is then left unchanged, or
- * if it is not writable.
+ * afterwards. The old data is moved to the subdirectory `quarantine`.
+ *
+ * @example
+ * ```ts
+ * await resetDataDir('./data');
+ * ```
+ * @throws Rejects with {@link DataDirInUseError} while a process has the directory open.
+ * @throws Rejects with {@link BackendError} if the directory is not writable, or is not that of a node. The latter is
+ * left unchanged.
  */
 export const resetDataDir = async (dataDir: string): Promise<void> => {
   const host = await loadHost();

@@ -16,6 +16,7 @@ export interface AccessRules {
   readonly rules: readonly AccessRule[];
 }
 
+/** What some clients may do, and with which locks. See docs/security.md. */
 export interface AccessRule {
   /** Names of tokens, names in certificates, or `*` for everybody who may connect. */
   readonly who: string | readonly string[];

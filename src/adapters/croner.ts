@@ -10,10 +10,19 @@ import { checkJob, ManualCalls, manualCallText } from './scheduled-job.ts';
 import { warn } from './warning.ts';
 
 /**
- * Returns a function for `new Cron` of croner. It runs `work` once for each scheduled time, however many processes have the
- * schedule: `new Cron('0 3 * * *', { catch: true }, oncePerTick(node, 'report', writeReport, { at: 'end' }))`. Resolves and
- * rejects like `oncePerTick` of the node or client. Without croner's option `catch`, a rejection ends the process. Throws
- * at once for wrong arguments.
+ * Returns a function for `new Cron` of croner. It runs `work` once for each scheduled time, however many processes have
+ * the schedule.
+ *
+ * @example
+ * ```ts
+ * import { Cron } from 'croner';
+ * import { oncePerTick } from 'holdfast/croner';
+ *
+ * new Cron('0 3 * * *', { catch: true }, oncePerTick(holdfast, 'report', () => work(), { at: 'end' }));
+ * ```
+ * @throws At once: a TypeError, RangeError or {@link InvalidNameError} for wrong arguments.
+ * @throws Rejects a call of the returned function like {@link HoldfastProvider.oncePerTick}. Without croner's option
+ * `catch`, that ends the process.
  */
 export function oncePerTick<T>(
   provider: Pick<HoldfastNode, 'oncePerTick'>,

@@ -37,7 +37,10 @@ export interface RouteLock extends ReentrantOptions {
 
 /** The lock of a route whose name a function makes, where a template cannot. */
 export interface ComputedRouteLock extends ReentrantOptions {
-  // A method, so that the function can declare the types of its route's parameters.
+  /**
+   * Returns the name of the lock for a request. It is a method, so that it can declare the types of its route's
+   * parameters.
+   */
   name(request: FastifyRequest): string;
 }
 
@@ -74,9 +77,21 @@ const setUp = async (app: FastifyInstance, options: HoldfastPluginOptions): Prom
 };
 
 /**
- * A plugin for Fastify: `await app.register(holdfastPlugin, { dataDir: './data' })`. It sets `app.holdfast` and closes it after
- * the last request, unless you passed a `provider` of your own. Await it before the routes that have a `config.lock`. If
+ * A plugin for Fastify. It sets `app.holdfast` and closes it after the last request, unless you passed a `provider` of
+ * your own. Await it before the routes that have a `config.lock`. Their handlers find the handle in `request.lock`. If
  * such a lock is not granted, the answer has the status 503.
+ *
+ * @example
+ * ```ts
+ * import Fastify from 'fastify';
+ * import { holdfastPlugin } from 'holdfast/fastify';
+ *
+ * const app = Fastify();
+ * await app.register(holdfastPlugin, { dataDir: './data' });
+ * app.post('/orders/:id/ship', { config: { lock: 'orders/:id' } }, (request) => work(request.lock?.signal));
+ * ```
+ * @throws Rejects the registration like `Holdfast.open` or `Holdfast.connect`, and with {@link NotReadyError} if the
+ * cluster is not ready within Fastify's `pluginTimeout`.
  */
 export const holdfastPlugin: FastifyPluginCallback<HoldfastPluginOptions> = Object.assign(
   (app: FastifyInstance, options: HoldfastPluginOptions, done: (error?: Error) => void): void => {

@@ -13,9 +13,18 @@ import type { HoldfastNode } from '../holdfast.ts';
 import { checkJob } from './scheduled-job.ts';
 
 /**
- * Returns a function for `cron.schedule` of node-cron 4. It runs `work` once for each scheduled time, however many processes
- * have the schedule: `cron.schedule('0 3 * * *', oncePerTick(node, 'report', writeReport, { at: 'end' }))`. Resolves and
- * rejects like `oncePerTick` of the node or client. Throws at once for wrong arguments.
+ * Returns a function for `cron.schedule` of node-cron 4. It runs `work` once for each scheduled time, however many
+ * processes have the schedule.
+ *
+ * @example
+ * ```ts
+ * import { oncePerTick } from 'holdfast/node-cron';
+ * import cron from 'node-cron';
+ *
+ * cron.schedule('0 3 * * *', oncePerTick(holdfast, 'report', () => work(), { at: 'end' }));
+ * ```
+ * @throws At once: a TypeError, RangeError or {@link InvalidNameError} for wrong arguments.
+ * @throws Rejects a call of the returned function like {@link HoldfastProvider.oncePerTick}.
  */
 export function oncePerTick<T>(
   provider: Pick<HoldfastNode, 'oncePerTick'>,
@@ -28,11 +37,22 @@ export function oncePerTick<T>(
 }
 
 /**
- * Returns a `RunCoordinator` of node-cron, for `cron.setRunCoordinator` or the option `runCoordinator`. It elects one process
- * for each scheduled time of a task with `distributed: true`, so the task runs at most once. The task holds no lock. The
- * election waits for its turn for the task's `distributedLease` at most; then node-cron logs the error and skips the run.
+ * Returns a `RunCoordinator` of node-cron, for `cron.setRunCoordinator` or the option `runCoordinator`. It elects one
+ * process for each scheduled time of a task with `distributed: true`, so the task runs at most once. The task holds no
+ * lock.
+ *
+ * @example
+ * ```ts
+ * import { runCoordinator } from 'holdfast/node-cron';
+ * import cron from 'node-cron';
+ *
+ * cron.schedule('0 3 * * *', () => work(), { name: 'report', distributed: true, runCoordinator: runCoordinator(holdfast) });
+ * ```
+ * @throws Rejects a call of `shouldRun` with {@link TimeoutError} after the task's `distributedLease`. Then node-cron
+ * logs the error and skips the run.
  */
 export function runCoordinator(provider: Pick<HoldfastNode, 'oncePerTick'>): {
+  /** Called by node-cron. Resolves to true in one process for each `key`. */
   shouldRun(key: string, ttlMs: number): Promise<boolean>;
 } {
   return {

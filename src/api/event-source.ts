@@ -6,6 +6,7 @@ import { bindContext, type Logger, report } from '../platform/index.ts';
 /** For each event, the arguments of its listeners. */
 export type ListenerArguments<Events> = { readonly [Event in keyof Events]: readonly unknown[] };
 
+/** A function that takes the arguments of an event. */
 type Listener<Events extends ListenerArguments<Events>, Event extends keyof Events> = (...args: Events[Event]) => void;
 
 /**
@@ -72,6 +73,7 @@ export abstract class EventSource<Events extends ListenerArguments<Events>> {
     return this.listenerList.emit(event, args);
   }
 
+  /** The listeners of an event, in the order of their calls. */
   listeners(event: keyof Events & string): AnyListener[] {
     return [...this.listenerList.listenersOf(event)];
   }
@@ -81,6 +83,7 @@ export abstract class EventSource<Events extends ListenerArguments<Events>> {
     return this.listeners(event);
   }
 
+  /** The number of listeners of an event. */
   listenerCount(event: keyof Events & string): number {
     return this.listenerList.listenersOf(event).length;
   }

@@ -22,13 +22,32 @@ export interface ServeUiOptions extends UiOptions {
 export interface UiServer extends AsyncDisposable {
   /** The address of the page, with the port that was chosen. */
   readonly url: string;
-  /** Closes the port and all connections. The provider stays open. */
+  /**
+   * Closes the port and all connections, and never rejects. The provider stays open.
+   *
+   * @example
+   * ```ts
+   * import { serveUi } from 'holdfast/dashboard';
+   *
+   * const server = await serveUi(holdfast, { listen: '127.0.0.1:0' });
+   * await server.close();
+   * ```
+   */
   close(): Promise<void>;
 }
 
 /**
- * Opens an HTTP server with the page of `uiHandler`. Rejects with a TypeError or RangeError for wrong options, and with
- * the error of the operating system if the port cannot be opened. Close the server before the provider.
+ * Opens an HTTP server with the page of {@link uiHandler}. Close the server before the provider.
+ *
+ * @example
+ * ```ts
+ * import { serveUi } from 'holdfast/dashboard';
+ *
+ * await using server = await serveUi(holdfast, { listen: '127.0.0.1:9400' });
+ * console.log(server.url);
+ * ```
+ * @throws Rejects with a TypeError or RangeError for wrong arguments, and with the error of the operating system if the
+ * port cannot be opened.
  */
 export async function serveUi(provider: WatchedProvider, options: ServeUiOptions): Promise<UiServer> {
   checkKeys(options, ['listen', 'token', 'operate', 'hosts'], 'serveUi');

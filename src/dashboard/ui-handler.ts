@@ -48,7 +48,16 @@ const securityHeaders = {
 /**
  * Returns a request handler that serves a web page with the locks, waits, events, sessions and members of the cluster.
  * It works under any path, and has no login of its own: put it behind yours. It stops with its provider, and costs next
- * to nothing while the page is closed. Throws a TypeError for wrong arguments. See docs/dashboard.md.
+ * to nothing while the page is closed. See docs/dashboard.md.
+ *
+ * @example
+ * ```ts
+ * import { createServer } from 'node:http';
+ * import { uiHandler } from 'holdfast/dashboard';
+ *
+ * createServer(uiHandler(holdfast)).listen(9400, '127.0.0.1');
+ * ```
+ * @throws At once: a TypeError for wrong arguments.
  */
 export function uiHandler(provider: WatchedProvider, options: UiOptions = {}): UiHandler {
   return pageHandler(provider, options, { isAnyHost: false });

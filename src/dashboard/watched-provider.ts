@@ -4,6 +4,7 @@ import type { NodeStatus } from '../gateway/index.ts';
 
 /** An embedded node or a client, as `Holdfast.open` and `Holdfast.connect` return them. */
 export interface WatchedProvider extends LockProvider {
+  /** Like {@link HoldfastProvider.status}. */
   status(): NodeStatus | Promise<NodeStatus>;
 }
 

@@ -22,6 +22,14 @@ export interface Releaser {
 /**
  * A mutex with the interface of the package async-mutex, based on a named lock of the cluster. Objects with the same
  * name exclude each other in all processes. Not reentrant.
+ *
+ * @example
+ * ```ts
+ * import { Mutex } from 'holdfast/mutex';
+ *
+ * const mutex = new Mutex(holdfast, 'invoices');
+ * await mutex.runExclusive((handle) => save(invoice, handle.fencingToken));
+ * ```
  */
 export class Mutex {
   readonly #provider: LockProvider;
@@ -31,7 +39,9 @@ export class Mutex {
   #held: LockHandle | undefined;
 
   /**
-   * Makes no network request. Throws `InvalidNameError` for an invalid name. The mutex does not close the provider.
+   * Makes no network request. The mutex does not close the provider.
+   *
+   * @throws At once: {@link InvalidNameError} for an invalid name.
    */
   constructor(provider: LockProvider, name: string) {
     this.#provider = provider;
@@ -44,14 +54,28 @@ export class Mutex {
   }
 
   /**
-   * Waits until the mutex is acquired, and resolves to a function that releases it. Rejects with `TIMEOUT`, `CANCELLED`
-   * or another `LockError`.
+   * Waits until the mutex is acquired, and resolves to a function that releases it.
+   *
+   * @example
+   * ```ts
+   * const release = await mutex.acquire({ timeout: 5_000 });
+   * try {
+   *   await work(release.handle.signal);
+   * } finally {
+   *   await release();
+   * }
+   * ```
+   * @throws Rejects with a TypeError or RangeError for wrong options, and otherwise like
+   * {@link DistributedLock.acquire}.
    */
   async acquire(options: AcquireOptions = {}): Promise<Releaser> {
     return this.#keep(await this.#cancellable(options, (all) => this.#lock.acquire(all)));
   }
 
-  /** Makes one attempt without waiting. Resolves to `null` if the mutex is held or other requests wait for it. */
+  /**
+   * Like {@link Mutex.acquire}, but makes one attempt without waiting. Resolves to `null` if the mutex is held or other
+   * requests wait for it.
+   */
   async tryAcquire(options: AcquireOptions = {}): Promise<Releaser | null> {
     const handle = await this.#cancellable(options, (all) => this.#lock.tryAcquire(all));
     return handle === null ? null : this.#keep(handle);
@@ -59,8 +83,13 @@ export class Mutex {
 
   /**
    * Acquires the mutex, runs `callback`, and releases the mutex in every case. Resolves to the result of the callback.
-   * Rejects as `acquire` does, with the error of the callback, or with `LOCK_LOST` if the mutex was lost while the
-   * callback was running.
+   *
+   * @example
+   * ```ts
+   * await mutex.runExclusive(({ signal }) => work(signal), { timeout: 5_000 });
+   * ```
+   * @throws Rejects like {@link Mutex.acquire}, or with the error of the callback.
+   * @throws Rejects with {@link LockLostError} if the mutex was lost while the callback was running.
    */
   async runExclusive<T>(callback: (handle: LockHandle) => Promise<T> | T, options: AcquireOptions = {}): Promise<T> {
     if (typeof callback !== 'function') throw wrongType('runExclusive(callback): callback must be a function');
@@ -72,14 +101,17 @@ export class Mutex {
     );
   }
 
-  /** Resolves to whether any process holds the mutex. The answer may be outdated when it arrives. */
+  /**
+   * Like {@link LockProvider.inspect}, one read: whether any process holds the mutex. The answer may be outdated when
+   * it arrives.
+   */
   async isLocked(options?: SignalOptions): Promise<boolean> {
     return (await this.#provider.inspect(this.name, { signal: signalIn(options) })).holders.length > 0;
   }
 
   /**
-   * Waits in the queue and releases the mutex immediately, so it resolves when all earlier requests have released
-   * theirs. Another process may hold the mutex right afterwards. Rejects as `acquire` does.
+   * Like {@link Mutex.acquire}, but releases the mutex immediately, so it resolves when all earlier requests have
+   * released theirs. Another process may hold the mutex right afterwards.
    */
   async waitForUnlock(options: AcquireOptions = {}): Promise<void> {
     const release = await this.acquire(options);
@@ -87,7 +119,7 @@ export class Mutex {
   }
 
   /**
-   * Releases the latest hold of this object, like `LockHandle.release`. If that hold is known to be lost, this emits a
+   * Like {@link LockHandle.release}, for the latest hold of this object. If that hold is known to be lost, this emits a
    * process warning instead of rejecting: programs for async-mutex do not await the call.
    */
   async release(options?: SignalOptions): Promise<void> {

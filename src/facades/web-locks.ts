@@ -96,14 +96,28 @@ const arrivalMsMax = 5_000;
 /** Modes in the lock table that are shared. */
 const sharedModes: ReadonlySet<string> = new Set(['R']);
 
-/** Implements `navigator.locks` of the Web Locks API on top of a provider, for all processes of a cluster. */
+/**
+ * Implements `navigator.locks` of the Web Locks API on top of a provider, for all processes of a cluster.
+ *
+ * @example
+ * ```ts
+ * import { WebLocks } from 'holdfast/web-locks';
+ *
+ * const locks = new WebLocks(holdfast, { prefix: 'shop/' });
+ * await locks.request('invoices', () => work());
+ * ```
+ */
 export class WebLocks {
   readonly #provider: LockProvider;
   readonly #prefix: string;
   /** One promise for each request that is on its way. It resolves when the request is in its queue or has an outcome. */
   readonly #arrivals = new Set<Promise<void>>();
 
-  /** Throws a TypeError if `prefix` is not a string. The object does not close the provider. */
+  /**
+   * The object does not close the provider.
+   *
+   * @throws At once: a TypeError if `prefix` is not a string.
+   */
   constructor(provider: LockProvider, { prefix = '' }: WebLocksSettings = {}) {
     if (typeof prefix !== 'string') throw wrongType('prefix must be a string');
     this.#provider = provider;
@@ -112,15 +126,23 @@ export class WebLocks {
 
   /**
    * Runs `callback` when the lock is granted, holds the lock until the result has settled, and then settles in the same
-   * way. Errors are always rejections:
+   * way.
    *
-   * - a TypeError for wrong arguments
-   * - a `NotSupportedError` for combinations of options that the specification or this implementation does not support
-   * - the reason of `signal` if it aborts before the grant
-   * - an `AbortError` as soon as the lock is lost; its `cause` says why, and the callback keeps running
-   * - another `LockError`
+   * @example
+   * ```ts
+   * await locks.request('cleanup', { ifAvailable: true }, async (lock) => {
+   *   if (lock !== null) await work(lock.signal);
+   * });
+   * ```
+   * @throws Rejects with a TypeError for wrong arguments, and with a `NotSupportedError` for names and combinations of
+   * options that the specification forbids.
+   * @throws Rejects with the reason of `signal` if it aborts before the grant.
+   * @throws Rejects with an `AbortError` as soon as the lock is lost. Its `cause` says why, and the callback keeps
+   * running.
+   * @throws Rejects with another {@link LockError} like {@link DistributedLock.acquire}.
    */
   request<T>(name: string, callback: WebLockCallback<T>): Promise<Awaited<T>>;
+  /** The same, with options. */
   request<T>(name: string, options: WebLockOptions, callback: WebLockCallback<T>): Promise<Awaited<T>>;
   async request<T>(
     name: string,
@@ -146,7 +168,13 @@ export class WebLocks {
 
   /**
    * Resolves to the held locks and waiting requests, including the earlier requests of this object. Each lock is
-   * consistent with its queue, but different locks may be read at different times. Rejects with a `LockError`.
+   * consistent with its queue, but different locks may be read at different times.
+   *
+   * @example
+   * ```ts
+   * const { held, pending } = await locks.query();
+   * ```
+   * @throws Rejects like {@link LockProvider.list}.
    */
   async query(options?: SignalOptions): Promise<WebLocksSnapshot> {
     const signal = signalIn(options);

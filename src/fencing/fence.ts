@@ -18,6 +18,15 @@ const mapRoom = 2 ** 24 - 1;
  * Checks fencing tokens in the process that owns the protected resources. It stores the highest token of each resource
  * and rejects lower ones. The tokens are kept in memory only. If they must survive the process, store `seen()` with the
  * resource, or let the database check them with `guardedUpdate`.
+ *
+ * @example
+ * ```ts
+ * import { Fence } from 'holdfast/fencing';
+ *
+ * const fence = new Fence();
+ * fence.admit('invoices', 8);
+ * fence.admit('invoices', 7); // throws a FencedError
+ * ```
  */
 export class Fence {
   readonly #seen = new Map<string, number>();
@@ -25,7 +34,11 @@ export class Fence {
   readonly #turns = new Map<string, number>();
   readonly #resourcesMax: number;
 
-  /** Throws a TypeError or RangeError for wrong options. */
+  /**
+   * Starts without resources, or with those of `seen`.
+   *
+   * @throws At once: a TypeError or RangeError for wrong options.
+   */
   constructor({ seen = [], resourcesMax = 100_000 }: FenceOptions = {}) {
     if (typeof resourcesMax !== 'number') throw wrongType('resourcesMax must be a number');
     if (!Number.isInteger(resourcesMax) || resourcesMax < 1 || resourcesMax > mapRoom) {
@@ -36,13 +49,19 @@ export class Fence {
   }
 
   /**
-   * Accepts a token that is at least as high as the highest one of `resource`, and stores it. Throws a `FencedError`
-   * for a lower token. Perform the protected operation synchronously after this call: during an `await` in between, a
-   * higher token could be accepted first. Throws a `LimitExceededError` if there are too many resources, and a
-   * TypeError or RangeError for an invalid resource or token.
+   * Accepts a token that is at least as high as the highest one of `resource`, and stores it. Perform the protected
+   * operation synchronously after this call: during an `await` in between, a higher token could be accepted first.
    *
-   * `turn` is that of the handle, for locks that are acquired with `localHandOff`: under the same token, a lower turn is
-   * rejected too.
+   * `turn` is that of the handle, for locks that are acquired with `localHandOff`: under the same token, a lower turn
+   * is rejected too.
+   *
+   * @example
+   * ```ts
+   * fence.admit('invoices', handle.fencingToken, handle.turn);
+   * ```
+   * @throws At once: {@link FencedError} for a lower token or turn.
+   * @throws At once: {@link LimitExceededError} if there are too many resources, and a TypeError or RangeError for
+   * wrong arguments.
    */
   admit(resource: string, token: number, turn = 1): void {
     const highestSeen = this.highest(resource);
@@ -88,5 +107,15 @@ export class Fence {
   }
 }
 
-/** Creates a fence. One fence is enough for all resources of a process. */
+/**
+ * Creates a fence. One fence is enough for all resources of a process.
+ *
+ * @example
+ * ```ts
+ * import { createFence } from 'holdfast/fencing';
+ *
+ * const fence = createFence({ resourcesMax: 1_000 });
+ * ```
+ * @throws At once: a TypeError or RangeError for wrong options.
+ */
 export const createFence = (options?: FenceOptions): Fence => new Fence(options);

@@ -22,7 +22,16 @@ export type HeadersLike =
  */
 export type FencingHeaderFault = 'missing' | 'repeated' | 'malformed';
 
-/** A request has no usable fencing token. The sender must correct it. */
+/**
+ * A request has no usable fencing token. The sender must correct it.
+ *
+ * @example
+ * ```ts
+ * import { FencingHeaderError } from 'holdfast/fencing';
+ *
+ * if (error instanceof FencingHeaderError) response.writeHead(400).end(`the token is ${error.fault}`);
+ * ```
+ */
 export class FencingHeaderError extends Error {
   readonly code = 'FENCING_HEADER' as const;
   readonly fault: FencingHeaderFault;
@@ -38,8 +47,15 @@ export class FencingHeaderError extends Error {
 }
 
 /**
- * For the sender: returns the header for a token or a handle, and that with the turn if it is not 1. Throws a TypeError or
- * RangeError for an invalid token or turn.
+ * For the sender: returns the header for a token or a handle, and that with the turn if it is not 1.
+ *
+ * @example
+ * ```ts
+ * import { fencingHeaders } from 'holdfast/fencing';
+ *
+ * await fetch('http://127.0.0.1:8080/invoices', { method: 'PUT', headers: fencingHeaders(handle) });
+ * ```
+ * @throws At once: a TypeError or RangeError for an invalid token or turn.
  */
 export const fencingHeaders = (
   from: number | { readonly fencingToken: number } | { readonly fencingToken: number; readonly turn: number },
@@ -52,8 +68,15 @@ export const fencingHeaders = (
 };
 
 /**
- * For the receiver: returns the token of a request. Throws a `FencingHeaderError` unless there is exactly one valid
- * header.
+ * For the receiver: returns the token of a request.
+ *
+ * @example
+ * ```ts
+ * import { readFencingToken } from 'holdfast/fencing';
+ *
+ * await save(invoice, readFencingToken(request.headers));
+ * ```
+ * @throws At once: {@link FencingHeaderError} unless there is exactly one valid header.
  */
 export const readFencingToken = (headers: HeadersLike): number => {
   const token = readNumber(headers, fencingHeader);
@@ -76,8 +99,16 @@ const readNumber = (headers: HeadersLike, header: string): number | undefined =>
 };
 
 /**
- * Combines `readFencingToken` and `fence.admit`, with the turn if there is a header for it: returns the token, or throws
- * the error of either call.
+ * Combines {@link readFencingToken} and {@link Fence.admit}, with the turn if there is a header for it. Returns the
+ * token.
+ *
+ * @example
+ * ```ts
+ * import { admitRequest } from 'holdfast/fencing';
+ *
+ * const token = admitRequest(fence, 'invoices', request.headers);
+ * ```
+ * @throws At once: the errors of both calls.
  */
 export const admitRequest = (fence: Fence, resource: string, headers: HeadersLike): number => {
   const token = readFencingToken(headers);
@@ -87,7 +118,14 @@ export const admitRequest = (fence: Fence, resource: string, headers: HeadersLik
 
 /**
  * Returns the HTTP status for an error: 428 for a missing token, 400 for a repeated or malformed one, 412 for one that
- * is too low, and undefined for any other error.
+ * is too low, and undefined for any other error. It never throws.
+ *
+ * @example
+ * ```ts
+ * import { fencingStatusOf } from 'holdfast/fencing';
+ *
+ * response.writeHead(fencingStatusOf(error) ?? 500).end();
+ * ```
  */
 export const fencingStatusOf = (error: unknown): 400 | 412 | 428 | undefined => {
   if (error instanceof FencedError) return 412;

@@ -50,7 +50,17 @@ export interface FenceParts {
 
 /**
  * Builds an `UPDATE` that changes nothing if the row has a higher token. Pass the number of changed rows to
- * `assertAdmitted`. Throws a TypeError or RangeError for invalid names or values.
+ * {@link assertAdmitted}.
+ *
+ * @example
+ * ```ts
+ * import { assertAdmitted, guardedUpdate } from 'holdfast/fencing';
+ *
+ * const token = handle.fencingToken;
+ * const update = guardedUpdate({ dialect: 'postgresql', table: 'account', token, set: { cents: 90 }, where: { id: 7 } });
+ * assertAdmitted(await execute(update.text, update.values), { token });
+ * ```
+ * @throws At once: a TypeError or RangeError for invalid names or values.
  */
 export const guardedUpdate = (update: GuardedUpdate): SqlStatement => {
   const { dialect, table, token, fenceColumn = 'fence', set, where } = update;
@@ -67,7 +77,17 @@ export const guardedUpdate = (update: GuardedUpdate): SqlStatement => {
 
 /**
  * Builds an `INSERT` that updates the row if the key exists, and changes nothing if that row has a higher token. Pass
- * the number of changed rows to `assertAdmitted`. Throws a TypeError or RangeError for invalid names or values.
+ * the number of changed rows to {@link assertAdmitted}.
+ *
+ * @example
+ * ```ts
+ * import { assertAdmitted, guardedUpsert } from 'holdfast/fencing';
+ *
+ * const token = handle.fencingToken;
+ * const upsert = guardedUpsert({ dialect: 'sqlite', table: 'account', token, key: { id: 7 }, set: { cents: 90 } });
+ * assertAdmitted(await execute(upsert.text, upsert.values), { token });
+ * ```
+ * @throws At once: a TypeError or RangeError for invalid names or values.
  */
 export const guardedUpsert = (upsert: GuardedUpsert): SqlStatement => {
   const { dialect, table, token, fenceColumn = 'fence', key, set } = upsert;
@@ -91,6 +111,15 @@ export const guardedUpsert = (upsert: GuardedUpsert): SqlStatement => {
 /**
  * Returns the guard for a hand-written statement. `placeholders` are the numbers of its two placeholders in PostgreSQL.
  * SQLite uses `?`, which counts by position.
+ *
+ * @example
+ * ```ts
+ * import { fenceParts } from 'holdfast/fencing';
+ *
+ * const { set, where, values } = fenceParts({ dialect: 'postgresql', token: handle.fencingToken });
+ * await execute(`UPDATE account SET cents = cents - 10, ${set} WHERE id = 7 AND ${where}`, values);
+ * ```
+ * @throws At once: a TypeError or RangeError for an invalid dialect, name, token or placeholder.
  */
 export const fenceParts = (
   { dialect, token, fenceColumn = 'fence' }: Pick<GuardedStatement, 'dialect' | 'token' | 'fenceColumn'>,
@@ -112,8 +141,16 @@ export const fenceParts = (
 };
 
 /**
- * Throws a `FencedError` if a guarded statement changed no row. An update also changes no row if none matches `where`.
- * If the row may be missing, check that first.
+ * Checks that a guarded statement has changed a row. An update also changes no row if none matches `where`. If the row
+ * may be missing, check that first.
+ *
+ * @example
+ * ```ts
+ * import { assertAdmitted } from 'holdfast/fencing';
+ *
+ * assertAdmitted(await execute('UPDATE ...', []), { token: handle.fencingToken });
+ * ```
+ * @throws At once: {@link FencedError} if no row was changed, and a TypeError if `rowsChanged` is no number.
  */
 export const assertAdmitted = (rowsChanged: number, { token }: { readonly token: number }): void => {
   if (typeof rowsChanged !== 'number') throw wrongType(`rowsChanged must be a number, not ${typeof rowsChanged}`);

@@ -52,6 +52,10 @@ export type EventBody =
       readonly members: readonly { readonly id: string; readonly address: string; readonly voter: boolean }[];
     };
 
+/**
+ * Something that happened to a lock, a session or the members, told apart by `kind`. docs/events.md lists the kinds and
+ * their fields.
+ */
 export type ClusterEvent = EventPosition &
   EventBody & {
     /** The time in milliseconds since 1970, from the clocks of the leaders. For display only. */

@@ -7,6 +7,7 @@ import type { MetricsFormat } from './text.ts';
 
 /** A `HoldfastNode` or `HoldfastClient`. */
 export interface MeasuredProvider {
+  /** Like {@link HoldfastProvider.metrics}. */
   metrics(format?: MetricsFormat): string;
 }
 
@@ -20,7 +21,17 @@ export interface InstrumentOptions {
 
 /**
  * Reports the metrics and traces of a node or client to OpenTelemetry, until the provider is closed or the returned
- * function is called. Throws a TypeError if `provider` is no open node or client of this package, or without options.
+ * function is called.
+ *
+ * @example
+ * ```ts
+ * import { metrics, trace } from '@opentelemetry/api';
+ * import { instrument } from 'holdfast/opentelemetry';
+ *
+ * instrument(holdfast, { meter: metrics.getMeter('holdfast'), tracer: trace.getTracer('holdfast') });
+ * ```
+ * @throws At once: a TypeError if `provider` is no open node or client of this package, or without a meter and a
+ * tracer.
  */
 export function instrument(provider: MeasuredProvider, options: InstrumentOptions): () => void {
   const source = liveSources().find(({ sessions }) => sessions?.metrics.provider === provider);

@@ -7,14 +7,24 @@ import type { Labels, Metric } from './metric.ts';
 /** A registry of prom-client 15. */
 export interface MetricsRegister {
   readonly contentType: string;
+  /** Returns the metric with this name, or undefined. */
   getSingleMetric(name: string): unknown;
+  /** Adds a metric. */
   registerMetric(metric: { get(): Promise<unknown>; reset(): void }): void;
 }
 
 /**
  * Adds the metrics of Holdfast to a registry of prom-client. They include all nodes and clients of this process, also
- * those that are opened later, so one call is enough; further calls change nothing. Throws a TypeError if `register` is
- * no registry, or has metrics with these names from elsewhere.
+ * those that are opened later, so one call is enough; further calls change nothing.
+ *
+ * @example
+ * ```ts
+ * import { registerMetrics } from 'holdfast/prometheus';
+ * import { register } from 'prom-client';
+ *
+ * registerMetrics(register);
+ * ```
+ * @throws At once: a TypeError if `register` is no registry, or has metrics with these names from elsewhere.
  */
 export function registerMetrics(register: MetricsRegister): void {
   if (typeof register?.registerMetric !== 'function' || typeof register.getSingleMetric !== 'function') {

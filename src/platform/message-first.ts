@@ -10,9 +10,14 @@ export interface MessageFirstLogger {
 }
 
 /**
- * Adapts a logger whose methods take the text first, for the option `logger`: `logger: messageFirst(console)`. Errors are
- * passed so that JSON has their message and stack. Loggers of pino and bunyan need no adapter. Throws a TypeError if a
- * method is missing.
+ * Adapts a logger whose methods take the text first, for the option `logger`. Errors are passed so that JSON has their
+ * message and stack. Loggers of pino and bunyan need no adapter.
+ *
+ * @example
+ * ```ts
+ * await using node = await Holdfast.open({ dataDir: './data', logger: messageFirst(console) });
+ * ```
+ * @throws At once: a TypeError if a method is missing.
  */
 export const messageFirst = (logger: MessageFirstLogger): Logger => {
   const missing = logLevels.filter((logLevel) => typeof logger?.[logLevel] !== 'function');

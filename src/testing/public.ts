@@ -6,7 +6,16 @@ import { checkTestClusterOptions, type TestClusterOptions } from './test-cluster
 
 /**
  * Starts a cluster in this process for unit tests, with in-memory disks and a simulated network. Resolves when all
- * nodes are ready. Rejects with a TypeError or RangeError for wrong options.
+ * nodes are ready.
+ *
+ * @example
+ * ```ts
+ * import { createTestCluster } from 'holdfast/testing';
+ *
+ * await using cluster = await createTestCluster({ nodes: 3 });
+ * await using handle = await cluster.node('a').acquireLock('invoices');
+ * ```
+ * @throws Rejects with a TypeError or RangeError for wrong options.
  */
 export const createTestCluster = async (options: TestClusterOptions = {}): Promise<TestCluster> =>
   TestCluster.start(checkTestClusterOptions(options));

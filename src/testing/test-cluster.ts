@@ -17,7 +17,17 @@ const defaultTimeoutMs = 60_000;
 /** Time limit for a started node to become ready, as in `Holdfast.open`. */
 const readyTimeoutMs = 30_000;
 
-/** The condition or promise that a test waited for did not complete within its time limit. */
+/**
+ * The condition or promise that a test waited for did not complete within its time limit.
+ *
+ * @example
+ * ```ts
+ * import { NotInTimeError } from 'holdfast/testing';
+ *
+ * const outcome = await cluster.until(() => !handle.isHeld, 1_000).catch((thrown: unknown) => thrown);
+ * if (outcome instanceof NotInTimeError) console.log('the lock is still held');
+ * ```
+ */
 export class NotInTimeError extends Error {
   readonly code = 'NOT_IN_TIME' as const;
 
@@ -30,6 +40,13 @@ export class NotInTimeError extends Error {
  * A cluster for unit tests. It runs complete nodes and clients in this process, with the production code, in-memory
  * disks and a simulated network. Each node and client is a *host* with its own clock, which can be partitioned and
  * paused. Use `createTestCluster` to start one, and close it at the end of the test.
+ *
+ * @example
+ * ```ts
+ * const handle = await cluster.client('worker').acquireLock('invoices');
+ * cluster.isolate('worker');
+ * await cluster.until(() => !handle.isHeld);
+ * ```
  */
 export class TestCluster implements AsyncDisposable {
   readonly #settings: TestClusterSettings;
@@ -108,8 +125,14 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Advances time by `ms` milliseconds and runs all events that are due. Throws a RangeError for a value below 0 or
-   * above 2^53 - 1.
+   * Advances time by `ms` milliseconds and runs all events that are due.
+   *
+   * @example
+   * ```ts
+   * await cluster.advance(10_000);
+   * ```
+   * @throws At once: a TypeError or RangeError unless `ms` is 0 to 2^53 - 1, and {@link ShuttingDownError} if the
+   * cluster is closed.
    */
   advance(ms: number): Promise<void> {
     this.#assertOpen();
@@ -117,8 +140,14 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Advances time until `promise` settles, and returns its result. Rejects with the error of `promise`, or with a
-   * `NotInTimeError` after `withinMs` milliseconds. Default 60,000.
+   * Advances time until `promise` settles, and returns its result.
+   *
+   * @example
+   * ```ts
+   * const handle = await cluster.settle(cluster.node('b').acquireLock('invoices'));
+   * ```
+   * @throws Rejects with the error of `promise`, or with {@link NotInTimeError} after `withinMs` milliseconds, by
+   * default 60,000.
    */
   async settle<T>(promise: PromiseLike<T>, withinMs: number = defaultTimeoutMs): Promise<T> {
     let isSettled = false;
@@ -131,8 +160,15 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Advances time until `condition` returns true. Rejects with a `NotInTimeError` after `withinMs` milliseconds.
-   * Default 60,000.
+   * Advances time until `condition` returns true.
+   *
+   * @example
+   * ```ts
+   * cluster.kill('a');
+   * await cluster.until(() => cluster.leader !== undefined);
+   * ```
+   * @throws Rejects with {@link NotInTimeError} after `withinMs` milliseconds, by default 60,000.
+   * @throws Rejects with a TypeError or RangeError for wrong arguments.
    */
   async until(condition: () => boolean, withinMs: number = defaultTimeoutMs): Promise<void> {
     if (typeof condition !== 'function') throw wrongType('until(condition): condition must be a function');
@@ -209,8 +245,16 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Starts a killed or closed node again with its old disk. Resolves to its new provider when it is ready. Rejects with
-   * a `NotReadyError` after 30 s. Throws a RangeError if the node is running.
+   * Starts a killed or closed node again with its old disk. Resolves to its new provider when it is ready.
+   *
+   * @example
+   * ```ts
+   * cluster.kill('a');
+   * const node = await cluster.restart('a');
+   * ```
+   * @throws At once: a RangeError if the node is running or unknown, and {@link ShuttingDownError} if the cluster is
+   * closed.
+   * @throws Rejects with {@link NotReadyError} after 30 seconds.
    */
   restart(nodeId: string): Promise<HoldfastNode> {
     this.#assertOpen();
@@ -221,7 +265,15 @@ export class TestCluster implements AsyncDisposable {
 
   /**
    * Ends the session of a handle, as an administrator can do. All handles of the same provider are lost with the reason
-   * `session`. Resolves when `handle.isHeld` is false. Rejects with a RangeError if the handle does not hold its lock.
+   * `session`. Resolves when `handle.isHeld` is false.
+   *
+   * @example
+   * ```ts
+   * await cluster.lose(handle);
+   * console.log(handle.signal.aborted); // true
+   * ```
+   * @throws Rejects with a RangeError if the handle does not hold its lock, and with {@link NotReadyError} if no node
+   * knows a leader.
    */
   async lose(handle: LockHandle): Promise<void> {
     if (!(handle instanceof LockHandle)) throw wrongType('lose(handle): a handle of this cluster is needed');
@@ -238,12 +290,20 @@ export class TestCluster implements AsyncDisposable {
     await this.until(() => !handle.isHeld);
   }
 
-  /** Closes all providers and nodes in any state. Never rejects. Nothing keeps the process running afterwards. */
+  /**
+   * Closes all providers and nodes in any state, and never rejects. Nothing keeps the process running afterwards.
+   *
+   * @example
+   * ```ts
+   * await cluster.close();
+   * ```
+   */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
   }
 
+  /** For `await using`: the same as `close`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

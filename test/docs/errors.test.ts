@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import * as holdfast from '../../src/index.ts';
-import { document, rowsOf, textAt } from './markdown.ts';
+import { start } from '../testing/start.ts';
+import { document, rowsOf, sectionOf, textAt } from './markdown.ts';
 
 const unticked = (cell: string | undefined): string => (cell ?? '').replaceAll('`', '');
 
@@ -49,4 +50,39 @@ describe('the table of errors', () => {
     expect(codes.length).toBeGreaterThan(5);
     for (const code of codes) expect(text).toMatch(new RegExp(`^\\| [^|]*\\b${code}\\b`, 'm'));
   });
+});
+
+it('each call in the table of wrong arguments throws at once or rejects, as its row says', async () => {
+  const node = (await start({ nodes: 1, time: 'virtual' })).node('a');
+  const election = node.createElection('election');
+  const owners: readonly object[] = [
+    holdfast.Holdfast,
+    node,
+    node.createLock('lock'),
+    node.createRegister('register'),
+    election,
+    await node.acquireWriteLock('write'),
+    await election.campaign(''),
+  ];
+  const wrong = { signal: 1, gracePeriod: -1 };
+  const endOf = async (call: string, ...args: readonly unknown[]): Promise<string> => {
+    const owner = owners.find((each) => call in each) ?? {};
+    const isArgumentError = (error: unknown): boolean => /^INVALID_/.test(Reflect.get(Object(error), 'code'));
+    try {
+      const result: Promise<unknown> = Reflect.apply(Reflect.get(owner, call), owner, args);
+      return result.then(String, (error) => (isArgumentError(error) ? 'reject' : String(error)));
+    } catch (error) {
+      return isArgumentError(error) ? 'throw at once' : String(error);
+    }
+  };
+  const table = rowsOf(sectionOf(document('docs/errors.md'), '## Wrong arguments'));
+  const stated = table.flatMap(([calls = '', end]) =>
+    [...calls.matchAll(/`(\w+)`/g)].map(([, call = '']) => ({ call, end })),
+  );
+
+  expect(stated.length).toBeGreaterThan(30);
+  for (const { call, end } of stated.filter(({ call }) => call !== 'oncePerTick')) {
+    expect(await endOf(call, wrong, wrong), call).toBe(end);
+  }
+  expect([await endOf('oncePerTick', ''), await endOf('oncePerTick', 'job')]).toEqual(['throw at once', 'reject']);
 });

@@ -30,6 +30,7 @@ export interface Link {
 export const documents: readonly Document[] = [
   '',
   'docs',
+  'docs/api',
   'docs/internals',
   'docs/internals/decisions',
   'test',

@@ -21,13 +21,38 @@ import { type AnyMethod, methodDecorator } from './wrap-method.ts';
 /** The token of the node or client, for `app.get(HOLDFAST)` and `overrideProvider(HOLDFAST)`. */
 export const HOLDFAST: unique symbol = Symbol('HOLDFAST');
 
-/** Injects the node or client: `constructor(@InjectHoldfast() private readonly holdfast: HoldfastNode)`. */
+/**
+ * Injects the node or client. It never throws.
+ *
+ * @example
+ * ```ts
+ * import { InjectHoldfast } from 'holdfast/nestjs';
+ *
+ * class Orders {
+ *   constructor(@InjectHoldfast() private readonly holdfast: HoldfastProvider) {}
+ * }
+ * ```
+ */
 export const InjectHoldfast = (): ParameterDecorator & PropertyDecorator => Inject(HOLDFAST);
 
 /**
- * Runs a method while it holds an exclusive lock. `:id` in the name is the parameter `id` of the method, or the field `id`
- * of an argument if no other argument can be meant; a function makes the name from all arguments. The call rejects as
- * `lock.use` does. If the method returns an Observable or a stream, that keeps the lock until it has ended.
+ * Runs a method while it holds an exclusive lock. `:id` in the name is the parameter `id` of the method, or the field
+ * `id` of an argument if no other argument can be meant; a function makes the name from all arguments. If the method
+ * returns an Observable or a stream, that keeps the lock until it has ended.
+ *
+ * @example
+ * ```ts
+ * import { currentLock, WithLock } from 'holdfast/nestjs';
+ *
+ * class Orders {
+ *   @WithLock('orders/:id', { timeout: 5_000 })
+ *   async ship(id: string) {
+ *     await work(currentLock()?.signal);
+ *   }
+ * }
+ * ```
+ * @throws At once: a TypeError or RangeError for wrong options.
+ * @throws Rejects a call of the method if the lock is not granted or is lost, as {@link DistributedLock.use} does.
  */
 export function WithLock(name: string | ((...args: never[]) => string), options?: ReentrantOptions): MethodDecorator {
   checkAcquireOptions(options);
@@ -42,8 +67,23 @@ export function WithLock(name: string | ((...args: never[]) => string), options?
 }
 
 /**
- * For a method with `@Cron`: runs it once for each scheduled time, however many processes have the schedule. See
- * `oncePerTick` of nodes and clients, also for the required option `at`.
+ * For a method with `@Cron`: runs it once for each scheduled time, however many processes have the schedule.
+ *
+ * @example
+ * ```ts
+ * import { Cron } from '@nestjs/schedule';
+ * import { OncePerTick } from 'holdfast/nestjs';
+ *
+ * class Reports {
+ *   @Cron('0 3 * * *')
+ *   @OncePerTick('report', { at: 'end' })
+ *   async write() {
+ *     await work();
+ *   }
+ * }
+ * ```
+ * @throws At once, when the class is defined: a TypeError, RangeError or {@link InvalidNameError} for wrong arguments.
+ * @throws Rejects a call of the method like {@link HoldfastProvider.oncePerTick}.
  */
 export function OncePerTick(name: string, options: TickOptions): MethodDecorator {
   return methodDecorator('OncePerTick', (method, target, key) => {
@@ -84,8 +124,22 @@ export interface OnLeaderOptions {
 }
 
 /**
- * Runs a method in one process of the fleet at a time, from the start of the application on. It gets the `Leadership` and a
- * signal, and keeps the office until it returns. See `lead` of `Election.run`.
+ * Runs a method in one process of the fleet at a time, from the start of the application on. It gets the
+ * {@link Leadership} and a signal, and leads until it returns. See `lead` of {@link RunOptions}.
+ *
+ * @example
+ * ```ts
+ * import { OnLeader } from 'holdfast/nestjs';
+ *
+ * class Scheduler {
+ *   @OnLeader('scheduler')
+ *   async lead(leadership: Leadership, stop: AbortSignal) {
+ *     await work(stop);
+ *   }
+ * }
+ * ```
+ * @throws Rejects the start of the application with a TypeError if the method also has a schedule. Errors of the method
+ * are logged.
  */
 export function OnLeader(election: string, { value }: OnLeaderOptions = {}): MethodDecorator {
   const metadata: LeaderMetadata = { election, value };

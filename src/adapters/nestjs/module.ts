@@ -23,16 +23,29 @@ export type HoldfastModuleOptions = HoldfastOptions | SharedNodeOptions | Joinin
 export interface HoldfastModuleAsyncOptions extends Pick<ModuleMetadata, 'imports'> {
   /** What `useFactory` gets as arguments, such as `ConfigService`. */
   readonly inject?: (InjectionToken | OptionalFactoryDependency)[] | undefined;
+  /** Returns the options of the node or client. */
   readonly useFactory: (...args: never[]) => HoldfastModuleOptions | Promise<HoldfastModuleOptions>;
 }
 
 /**
- * A global module with a node or client, for `@InjectHoldfast()`, `@WithLock`, `@OnLeader` and `@OncePerTick`. Closes it in
- * `onApplicationShutdown`, so the application must call `enableShutdownHooks`.
+ * A global module with a node or client, for `@InjectHoldfast()`, `@WithLock`, `@OnLeader` and `@OncePerTick`. Closes
+ * it in `onApplicationShutdown`, so the application must call `enableShutdownHooks`.
+ *
+ * @example
+ * ```ts
+ * import { Module } from '@nestjs/common';
+ * import { HoldfastModule } from 'holdfast/nestjs';
+ *
+ * @Module({ imports: [HoldfastModule.forRoot({ dataDir: './data' })] })
+ * class AppModule {}
+ * ```
  */
 // biome-ignore lint/complexity/noStaticOnlyClass: Nest knows modules by their classes.
 export class HoldfastModule {
-  /** The options are those of `Holdfast.open`, or with `endpoints` those of `Holdfast.connect`. */
+  /**
+   * The options are those of `Holdfast.open`, or with `endpoints` those of `Holdfast.connect`. The start of the
+   * application rejects if that call does.
+   */
   static forRoot(options: HoldfastModuleOptions): DynamicModule {
     return moduleWith({ provide: HOLDFAST, useFactory: () => start(options) });
   }

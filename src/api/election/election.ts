@@ -66,6 +66,11 @@ const retryDelayMsMax = 3_600_000;
 /**
  * An election by name. Creating one makes no network request. The leader is the process that holds the exclusive lock
  * of that name, so there is at most one at a time. Candidates are elected in the order of their requests.
+ *
+ * @example
+ * ```ts
+ * await holdfast.createElection('scheduler').run({ signal, lead: (_leadership, stop) => work(stop) });
+ * ```
  */
 export class Election {
   readonly name: string;
@@ -78,9 +83,15 @@ export class Election {
   }
 
   /**
-   * Waits until this process is elected. Observers see `value` from then on. Rejects with `TIMEOUT`, `CANCELLED` or
-   * another `LockError`, as `DistributedLock.acquire` does; this process does not lead then. Throws immediately for
-   * wrong options or an invalid value.
+   * Waits until this process is elected. Observers see `value` from then on.
+   *
+   * @example
+   * ```ts
+   * await using leadership = await holdfast.createElection('scheduler').campaign('10.0.0.7:8080');
+   * await work(leadership.signal);
+   * ```
+   * @throws At once: a TypeError or RangeError for wrong options or an invalid value.
+   * @throws Rejects like {@link DistributedLock.acquire}. This process does not lead then.
    */
   campaign(value: string, options?: CampaignOptions): Promise<Leadership> {
     const checked = checkValue(value);
@@ -101,14 +112,25 @@ export class Election {
 
   /**
    * Campaigns, calls `lead`, resigns when `lead` has ended, and campaigns again. Resolves when `signal` has aborted and
-   * the current term has ended.
+   * the current term has ended, or with `again: false` after one term.
    *
    * Nobody else is elected while `lead` is running, unless the leadership is lost. If `lead` throws, the leadership is
    * resigned as well, and the next campaign starts after a delay; see `onError`.
    *
-   * Rejects with an error that `onError` throws, and with a `LockError` if a campaign fails and the error is not
-   * retryable, such as `SHUTTING_DOWN` after the provider is closed. With `again: false` it resolves after one term, or
-   * rejects with the error of `lead` or with `LOCK_LOST`. Throws immediately for wrong options.
+   * @example
+   * ```ts
+   * await holdfast.createElection('scheduler').run({
+   *   signal,
+   *   lead: async (leadership, stop) => {
+   *     console.log(`leading with token ${leadership.fencingToken}`);
+   *     await work(stop);
+   *   },
+   * });
+   * ```
+   * @throws At once: a TypeError or RangeError for wrong options.
+   * @throws Rejects with an error that `onError` throws.
+   * @throws Rejects with a {@link LockError} of a campaign that is not retryable, such as {@link ShuttingDownError}.
+   * @throws Rejects, with `again: false`, with any error of the campaign or of `lead`, or with {@link LockLostError}.
    */
   run(options: RunOptions): Promise<void> {
     const { value, owner, signal, again, retryDelayMs, lead, onError } = checkRunOptions(options);
@@ -150,18 +172,32 @@ export class Election {
 
   /**
    * Returns an iterator that yields the current state of the leadership and then each change. The state never goes
-   * backwards, whichever node answers. The iterator survives the loss of nodes and of the quorum. A step rejects with
-   * `CancelledError` after an abort, with `ShuttingDownError` after the provider is closed, with the failure of the
-   * node if it has stopped, and with `KindMismatchError` if the name is in use as another kind of lock. Throws
-   * immediately for wrong options. See docs/leader-election.md.
+   * backwards, whichever node answers. The iterator survives the loss of nodes and of the quorum. See
+   * docs/leader-election.md.
+   *
+   * @example
+   * ```ts
+   * for await (const { leader, value } of holdfast.createElection('scheduler').observe({ signal })) {
+   *   console.log(leader, value);
+   * }
+   * ```
+   * @throws At once: a TypeError for wrong options.
+   * @throws Rejects a step with {@link KindMismatchError} if the name is in use as another kind of lock, and with the
+   * failure of the node if it has stopped.
    */
   observe(options: ObserveOptions = {}): Leaders {
     return new LeaderIterator(new LeaderWatch(this.name, this.#context.ask, this.#context.clock), options);
   }
 
   /**
-   * Resolves to the current leader, or to a view without one; the answer is linearizable. Rejects as `inspect` does,
-   * and with `KindMismatchError` if the name is in use as another kind of lock.
+   * Resolves to the current leader, or to a view without one; the answer is linearizable.
+   *
+   * @example
+   * ```ts
+   * const { leader, value } = await holdfast.createElection('scheduler').leader();
+   * ```
+   * @throws Rejects with {@link KindMismatchError} if the name is in use as another kind of lock.
+   * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
    */
   async leader(options?: SignalOptions): Promise<ElectionView> {
     return await cancellable({ signal: signalIn(options), what: 'the read', outcome: 'not-applied' }, () =>

@@ -16,6 +16,7 @@ export interface ObserveOptions {
 export interface Leaders extends AsyncIterableIterator<ElectionView, undefined>, AsyncDisposable {
   /** Ends the iterator. A pending step resolves as done. */
   return(): Promise<IteratorReturnResult<undefined>>;
+  /** For `for await`. */
   [Symbol.asyncIterator](): Leaders;
 }
 

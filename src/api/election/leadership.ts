@@ -9,6 +9,13 @@ import { type HandleContext, LockHandle } from '../locks/index.ts';
 /**
  * One term of leadership: a handle of the election's exclusive lock, with a value that observers see. It ends with
  * `resign`, disposal or loss. On a loss, `signal` aborts before another process can be elected.
+ *
+ * @example
+ * ```ts
+ * const leadership = await holdfast.createElection('scheduler').campaign('starting');
+ * await leadership.proclaim('ready');
+ * await leadership.resign();
+ * ```
  */
 export class Leadership extends LockHandle {
   readonly #hold: Hold;
@@ -40,10 +47,16 @@ export class Leadership extends LockHandle {
    * leadership. Only one change is in flight at a time. Of several values that are proclaimed meanwhile, only the last
    * is sent, so observers see values in order.
    *
-   * Rejects with `LOCK_LOST` if the leadership is lost, with `NOT_HELD` if it was resigned, and with `TIMEOUT` if the
-   * cluster does not confirm the change within one session TTL. After the outcome `unknown` the change may still be
-   * applied. Throws a TypeError or RangeError immediately for a value that is not well-formed text of at most 1,024
-   * bytes of UTF-8.
+   * @example
+   * ```ts
+   * await using leadership = await holdfast.createElection('scheduler').campaign('starting');
+   * await leadership.proclaim('10.0.0.7:8080');
+   * ```
+   * @throws At once: a TypeError or RangeError unless `value` is well-formed text of at most 1,024 bytes of UTF-8.
+   * @throws Rejects with {@link LockLostError} if the leadership is lost, and with {@link NotHeldError} if it was
+   * resigned.
+   * @throws Rejects with {@link TimeoutError} if the cluster does not confirm the change within one session TTL. After
+   * the outcome `unknown` it may still be applied.
    */
   proclaim(value: string, options?: SignalOptions): Promise<void> {
     const checked = checkValue(value);
@@ -51,7 +64,7 @@ export class Leadership extends LockHandle {
     return cancellable(call, () => this.#proclaim(checked)).catch(rethrow);
   }
 
-  /** Releases the leadership, so that the next candidate is elected. The same as `release`. */
+  /** Like {@link LockHandle.release}: ends the leadership, so that the next candidate is elected. */
   resign(options?: SignalOptions): Promise<void> {
     return this.release(options);
   }

@@ -45,10 +45,10 @@ export interface AcquireOptions {
    */
   readonly maxQueueLength?: number | undefined;
   /**
-   * The longest time that the lock is held, in milliseconds: 1,000 to 2^53 - 1, and at least twice the session margin,
-   * which is `max(sessionTtl / 10, 200)`. The handle is lost shortly before the time has passed, with the reason
-   * `overdue`. After that the lock is granted to the next waiter, even if the holder's session is healthy. Default: no
-   * limit. See docs/acquire-options.md.
+   * The longest time that the lock is held, in milliseconds: at least 1,000, and at least a fifth of `sessionTtl`,
+   * which makes 2,000 by default. The handle is lost shortly before the time has passed, with the reason `overdue`.
+   * After that the lock is granted to the next waiter, even if the holder's session is healthy. Default: no limit. See
+   * docs/acquire-options.md.
    */
   readonly maxHold?: number | undefined;
   /**

@@ -15,6 +15,12 @@ export type PartHandle = LockHandle | ReaderWriterHandle | SemaphoreHandle;
 /**
  * The handle of several locks that were granted together by `acquireAll`. It counts as held while all of its locks are
  * held. If one lock is lost, the composite is lost, but the other locks stay held until they are released.
+ *
+ * @example
+ * ```ts
+ * await using both = await holdfast.acquireAll([{ lock: 'accounts/1' }, { lock: 'accounts/2' }]);
+ * for (const { name, fencingToken } of both.parts) console.log(name, fencingToken);
+ * ```
  */
 export class CompositeHandle implements AsyncDisposable {
   /** One handle for each name, in the order in which the names first appeared in the request. */
@@ -23,7 +29,7 @@ export class CompositeHandle implements AsyncDisposable {
   #abort: BoundAbortController | undefined;
   #release: Promise<void> | undefined;
 
-  /** Use `acquireAll` or `tryAcquireAll` to get a handle. */
+  /** Internal: use `acquireAll` or `tryAcquireAll` to get a handle. */
   constructor(parts: readonly PartHandle[], logger: Logger) {
     this.parts = parts;
     this.#logger = logger;
@@ -81,17 +87,15 @@ export class CompositeHandle implements AsyncDisposable {
     return Math.min(...this.parts.map((part) => part.remaining()));
   }
 
-  /** Asks the cluster whether all holds are current. See `LockHandle.verify`. */
+  /** Like {@link LockHandle.verify}: whether all holds are current. */
   async verify(options: QueryOptions = {}): Promise<boolean> {
     const answers = await Promise.all(this.parts.map((part) => part.verify(options)));
     return answers.every((isCurrent) => isCurrent);
   }
 
   /**
-   * Releases all locks. Resolves when the cluster has applied that. Rejects after all releases have ended if one of
-   * them failed: with the `LockLostError` of a lock that was lost before, otherwise with a `TimeoutError` of outcome
-   * `unknown`. Further calls return the same promise while the release is under way, and resolve after it. `signal`
-   * ends only the wait: the locks are released in any case.
+   * Like {@link LockHandle.release}, for all locks. It settles after all releases have ended. If several fail, a
+   * {@link LockLostError} takes precedence.
    */
   release(options?: SignalOptions): Promise<void> {
     this.#release ??= this.#releaseAll();

@@ -108,6 +108,13 @@ class HandleEmitter implements HoldListener {
  * One held lock. The hold ends when it is released or disposed of, or when it is lost. Pass `fencingToken` to the
  * resource that the lock protects, and let the resource reject lower tokens: nothing else stops a process that was
  * paused at the wrong moment and continues after its lock was lost.
+ *
+ * @example
+ * ```ts
+ * await using handle = await holdfast.acquireLock('invoices');
+ * handle.on('lost', (error) => console.warn(error.reason));
+ * await save(invoice, handle.fencingToken);
+ * ```
  */
 export class LockHandle extends EventSource<HandleEvents> implements AsyncDisposable {
   readonly #hold: Hold;
@@ -117,7 +124,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   /** A loss that only the answer to the release has shown. */
   #lossAtRelease: LockLostError | undefined;
 
-  /** Use `acquire` or `tryAcquire` to get a handle. */
+  /** Internal: use `acquire` or `tryAcquire` to get a handle. */
   constructor(hold: Hold, context: HandleContext) {
     super();
     this.#hold = hold;
@@ -142,6 +149,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
     return this.#hold.isPassedOn;
   }
 
+  /** The name of the lock. */
   get name(): string {
     return this.#hold.name;
   }
@@ -204,7 +212,16 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
     return this.#hold.isHeld;
   }
 
-  /** Throws a `LockLostError` unless `isHeld` is true. */
+  /**
+   * Throws unless `isHeld` is true. Call it before each step that needs the lock.
+   *
+   * @example
+   * ```ts
+   * handle.assertHeld();
+   * await save(invoice, handle.fencingToken);
+   * ```
+   * @throws At once: {@link LockLostError} if the lock is lost, released or in doubt.
+   */
   assertHeld(): void {
     if (this.#hold.isHeld) return;
     throw this.#hold.loss ?? new LockLostError(this.#notHeldText(), { reason: 'session' });
@@ -218,8 +235,8 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   /**
-   * Asks the cluster whether this hold is current. Resolves to false also if the handle was lost or released before the
-   * answer arrived. Rejects like `LockProvider.verify`.
+   * Like {@link LockProvider.verify} for this hold. Resolves to false also if the handle was lost or released before
+   * the answer arrived.
    */
   async verify(options: QueryOptions = {}): Promise<boolean> {
     const { name, token } = this.#hold;
@@ -229,10 +246,22 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   /**
-   * Releases the lock: `isHeld` is false at once. Resolves when the cluster has applied the release. Rejects with a
-   * `LockLostError` if the lock was lost before, and with a `TimeoutError` of outcome `unknown` if the cluster did not
-   * confirm within one session TTL; the release then continues in the background. Further calls return the same promise
-   * while it is under way, and resolve after it. `signal` ends only the wait: the lock is released in any case.
+   * Releases the lock: `isHeld` is false at once. Resolves when the cluster has applied the release. Further calls
+   * return the same promise while it is under way, and resolve after it. `signal` ends only the wait: the lock is
+   * released in any case.
+   *
+   * @example
+   * ```ts
+   * const handle = await holdfast.acquireLock('invoices');
+   * try {
+   *   await work(handle.signal);
+   * } finally {
+   *   await handle.release();
+   * }
+   * ```
+   * @throws Rejects with {@link LockLostError} if the lock was lost before.
+   * @throws Rejects with {@link TimeoutError} of outcome `unknown` if the cluster does not confirm within one session
+   * TTL. The release continues in the background.
    */
   release(options?: SignalOptions): Promise<void> {
     this.#release ??= new Promise<ReleaseOutcome>((resolve) => this.#hold.release(resolve)).then((outcome) => {
@@ -255,9 +284,14 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
   }
 
   /**
-   * Adds a listener; adding the same function again has no effect. Exceptions of a listener are logged, or emitted as
-   * process warnings without a logger, and other listeners still run. Throws a TypeError for an unknown event or if
-   * `listener` is not a function.
+   * Adds a listener for one of the {@link HandleEvents}; adding the same function again has no effect. Exceptions of a
+   * listener are logged, or emitted as process warnings without a logger, and other listeners still run.
+   *
+   * @example
+   * ```ts
+   * handle.on('jeopardy', (remainingMs) => console.warn(`the lock may be lost in ${remainingMs} ms`));
+   * ```
+   * @throws At once: a TypeError for an unknown event, or if `listener` is not a function.
    */
   override on<E extends HandleEvent>(event: E, listener: HandleListener<E>): this {
     return super.on(event, listener);

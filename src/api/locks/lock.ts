@@ -14,13 +14,19 @@ import { exclusiveTarget, type LockHandle } from './handle.ts';
  * An exclusive lock with a name. Creating this object sends nothing to the cluster. Only one session holds the lock at
  * a time, and a second acquire waits for the first, also in the same process. If both have the same `owner`, the second
  * is refused with a `DeadlockError`, or with the option `reentrant` gets another handle of the same hold.
+ *
+ * @example
+ * ```ts
+ * const lock = holdfast.createLock('invoices');
+ * await lock.use({ timeout: 5_000 }, (handle) => save(invoice, handle.fencingToken));
+ * ```
  */
 export class DistributedLock {
   readonly name: string;
   readonly #context: LockContext;
   readonly #target: AcquireTarget<LockHandle>;
 
-  /** Use `createLock`, which checks the name. */
+  /** Internal: use `createLock`, which checks the name. */
   constructor(name: string, context: LockContext) {
     this.name = name;
     this.#context = context;
@@ -29,11 +35,21 @@ export class DistributedLock {
 
   /**
    * Acquires the lock, and waits in its queue in order of arrival. Resolves to the handle when the grant is durable on
-   * a quorum.
+   * a quorum. After a rejection you do not have the lock: a late grant is released, or ends with the session. Only a
+   * sticky hold can remain.
    *
-   * Rejects with a `TimeoutError` when `timeout` has passed, with a `CancelledError` when `signal` aborts, or with
-   * another `LockError`; see docs/errors.md. A grant that comes after that is released, or ends with the session; only
-   * a sticky hold can remain. Throws a TypeError or RangeError synchronously for wrong options.
+   * @example
+   * ```ts
+   * await using handle = await holdfast.createLock('invoices').acquire({ timeout: 5_000 });
+   * await save(invoice, handle.fencingToken);
+   * ```
+   * @throws At once: a TypeError or RangeError for wrong options.
+   * @throws Rejects with {@link TimeoutError} when `timeout` has passed, and with {@link CancelledError} when `signal`
+   * aborts.
+   * @throws Rejects with {@link SessionExpiredError} if the session ends during the wait.
+   * @throws Rejects with {@link KindMismatchError} if the name is in use as another kind of lock.
+   * @throws Rejects with {@link DeadlockError}, {@link FencedError} or {@link QueueFullError} as `owner`, `guard` and
+   * `maxQueueLength` describe.
    */
   acquire(options?: ReentrantOptions): Promise<LockHandle> {
     return acquireHandle(this.#context, this.#target, options);
@@ -42,18 +58,37 @@ export class DistributedLock {
   /**
    * Makes one attempt without waiting in the queue. Resolves to `null` if the lock is held or other requests wait for
    * it. `timeout` limits how long the cluster may take to answer; by default, and for 0, that is the session TTL.
-   * Otherwise like `acquire`.
+   *
+   * @example
+   * ```ts
+   * await using handle = await holdfast.createLock('cleanup').tryAcquire();
+   * if (handle !== null) await work(handle.signal);
+   * ```
+   * @throws At once: a TypeError or RangeError for wrong options.
+   * @throws Rejects like {@link DistributedLock.acquire}. A {@link TimeoutError} means that the cluster did not answer.
    */
   tryAcquire(options?: ReentrantOptions): Promise<LockHandle | null> {
     return tryAcquireHandle(this.#context, this.#target, options);
   }
 
   /**
-   * Acquires the lock, runs `fn`, and releases the lock in any case. Resolves to the result of `fn`. Rejects like
-   * `acquire`, or with the error that `fn` throws. If `fn` succeeds but the lock was lost meanwhile, rejects with the
-   * `LockLostError`. A release that is not confirmed within a session TTL is logged and continues in the background.
+   * Acquires the lock, runs `fn`, and releases the lock in any case. Resolves to the result of `fn`. A loss of the lock
+   * does not interrupt `fn`, so pass `signal` of the handle to its work. A release that is not confirmed within a
+   * session TTL is logged and continues in the background.
+   *
+   * @example
+   * ```ts
+   * await holdfast.createLock('invoices').use(async ({ signal, fencingToken }) => {
+   *   await work(signal);
+   *   await save(invoice, fencingToken);
+   * });
+   * ```
+   * @throws At once: a TypeError or RangeError for wrong arguments.
+   * @throws Rejects like {@link DistributedLock.acquire}, or with the error that `fn` throws.
+   * @throws Rejects with {@link LockLostError} if `fn` succeeds but the lock was lost meanwhile.
    */
   use<T>(fn: Scope<LockHandle, T>): Promise<T>;
+  /** The same, with options for the acquire. */
   use<T>(options: ReentrantOptions | undefined, fn: Scope<LockHandle, T>): Promise<T>;
   use<T>(first: ReentrantOptions | undefined | Scope<LockHandle, T>, second?: Scope<LockHandle, T>): Promise<T> {
     const { options, fn } = scopeOf(first, second);

@@ -45,36 +45,59 @@ export interface HoldersMeant {
 export interface LockOperations {
   /**
    * Ends the holds of a lock, or the one with the given token, without the consent of their holders. The lock is
-   * granted to the next waiter at once.
+   * granted to the next waiter at once. Resolves to the holds that were ended, with a `count` of 0 if there were none.
    *
-   * The former holder's handle is lost with a `LockLostError` that has `actor` and `reason`, perhaps only after the
-   * next holder has started; until then only fencing tokens stop its writes.
+   * The former holder's handle is lost with a {@link LockLostError} that has `actor` and `reason`, perhaps only after
+   * the next holder has started; until then only fencing tokens stop its writes.
    *
-   * Resolves to the holds that were ended, with a `count` of 0 if there were none. Rejects with a TypeError or
-   * RangeError for wrong arguments, and with a `TimeoutError` of outcome `unknown` if the cluster did not confirm
-   * within one session TTL.
+   * @example
+   * ```ts
+   * const { count } = await holdfast.forceRelease('invoices', { actor: 'ann', reason: 'the job hangs' });
+   * ```
+   * @throws Rejects with a TypeError, RangeError or {@link InvalidNameError} for wrong arguments.
+   * @throws Rejects with {@link TimeoutError} if the cluster does not confirm the change within one session TTL.
    */
   forceRelease(name: string, options: HoldersOptions): Promise<HoldersMeant>;
   /**
    * Takes an exclusive lock from its holder, ahead of all waiters, in one step: like `forceRelease`, but no other
-   * request can be granted the lock in between. A free lock is simply acquired. Resolves to the handle. Rejects like
-   * `forceRelease`, and with a `KindMismatchError` or `LimitExceededError`; in these two cases nothing has changed.
+   * request can be granted the lock in between. A free lock is simply acquired. Resolves to the handle.
+   *
+   * @example
+   * ```ts
+   * await using handle = await holdfast.stealLock('invoices', { actor: 'ann', reason: 'urgent repair' });
+   * ```
+   * @throws Rejects like {@link LockOperations.forceRelease}.
+   * @throws Rejects with {@link KindMismatchError} or {@link LimitExceededError}. Nothing has changed then.
    */
   stealLock(name: string, options: OperatorOptions): Promise<LockHandle>;
-  /** Like `stealLock`, for a reader-writer lock: takes it from all readers and the writer, and holds it for writing. */
+  /**
+   * Like {@link LockOperations.stealLock}, for a reader-writer lock: takes it from all readers and the writer, and
+   * holds it for writing.
+   */
   stealWriteLock(name: string, options: OperatorOptions): Promise<ReaderWriterHandle>;
   /**
    * Asks the holders of a lock, or the one with the given token, to release it. Their handles emit `revokeRequested` if
-   * their processes are connected. Nothing is enforced. Resolves to the holds that were asked. Rejects like
-   * `forceRelease`.
+   * their processes are connected. Nothing is enforced. Resolves to the holds that were asked.
+   *
+   * @example
+   * ```ts
+   * await holdfast.requestRevoke('invoices', { actor: 'ann', reason: 'maintenance at noon' });
+   * ```
+   * @throws Rejects like {@link LockOperations.forceRelease}.
    */
   requestRevoke(name: string, options: HoldersOptions): Promise<HoldersMeant>;
   /**
    * Ends a session with everything that it holds and waits for. `session` is its number in `sessions()`. Its process
-   * learns who did it and why if it is connected. It is not locked out: its next acquire opens a new session.
+   * learns who did it and why if it is connected. It is not locked out: its next acquire opens a new session. Resolves
+   * to false if there is no such session.
    *
-   * Resolves to false if there is no such session. Rejects with a RangeError for a session of this provider itself, and
-   * otherwise like `forceRelease`.
+   * @example
+   * ```ts
+   * const [holder] = (await holdfast.inspect('invoices')).holders;
+   * if (holder !== undefined) await holdfast.closeSession(holder.session, { actor: 'ann', reason: 'it hangs' });
+   * ```
+   * @throws Rejects like {@link LockOperations.forceRelease}, and with a RangeError for a session of this provider
+   * itself.
    */
   closeSession(session: number, options: OperatorOptions): Promise<boolean>;
 }

@@ -9,8 +9,8 @@ export interface QueuePlace {
   /** 1 is the next to be granted. As of just before the call of the listener; it is not updated. */
   readonly position: number;
   /**
-   * Asks the cluster for the current position. Resolves to `null` if the request is no longer waiting. This is one
-   * linearizable query, and rejects like `inspect`.
+   * Like {@link LockProvider.inspect}, one linearizable query. Resolves to the current position, or to `null` if the
+   * request is no longer waiting.
    */
   refresh(options?: SignalOptions): Promise<number | null>;
 }

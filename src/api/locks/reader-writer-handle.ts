@@ -12,12 +12,21 @@ import { LockHandle } from './handle.ts';
  */
 export type ReaderWriterMode = 'read' | 'upgradeable' | 'write';
 
-/** A held reader-writer lock. `upgrade`, `tryUpgrade` and `downgrade` change its mode, one after the other. */
+/**
+ * A held reader-writer lock. `upgrade`, `tryUpgrade` and `downgrade` change its mode, one after the other.
+ *
+ * @example
+ * ```ts
+ * await using handle = await holdfast.acquireUpgradeableReadLock('catalogue');
+ * await handle.upgrade();
+ * console.log(handle.mode); // write
+ * ```
+ */
 export class ReaderWriterHandle extends LockHandle {
   readonly #hold: Hold;
   readonly #context: LockContext;
 
-  /** Use the acquire methods of a reader-writer lock to get a handle. */
+  /** Internal: use the acquire methods of a reader-writer lock to get a handle. */
   constructor(hold: Hold, context: LockContext) {
     super(hold, {
       logger: context.logger,
@@ -29,6 +38,7 @@ export class ReaderWriterHandle extends LockHandle {
     this.#context = context;
   }
 
+  /** The kind of the lock. */
   override get kind(): 'reader-writer' {
     return 'reader-writer';
   }
@@ -47,9 +57,17 @@ export class ReaderWriterHandle extends LockHandle {
    * Turns an upgradeable read lock into a write lock. Waits, ahead of all other requests, until the other readers have
    * released. Resolves when it is granted. `fencingToken` is then a new one, so use it for all further writes.
    *
-   * Takes only the options `timeout` and `signal`. Rejects with a `TimeoutError`, `CancelledError` or `DeadlockError`
-   * like `acquire`; the lock is then still held as an upgradeable read. Rejects with a `NotHeldError` unless the mode
-   * is `upgradeable`, and with a `LockLostError` if the lock is not held.
+   * @example
+   * ```ts
+   * await using handle = await holdfast.acquireUpgradeableReadLock('catalogue');
+   * await handle.upgrade({ timeout: 5_000 });
+   * await save(invoice, handle.fencingToken);
+   * ```
+   * @throws Rejects with a TypeError or RangeError for wrong options. It takes only `timeout` and `signal`.
+   * @throws Rejects with {@link TimeoutError}, {@link CancelledError} or {@link DeadlockError} like an acquire. The
+   * lock is then still held as an upgradeable read.
+   * @throws Rejects with {@link NotHeldError} unless the mode is `upgradeable`, and with {@link LockLostError} if the
+   * lock is not held.
    */
   async upgrade(options?: AcquireOptions): Promise<void> {
     const { timeout, signal } = checkUpgradeOptions(options);
@@ -58,7 +76,10 @@ export class ReaderWriterHandle extends LockHandle {
     throw new TimeoutError(`${this.#shown} has other readers, and no time was given to wait`);
   }
 
-  /** Makes one attempt. Resolves to false, without a change, if there are other readers. Otherwise like `upgrade`. */
+  /**
+   * Like {@link ReaderWriterHandle.upgrade}, but makes one attempt. Resolves to false, without a change, if there are
+   * other readers.
+   */
   async tryUpgrade(options?: AcquireOptions): Promise<boolean> {
     const { timeout, signal } = checkUpgradeOptions(options);
     const limitMs = timeout === undefined || timeout === 0 ? this.#context.pool.ttlMs : timeout;
@@ -68,11 +89,17 @@ export class ReaderWriterHandle extends LockHandle {
   /**
    * Weakens the mode: from `write` to `upgradeable` and from `upgradeable` to `read`, or directly to `to`. `mode`
    * changes at once, and the token stays. Resolves when the cluster has applied it, so that other requests can be
-   * granted.
+   * granted. A `signal` that aborts after the call ends only the wait.
    *
-   * Rejects with a `NotHeldError` if the current mode is not stronger, with a `LockLostError` if the lock is not held,
-   * and with a `TimeoutError` of outcome `unknown` if the cluster did not confirm within one session TTL. A `signal`
-   * that aborts after the call ends only the wait.
+   * @example
+   * ```ts
+   * await using handle = await holdfast.acquireWriteLock('catalogue');
+   * await save(invoice, handle.fencingToken);
+   * await handle.downgrade('read');
+   * ```
+   * @throws Rejects with {@link NotHeldError} if the current mode is not stronger, and with {@link LockLostError} if
+   * the lock is not held.
+   * @throws Rejects with {@link TimeoutError} if the cluster does not confirm the change within one session TTL.
    */
   async downgrade(
     to: 'upgradeable' | 'read' = this.mode === 'write' ? 'upgradeable' : 'read',

@@ -13,65 +13,78 @@ import { ReaderWriterHandle } from './reader-writer-handle.ts';
 /**
  * A lock with a name that many sessions can hold for reading, or one for writing. One of the readers can be
  * upgradeable. Creating this object sends nothing to the cluster. All requests wait in one queue, in order of arrival.
- * A reader also waits behind a waiting writer, so neither side starves. Not reentrant. The methods resolve and reject
- * like those of `DistributedLock`; a name that is in use as another kind of lock is refused with a `KindMismatchError`.
+ * A reader also waits behind a waiting writer, so neither side starves. Not reentrant.
+ *
+ * @example
+ * ```ts
+ * const catalogue = holdfast.createReaderWriterLock('catalogue');
+ * await catalogue.useRead(() => work());
+ * await catalogue.useWrite((handle) => save(invoice, handle.fencingToken));
+ * ```
  */
 export class DistributedReaderWriterLock {
   readonly name: string;
   readonly #context: LockContext;
 
-  /** Use `createReaderWriterLock`, which checks the name. */
+  /** Internal: use `createReaderWriterLock`, which checks the name. */
   constructor(name: string, context: LockContext) {
     this.name = name;
     this.#context = context;
   }
 
-  /** Acquires the lock for reading, together with other readers, one of which may be upgradeable. */
+  /**
+   * Like {@link DistributedLock.acquire}, for reading: together with other readers, one of which may be upgradeable.
+   */
   acquireRead(options?: AcquireOptions): Promise<ReaderWriterHandle> {
     return acquireHandle(this.#context, this.#target('R'), options);
   }
 
-  /** Makes one attempt. Resolves to `null` if a writer holds the lock or other requests wait for it. */
+  /**
+   * Like {@link DistributedLock.tryAcquire}, for reading. Resolves to `null` if a writer holds the lock or other
+   * requests wait for it.
+   */
   tryAcquireRead(options?: AcquireOptions): Promise<ReaderWriterHandle | null> {
     return tryAcquireHandle(this.#context, this.#target('R'), options);
   }
 
   /**
-   * Acquires the lock for reading, with the right to upgrade. Other readers can hold it too, but no other upgradeable
-   * one.
+   * Like {@link DistributedLock.acquire}, for reading with the right to {@link ReaderWriterHandle.upgrade}. Other
+   * readers can hold the lock too, but no other upgradeable one.
    */
   acquireUpgradeableRead(options?: AcquireOptions): Promise<ReaderWriterHandle> {
     return acquireHandle(this.#context, this.#target('U'), options);
   }
 
   /**
-   * Makes one attempt. Resolves to `null` if a writer or an upgradeable reader holds the lock, or other requests wait
-   * for it.
+   * Like {@link DistributedLock.tryAcquire}, for upgradeable reading. Resolves to `null` if a writer or an upgradeable
+   * reader holds the lock, or other requests wait for it.
    */
   tryAcquireUpgradeableRead(options?: AcquireOptions): Promise<ReaderWriterHandle | null> {
     return tryAcquireHandle(this.#context, this.#target('U'), options);
   }
 
-  /** Acquires the lock for writing, alone. */
+  /** Like {@link DistributedLock.acquire}, for writing: alone. */
   acquireWrite(options?: AcquireOptions): Promise<ReaderWriterHandle> {
     return acquireHandle(this.#context, this.#target('W'), options);
   }
 
-  /** Makes one attempt. Resolves to `null` if the lock is held or other requests wait for it. */
+  /** Like {@link DistributedLock.tryAcquire}, for writing. */
   tryAcquireWrite(options?: AcquireOptions): Promise<ReaderWriterHandle | null> {
     return tryAcquireHandle(this.#context, this.#target('W'), options);
   }
 
-  /** Holds the lock for reading while `fn` runs. See `DistributedLock.use`. */
+  /** Like {@link DistributedLock.use}, for reading. */
   useRead<T>(fn: Scope<ReaderWriterHandle, T>): Promise<T>;
+  /** The same, with options for the acquire. */
   useRead<T>(options: AcquireOptions | undefined, fn: Scope<ReaderWriterHandle, T>): Promise<T>;
   useRead<T>(first: AcquireOptions | undefined | Scope<ReaderWriterHandle, T>, second?: Scope<ReaderWriterHandle, T>) {
     const { options, fn } = scopeOf(first, second);
     return this.acquireRead(options).then((handle) => runWhileHeld(handle, fn, this.#context.logger));
   }
 
-  /** Holds the lock for upgradeable reading while `fn` runs. See `DistributedLock.use`. */
+  /** Like {@link DistributedLock.use}, for upgradeable reading. */
   useUpgradeableRead<T>(fn: Scope<ReaderWriterHandle, T>): Promise<T>;
+  /** The same, with options for the acquire. */
   useUpgradeableRead<T>(options: AcquireOptions | undefined, fn: Scope<ReaderWriterHandle, T>): Promise<T>;
   useUpgradeableRead<T>(
     first: AcquireOptions | undefined | Scope<ReaderWriterHandle, T>,
@@ -81,8 +94,9 @@ export class DistributedReaderWriterLock {
     return this.acquireUpgradeableRead(options).then((handle) => runWhileHeld(handle, fn, this.#context.logger));
   }
 
-  /** Holds the lock for writing while `fn` runs. See `DistributedLock.use`. */
+  /** Like {@link DistributedLock.use}, for writing. */
   useWrite<T>(fn: Scope<ReaderWriterHandle, T>): Promise<T>;
+  /** The same, with options for the acquire. */
   useWrite<T>(options: AcquireOptions | undefined, fn: Scope<ReaderWriterHandle, T>): Promise<T>;
   useWrite<T>(first: AcquireOptions | undefined | Scope<ReaderWriterHandle, T>, second?: Scope<ReaderWriterHandle, T>) {
     const { options, fn } = scopeOf(first, second);

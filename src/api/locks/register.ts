@@ -35,18 +35,23 @@ export interface RegisterDeps {
 
 /**
  * A small replicated value. Anyone can read it, but a write needs a current hold as `guard`, so the cluster rejects
- * writes of former holders. Names of registers are independent of names of locks. Creating this object sends nothing to
- * the cluster.
+ * writes of former holders. Each write is executed at most once. Names of registers are independent of names of locks.
+ * Creating this object sends nothing to the cluster.
  *
- * Each write is executed at most once. Writes reject with a `FencedError`, with a `LimitExceededError` if there are too
- * many registers or bytes, with a `TimeoutError` of outcome `unknown` if the cluster did not confirm within one session
- * TTL, and with a TypeError or RangeError for wrong arguments.
+ * @example
+ * ```ts
+ * const cursor = holdfast.createRegister('import/cursor');
+ * await holdfast.createLock('import').use(async (handle) => {
+ *   const from = Number((await cursor.get())?.value ?? 0);
+ *   await cursor.set(String(from + 100), { guard: handle });
+ * });
+ * ```
  */
 export class DistributedRegister {
   readonly name: string;
   readonly #deps: RegisterDeps;
 
-  /** Use `createRegister`, which checks the name. */
+  /** Internal: use `createRegister`, which checks the name. */
   constructor(name: string, deps: RegisterDeps) {
     this.name = name;
     this.#deps = deps;
@@ -55,6 +60,14 @@ export class DistributedRegister {
   /**
    * Reads the register. Resolves to `null` if it does not exist. Linearizable by default, so it includes every write
    * that was confirmed before the call.
+   *
+   * @example
+   * ```ts
+   * const cursor = await holdfast.createRegister('import/cursor').get();
+   * console.log(cursor?.value, cursor?.version);
+   * ```
+   * @throws Rejects with a TypeError for wrong options.
+   * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
    */
   async get(options: QueryOptions = {}): Promise<RegisterEntry | null> {
     const { consistency, signal } = checkQueryOptions(options);
@@ -66,6 +79,16 @@ export class DistributedRegister {
   /**
    * Writes a value of at most 4 KiB of UTF-8, whatever the register contains. Resolves to the new version, which rises
    * with every write.
+   *
+   * @example
+   * ```ts
+   * const { version } = await holdfast.createRegister('import/cursor').set('100', { guard: handle });
+   * ```
+   * @throws Rejects with a TypeError or RangeError for wrong arguments.
+   * @throws Rejects with {@link FencedError} if the guard is not current, or a higher token has written the register.
+   * @throws Rejects with {@link LimitExceededError} if the value is too large, or there are too many registers or
+   * bytes.
+   * @throws Rejects with {@link TimeoutError} if the cluster does not confirm the change within one session TTL.
    */
   async set(value: string, options: RegisterWriteOptions): Promise<{ readonly version: number }> {
     const answer = await this.#write(checkValue(value), undefined, options);
@@ -73,8 +96,8 @@ export class DistributedRegister {
   }
 
   /**
-   * Writes only if the register has the expected version; 0 expects that it does not exist. Another version is not an
-   * error: then `written` is false.
+   * Like {@link DistributedRegister.set}, but writes only if the register has the expected version; 0 expects that it
+   * does not exist. Another version is not an error: then `written` is false.
    */
   async compareAndSet(expectedVersion: number, value: string, options: RegisterWriteOptions): Promise<RegisterWrite> {
     const answer = await this.#write(checkValue(value), checkWhole(expectedVersion, 'expectedVersion'), options);
@@ -82,8 +105,8 @@ export class DistributedRegister {
   }
 
   /**
-   * Deletes the register and the highest token that wrote it. Its versions are not used again. Resolves to false if it
-   * did not exist.
+   * Like {@link DistributedRegister.set}, but deletes the register and the highest token that wrote it. Its versions
+   * are not used again. Resolves to false if it did not exist.
    */
   async delete(options: RegisterWriteOptions): Promise<boolean> {
     const { kind } = await this.#write(null, undefined, options);

@@ -31,16 +31,25 @@ export interface GuardOptions extends SignalOptions {
   readonly guard?: HoldReference | undefined;
 }
 
-/** Held permits of a semaphore, which are released together. */
+/**
+ * Held permits of a semaphore, which are released together.
+ *
+ * @example
+ * ```ts
+ * await using handle = await holdfast.acquireSemaphore('renderers', 4, { permits: 2 });
+ * console.log(handle.permits); // 2
+ * ```
+ */
 export class SemaphoreHandle extends LockHandle {
   readonly #hold: Hold;
 
-  /** Use `acquire` or `tryAcquire` to get a handle. */
+  /** Internal: use `acquire` or `tryAcquire` to get a handle. */
   constructor(hold: Hold, { logger, pool, verify }: LockContext) {
     super(hold, { logger, verify, ttlMs: pool.ttlMs, pool });
     this.#hold = hold;
   }
 
+  /** The kind of the lock. */
   override get kind(): 'semaphore' {
     return 'semaphore';
   }
@@ -63,6 +72,12 @@ export class SemaphoreHandle extends LockHandle {
  *
  * All processes must use the same `maxCount`. While the semaphore is held or has waiters, and always after its limit
  * was changed, a request with another one is refused with a `SemaphoreLimitError`.
+ *
+ * @example
+ * ```ts
+ * const renderers = holdfast.createSemaphore('renderers', 4);
+ * await renderers.use({ permits: 2 }, (handle) => work(handle.signal));
+ * ```
  */
 export class DistributedSemaphore {
   readonly name: string;
@@ -70,7 +85,7 @@ export class DistributedSemaphore {
   readonly maxCount: number;
   readonly #context: LockContext;
 
-  /** Use `createSemaphore`, which checks the name and the count. */
+  /** Internal: use `createSemaphore`, which checks the name and the count. */
   constructor(name: string, maxCount: number, context: LockContext) {
     this.name = name;
     this.maxCount = maxCount;
@@ -78,22 +93,33 @@ export class DistributedSemaphore {
   }
 
   /**
-   * Acquires permits, and waits until enough are free and all earlier requests have been granted. Resolves and rejects
-   * like `DistributedLock.acquire`. Throws a RangeError synchronously unless `permits` is 1 to `maxCount`.
+   * Acquires permits, and waits until enough are free and all earlier requests have been granted.
+   *
+   * @example
+   * ```ts
+   * await using handle = await holdfast.createSemaphore('renderers', 4).acquire({ permits: 2, timeout: 5_000 });
+   * ```
+   * @throws At once: a TypeError or RangeError for wrong options, also unless `permits` is 1 to `maxCount`.
+   * @throws Rejects like {@link DistributedLock.acquire}, and with {@link SemaphoreLimitError} if the semaphore has
+   * another `maxCount`.
    */
   acquire(options?: SemaphoreOptions): Promise<SemaphoreHandle> {
     const { permits, rest } = this.#split(options);
     return acquireHandle(this.#context, this.#target(permits), rest);
   }
 
-  /** Makes one attempt. Resolves to `null` if too few permits are free or other requests wait. */
+  /**
+   * Like {@link DistributedSemaphore.acquire}, but makes one attempt. Resolves to `null` if too few permits are free or
+   * other requests wait.
+   */
   tryAcquire(options?: SemaphoreOptions): Promise<SemaphoreHandle | null> {
     const { permits, rest } = this.#split(options);
     return tryAcquireHandle(this.#context, this.#target(permits), rest);
   }
 
-  /** Holds permits while `fn` runs. See `DistributedLock.use`. */
+  /** Like {@link DistributedLock.use}: holds permits while `fn` runs. */
   use<T>(fn: Scope<SemaphoreHandle, T>): Promise<T>;
+  /** The same, with options for the acquire. */
   use<T>(options: SemaphoreOptions | undefined, fn: Scope<SemaphoreHandle, T>): Promise<T>;
   use<T>(first: SemaphoreOptions | undefined | Scope<SemaphoreHandle, T>, second?: Scope<SemaphoreHandle, T>) {
     const { options, fn } = scopeOf(first, second);

@@ -37,8 +37,15 @@ export interface FleetProviderParts {
 }
 
 /**
- * A provider of locks for processes that sometimes host a node and sometimes use that of another process. Locks survive
- * the change.
+ * A provider for processes that sometimes host a node and sometimes use that of another process. Locks survive the
+ * change. `Holdfast.open` returns it for `shared: true` and `join: 'auto'`. It has all calls of
+ * {@link HoldfastProvider}.
+ *
+ * @example
+ * ```ts
+ * await using worker = await Holdfast.open({ dataDir: './data', shared: true });
+ * worker.on('role', (role) => console.log(`this process is now the ${role}`));
+ * ```
  */
 export class FleetProvider extends Provider {
   readonly #connection: FleetConnection;
@@ -69,13 +76,13 @@ export class FleetProvider extends Provider {
     connection.watcher = { changed: (role) => this.emit('role', role), failed: (failure) => this.fail(failure) };
   }
 
-  /** Whether this process hosts the node at the moment (`host`), or uses that of another process (`client`). */
+  /** Whether this process hosts a node at the moment, or uses that of another process (`client`). */
   get role(): FleetRole {
     return this.#connection.role;
   }
 
   /**
-   * Resolves to the status of the node that serves this process. At once if this process hosts it. After a failure it
+   * Like {@link HoldfastProvider.status}, and without a request if this process hosts the node. After a failure it
    * rejects with the reason, like every call.
    */
   override async status(options?: SignalOptions): Promise<NodeStatus> {
@@ -83,18 +90,12 @@ export class FleetProvider extends Provider {
     return node?.status() ?? (await this.askStatus(options));
   }
 
-  /**
-   * Resolves with the reason if this process hosted the node, and the node has stopped by itself, for example because its
-   * disk failed. From then on every call rejects with this reason. The promise stays pending otherwise.
-   */
+  /** Like {@link HoldfastNode.whenFailed}, for the node that this process hosts, if it ever does. */
   whenFailed(): Promise<LockError | RangeError> {
     return this.failed;
   }
 
-  /**
-   * Reads the files of the options `tls` and `auth` at once, which otherwise happens every 10 seconds. If they are wrong,
-   * the former ones stay in force, and the reason is logged. With `shared`, only the host of the node uses such files.
-   */
+  /** Like {@link HoldfastNode.reload}. With `shared`, only the host of the node uses such files. */
   async reload(): Promise<void> {
     await this.#host?.reload();
   }
@@ -107,7 +108,7 @@ export class FleetProvider extends Provider {
     this.#host?.drain();
   }
 
-  /** Releases all locks and closes the node of this process if it has one, at once or after a `gracePeriod`. Never rejects. */
+  /** Like {@link LockProvider.close}. Also closes the node of this process, if it has one. */
   override close(options: GraceOptions = {}): Promise<void> {
     const closed = super.close(options);
     this.#host?.retire?.();

@@ -14,6 +14,14 @@ interface ClientParts extends Pick<ClientSettings, 'label' | 'sessionTtl' | 'clo
 
 /**
  * A client without a node of its own. It offers the same locks over the network, through any node that can serve it.
+ * Its calls are those of {@link HoldfastProvider}.
+ *
+ * @example
+ * ```ts
+ * await using client = await Holdfast.connect({ endpoints: ['127.0.0.1:7400'] });
+ * client.on('disconnected', (reason) => console.warn(reason.message));
+ * await client.createLock('invoices').use(() => work());
+ * ```
  */
 export class HoldfastClient extends Provider {
   readonly #label: string;
@@ -41,7 +49,9 @@ export class HoldfastClient extends Provider {
     this.#watchConnection(gateway);
   }
 
-  /** Resolves to the status of the node that serves this client, including its view of the cluster. */
+  /**
+   * Like {@link HoldfastProvider.status}: the status of the node that serves this client, with its view of the cluster.
+   */
   override status(options?: SignalOptions): Promise<NodeStatus> {
     return this.askStatus(options);
   }

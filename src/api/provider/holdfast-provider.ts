@@ -16,25 +16,33 @@ import type { BackupOptions, RestoreOptions } from './backups.ts';
 import type { LockProvider } from './lock-provider.ts';
 
 /**
- * Everything that `HoldfastNode`, `HoldfastClient` and `FleetProvider` have in common: the calls of `LockProvider`, and
- * also `oncePerTick`, listeners, metrics and the administration of the cluster. Use it for code that works with whatever
- * `Holdfast.open` or `Holdfast.connect` returns. It grows with each release, so implement `LockProvider` instead if you
- * need a provider of your own.
+ * Everything that {@link HoldfastNode}, {@link HoldfastClient} and {@link FleetProvider} have in common: the calls of
+ * {@link LockProvider}, and also `oncePerTick`, listeners of {@link ProviderEvents}, metrics and the administration of
+ * the cluster. Use it for code that works with whatever `Holdfast.open` or `Holdfast.connect` returns. It grows with
+ * each release, so implement `LockProvider` instead if you need a provider of your own.
  *
  * @example
  * ```ts
- * const sendReports = (holdfast: HoldfastProvider, slot: Date) =>
- *   holdfast.oncePerTick('reports', slot, send, { at: 'end' });
+ * const sendReports = (provider: HoldfastProvider, slot: Date) =>
+ *   provider.oncePerTick('reports', slot, () => work(), { at: 'end' });
  * ```
  */
 export interface HoldfastProvider extends LockProvider, EventSource<ProviderEvents> {
   /**
    * Runs a scheduled job once for each scheduled time, however many processes call this. `slot` is that time, not the
-   * time of the call, so late timers and clocks that differ do no harm. The job holds the lock `name`, so two slots never
-   * run at the same time. The register `name` has the newest 100 slots that are done; an earlier one is a RangeError.
+   * time of the call, so late timers and clocks that differ do no harm. The job holds the lock `name`, so two slots
+   * never run at the same time. The register `name` has the newest 100 slots that are done. Waits for a cluster that
+   * does not answer, for `timeout` at most.
    *
-   * Waits for a cluster that does not answer, for `timeout` at most. Rejects like `createLock(name).use`, with what `work`
-   * throws, and with a TypeError or RangeError for wrong arguments.
+   * @example
+   * ```ts
+   * const thisHour = new Date().setMinutes(0, 0, 0);
+   * const { ran } = await holdfast.oncePerTick('report', thisHour, ({ signal }) => work(signal), { at: 'end' });
+   * ```
+   * @throws At once: {@link InvalidNameError} for an invalid name.
+   * @throws Rejects with a TypeError or RangeError for other wrong arguments, and with a RangeError for a slot before
+   * the newest 100.
+   * @throws Rejects like {@link DistributedLock.use}, also with what `work` throws.
    */
   oncePerTick<T>(
     name: string,
@@ -43,101 +51,210 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
     options: TickOptions,
   ): Promise<TickResult<T>>;
 
-  /** The status of the node that serves this provider. Await it: only an embedded node returns it at once. */
+  /**
+   * The status of the node that serves this provider. Await it: only an embedded node returns it at once.
+   *
+   * @example
+   * ```ts
+   * const { role, leader } = await holdfast.status();
+   * ```
+   * @throws Rejects with {@link ConnectionError} if no node is reachable. An embedded node always answers.
+   */
   status(options?: SignalOptions): NodeStatus | Promise<NodeStatus>;
-  /** Returns the metrics as text. Throws a TypeError for an unknown format. See docs/metrics.md. */
+  /**
+   * Returns the metrics of this provider's locks as text, with those of the node in this process if there is one. See
+   * docs/metrics.md.
+   *
+   * @example
+   * ```ts
+   * response.end(holdfast.metrics('prometheus'));
+   * ```
+   * @throws At once: a TypeError for an unknown format.
+   */
   metrics(format?: MetricsFormat): string;
 
   /**
    * Returns the lines of a backup: the counters, registers, limits of semaphores, sticky holds and the policy for
    * members. It contains secrets. All lines show one moment, which is not before the call. Sessions and their locks are
    * not in it, because they end with the cluster. See docs/backup.md.
+   *
+   * @example
+   * ```ts
+   * for await (const line of holdfast.backup()) console.log(line);
+   * ```
+   * @throws At once: a TypeError for wrong options.
+   * @throws Rejects a step with {@link ConnectionError} if no quorum confirms the backup, or no node is reachable.
    */
   backup(options?: BackupOptions): AsyncIterableIterator<string>;
 
   /**
-   * Fills a new cluster from the lines of a backup, and unseals it. Resolves after the longest session of the lost cluster
-   * has certainly ended. Rejects with a RangeError that names the line if the backup is damaged or incomplete, and if the
-   * cluster has granted anything; nothing has changed then. After any other error the cluster stays sealed, and the call
-   * can be repeated.
+   * Fills a new cluster from the lines of a backup, and unseals it. Resolves after the longest session of the lost
+   * cluster has certainly ended.
+   *
+   * @example
+   * ```ts
+   * import { readFile } from 'node:fs/promises';
+   *
+   * const text = await readFile('holdfast.backup', 'utf8');
+   * await holdfast.restore(text.trimEnd().split('\n'));
+   * ```
+   * @throws Rejects with a TypeError for wrong arguments.
+   * @throws Rejects with a RangeError if the backup is damaged or incomplete, or if the cluster has granted anything.
+   * Nothing has changed then.
+   * @throws Rejects with a {@link LockError} otherwise. The cluster stays sealed, and the call can be repeated.
    */
   restore(lines: Iterable<string> | AsyncIterable<string>, options?: RestoreOptions): Promise<void>;
 
   /**
-   * Opens a sealed cluster that needs no backup. It waits 10 seconds before, because a process of a lost cluster may still
-   * rely on its locks. Has no effect on any other cluster.
+   * Opens a sealed cluster that needs no backup. It waits 10 seconds before, because a process of a lost cluster may
+   * still rely on its locks. Has no effect on any other cluster.
+   *
+   * @example
+   * ```ts
+   * await holdfast.unseal({ onWait: (ms) => console.log(`opening in ${ms} ms`) });
+   * ```
+   * @throws Rejects with a TypeError for wrong options.
+   * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   unseal(options?: RestoreOptions): Promise<void>;
 
   /**
    * Replaces a lost or quarantined node by a new one with the same node id. The new node must be running with an empty
-   * data directory. Resolves when it is a voting member. Rejects with a RangeError if there is no such member, no new
-   * node, or another change in progress, and with a `LockError` of outcome `unknown` otherwise. The call can then be
-   * repeated: it also succeeds if the leader saw the replacement complete within the last minute and the node answers.
+   * data directory. Resolves when it is a voting member.
+   *
+   * @example
+   * ```ts
+   * await holdfast.replace('c');
+   * ```
+   * @throws Rejects with a TypeError or RangeError for a malformed node id, and with a RangeError if there is no such
+   * member, no new node, or another change in progress.
+   * @throws Rejects with a {@link LockError} otherwise. The call can then be repeated: it also succeeds if the leader
+   * saw the replacement complete within the last minute and the node answers.
    */
   replace(nodeId: string, options?: SignalOptions): Promise<void>;
 
   /**
    * Raises the counter of fencing tokens, so that all later tokens are higher than `above`, which is 1 to 2^52. Never
-   * lowers it, so the call can be repeated. Use it after a new cluster has taken the place of a lost one: `above` is the
-   * highest token that your resources have seen. Rejects with `UPGRADE_PENDING` while a node runs release 0.1.
+   * lowers it, so the call can be repeated. Use it after a new cluster has taken the place of a lost one: `above` is
+   * the highest token that your resources have seen.
+   *
+   * @example
+   * ```ts
+   * await holdfast.raiseTokens({ above: 230_000_000_000_000 });
+   * ```
+   * @throws Rejects with a TypeError or RangeError for wrong arguments.
+   * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
+   * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   raiseTokens(options: RaiseTokensOptions): Promise<void>;
 
   /**
    * Returns the members of the cluster, as the node sees them that serves this provider. Only the leader knows how far
    * the others are behind.
+   *
+   * @example
+   * ```ts
+   * for (const { id, role, behind } of await holdfast.members()) console.log(id, role, behind);
+   * ```
+   * @throws Rejects with {@link ConnectionError} if no node is reachable.
    */
   members(options?: SignalOptions): Promise<readonly ClusterMember[]>;
 
   /**
    * Admits a new node, or several in one step. They must be running with `join: true` and an empty data directory.
-   * Resolves when they vote, or with `observer`, when they are members. Rejects with a RangeError if a node has not asked
-   * to join, or if there would be more than nine members. The call can be repeated.
+   * Resolves when they vote, or with `observer`, when they are members. The call can be repeated.
+   *
+   * @example
+   * ```ts
+   * await holdfast.addMember(['d', 'e']);
+   * ```
+   * @throws Rejects with a TypeError for wrong arguments, and with a RangeError if a node has not asked to join, or if
+   * there would be more than nine members.
+   * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
+   * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   addMember(nodeId: string | readonly string[], options?: AddMemberOptions): Promise<void>;
 
   /**
-   * Removes a node, or several in one step. Rejects with a RangeError if a node is unknown, or is running and `force` is
-   * not set, and with `NOT_READY` if the remaining voters would have no majority. The call can be repeated.
+   * Removes a node, or several in one step. The call can be repeated.
+   *
+   * @example
+   * ```ts
+   * await holdfast.removeMember('e', { force: true });
+   * ```
+   * @throws Rejects with a TypeError for wrong arguments, and with a RangeError if a node is unknown, or is running and
+   * `force` is not set.
+   * @throws Rejects with {@link NotReadyError} if the remaining voters would have no majority.
+   * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
+   * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   removeMember(nodeId: string | readonly string[], options?: RemoveMemberOptions): Promise<void>;
 
   /**
    * Changes how the leader chooses voters by itself; what is undefined stays as it is. At most one voter changes in a
    * minute. `members` and the event `membership` show the result.
+   *
+   * @example
+   * ```ts
+   * await holdfast.setMemberPolicy({ voters: 'auto', replaceDead: true });
+   * ```
+   * @throws Rejects with a TypeError or RangeError for wrong arguments.
+   * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
+   * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   setMemberPolicy(policy: MemberPolicy, options?: SignalOptions): Promise<void>;
 
   /**
    * Changes the number of voters. More voters are taken from the standbys. Fewer voters remain by removing nodes: first
    * those that cannot be reached, then those that are behind, and never the leader.
+   *
+   * @example
+   * ```ts
+   * await holdfast.resizeMembers(5);
+   * ```
+   * @throws Rejects with a TypeError or RangeError unless `voters` is 1 to 9.
+   * @throws Rejects with {@link UpgradePendingError} while a member runs a release that lacks this call.
+   * @throws Rejects with {@link ConnectionError} if no leader answers for 10 seconds.
    */
   resizeMembers(voters: number, options?: SignalOptions): Promise<void>;
 
   /**
    * Keeps the feature level where it is, so that every node can return to the earlier version. Calls that need a higher
-   * level reject with `UPGRADE_PENDING` until `raiseLevel` is called.
+   * level reject with `UPGRADE_PENDING` until {@link HoldfastProvider.raiseLevel} is called.
+   *
+   * @example
+   * ```ts
+   * await holdfast.holdLevel();
+   * ```
+   * @throws Rejects with {@link TimeoutError} if the cluster does not confirm the change within one session TTL.
    */
   holdLevel(options?: SignalOptions): Promise<void>;
 
   /**
    * Raises the feature level of the cluster to that of the leader's version. Nodes of earlier versions cannot return
-   * after that. The first call that needs a level also raises it, but no call needs level 4. Rejects with
-   * `UPGRADE_PENDING` while a node is not connected or runs an earlier version.
+   * after that. The first call that needs a level also raises it, but no call needs level 4.
+   *
+   * @example
+   * ```ts
+   * await holdfast.raiseLevel();
+   * ```
+   * @throws Rejects with {@link UpgradePendingError} while a node is not connected or runs an earlier version.
+   * @throws Rejects with {@link ConnectionError} if the cluster has no quorum.
    */
   raiseLevel(options?: SignalOptions): Promise<void>;
 
   /**
-   * Hands leadership of the cluster to the voter `nodeId`, or to any other one, and resolves with the id of the new leader.
-   * Locks and sessions stay. Has no effect if `nodeId` leads already. Rejects with a RangeError if there is no such voter,
-   * with `NOT_READY` and the reason if it cannot take over, and with `UPGRADE_PENDING` if the leader runs a release before
-   * 0.3.0.
+   * Hands leadership of the cluster to the voter `nodeId`, or to any other one, and resolves with the id of the new
+   * leader. Locks and sessions stay. Has no effect if `nodeId` leads already.
    *
    * @example
    * ```ts
-   * const leader = await node.transferLeader('b');
+   * const leader = await holdfast.transferLeader('b');
    * ```
+   * @throws Rejects with a TypeError for a malformed node id, and with a RangeError if there is no such voter.
+   * @throws Rejects with {@link NotReadyError} and the reason if the voter cannot take over.
+   * @throws Rejects with {@link UpgradePendingError} if the leader runs a release before 0.3.0.
+   * @throws Rejects with {@link ConnectionError} if leadership has not moved within 10 seconds.
    */
   transferLeader(nodeId?: string, options?: SignalOptions): Promise<string>;
 }

@@ -30,69 +30,136 @@ import type {
   SessionList,
 } from '../queries/index.ts';
 
-/** The calls for locks that every provider has. You can implement it. See `HoldfastProvider` for all common calls. */
+/**
+ * The calls for locks that every provider has. You can implement it. See {@link HoldfastProvider} for all common calls.
+ */
 export interface LockProvider extends LockOperations, AsyncDisposable {
-  /** Returns an exclusive lock without a network request. Throws `InvalidNameError` for an invalid name. */
+  /**
+   * Returns an exclusive lock without a network request.
+   *
+   * @example
+   * ```ts
+   * const invoices = holdfast.createLock('invoices');
+   * await invoices.use((handle) => save(invoice, handle.fencingToken));
+   * ```
+   * @throws At once: {@link InvalidNameError} for an invalid name.
+   */
   createLock(name: string): DistributedLock;
-  /** Short for `createLock(name).acquire(options)`. */
+  /**
+   * Waits for the exclusive lock `name`, as `createLock(name).acquire(options)` does. Prefer
+   * {@link DistributedLock.use}, which always releases it.
+   *
+   * @example
+   * ```ts
+   * await using handle = await holdfast.acquireLock('invoices', { timeout: 5_000 });
+   * await save(invoice, handle.fencingToken);
+   * ```
+   * @throws At once: {@link InvalidNameError} for an invalid name, and a TypeError or RangeError for wrong options.
+   * @throws Rejects like {@link DistributedLock.acquire}, such as with {@link TimeoutError} when `timeout` has passed.
+   */
   acquireLock(name: string, options?: ReentrantOptions): Promise<LockHandle>;
   /**
-   * Short for `createLock(name).tryAcquire(options)`. Resolves to `null` if the lock is held or other requests wait for
-   * it.
+   * Short for {@link DistributedLock.tryAcquire} of `createLock(name)`. Resolves to `null` if the lock is held or other
+   * requests wait for it.
    */
   tryAcquireLock(name: string, options?: ReentrantOptions): Promise<LockHandle | null>;
-  /** Returns a reader-writer lock without a network request. Throws `InvalidNameError` for an invalid name. */
-  createReaderWriterLock(name: string): DistributedReaderWriterLock;
-  /** Short for `createReaderWriterLock(name).acquireRead(options)`. */
-  acquireReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle>;
-  /** Short for `createReaderWriterLock(name).tryAcquireRead(options)`. Resolves to `null` if the lock is busy. */
-  tryAcquireReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle | null>;
-  /** Short for `createReaderWriterLock(name).acquireUpgradeableRead(options)`. */
-  acquireUpgradeableReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle>;
   /**
-   * Short for `createReaderWriterLock(name).tryAcquireUpgradeableRead(options)`. Resolves to `null` if the lock is
-   * busy.
+   * Returns a reader-writer lock without a network request.
+   *
+   * @example
+   * ```ts
+   * const catalogue = holdfast.createReaderWriterLock('catalogue');
+   * await catalogue.useRead(() => work());
+   * ```
+   * @throws At once: {@link InvalidNameError} for an invalid name.
    */
+  createReaderWriterLock(name: string): DistributedReaderWriterLock;
+  /** Short for {@link DistributedReaderWriterLock.acquireRead} of `createReaderWriterLock(name)`. */
+  acquireReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle>;
+  /** Short for {@link DistributedReaderWriterLock.tryAcquireRead} of `createReaderWriterLock(name)`. */
+  tryAcquireReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle | null>;
+  /** Short for {@link DistributedReaderWriterLock.acquireUpgradeableRead} of `createReaderWriterLock(name)`. */
+  acquireUpgradeableReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle>;
+  /** Short for {@link DistributedReaderWriterLock.tryAcquireUpgradeableRead} of `createReaderWriterLock(name)`. */
   tryAcquireUpgradeableReadLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle | null>;
-  /** Short for `createReaderWriterLock(name).acquireWrite(options)`. */
+  /** Short for {@link DistributedReaderWriterLock.acquireWrite} of `createReaderWriterLock(name)`. */
   acquireWriteLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle>;
-  /** Short for `createReaderWriterLock(name).tryAcquireWrite(options)`. Resolves to `null` if the lock is busy. */
+  /** Short for {@link DistributedReaderWriterLock.tryAcquireWrite} of `createReaderWriterLock(name)`. */
   tryAcquireWriteLock(name: string, options?: AcquireOptions): Promise<ReaderWriterHandle | null>;
   /**
-   * Returns a semaphore without a network request. Throws `InvalidNameError` for an invalid name, and a RangeError if
-   * `maxCount` is out of range.
+   * Returns a semaphore with `maxCount` permits, without a network request.
+   *
+   * @example
+   * ```ts
+   * const renderers = holdfast.createSemaphore('renderers', 4);
+   * await renderers.use(() => work());
+   * ```
+   * @throws At once: {@link InvalidNameError} for an invalid name, and a TypeError or RangeError for a wrong
+   * `maxCount`.
    */
   createSemaphore(name: string, maxCount: number): DistributedSemaphore;
-  /** Short for `createSemaphore(name, maxCount).acquire(options)`. */
+  /** Short for {@link DistributedSemaphore.acquire} of `createSemaphore(name, maxCount)`. */
   acquireSemaphore(name: string, maxCount: number, options?: SemaphoreOptions): Promise<SemaphoreHandle>;
-  /** Short for `createSemaphore(name, maxCount).tryAcquire(options)`. Resolves to `null` if the semaphore is busy. */
+  /** Short for {@link DistributedSemaphore.tryAcquire} of `createSemaphore(name, maxCount)`. */
   tryAcquireSemaphore(name: string, maxCount: number, options?: SemaphoreOptions): Promise<SemaphoreHandle | null>;
   /**
    * Sets the limit of a semaphore permanently. All later calls must use the new `maxCount`. Holders keep their permits
    * even if the limit is now lower. Waiters that request more than the new limit are refused with
-   * `SemaphoreLimitError`. Rejects with `TIMEOUT` and the outcome `unknown` if the cluster does not confirm the change
-   * within one session TTL, and with `FENCED` if the `guard` is not current.
+   * {@link SemaphoreLimitError}.
+   *
+   * @example
+   * ```ts
+   * await holdfast.changeSemaphoreLimit('renderers', 8);
+   * ```
+   * @throws Rejects with a TypeError, RangeError or {@link InvalidNameError} for wrong arguments.
+   * @throws Rejects with {@link FencedError} if the `guard` is not current.
+   * @throws Rejects with {@link TimeoutError} if the cluster does not confirm the change within one session TTL.
    */
   changeSemaphoreLimit(name: string, maxCount: number, options?: GuardOptions): Promise<void>;
   /**
-   * Returns a register without a network request. Throws `InvalidNameError` for an invalid name. Registers and locks
-   * have separate namespaces: a register and a lock can have the same name.
+   * Returns a register without a network request. A register and a lock can have the same name.
+   *
+   * @example
+   * ```ts
+   * const cursor = holdfast.createRegister('import/cursor');
+   * console.log((await cursor.get())?.value);
+   * ```
+   * @throws At once: {@link InvalidNameError} for an invalid name.
    */
   createRegister(name: string): DistributedRegister;
   /**
-   * Acquires several locks of any kind atomically: all or none. The request enters all queues with one log entry. It is
+   * Acquires 1 to 64 locks of any kind atomically: all or none. The request enters all queues with one log entry. It is
    * granted when it is at the head of each queue and compatible with the holders of each lock, so two such calls cannot
    * deadlock. The order of `requests` does not matter. Duplicates are merged: the strongest mode counts, and permits
-   * are added. `timeout` applies to the whole call. Throws immediately for invalid requests; an empty list is a
-   * RangeError.
+   * are added. `timeout` applies to the whole call.
+   *
+   * @example
+   * ```ts
+   * await using both = await holdfast.acquireAll([{ lock: 'accounts/1' }, { lock: 'accounts/2' }]);
+   * await work(both.signal);
+   * ```
+   * @throws At once: a TypeError, RangeError or {@link InvalidNameError} for wrong arguments, and
+   * {@link KindMismatchError} or {@link SemaphoreLimitError} if two requests for one name contradict each other.
+   * @throws Rejects like {@link DistributedLock.acquire} and {@link DistributedSemaphore.acquire}.
    */
   acquireAll(requests: readonly LockRequest[], options?: AcquireOptions): Promise<CompositeHandle>;
-  /** Makes one attempt. Resolves to `null` if one of the locks is busy; none is held then. */
+  /**
+   * Like {@link LockProvider.acquireAll}, but makes one attempt. Resolves to `null` if one of the locks is busy; none
+   * is held then.
+   */
   tryAcquireAll(requests: readonly LockRequest[], options?: AcquireOptions): Promise<CompositeHandle | null>;
   /**
-   * Acquires all locks as `acquireAll` does, runs `fn`, and releases them in every case. See `DistributedLock.use`.
+   * Acquires all locks as {@link LockProvider.acquireAll} does, runs `fn`, and releases them in every case.
+   *
+   * @example
+   * ```ts
+   * await holdfast.useAll([{ lock: 'accounts/1' }, { lock: 'rates', mode: 'read' }], (both) => work(both.signal));
+   * ```
+   * @throws At once: the same as {@link LockProvider.acquireAll}.
+   * @throws Rejects like {@link DistributedLock.use}.
    */
   useAll<T>(requests: readonly LockRequest[], fn: Scope<CompositeHandle, T>): Promise<T>;
+  /** The same, with options for the acquire. */
   useAll<T>(
     requests: readonly LockRequest[],
     options: AcquireOptions | undefined,
@@ -100,47 +167,120 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
   ): Promise<T>;
   /**
    * Runs `fn` and returns its result. All requests that `fn` makes to this provider have this owner, also after an
-   * `await`, unless their own option `owner` names another one. Throws a TypeError for an invalid owner.
+   * `await`, unless their own option `owner` names another one. An owner that would wait for itself gets a
+   * {@link DeadlockError}.
+   *
+   * @example
+   * ```ts
+   * await holdfast.withOwner('request-17', async () => {
+   *   await using outer = await holdfast.acquireLock('invoices');
+   *   await using inner = await holdfast.acquireLock('invoices', { reentrant: true });
+   * });
+   * ```
+   * @throws At once: a TypeError for an invalid owner, or if `fn` is no function.
    */
   withOwner<T>(owner: string, fn: () => T): T;
   /**
    * Takes over a hold that was acquired with `transferable` or `sticky`, whether or not it still has a holder. The hold
    * moves to this session in one step, with a new fencing token and ahead of all waiters. The handle of the previous
    * holder is lost with the reason `handed-over`, possibly a little later. Resolves to a handle of the lock's kind.
+   * Without `timeout`, or with 0, the time limit is one session TTL. See docs/transfer.md.
    *
-   * Rejects with `NOT_HELD` if there is no such hold or the secret is wrong; nothing has changed then. After `TIMEOUT`
-   * or `CANCELLED` with the outcome `applied` or `unknown`, call it again with a ticket without `token`. Without
-   * `timeout`, or with 0, the time limit is one session TTL. Rejects with a TypeError, RangeError or `InvalidNameError`
-   * for a malformed ticket. See docs/transfer.md.
+   * @example
+   * ```ts
+   * const { ticket } = await holdfast.acquireLock('export', { transferable: true });
+   * // Usually in another process, which got the ticket as JSON:
+   * await using attached = ticket && (await holdfast.attachLock(ticket));
+   * ```
+   * @throws Rejects with a TypeError, RangeError or {@link InvalidNameError} for a malformed ticket or wrong options.
+   * @throws Rejects with {@link NotHeldError} if there is no such hold or the secret is wrong. Nothing has changed
+   * then.
+   * @throws Rejects with {@link TimeoutError} or {@link CancelledError}. After the outcome `applied` or `unknown`, call
+   * it again with a ticket without `token`.
    */
   attachLock(ticket: HoldTicket, options?: AttachOptions): Promise<PartHandle>;
-  /** Returns an election without a network request. Throws `InvalidNameError` for an invalid name. */
+  /**
+   * Returns an election without a network request.
+   *
+   * @example
+   * ```ts
+   * const { leader } = await holdfast.createElection('scheduler').leader();
+   * ```
+   * @throws At once: {@link InvalidNameError} for an invalid name.
+   */
   createElection(name: string): Election;
-  /** Resolves to the holders and the waiters of a lock. */
+  /**
+   * Resolves to the holders and the waiters of a lock.
+   *
+   * @example
+   * ```ts
+   * const { holders, queue } = await holdfast.inspect('invoices');
+   * console.log(holders[0]?.label, queue.length);
+   * ```
+   * @throws Rejects with a TypeError or {@link InvalidNameError} for wrong arguments.
+   * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
+   */
   inspect(name: string, options?: QueryOptions): Promise<LockInspection>;
-  /** Resolves to the locks that are held. */
+  /**
+   * Resolves to the locks that are held.
+   *
+   * @example
+   * ```ts
+   * const { locks } = await holdfast.list({ prefix: 'accounts/', limit: 100 });
+   * ```
+   * @throws Rejects with a TypeError or RangeError for wrong options.
+   * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
+   */
   list(options?: ListOptions): Promise<LockList>;
-  /** Resolves to the sessions of all nodes and clients. */
+  /**
+   * Resolves to the sessions of all nodes and clients.
+   *
+   * @example
+   * ```ts
+   * for (const { label, holds } of (await holdfast.sessions()).sessions) console.log(label, holds);
+   * ```
+   * @throws Rejects with a TypeError for wrong options.
+   * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
+   */
   sessions(options?: QueryOptions): Promise<SessionList>;
   /**
    * Resolves to whether a hold is current: it was granted, and has not been released, lost or upgraded since. The
-   * answer is linearizable by default, so `true` means that the hold was current at some moment after the call. Rejects
-   * with a TypeError, RangeError or `InvalidNameError` for a malformed reference.
+   * answer is linearizable by default, so `true` means that the hold was current at some moment after the call.
+   *
+   * @example
+   * ```ts
+   * const isCurrent = await holdfast.verify({ name: 'invoices', token: handle.fencingToken });
+   * ```
+   * @throws Rejects with a TypeError, RangeError or {@link InvalidNameError} for wrong arguments.
+   * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
    */
   verify(hold: HoldReference, options?: QueryOptions): Promise<boolean>;
   /**
-   * Returns an iterator over the events of locks, sessions and members, in the order of the log. Throws a TypeError or
-   * RangeError for wrong options. A step rejects with `EventsLostError` if its events are no longer stored, with
-   * `CancelledError` after an abort, with `ShuttingDownError` after `close`, and with the failure of the node if it has
-   * stopped. A client that loses its node continues at another one, from the same position. See docs/events.md.
+   * Returns an iterator over the events of locks, sessions and members, in the order of the log. A client that loses
+   * its node continues at another one, from the same position. See docs/events.md.
+   *
+   * @example
+   * ```ts
+   * for await (const event of holdfast.events({ prefix: 'accounts/', signal })) console.log(event.kind);
+   * ```
+   * @throws At once: a TypeError or RangeError for wrong options.
+   * @throws Rejects a step with {@link EventsLostError} if its events are no longer stored, and with the failure of the
+   * node if it has stopped.
    */
   events(options?: EventOptions): ClusterEvents;
   /**
    * Ends all handles immediately, releases all holds that are not sticky, and frees all resources. Resolves shortly
-   * after `closeTimeout` at the latest, with or without a quorum. Repeated calls return the same promise.
+   * after `closeTimeout` at the latest, with or without a quorum, and never rejects. Repeated calls return the same
+   * promise.
    *
-   * With a `gracePeriod`, work that holds locks may first end. A further call without one ends that period, and so
-   * does `signal`.
+   * With a `gracePeriod`, work that holds locks may first end. A further call without one ends that period, and so does
+   * `signal`.
+   *
+   * @example
+   * ```ts
+   * process.once('SIGTERM', () => void holdfast.close({ gracePeriod: 10_000 }));
+   * ```
+   * @throws At once: a TypeError or RangeError for a wrong `gracePeriod`. Unknown options only cause a warning.
    */
   close(options?: GraceOptions): Promise<void>;
 }

@@ -34,6 +34,7 @@ export interface EventOptions {
 export interface ClusterEvents extends AsyncIterableIterator<ClusterEvent, undefined>, AsyncDisposable {
   /** Ends the iterator. A pending step resolves as done. */
   return(): Promise<IteratorReturnResult<undefined>>;
+  /** For `for await`. */
   [Symbol.asyncIterator](): ClusterEvents;
 }
 
