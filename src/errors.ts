@@ -392,7 +392,7 @@ export class QueueFullError extends LockError {
  *
  * @example
  * ```ts
- * if (error instanceof OverloadedError) response.writeHead(503, { 'retry-after': 1 }).end();
+ * if (error instanceof OverloadedError) response.writeHead(503, { 'retry-after': '1' }).end();
  * ```
  */
 export class OverloadedError extends LockError {
