@@ -21,7 +21,7 @@ export async function commandSurface(
   errorCodes: readonly string[],
 ): Promise<Readonly<Record<string, TypeSurface>>> {
   const { program }: Program = await import(built(root, 'program.js'));
-  const { exitCodes, exitCodeFor }: ExitCodes = await import(built(root, 'exit-codes.js'));
+  const { exitCodes, exitCodeFor }: ExitCodes = await import(built(root, 'output/exit-codes.js'));
   const found: Record<string, TypeSurface> = {};
   const add = (command: Command, parent: string): void => {
     const name = `${parent} ${command.name()}`;
