@@ -3,8 +3,16 @@
  * imports from other folders.
  */
 
+export { answerCells, answerField, termsCells, termsField } from './answer-cells.ts';
+export {
+  type AnswerFields,
+  type AnswerFieldType,
+  type AnswerValues,
+  answerFormats,
+  byAnswerKind,
+} from './answer-formats.ts';
 export * as answers from './answers.ts';
-export { type Answer, answerCells, answerField, queueFull, termsCells, termsField } from './answers.ts';
+export { type Answer, queueFull } from './answers.ts';
 export type {
   Abandon,
   Acquire,

@@ -1,3 +1,4 @@
+import { answerFormats } from './answer-formats.ts';
 import { type Command, withoutGuard } from './command.ts';
 
 /**
@@ -27,6 +28,9 @@ interface Formats {
   readonly answers: readonly string[];
   readonly queries: readonly string[];
 }
+
+const answersOf = (level: number): readonly string[] =>
+  answerFormats.filter((format) => format.level === level).map(({ kind }) => kind);
 
 /**
  * Every format, at the level that introduced it. A new format belongs to a new level, unless that level was never released.
@@ -79,35 +83,7 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     forwardedMessages: ['commands', 'beats', 'beat-acks', 'receipt', 'replace', 'address', 'replaced'],
     snapshotMessages: ['start', 'chunk', 'end', 'done', 'got'],
     adminRequests: ['replace'],
-    answers: [
-      'queued',
-      'granted',
-      'busy',
-      'cancelled',
-      'already-granted',
-      'released',
-      'downgraded',
-      'limit-changed',
-      'proclaimed',
-      'begun',
-      'not-held',
-      'wrong-mode',
-      'kind-mismatch',
-      'deadlock',
-      'semaphore-limit',
-      'fenced',
-      'written',
-      'version-mismatch',
-      'queue-full',
-      'stale',
-      'mismatch',
-      'session-expired',
-      'limit-exceeded',
-      'force-released',
-      'session-closed',
-      'not-closed',
-      'revoke-requested',
-    ],
+    answers: answersOf(1),
     queries: ['inspect', 'list', 'sessions', 'register', 'verify', 'events', 'status', 'position'],
   },
   2: {
@@ -118,7 +94,7 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     forwardedMessages: ['admin'],
     snapshotMessages: [],
     adminRequests: ['level', 'tokens', 'unseal', 'restore', 'add', 'remove', 'resize', 'policy', 'leave'],
-    answers: ['denied'],
+    answers: answersOf(2),
     queries: ['backup'],
   },
   3: {
@@ -129,7 +105,7 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     forwardedMessages: [],
     snapshotMessages: [],
     adminRequests: ['join'],
-    answers: [],
+    answers: answersOf(3),
     queries: [],
   },
   // The message `cluster` also has the level of the cluster, for clients that announce this level.
@@ -141,7 +117,7 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     forwardedMessages: [],
     snapshotMessages: [],
     adminRequests: ['transfer', 'can-lead'],
-    answers: [],
+    answers: answersOf(4),
     queries: [],
   },
 };

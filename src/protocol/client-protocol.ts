@@ -8,10 +8,10 @@ import {
   type SessionEnd,
   type SessionId,
   type SessionRequest,
-  termsCells,
 } from '../commands/index.ts';
 import { adminCells, type Failure, type GeneralAdminRequest, type NodeStatus, type Query } from '../gateway/index.ts';
 import type { Value } from '../transport/index.ts';
+import { answerTuple } from './answer-tuple.ts';
 
 /** The messages of a client after the handshake. The client chooses each `id`, and the answer repeats it. */
 export type ClientMessage =
@@ -177,43 +177,6 @@ const queryTuple = (query: Query): readonly Value[] => {
       return [query.kind, query.backup, query.from, query.consistency];
     default:
       return query satisfies never;
-  }
-};
-
-const answerTuple = (answer: Answer): readonly Value[] => {
-  switch (answer.kind) {
-    case 'granted': {
-      const { kind, token, grantedAt, terms } = answer;
-      return terms === undefined ? [kind, token, grantedAt] : [kind, token, grantedAt, termsCells(terms)];
-    }
-    case 'already-granted':
-      return [answer.kind, answer.token];
-    case 'limit-exceeded':
-      return [answer.kind, answer.limit, answer.max];
-    case 'wrong-mode':
-      return [answer.kind, answer.mode];
-    case 'kind-mismatch':
-      return [answer.kind, answer.name, answer.is];
-    case 'deadlock':
-      return [answer.kind, answer.cycle.map(({ owner, lock }) => [owner, lock])];
-    case 'semaphore-limit':
-      return [answer.kind, answer.name, answer.limit];
-    case 'fenced':
-      return [answer.kind, answer.highest];
-    case 'written':
-    case 'version-mismatch':
-      return [answer.kind, answer.version];
-    case 'queue-full':
-      return [answer.kind, answer.name, answer.max];
-    case 'force-released':
-    case 'revoke-requested':
-      return [answer.kind, answer.count, answer.tokens];
-    case 'not-closed':
-      return [answer.kind, answer.why];
-    case 'denied':
-      return [answer.kind, answer.text];
-    default:
-      return [answer.kind];
   }
 };
 

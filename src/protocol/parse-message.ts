@@ -15,8 +15,8 @@ import {
 } from '../gateway/index.ts';
 import { MessageReader, reading, refuse } from '../transport/codec/message-reader.ts';
 import type { Value } from '../transport/index.ts';
+import { readAnswer } from './answer-tuple.ts';
 import { type ClientMessage, type ClusterView, clientTuple, type ServerMessage } from './client-protocol.ts';
-import { readAnswer } from './parse-answer.ts';
 
 /** An invalid message. `bad` describes the mistake in one line for the log. */
 export interface BadMessage {

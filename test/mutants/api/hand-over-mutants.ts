@@ -203,8 +203,8 @@ export const handOverMutants: readonly Mutant[] = [
     id: 'hand-over-terms-not-on-the-wire',
     guard: 'a remote client is told what it has taken over',
     in: 'answerTuple',
-    find: 'terms === undefined ? [kind, token, grantedAt] :',
-    plant: 'terms !== null ? [kind, token, grantedAt] :',
+    find: "kind === 'granted' && answer.terms === undefined",
+    plant: "kind === 'granted'",
     killer: protocol,
   },
   {

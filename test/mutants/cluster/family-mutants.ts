@@ -229,8 +229,8 @@ const owners: readonly Mutant[] = [
     id: 'backwards-without-other-waits',
     guard: 'the backward search follows all waiters of an owner',
     in: 'partyOf',
-    find: '    yield* owners.get(owner)?.waits ?? [];\n',
-    plant: '',
+    find: 'yield* owners.get(owner)?.waits ?? []',
+    plant: 'yield* [waiter]',
     killer: { tests: ['test/table/deadlock-search.test.ts'] },
   },
   {

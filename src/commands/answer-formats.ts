@@ -1,0 +1,103 @@
+/**
+ * The fields of each kind of answer. Both encodings follow from this table: stored rows (`answer-cells.ts`) and messages
+ * to clients (`src/protocol/answer-tuple.ts`). They know only the types of fields, and have one shortcut for a plain grant.
+ */
+
+import type { Answer } from './answers.ts';
+import * as answers from './answers.ts';
+import type { CycleStep, HoldTerms } from './command.ts';
+import type { LockKind, Mode } from './lock-mode.ts';
+
+/** The types of fields, and their values. The last three have a variable length, so they come last in an answer. */
+export interface AnswerValues {
+  readonly positive: number;
+  readonly nonNegative: number;
+  readonly time: number;
+  readonly label: string;
+  readonly lockName: string;
+  readonly text: string;
+  readonly mode: Mode;
+  readonly lockKind: LockKind;
+  readonly why: 'unknown' | 'own';
+  readonly tokens: readonly number[];
+  readonly cycle: readonly CycleStep[];
+  readonly terms: HoldTerms | undefined;
+}
+
+export type AnswerFieldType = keyof AnswerValues;
+
+/** The types that are read as a `Value`. */
+type TypeOf<Value> = { [Type in AnswerFieldType]: AnswerValues[Type] extends Value ? Type : never }[AnswerFieldType];
+
+interface Declaration<Of extends Answer> {
+  /** The first cell of the stored answer. It is in checkpoints, so it must not change. 0: never stored. */
+  readonly number: number;
+  /** The number instead, if the answer has its optional last field. */
+  readonly longNumber?: number;
+  /** The feature level that introduced it. Default: 1. */
+  readonly level?: number;
+  /** The fields in the order in which they are encoded, or the answer itself if it has none. */
+  readonly fields: [keyof Of] extends ['kind']
+    ? Answer
+    : { readonly [Name in Exclude<keyof Of, 'kind'>]: TypeOf<Of[Name]> };
+}
+
+const declarations: { readonly [Of in Answer as Of['kind']]: Declaration<Of> } = {
+  queued: { number: 1, fields: answers.queued },
+  granted: { number: 2, longNumber: 20, fields: { token: 'positive', grantedAt: 'time', terms: 'terms' } },
+  busy: { number: 3, fields: answers.busy },
+  cancelled: { number: 4, fields: answers.cancelled },
+  'already-granted': { number: 5, fields: { token: 'positive' } },
+  released: { number: 6, fields: answers.released },
+  'not-held': { number: 7, fields: answers.notHeld },
+  stale: { number: 8, fields: answers.stale },
+  mismatch: { number: 9, fields: answers.mismatch },
+  'session-expired': { number: 10, fields: answers.sessionExpired },
+  'limit-exceeded': { number: 11, fields: { limit: 'label', max: 'nonNegative' } },
+  'wrong-mode': { number: 12, fields: { mode: 'mode' } },
+  'kind-mismatch': { number: 13, fields: { name: 'lockName', is: 'lockKind' } },
+  'semaphore-limit': { number: 14, fields: { name: 'lockName', limit: 'positive' } },
+  downgraded: { number: 15, fields: answers.downgraded },
+  'limit-changed': { number: 16, fields: answers.limitChanged },
+  deadlock: { number: 17, fields: { cycle: 'cycle' } },
+  'queue-full': { number: 18, fields: { name: 'lockName', max: 'nonNegative' } },
+  begun: { number: 19, fields: answers.begun },
+  'force-released': { number: 25, fields: { count: 'positive', tokens: 'tokens' } },
+  'session-closed': { number: 26, fields: answers.sessionClosed },
+  'not-closed': { number: 27, fields: { why: 'why' } },
+  'revoke-requested': { number: 28, fields: { count: 'positive', tokens: 'tokens' } },
+  proclaimed: { number: 35, fields: answers.proclaimed },
+  fenced: { number: 45, fields: { highest: 'nonNegative' } },
+  written: { number: 46, fields: { version: 'nonNegative' } },
+  'version-mismatch': { number: 47, fields: { version: 'nonNegative' } },
+  denied: { number: 0, level: 2, fields: { text: 'text' } },
+};
+
+/** A line of the table, in the form that encoders and decoders walk through. */
+export interface AnswerFormat {
+  readonly kind: Answer['kind'];
+  readonly number: number;
+  readonly longNumber: number | undefined;
+  readonly level: number;
+  readonly fields: readonly { readonly name: string; readonly type: AnswerFieldType }[];
+  /** The only answer of a kind without fields. */
+  readonly constant: Answer | undefined;
+}
+
+export const answerFormats: readonly AnswerFormat[] = Object.entries(declarations).map(
+  ([kind, { number, longNumber, level = 1, fields }]) => ({
+    kind: kind as Answer['kind'],
+    number,
+    longNumber,
+    level,
+    fields: 'kind' in fields ? [] : Object.entries(fields).map(([name, type]) => ({ name, type })),
+    constant: 'kind' in fields ? fields : undefined,
+  }),
+);
+
+/** Prepares an encoder or decoder for each kind, so that no call has to interpret the table. */
+export const byAnswerKind = <T>(prepare: (format: AnswerFormat) => T): Readonly<Record<Answer['kind'], T>> =>
+  Object.fromEntries(answerFormats.map((format) => [format.kind, prepare(format)])) as Record<Answer['kind'], T>;
+
+/** An answer with its fields by name. The type of the table ensures that each has a value of its declared type. */
+export type AnswerFields = Readonly<Record<string, never>>;
