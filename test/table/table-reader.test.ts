@@ -73,7 +73,10 @@ describe('a view of one lock', () => {
 
     const view = harness.table.views.inspect('x');
 
-    expect([view?.waiting, view?.queue.length, view?.queue.at(-1)?.position]).toEqual([viewMax + 5, viewMax, viewMax]);
+    // Request 1 holds the lock, so request 2 is the first in the queue.
+    const front = Array.from({ length: viewMax }, (_, at) => ({ position: at + 1, sequence: at + 2 }));
+    expect(view?.queue).toMatchObject(front);
+    expect(view?.waiting).toBe(viewMax + 5);
   });
 });
 
@@ -125,7 +128,7 @@ describe('a list of locks', () => {
     expect(read).toEqual([...all].sort());
   });
 
-  it('has 1,000 entries by default, and at least one for an invalid limit', () => {
+  it('has 1,000 items by default, and at least one for an invalid limit', () => {
     const { views } = harnessWithLocks(Array.from({ length: 1_500 }, (_, at) => `lock/${at}`)).table;
 
     expect(views.list()).toHaveLength(1_000);
@@ -145,25 +148,31 @@ describe('a view of sessions', () => {
     expect(views.sessions()).toEqual([
       { session: 1, label: 'client 1', node: null, ttlMs: 10_000, openedAt: 1_000, holds: 1, waiters: 0 },
     ]);
-    expect(JSON.stringify([views.sessions(), views.inspect('x'), views.list()])).not.toContain(nonceOf(1));
+    const shown = [views.sessions(), views.inspect('x'), views.list()];
+    expect(shown).toMatchObject([[{ session: 1 }], { holders: [{ session: 1 }] }, [{ holders: [{ session: 1 }] }]]);
+    expect(JSON.stringify(shown)).not.toContain(nonceOf(1));
   });
 
   it('finds a session by its nonce', () => {
     const harness = new TableHarness();
-    harness.open(1);
+    for (const number of [7, 5]) harness.open(number);
 
-    expect(harness.table.views.sessionOf(nonceOf(1))?.session).toBe(1);
-    expect(harness.table.views.sessionOf(nonceOf(2))).toBeUndefined();
+    const found = [5, 7, 1].map((number) => harness.table.views.sessionOf(nonceOf(number))?.session);
+
+    expect(found).toEqual([2, 1, undefined]);
   });
 
   it('returns the answer that a retry would get, or undefined for an unseen sequence', () => {
     const harness = new TableHarness();
     harness.open(1);
-    harness.ask(acquire([1, 3, 2], 'x'));
+    const requests = [acquire([1, 2], 'old'), acquire([1, 3, 2], 'x'), acquire([1, 4, 2], 'x'), acquire([2, 1], 'x')];
+    for (const request of requests) harness.ask(request);
+    const { views } = harness.table;
 
-    const answers = [2, 3, 4].map((sequence) => harness.table.views.answerOf(1, sequence)?.kind);
+    const answers = requests.map(({ session, sequence }) => views.answerOf(session, sequence));
 
-    expect(answers).toEqual(['stale', 'granted', undefined]);
-    expect(harness.table.views.answerOf(2, 1)).toEqual({ kind: 'session-expired' });
+    expect(answers.map((answer) => answer?.kind)).toEqual(['stale', 'granted', 'queued', 'session-expired']);
+    expect(answers).toEqual(requests.map((request) => harness.ask(request)));
+    expect(views.answerOf(1, 5)).toBeUndefined();
   });
 });

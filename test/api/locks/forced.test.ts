@@ -48,12 +48,18 @@ describe('a hold that is ended by force', () => {
 
   it('reports its release as a loss, and sends nothing to the cluster', () => {
     const { clock, process } = simulatedProcesses();
-    const asked = process().acquire('x');
+    const a = process();
+    const asked = a.acquire('x');
     clock.pass(10);
     ordered(process(), force('x'));
     clock.pass(10);
+    const sentBefore = [...a.gateway.submitted];
 
-    expect(lossOf(releasedBy(asked.hold))).toMatchObject({ reason: 'forced', by });
+    const released = releasedBy(asked.hold);
+    clock.pass(10);
+
+    expect(released).toMatchObject([{ kind: 'lost', error: { code: 'LOCK_LOST', reason: 'forced', by } }]);
+    expect(a.gateway.submitted).toEqual(sentBefore);
   });
 
   it('turns a pending release into a loss, with the actor', () => {
@@ -113,15 +119,15 @@ describe('a hold that is ended by force', () => {
     expect(cluster.table.views.takenFrom(session)).toEqual([]);
   });
 
-  it('ends every entry of its owner', () => {
+  it('ends every reentry of its owner', () => {
     const { clock, process } = simulatedProcesses();
     const a = process();
     const part = { name: 'x', mode: 'X', permits: 1, limit: 0 } as const;
-    const entries: Hold[] = [];
-    for (let entry = 0; entry < 2; entry += 1) {
+    const reentries: Hold[] = [];
+    for (let reentry = 0; reentry < 2; reentry += 1) {
       const request = { name: 'x', parts: [part], owner: 'o', reenters: true, waits: true, limitMs: undefined };
       a.pool.acquire(acquireParams(request), (outcome) => {
-        if (outcome.kind === 'granted') entries.push(outcome.hold);
+        if (outcome.kind === 'granted') reentries.push(outcome.hold);
       });
       clock.pass(10);
     }
@@ -129,7 +135,7 @@ describe('a hold that is ended by force', () => {
     ordered(process(), force('x'));
     clock.pass(10);
 
-    expect(entries.map((hold) => [hold.isHeld, hold.loss?.reason])).toEqual([
+    expect(reentries.map((hold) => [hold.isHeld, hold.loss?.reason])).toEqual([
       [false, 'forced'],
       [false, 'forced'],
     ]);
@@ -182,6 +188,7 @@ describe('a session that is closed by another', () => {
     expect(asked.hold.loss).toMatchObject({ reason: 'forced', by });
     expect(waiting.summary).toBe('failed:SESSION_EXPIRED');
     expect(again.summary).toBe('granted');
+    expect(cluster.table.views.inspect('x')?.holders[0]?.session).toBeGreaterThan(target);
   });
 });
 
@@ -189,12 +196,15 @@ describe('an operator request', () => {
   it('that is not confirmed fails after a TTL, with an unknown outcome', () => {
     const { clock, process } = simulatedProcesses();
     const a = process();
-    a.acquire('x');
+    // This opens a session without a hold, whose deadline would end the request earlier.
+    ordered(a, force('x'));
     clock.pass(10);
     a.gateway.cut();
 
     const outcomes = ordered(a, force('y'));
-    clock.pass(11_000);
+    clock.pass(9_900);
+    expect(outcomes).toEqual([]);
+    clock.pass(200);
 
     expect(outcomes).toMatchObject([{ ok: false, error: { outcome: 'unknown' } }]);
   });
