@@ -178,16 +178,21 @@ describe('a client', () => {
 describe('a lone client behind a balancer that takes two nodes in turn', () => {
   const { directory: files } = authority.issue('a', { names: ['URI:holdfast:node:a', 'IP:127.0.0.1'] });
 
-  it.each([undefined, files])('reaches the one that works, although its probes use a turn (%#)', async (tls) => {
+  it.each([
+    ['without', undefined],
+    ['with', files],
+  ])('reaches the one that serves %s TLS, although its probes use a turn', async (_, tls) => {
     await using directory = await temporaryDirectory();
     const [port = 0, balancerPort = 0] = await freePorts(2);
     const options = { ...quick, dataDir: directory.path, nodeId: 'a', listen: `127.0.0.1:${port}`, tls };
     await using node = await Holdfast.open(options);
+    const refusing: ClientAcceptor = { accept: () => ({ code: 'NOT_READY', text: 'it knows no leader' }) };
+    const cutOff = await new TestNode('b', { tls: tls === undefined ? undefined : tlsOfB, clients: refusing }).start();
+    closing.push(() => cutOff.transport.close());
     let turn = 0;
     const balancer = createServer((socket) => {
-      socket.on('error', ignore);
-      if (++turn % 2 === 0) socket.destroy();
-      else socket.pipe(connect(port, '127.0.0.1').on('error', ignore)).pipe(socket);
+      const far = connect(++turn % 2 === 0 ? cutOff.port : port, '127.0.0.1').on('error', ignore);
+      socket.on('error', ignore).pipe(far).pipe(socket);
     });
     await once(balancer.listen(balancerPort, '127.0.0.1'), 'listening');
     closing.push(() => balancer.close());
