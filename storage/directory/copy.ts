@@ -4,7 +4,7 @@ import { StorageError } from '../errors.ts';
 import type { Callback } from '../store.ts';
 import { isDiskFull, messageOf, toStorageError } from '../translate-error.ts';
 import { type DirectoryLock, refuseIfInUse } from './directory-lock.ts';
-import { exists, layoutOf, noNodeData, readText } from './layout.ts';
+import { exists, type Layout, layoutOf, noNodeData, readText } from './layout.ts';
 import { inStoppedDirectory, type StoppedDirectory } from './stopped-directory.ts';
 
 /**
@@ -24,7 +24,7 @@ async function copy(directory: StoppedDirectory, to: string): Promise<string> {
   const isFile = (await exists(layout.identity)) && (await directory.inspect(layout.identity)).isFile();
   const nodeId = isFile ? nodeIdIn(await readText(layout.identity)) : undefined;
   // Without this check, the lock would create files in a mistyped directory.
-  if (nodeId === undefined) throw noNodeData(layout.root);
+  if (nodeId === undefined) throw (await wasWiped(layout)) ?? noNodeData(layout.root);
   const lock = await lockIfWritable(directory);
   try {
     await copyUnchanged(directory, to);
@@ -32,6 +32,15 @@ async function copy(directory: StoppedDirectory, to: string): Promise<string> {
     await lock?.close();
   }
   return nodeId;
+}
+
+/** Says where the newest reset has put the data of a directory. Undefined if there was none. */
+async function wasWiped({ root, quarantine }: Layout): Promise<StorageError | undefined> {
+  const names = await readdir(quarantine).catch(() => []);
+  const newest = Math.max(0, ...names.map((name) => Number(/^reset-(\d+)$/.exec(name)?.[1] ?? 0)));
+  if (newest === 0) return undefined;
+  const kept = join(quarantine, `reset-${newest}`);
+  return new StorageError('DATA_DIR_UNSAFE', `${root} holds no data of a node since it was wiped: use ${kept} instead`);
 }
 
 /** Locking the directory writes to it. Undefined if that is impossible, and no node is known to use it. */

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { resetDataDir } from '../../src/host/embedded/index.ts';
 import { backupOfStoppedNode } from '../../src/host/embedded/stopped-node.ts';
 import { Holdfast } from '../../src/index.ts';
 import { outcomeOf } from '../api/pair.ts';
@@ -51,6 +52,19 @@ describe('a backup from disk', () => {
 
     expect([clusterId, page.level]).toEqual([state?.clusterId, levelOf[release]]);
     expect(page.facts.length).toBeGreaterThan(1);
+  });
+
+  it('of a wiped node names the place where its data was kept', async () => {
+    await using directory = await temporaryDirectory();
+    const [dataDir, file] = [join(directory.path, 'data'), join(directory.path, 'file')];
+    const node = await Holdfast.open({ ...quick, dataDir });
+    await node.acquireLock('x');
+    await node.close();
+    await resetDataDir(dataDir);
+    const kept = join(dataDir, 'quarantine', 'reset-1');
+
+    await expect(backupOfStoppedNode(dataDir, file)).rejects.toThrow(kept);
+    await expect(backupOfStoppedNode(kept, file)).resolves.toHaveProperty('clusterId');
   });
 
   it('needs the data directory of a node', async () => {

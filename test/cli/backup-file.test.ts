@@ -1,8 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { linesOfFile, writeBackupFile } from '../../src/cli/admin/backup-file.ts';
+import { Holdfast } from '../../src/index.ts';
+import { quick } from '../api/real-cluster.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-backup-file-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -37,4 +39,19 @@ it('blank lines within a backup stay, so that errors name the right line', async
 it('the error names a missing directory, not the temporary file in it', async () => {
   const missing = join(folder, 'missing');
   await expect(writeBackupFile(join(missing, 'backup'), [])).rejects.toThrow(`the directory ${missing} does not exist`);
+});
+
+it('in a data directory, a backup replaces an earlier backup but no file of the node', async () => {
+  const dataDir = join(folder, 'data');
+  await using node = await Holdfast.open({ ...quick, dataDir });
+  const backup: string[] = [];
+  for await (const line of node.backup()) backup.push(line);
+
+  for (const name of ['identity.json', 'watermark.a', 'lock/CURRENT']) {
+    await expect(writeBackupFile(join(dataDir, name), backup)).rejects.toThrow('belongs to the data directory');
+  }
+  await writeBackupFile(join(dataDir, 'locks.jsonl'), backup);
+  await writeBackupFile(join(dataDir, 'locks.jsonl'), backup);
+
+  expect(JSON.parse(readFileSync(join(dataDir, 'identity.json'), 'utf8'))).toHaveProperty('nodeId');
 });

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { withoutLeader } from '../../src/cli/common/cluster-outage.ts';
 import { CommandFailure, inPlainWords, messageFor } from '../../src/cli/output/exit-codes.ts';
 
 it.each([
@@ -27,4 +28,19 @@ it('a cause that the message has already is not repeated, even if it was reworde
   expect(messageFor(new CommandFailure(69, `${inPlainWords(cause.message)}; try again`, { cause }))).toBe(
     'only encrypted connections: use --tls-dir; try again',
   );
+});
+
+it.each(['k', 'E'])('a message with a word of a million times %s stays as it is', (letter) => {
+  const text = letter.repeat(1e6);
+
+  expect(inPlainWords(text) === text).toBe(true);
+});
+
+it('without a leader, no command is advised that needs one', () => {
+  const text = withoutLeader(
+    'not connected (b: this node waits to be admitted: run "holdfast replace b"; a: no leader)',
+  );
+
+  expect(text.match(/"holdfast [^"]*"/g)).toEqual(['"holdfast status"']);
+  expect(text).toContain('waits to be admitted; a: no leader');
 });

@@ -28,3 +28,11 @@ it.each([
 ])('an error names a setting as the user typed it: %s', (message, shown) => {
   expect(inTypedNames(message, nameOf)).toBe(shown);
 });
+
+it.each([
+  ['tls: key: no.key does not exist', '--tls-key: key: no.key does not exist'],
+  ['tls: cert: a/tls.crt does not exist', 'HOLDFAST_TLS_DIR: cert: a/tls.crt does not exist'],
+  ['tls: the files do not fit', 'HOLDFAST_TLS_DIR, --tls-key: the files do not fit'],
+])('an error about a TLS file names the setting that gives this file: %s', (message, shown) => {
+  expect(inTypedNames(message, typedNames({ tlsKey: 'no.key' }, { HOLDFAST_TLS_DIR: 'a' }))).toBe(shown);
+});

@@ -1,6 +1,9 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { endpointsFrom } from '../../src/cli/common/endpoints.ts';
 import { serveSettings } from '../../src/cli/serve/settings.ts';
+import { temporaryDirectory } from '../api/real-cluster.ts';
 import { refusal } from '../e2e/refusal.ts';
 
 it('a list may end with a comma', () => {
@@ -41,4 +44,22 @@ it.each([
 
   expect(stderr).toContain(`${typed} is not a setting, and is ignored: did you mean ${meant}?`);
   expect(stderr).not.toContain('CHART');
+});
+
+it('a client blames a missing --tls-ca on that flag, not on --tls-dir beside it', async () => {
+  const { stderr } = await refusal(['locks', '--endpoints', '127.0.0.1:1', '--tls-dir', 'certs', '--tls-ca', 'no.crt']);
+
+  expect(stderr).toMatch(/^holdfast: --tls-ca: /);
+});
+
+it.each([
+  ['key', { ['k'.repeat(1e6)]: 1 }],
+  ['value', { listen: 'k'.repeat(1e6) }],
+  ['list', { members: Object.fromEntries(Array.from({ length: 20_000 }, (_, at) => [`n${at}`, 'h:1'])) }],
+])('a configuration file with a huge %s is refused in a short message', async (_what, values) => {
+  await using directory = await temporaryDirectory();
+  const config = join(directory.path, 'holdfast.json');
+  writeFileSync(config, JSON.stringify(values));
+
+  expect(() => serveSettings({ config }, {})).toThrow(/^.{1,1500}$/);
 });

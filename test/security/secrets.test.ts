@@ -117,6 +117,8 @@ const commandLine: readonly Place[] = [
     [flagName(key), (value) => client([flagName(key), String(value)])],
     [variableName(key), (value) => client([], { [variableName(key)]: String(value) })],
   ]),
+  ['serve --config', (value) => serve({ config: String(value) }, {})],
+  ['HOLDFAST_CONFIG, as JSON', (tlsKey) => serve({}, { HOLDFAST_CONFIG: JSON.stringify({ tlsKey }) })],
   ['HOLDFAST_TOKEN', (value) => client([], { HOLDFAST_TOKEN: String(value) })],
   ['--token, which does not exist', (value) => client([`--token=${String(value)}`])],
 ];

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { createReadStream, fsync } from 'node:fs';
+import { createReadStream, existsSync, fsync } from 'node:fs';
 import { type FileHandle, open, realpath, rename, stat, unlink } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { lineCharsMax } from '../../backup/index.ts';
+import { lineCharsMax, readBackup } from '../../backup/index.ts';
 import { decodedChunks } from '../../platform/files/index.ts';
 import { codeOf, messageOf } from '../../platform/index.ts';
 import { CommandFailure, exitCodes, usageFailure } from '../output/exit-codes.ts';
@@ -105,13 +105,30 @@ const sync = (file: FileHandle): Promise<void> =>
     codeOf(error) === 'ERR_ACCESS_DENIED' ? file.sync() : Promise.reject(error),
   );
 
-/** Follows links, so that a link to the newest backup stays one. A device must not be replaced by a file. */
+/** Follows links, so that a link to the newest backup stays one. Neither a device nor a file of a node is replaced. */
 async function targetOf(path: string): Promise<string> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return resolve(path);
   if (!found.isFile()) throw usageFailure(`${path}: expected the name of a file, got something else`);
-  return realpath(path);
+  const target = await realpath(path);
+  const dataDir = dataDirAbove(target);
+  if (dataDir !== undefined && !(await isBackup(target))) {
+    throw usageFailure(`${path} is no backup, and belongs to the data directory ${dataDir}: name another file`);
+  }
+  return target;
 }
+
+function dataDirAbove(path: string): string | undefined {
+  const parent = dirname(path);
+  if (parent === path) return undefined;
+  return ['identity.json', 'lock'].every((name) => existsSync(join(parent, name))) ? parent : dataDirAbove(parent);
+}
+
+const isBackup = (path: string): Promise<boolean> =>
+  readBackup(linesOfFile(path)).then(
+    () => true,
+    () => false,
+  );
 
 async function syncDirectory(path: string): Promise<void> {
   const directory = await open(path, 'r');

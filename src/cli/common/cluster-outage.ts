@@ -13,4 +13,11 @@ export async function clusterOutage(client: HoldfastClient): Promise<string | un
   return status === undefined || status.leader !== undefined ? undefined : withoutMajority;
 }
 
-export const withoutMajority = 'the cluster has no leader: "holdfast status" says why, and what to do';
+/**
+ * Adds the next step to the message of a search for a leader. Blank nodes cannot know that the majority is lost, so they
+ * advise commands such as `holdfast replace`, which need one. That advice is left out.
+ */
+export const withoutLeader = (message: string): string =>
+  `${message.replace(/: run "holdfast (?:replace|members add) [^"]*"/g, '')}; ${withoutMajority}`;
+
+const withoutMajority = 'the cluster has no leader: "holdfast status" says why, and what to do';

@@ -3,11 +3,11 @@ import { connect, type HoldfastClient } from '../../api/provider/index.ts';
 import { codeOf, isLoopback, parseAddress } from '../../platform/index.ts';
 import { CommandFailure, exitCodeFor, exitCodes, messageFor, usageFailure } from '../output/exit-codes.ts';
 import { isReporting, printError, type ReportFlags } from '../output/output.ts';
-import { withoutMajority } from './cluster-outage.ts';
+import { withoutLeader } from './cluster-outage.ts';
 import { type EndpointFlags, endpointsFrom } from './endpoints.ts';
 import { homePath } from './home-path.ts';
 import { flagName, inTypedNames, variableName } from './setting-names.ts';
-import { clientTls, type TlsSettings, tlsKeys } from './tls-settings.ts';
+import { clientTls, type TlsSettings, tlsKeys, tlsNames } from './tls-settings.ts';
 import { tokenIn } from './token-file.ts';
 
 /** Flags of every command that connects to a cluster. */
@@ -87,19 +87,21 @@ const printWarning = (context: object, text: string): void => {
 
 function explained(error: unknown, flags: ClientFlags): unknown {
   if (codeOf(error) !== 'NOT_READY') return inTermsOfFlags(error, flags);
-  return new CommandFailure(exitCodeFor(error), `${messageFor(error)}; ${withoutMajority}`, { cause: error });
+  return new CommandFailure(exitCodeFor(error), withoutLeader(messageFor(error)), { cause: error });
 }
 
 /** Replaces the library's option names in a message by the flags or variables that the user typed. */
 function inTermsOfFlags(error: unknown, flags: ClientFlags): unknown {
   if (!(error instanceof Error) || exitCodeFor(error) !== exitCodes.usage) return error;
   const given: Readonly<Record<string, unknown>> = { ...flags };
-  const nameOf = (option: string): string | undefined => {
+  const givenAs = (key: string): string | undefined => {
+    if (given[key] !== undefined) return flagName(key);
+    return process.env[variableName(key)] === undefined ? undefined : variableName(key);
+  };
+  const nameOf = (option: string): string => {
     if (option === 'sessionTtl') return '--ttl';
-    const keys = option === 'tls' ? tlsKeys : option === 'token' ? ['tokenFile', 'token'] : [option];
-    const flag = keys.find((key) => given[key] !== undefined);
-    const variable = keys.map(variableName).find((name) => process.env[name] !== undefined);
-    return flag === undefined ? (variable ?? flagName(keys[0] ?? option)) : flagName(flag);
+    if (option === 'token') return givenAs('tokenFile') ?? givenAs('token') ?? '--token-file';
+    return tlsNames(option, givenAs) ?? givenAs(option) ?? flagName(option);
   };
   return usageFailure(inTypedNames(error.message, nameOf));
 }

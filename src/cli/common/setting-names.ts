@@ -28,6 +28,7 @@ const isDuration = (option: string): boolean => /(?:Interval|Timeout|Ttl)$/.test
 /** Replaces the names of the library's options in an error message by those that the user typed. */
 export function inTypedNames(message: string, nameOf: NameOf): string {
   const [, first = ''] = /^(?:limits\.)?(\w+)/.exec(message) ?? [];
+  const [, tlsFile] = /^tls: (cert|key|ca): /.exec(message) ?? [];
   const named = message
     .replace(/\. To share its node, set shared: true in all processes/, '')
     .replace(/^limits\./, '')
@@ -35,7 +36,8 @@ export function inTypedNames(message: string, nameOf: NameOf): string {
     .replace(/\bset join: true/g, `pass ${nameOf('join') ?? '--join'}`)
     .replace(/\b[a-z]+(?:[A-Z][a-z]+)*\b/g, (word, at: number) => {
       const isName = words.has(word) ? at === 0 && /^\w+(?::|\.| must| is)/.test(message) : /[A-Z]/.test(word);
-      return isName ? (nameOf(word) ?? word) : word;
+      const option = at === 0 && tlsFile !== undefined ? `tls.${tlsFile}` : word;
+      return isName ? (nameOf(option) ?? word) : word;
     });
   // The library counts in milliseconds, and flags have a unit.
   return isDuration(first) ? named.replace(/(?<=(?:least|most|got) |\()(\d+)(?![\d.]| times)/g, '$1ms') : named;

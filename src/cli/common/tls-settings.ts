@@ -39,3 +39,22 @@ export function clientTls(settings: TlsSettings): string | { readonly ca: string
   const hasToken = tlsCa !== undefined && tlsCert === undefined && tlsKey === undefined && tlsDir === undefined;
   return hasToken ? { ca: tlsCa } : nodeFiles(settings);
 }
+
+type TlsKey = (typeof tlsKeys)[number];
+
+const keysOfFile: ReadonlyMap<string, TlsKey> = new Map([
+  ['tls.cert', 'tlsCert'],
+  ['tls.key', 'tlsKey'],
+  ['tls.ca', 'tlsCa'],
+]);
+
+/**
+ * What the user typed for one file of the library's option, such as `tls.key`, or for all of `tls`. Undefined for other
+ * options. `givenAs` names a setting if the user has given it.
+ */
+export function tlsNames(option: string, givenAs: (key: TlsKey) => string | undefined): string | undefined {
+  const key = keysOfFile.get(option);
+  if (key === undefined && option !== 'tls') return undefined;
+  const names = key === undefined ? tlsKeys.map(givenAs) : [givenAs(key) ?? givenAs('tlsDir')];
+  return names.filter((name) => name !== undefined).join(', ') || '--tls-dir';
+}

@@ -100,10 +100,13 @@ export const inPlainWords = (text: string): string =>
     .replace(/^spawn (.+) EACCES$/, 'the program "$1" cannot be executed: check its permissions')
     .replaceAll('connections: set the option tls', 'connections: use --tls-dir');
 
-/** Replaces the system's text about a file, such as `ENOENT: no such file or directory, open 'a.json'`. */
+/**
+ * Replaces the system's text about a file, such as `ENOENT: no such file or directory, open 'a.json'`. Each
+ * try begins at the start of a word, or a long word would take quadratic time.
+ */
 const withPlainFileErrors = (text: string): string =>
   text.replace(
-    /(?:(\S+): )?(E[A-Z]+): [a-z ]+(?:, \w+)? '([^']+)'/g,
+    /(?:(?<!\S)(\S+): )?\b(E[A-Z]+): [a-z ]+(?:, \w+)? '([^']+)'/g,
     (whole, before: string | undefined, code, path) => {
       const reason = fileErrors.get(code);
       const start = before === undefined || before === path ? '' : `${before}: `;

@@ -1,4 +1,4 @@
-import { FileError, jsonFileAt } from '../../platform/files/index.ts';
+import { FileError, jsonBytesMax, jsonIn, secretBytesAt } from '../../platform/files/index.ts';
 import { messageOf } from '../../platform/index.ts';
 import { usageFailure } from '../output/exit-codes.ts';
 
@@ -11,10 +11,13 @@ export interface ConfigFile {
   whereIs(key: string): string;
 }
 
-/** Reads a JSON object. Comments and a trailing comma are allowed. */
+/**
+ * Reads a JSON object. Comments and a trailing comma are allowed. People also pass the JSON itself, with a private key in
+ * it, so an error names the path only if it clearly is one.
+ */
 export function configFileAt(path: string): ConfigFile {
   try {
-    const file = jsonFileAt(path, 'configuration file');
+    const file = jsonIn(secretBytesAt(path, jsonBytesMax), path, 'configuration file');
     // For editors: see holdfast.schema.json.
     const { $schema, ...values } = file.value;
     return {
@@ -24,7 +27,8 @@ export function configFileAt(path: string): ConfigFile {
     };
   } catch (error) {
     const text = messageOf(error);
-    const why = error instanceof FileError ? text : `${path}: cannot be read as a JSON configuration file: ${text}`;
-    throw usageFailure(why);
+    if (!(error instanceof FileError))
+      throw usageFailure(`${path}: cannot be read as a JSON configuration file: ${text}`);
+    throw usageFailure(text.startsWith(`${path}: `) ? text : `configuration file: ${text}`);
   }
 }

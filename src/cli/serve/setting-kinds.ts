@@ -150,7 +150,8 @@ function membersIn(given: Members | string, context: z.RefinementCtx): Members {
     context.addIssue(`expected a=host:port,b=host:port, got ${item === '' ? 'an empty entry' : `"${item}"`}`);
   }
   const ids = pairs.map(([id]) => id);
-  const twice = ids.find((id, at) => id !== '' && ids.indexOf(id) !== at);
+  const unseen = new Set(ids);
+  const twice = ids.find((id) => id !== '' && !unseen.delete(id));
   if (twice !== undefined) context.addIssue(`the member "${twice}" is listed twice`);
   return Object.fromEntries(pairs);
 }

@@ -1,7 +1,7 @@
 import { type Address, formatAddress, isLoopback } from '../../platform/index.ts';
 import { homePath, tildeFolderWarning } from '../common/home-path.ts';
 import { flagName, type NameOf, variableName } from '../common/setting-names.ts';
-import { type NodeFiles, nodeFiles } from '../common/tls-settings.ts';
+import { type NodeFiles, nodeFiles, tlsNames } from '../common/tls-settings.ts';
 import { usageFailure } from '../output/exit-codes.ts';
 import { type ConfigFile, configFileAt } from './config-file.ts';
 import { type SettingValues, settingKinds } from './setting-kinds.ts';
@@ -75,12 +75,12 @@ export function typedNames(
   environment: NodeJS.ProcessEnv,
   file: ConfigFile | undefined = configFileOf(flags, environment),
 ): NameOf {
-  return (option) => {
-    const keys = settingKeys.filter((key) => key === option || (option === 'tls' && key.startsWith('tls')));
-    const layers = keys.map((key) => layerOf(key, { flags, environment, file }));
-    const [first] = keys;
-    return layers.find(({ value }) => value !== undefined)?.where ?? (first && flagName(first));
+  const givenAs = (key: SettingKey): string | undefined => {
+    const { value, where } = layerOf(key, { flags, environment, file });
+    return value === undefined ? undefined : where;
   };
+  return (option) =>
+    tlsNames(option, givenAs) ?? (isSettingKey(option) ? (givenAs(option) ?? flagName(option)) : undefined);
 }
 
 type KeysTo<Target> = { [Key in SettingKey]: Table[Key] extends { readonly to: Target } ? Key : never }[SettingKey];
@@ -135,18 +135,23 @@ function checked(sources: Sources): Checked {
     const { kind, default: fallback } = settingOf(key);
     const { value = fallback, where } = layerOf(key, sources);
     const result = settingKinds[kind].check.optional().safeParse(value);
-    for (const { message } of result.error?.issues ?? []) problems.push(`${where}: ${message}`);
+    for (const { message } of result.error?.issues ?? []) problems.push(`${where}: ${shortened(message)}`);
     return [key, result.data];
   });
   if (problems.length > 0) throw usageFailure(problems.join('\n'));
   return Object.fromEntries(values) as Checked;
 }
 
+/** A key or value in a file can have megabytes. */
+const shortened = (text: string): string => (text.length > 500 ? `${text.slice(0, 500)}...` : text);
+
 function fileAt(path: string): ConfigFile {
   const file = configFileAt(path);
   const unknown = [...file.values.keys()].find((key) => !isSettingKey(key));
   if (unknown === undefined) return file;
-  throw usageFailure(`${file.whereIs(unknown)}: unknown setting "${unknown}"; known are ${settingKeys.join(', ')}`);
+  throw usageFailure(
+    `${file.whereIs(unknown)}: unknown setting "${shortened(unknown)}"; known are ${settingKeys.join(', ')}`,
+  );
 }
 
 function completed(given: Checked): ServeSettings {
@@ -155,7 +160,7 @@ function completed(given: Checked): ServeSettings {
   const joins = given.join === true || given.join === 'auto';
   const nodeId = given.nodeId ?? (ids.length > 1 || joins ? undefined : (ids[0] ?? 'a'));
   if (nodeId === undefined) {
-    const expected = joins ? 'an id for the new node' : `which of ${ids.join(', ')} this node is`;
+    const expected = joins ? 'an id for the new node' : `which of ${shortened(ids.join(', '))} this node is`;
     throw usageFailure(`--node-id: expected ${expected}`);
   }
   const tls = nodeFiles(given);

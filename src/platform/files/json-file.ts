@@ -7,7 +7,7 @@ import {
   printParseErrorCode,
   visit,
 } from 'jsonc-parser';
-import { bytesAt, FileError, mebibyte } from './file-bytes.ts';
+import { FileError, mebibyte } from './file-bytes.ts';
 import { placeIn, placeText, textIn } from './text-file.ts';
 
 /** The size of a JSON file. Tokens and rules for 20,000 clients fit in. */
@@ -35,14 +35,9 @@ export interface JsonFile {
 }
 
 /**
- * Reads a JSON object. Comments and a trailing comma are allowed. `what` names the kind of file in errors. Throws a
- * `FileError`, or the error of the system if the file cannot be read.
+ * Reads a JSON object from the bytes of a file, or throws a `FileError`. Comments and a trailing comma are allowed. `what`
+ * names the kind of file in errors. `isStrict`: refuses names that are repeated in an object.
  */
-export function jsonFileAt(path: string, what: string): JsonFile {
-  return jsonIn(bytesAt(path, jsonBytesMax), path, what);
-}
-
-/** The same for bytes that were read already. `isStrict`: refuses names that are repeated in an object. */
 export function jsonIn(
   bytes: Buffer,
   path: string,
