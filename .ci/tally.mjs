@@ -1,25 +1,34 @@
-// Prints `N passed, N failed, N skipped` from a test report and exits 0 only for a good run.
-// Usage: node tally.mjs REPORT.json EXIT_CODE_OF_THE_TEST_COMMAND
+// Names the skipped tests of test reports, then prints `N passed, N failed, N skipped`, and exits 0 only for a good run.
+// Usage: node tally.mjs EXIT_CODE_OF_THE_CHECKS REPORT.json...
 import { existsSync, readFileSync } from 'node:fs';
+import { relative } from 'node:path';
 
-const [path, exitCode] = process.argv.slice(2);
+const [exitCode, ...reports] = process.argv.slice(2);
 let passed = 0;
 let failed = 0;
 let skipped = 0;
 
-if (path !== undefined && existsSync(path)) {
-  for (const file of JSON.parse(readFileSync(path, 'utf8')).testResults) {
+for (const report of reports) {
+  const files = existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')).testResults : [];
+  if (files.length === 0) {
+    console.log(`failed: no test ran for ${report}`);
+    failed += 1;
+  }
+  for (const file of files) {
     const failedBefore = failed;
     for (const test of file.assertionResults) {
       if (test.status === 'passed') passed += 1;
       else if (test.status === 'failed') failed += 1;
-      else skipped += 1;
+      else {
+        console.log(`skipped: ${relative('.', file.name)}: ${test.fullName}`);
+        skipped += 1;
+      }
     }
     // A file that could not be loaded has no tests to count, and would otherwise look like one without failures.
     if (file.status === 'failed' && failed === failedBefore) failed += 1;
   }
 }
-// The command may fail outside every test: no install, no build, an unhandled rejection.
+// The checks may fail outside every test: a lint rule, a simulator, an unhandled rejection.
 if (exitCode !== '0' && failed === 0) failed = 1;
 
 console.log(`${passed} passed, ${failed} failed, ${skipped} skipped`);

@@ -31,6 +31,7 @@ const quiet = [
   '--disable-component-update',
   '--disable-sync',
   '--disable-breakpad',
+  '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost',
 ];
 
 /** A browser with a new profile, which is closed after the tests of the file. */
