@@ -17,12 +17,6 @@ const entries = [
   'src/cli/watchdog/main',
   'src/cli/demo/node/main',
   'storage/table/row-thread/main',
-  // Parts that are loaded when they are needed.
-  'src/host/embedded/index',
-  'src/host/shared/index',
-  'src/host/auto-join/index',
-  'src/api/provider/open-client',
-  'src/backup/index',
 ];
 
 /**
