@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
+import { type Clock, systemClock } from '../../../src/platform/index.ts';
 import { frameOf } from '../../../src/transport/bulk/frames.ts';
 import { encodeFrames } from '../../../src/transport/codec/frame-codec.ts';
 import { encodeValue } from '../../../src/transport/codec/msgpack.ts';
 import type { Packet } from '../../../src/transport/index.ts';
+import { until } from '../../e2e/waiting.ts';
 import { ConnectionProxy, type ProxiedConnection } from '../connection-proxy.ts';
 import { append, linked, TestNode, type TestNodeOptions } from '../node.ts';
 import { helloTuple, peerPath, RawPeer, RawStream } from '../raw-stream.ts';
@@ -370,15 +372,32 @@ describe('a bulk connection', () => {
   });
 
   it('whose other side has vanished is closed, together with the link', async () => {
-    const [a, b] = [await start('a', { timing: { keepaliveMs: 100 } }), await start('b')];
+    // gRPC has the same limit for its pings, with timers of its own. If it were short, a busy machine would break the
+    // link before the test does. So it is long, and the test fires the timers of the bulk connection itself.
+    const limitMs = 600_000;
+    const due = new Set<() => void>();
+    const after: Clock['after'] = (ms, fire) => {
+      if (ms !== limitMs) return systemClock.after(ms, fire);
+      due.add(fire);
+      return { cancel: () => void due.delete(fire) };
+    };
+    const a = await start('a', { clock: { ...systemClock, after }, timing: { keepaliveMs: limitMs } });
+    const b = await start('b');
     const proxy = opened(new ConnectionProxy(b.port));
     a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
     await a.until(() => a.ups.length > 0);
+    const bulk = proxy.connections.find(({ kind }) => kind === 'bulk');
 
-    for (const connection of proxy.connections) if (connection.kind === 'bulk') connection.hold('up', 'down');
+    bulk?.hold('up', 'down');
     a.transport.send(b.member, [append(a, b, 1, 10)]);
-    await a.until(() => a.downs.length > 0 && a.ups.length > 1);
+    await until('the link is down', () => {
+      for (const fire of [...due]) if (due.delete(fire)) fire();
+      return a.downs.length > 0;
+    });
+    bulk?.heal();
 
-    expect(a.downs[0]).toMatchObject({ nodeId: 'b', member: b.member, wasRefused: false });
+    await until('the connection is closed', () => bulk?.isOpen === false);
+    await a.until(() => a.ups.length > 1);
+    expect(a.downs).toMatchObject([{ nodeId: 'b', member: b.member, wasRefused: false }]);
   });
 });
