@@ -54,7 +54,7 @@ describe('a handle, as a Node.js event emitter', () => {
     await handle.release();
   });
 
-  it('watches the queue only while it has a contention listener', async () => {
+  it('starts to watch the queue when events.once waits for contention', async () => {
     const handle = await cluster.node('a').acquireLock('wanted');
     const contended = once(handle, 'contended');
     const next = cluster.node('b').acquireLock('wanted');

@@ -45,12 +45,14 @@ describe('sessions', () => {
     cluster.startAll();
     const leader = cluster.untilReady();
     const client = openOn(cluster, leader, 1, { ttlMs: 10_000 });
+    client.beat(1);
+    cluster.time.until(() => client.acknowledged.length > 0, 5_000, 'the first heartbeat is acknowledged');
 
     cluster.isolate(leader);
-    client.beat(1);
+    client.beat(2);
     cluster.time.advance(20_000);
 
-    expect(client.acknowledged).toEqual([]);
+    expect(client.acknowledged).toEqual([1]);
   });
 
   it('do not expire because the leader process was paused', () => {
@@ -65,6 +67,7 @@ describe('sessions', () => {
     cluster.time.advance(1_000);
 
     expect(client.ended_).toBeUndefined();
+    cluster.time.until(() => client.ended_ === 'expired', 5_000, 'the session expires, because it stays silent');
   });
 
   it('of an earlier run end as soon as the node is back', () => {

@@ -78,9 +78,10 @@ it('an inner entry with maxHold that was released does not end an unlimited oute
 
   clock.pass(1_500);
   a.gateway.heal();
-  clock.pass(10);
+  // Until after the limit of the inner one.
+  clock.pass(5_000);
 
-  expect(outer.hold.loss?.reason).toBeUndefined();
+  expect([outer.hold.isHeld, outer.hold.loss?.reason]).toEqual([true, undefined]);
 });
 
 it('a release that overtakes a proclamation is no loss', () => {

@@ -1,26 +1,31 @@
 import { expect, it } from 'vitest';
 import { freshName, outcomeOf, type Pair } from '../pair.ts';
 
+const by = { actor: 'a test', reason: 'to verify' };
+
 /** The verification of holds. */
 export const verifying = (pair: () => Pair): void => {
-  it('says whether a hold is current, for any holder and any caller', async () => {
-    const { subject, other } = pair();
-    const name = freshName();
-    const mine = await subject.acquireLock(name);
-    const plainGuard = { name, token: mine.fencingToken };
+  it.each(['released', 'taken by force'])(
+    'says whether a hold is current, for any holder and any caller, until it is %s',
+    async (end) => {
+      const { subject, other } = pair();
+      for (const holder of [subject, other]) {
+        const operator = holder === subject ? other : subject;
+        const held = await holder.acquireLock(freshName());
+        const guard = { name: held.name, token: held.fencingToken };
+        const answers = (): Promise<readonly boolean[]> =>
+          Promise.all([held.verify(), ...[subject, other].flatMap((one) => [one.verify(held), one.verify(guard)])]);
 
-    const before = await Promise.all([
-      mine.verify(),
-      subject.verify(mine),
-      subject.verify(plainGuard),
-      other.verify(plainGuard),
-    ]);
-    await mine.release();
-    const after = await Promise.all([mine.verify(), subject.verify(mine), other.verify(plainGuard)]);
+        const before = await answers();
+        // A holder may hear of a forced release later than the operator does, so it has to ask the cluster.
+        await (end === 'released' ? held.release() : operator.forceRelease(held.name, by));
 
-    expect(before).toEqual([true, true, true, true]);
-    expect(after).toEqual([false, false, false]);
-  });
+        expect(before).toEqual([true, true, true, true, true]);
+        expect(await answers()).toEqual([false, false, false, false, false]);
+        await outcomeOf(held.release());
+      }
+    },
+  );
 
   it('distinguishes a former hold from the next one, and one lock from another', async () => {
     const { subject, other } = pair();
@@ -63,22 +68,26 @@ export const verifying = (pair: () => Pair): void => {
     await held.release();
   });
 
-  it('checks whether all locks of a composite are held', async () => {
-    const { subject } = pair();
+  it.each([0, 1])('checks all locks of a composite, and so notices the loss of part %i', async (at) => {
+    const { subject, other } = pair();
     const held = await subject.acquireAll([{ lock: freshName() }, { lock: freshName() }]);
     const all = await held.verify();
-    await held.parts[1]?.release();
+    await other.forceRelease(held.parts[at]?.name ?? '', by);
 
     expect([all, await held.verify()]).toEqual([true, false]);
-    await held.release();
+    await outcomeOf(held.release());
   });
 
-  it('confirms a hold with local consistency', async () => {
+  it('confirms only a current hold with local consistency', async () => {
     const { subject } = pair();
+    const local = { consistency: 'local' } as const;
     const held = await subject.acquireLock(freshName());
+    const guard = { name: held.name, token: held.fencingToken };
 
-    expect(await held.verify({ consistency: 'local' })).toBe(true);
+    expect([await held.verify(local), await subject.verify(guard, local)]).toEqual([true, true]);
+    expect(await subject.verify({ ...guard, token: guard.token + 1 }, local)).toBe(false);
     await held.release();
+    await expect.poll(() => subject.verify(guard, local), { timeout: 10_000 }).toBe(false);
   });
 
   it('refuses an argument that identifies no hold', async () => {

@@ -70,8 +70,10 @@ export const querying = (pair: () => Pair): void => {
 
     const { sessions } = await subject.sessions();
 
-    expect(sessions.length).toBeGreaterThan(0);
-    expect(Object.keys(sessions[0] ?? {})).not.toContain('nonce');
+    const [holder] = (await subject.inspect(handle.name)).holders;
+    expect(sessions.find(({ session }) => session === holder?.session)?.holds).toBeGreaterThan(0);
+    // The secret of a session is its nonce, which has 32 hexadecimal digits.
+    expect(JSON.stringify(sessions)).not.toMatch(/nonce|"[0-9a-f]{32}"/);
     await handle.release();
   });
 

@@ -24,7 +24,7 @@ function ready(): {
 
 describe('a node whose disk hangs', () => {
   it('reports for how long, and as a leader lets another node take over', () => {
-    const { cluster, leader } = ready();
+    const { cluster, leader, follower, other } = ready();
     const client = openOn(cluster, leader, 1, { isHome: false, ttlMs: 60_000 });
     const before = cluster.runtime(leader).writeMs;
 
@@ -33,13 +33,18 @@ describe('a node whose disk hangs', () => {
     cluster.time.advance(10_000);
     const whileHung = cluster.runtime(leader).writeMs;
     const next = cluster.leader();
-    cluster.time.advance(20_000);
-    cluster.diskMs.delete(leader);
-    cluster.time.until(() => cluster.runtime(leader).writeMs === 0, 60_000, 'the write ends');
 
     expect(before).toBeLessThan(10);
-    expect(whileHung).toBeGreaterThan(9_000);
-    expect(next).not.toBe(leader);
+    expect(Math.abs(whileHung - 10_000)).toBeLessThan(100);
+    expect([follower, other]).toContain(next);
+    expect(cluster.runtime(leader).status().role).not.toBe('leader');
+    expect(new Holder(cluster, other).get('y').isHeld).toBe(true);
+    // The others have granted that lock while the first write was still under way.
+    expect(cluster.runtime(leader).writeMs).toBeGreaterThanOrEqual(whileHung);
+
+    cluster.diskMs.delete(leader);
+    cluster.time.until(() => cluster.runtime(leader).writeMs === 0, 60_000, 'the write ends');
+    expect(cluster.untilReady()).toBe(next);
   });
 
   it('redirects its remote clients to a serving node, which answers their pending requests', () => {
@@ -167,7 +172,7 @@ describe('a leader that stalls (S110, S111)', () => {
     cluster.resume(leader);
     cluster.time.advance(60_000);
 
-    expect(next).not.toBe(leader);
+    expect([follower, other]).toContain(next);
     for (const id of three) expect(cluster.runtime(id).status()).toMatchObject({ term, leader: next });
     expect(holders.map((holder) => holder.isHeld)).toEqual([true, true, true]);
     expect(holders.flatMap((holder) => holder.events).filter((event) => event.startsWith('lost'))).toEqual([]);
@@ -207,14 +212,17 @@ describe('a leader that stalls (S110, S111)', () => {
     const { cluster, leader } = ready();
     const client = openOn(cluster, leader, 1, { isHome: false, ttlMs: 60_000 });
 
-    cluster.pause(leader);
     client.beat(1);
+    cluster.time.until(() => client.acknowledged.length > 0, 5_000, 'a heartbeat before the stall is acknowledged');
+
+    cluster.pause(leader);
+    client.beat(2);
     cluster.time.until(() => cluster.leader() !== leader, 30_000, 'another leads');
     for (const id of three) if (id !== leader) cluster.cut(id, leader);
     cluster.resume(leader);
     cluster.time.advance(10_000);
 
-    expect(client.acknowledged).toEqual([]);
+    expect(client.acknowledged).toEqual([1]);
   });
 });
 

@@ -302,5 +302,5 @@ it('keeps a session whose follower catches up between two outages of its log', (
     probe();
     cluster.time.until(() => isCaughtUp, 3_000, 'the follower has caught up');
   }
-  expect(kept?.loss?.message).toBeUndefined();
+  expect([kept?.isHeld, kept?.loss?.message]).toEqual([true, undefined]);
 });

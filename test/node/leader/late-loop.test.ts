@@ -15,7 +15,7 @@ function block(cluster: Cluster, nodeId: string, { blockedMs, freeMs, times }: R
 }
 
 it('a leader whose event loop is repeatedly blocked transfers leadership, and reports why', () => {
-  const { cluster, leader } = readyCluster();
+  const { cluster, leader, followers } = readyCluster();
   const heard: string[] = [];
   cluster.logged = (nodeId, text) => {
     if (text.includes('event loop')) heard.push(nodeId);
@@ -23,7 +23,7 @@ it('a leader whose event loop is repeatedly blocked transfers leadership, and re
 
   block(cluster, leader, { blockedMs: 450, freeMs: 150, times: 30 });
 
-  expect(cluster.leader()).not.toBe(leader);
+  expect(followers).toContain(cluster.leader());
   expect(heard).toEqual([leader]);
 });
 

@@ -84,8 +84,11 @@ describe('the members of a running cluster', () => {
     expect(ask(cluster, force(leader))).toEqual({ ok: true });
     cluster.time.advance(3_000);
 
-    expect(cluster.leader()).not.toBe(leader);
+    expect(cluster.leader() ?? leader).not.toBe(leader);
     expect(grantedTo(cluster, client, 'y')).toBeGreaterThan(token);
+    const release = client.release('x', token);
+    cluster.time.until(() => client.answers.has(release), 5_000, 'the release is answered');
+    expect(client.answers.get(release)?.kind).toBe('released');
     expect(cluster.failures(leader)).toMatchObject([{ code: 'REMOVED' }]);
   });
 });

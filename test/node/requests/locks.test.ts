@@ -32,6 +32,10 @@ describe('locks over three nodes', () => {
     cluster.time.until(() => rival.answers.get(waiting)?.kind === 'queued', 5_000, 'the rival waits');
 
     cluster.kill(leader);
+    cluster.untilReady([follower, other]);
+    // The new leader has executed everything before this grant, and the rival still waits.
+    grantedTo(cluster, rival, 'later');
+    expect(rival.answers.get(waiting)?.kind).toBe('queued');
     holder.release('x', token);
     cluster.time.until(() => rival.answers.get(waiting)?.kind === 'granted', 10_000, 'the rival is granted');
 
@@ -59,6 +63,9 @@ describe('locks over three nodes', () => {
     cluster.time.until(() => client.answers.has(1), 5_000, 'it is answered again');
 
     expect(client.token(1)).toBe(token);
+    // A second execution would wait in the queue, and get the lock now.
+    client.release('x', token);
+    expect(grantedTo(cluster, openOn(cluster, leader, 2), 'x')).toBe(token + 1);
   });
 
   it('has the same table on every node', () => {
