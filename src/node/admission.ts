@@ -4,6 +4,7 @@ import type { Logger } from '../platform/index.ts';
 import type { Hello, Packet, PeerHandlers, Refused, Rejection } from '../transport/index.ts';
 import { BlankWait } from './peers/blank-wait.ts';
 import type { LostCluster } from './peers/lost-cluster.ts';
+import { OneWayPeers } from './peers/one-way-peers.ts';
 import type { PeerRegistry } from './peers/peer-registry.ts';
 import { RefusalLog } from './peers/refusal-log.ts';
 import type { Replica } from './replica.ts';
@@ -19,6 +20,7 @@ interface AdmissionDeps {
   readonly now: () => number;
   /** How long a peer must refuse this node before that counts as a removal, in milliseconds. */
   readonly graceMs: number;
+  readonly electionTimeoutMs: number;
   /** Undefined if this node waits for its cluster for ever. */
   readonly lostCluster?: Pick<LostCluster, 'met' | 'isElsewhere'> | undefined;
   /** This node was removed. */
@@ -32,6 +34,7 @@ export class Admission implements PeerHandlers {
   readonly #deps: AdmissionDeps;
   readonly #refusals: RefusalLog;
   readonly #blankWait: BlankWait;
+  readonly #oneWayPeers: OneWayPeers;
   /** Since when a peer says that it does not know this node. */
   readonly #unknownSince = new Map<string, number>();
   /** When a peer said that last. One that was wrong may have ended before it could learn better. */
@@ -41,6 +44,7 @@ export class Admission implements PeerHandlers {
     this.#deps = deps;
     this.#refusals = new RefusalLog(deps.logger);
     this.#blankWait = new BlankWait(deps);
+    this.#oneWayPeers = new OneWayPeers({ ...deps, configuration: () => deps.replica()?.configuration.configuration });
   }
 
   /** What this node waits for while it is blank, and what to do about it. */
@@ -72,7 +76,7 @@ export class Admission implements PeerHandlers {
   }
 
   receive(from: MemberId, packet: Packet): void {
-    this.#deps.replica()?.receive(from, packet);
+    if (!this.#oneWayPeers.ignores(from, packet)) this.#deps.replica()?.receive(from, packet);
   }
 
   linkUp(member: MemberId, hello: Hello): void {
@@ -80,6 +84,7 @@ export class Admission implements PeerHandlers {
     this.#unknownSince.delete(peer);
     this.#deps.members.connected(hello);
     this.#refusals.connected(peer);
+    this.#oneWayPeers.connected(member);
     this.#deps.logger.debug({ peer }, 'a link to a peer is up');
     this.#deps.replica()?.reached(member);
   }

@@ -200,6 +200,7 @@ export class NodeLifecycle {
       removed: (text) => this.#removed(text),
       now: () => clock.now(),
       graceMs: 2 * this.#options.timings.electionTimeout,
+      electionTimeoutMs: this.#options.timings.electionTimeout,
     });
     this.#admission = admission;
     this.#transport = this.#options.transport(admission);

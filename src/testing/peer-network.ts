@@ -27,9 +27,10 @@ export interface PeerNetworkDeps {
 
 /**
  * A node opens two connections to each peer. `bulk` carries log entries and snapshots, and `control` all other messages.
- * `log` stands for log entries and snapshots on any connection, as if only small packets got through.
+ * `log` stands for log entries and snapshots on any connection, as if only small packets got through. `dial` stands for
+ * all connections that one node opens to the other, while those that the other one opens work.
  */
-export type Path = 'control' | 'bulk' | 'log';
+export type Path = 'control' | 'bulk' | 'log' | 'dial';
 
 const redialMs = 50;
 
@@ -70,7 +71,8 @@ export class PeerNetwork {
     const dial = (): void => {
       if (!process.isAlive) return;
       for (const [nodeId, dialled] of this.#dialled.get(process) ?? []) {
-        if (!process.links.has(nodeId) && !process.breaking.has(nodeId)) this.#poll(process, dialled);
+        if (process.links.has(nodeId)) this.#ping(process, nodeId);
+        else if (!process.breaking.has(nodeId)) this.#poll(process, dialled);
       }
       this.#deps.time.at(this.#deps.redialMs ?? redialMs, dial);
     };
@@ -126,6 +128,14 @@ export class PeerNetwork {
       this.breakLink(former, process.nodeId, false);
   }
 
+  /** A link whose port hangs breaks even if it is idle: after the pause before a ping, and the wait for its reply. */
+  #ping(process: SimulatedProcess, nodeId: string): void {
+    if (!this.#deps.isCut(process.nodeId, nodeId, 'dial')) return;
+    this.#deps.time.at(2 * keepaliveMs, () => {
+      if (process.isAlive && this.#deps.isCut(process.nodeId, nodeId, 'dial')) this.breakLink(process, nodeId, false);
+    });
+  }
+
   /** Dials the addresses of a peer in order until one succeeds. */
   #poll(process: SimulatedProcess, dialled: DialledPeer): void {
     if (process.clock.isStopped) return;
@@ -148,7 +158,7 @@ export class PeerNetwork {
     const peer = this.#deps.processAt(address);
     if (peer === undefined || process.handlers === undefined || peer.handlers === undefined) return 'unanswered';
     if (this.#isCutBetween(process, peer) || this.#isCutBetween(process, peer, 'control')) return 'unanswered';
-    if (peer.clock.isStopped) return 'unanswered';
+    if (peer.clock.isStopped || this.#deps.isCut(process.nodeId, peer.nodeId, 'dial')) return 'unanswered';
     const ours = process.handlers.hello();
     const refusedThere = peer.handlers.judge(ours, false);
     if (refusedThere !== undefined) {
@@ -206,6 +216,7 @@ export class PeerNetwork {
   #isLost(from: SimulatedProcess, to: SimulatedProcess, packet: Packet): boolean {
     const { isReply, isLog } = classify(packet);
     const [opener, other] = isReply ? [to, from] : [from, to];
+    if (this.#deps.isCut(opener.nodeId, other.nodeId, 'dial')) return true;
     const paths: readonly Path[] = !isLog
       ? ['control']
       : opener.withoutBulk.has(other.nodeId)

@@ -19,6 +19,7 @@ function admissionWith(deps: Partial<Deps>): Admission {
     level: () => 1,
   });
   return new Admission({
+    electionTimeoutMs: 1_000,
     members,
     logger: quiet,
     replica: () => undefined,

@@ -74,6 +74,8 @@ export type CountedEvent =
   | 'undetected copies'
   | 'broken links'
   | 'blocked connections'
+  | 'leaders that cannot be dialled'
+  | 'grants beside a leader that cannot be dialled'
   | 'moves'
   | 'moves of clients'
   | 'raised levels'

@@ -1,6 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const leadership = { tests: ['test/node/leader/leadership.test.ts'] };
+const oneWay = { tests: ['test/node/peers/one-way-peers.test.ts'] };
 const early = { tests: ['test/api/provider/early-calls.test.ts'] };
 
 /** Bugs of transfers of leadership, and of calls before a node has seen a leader. */
@@ -44,6 +45,22 @@ export const leadershipMutants: readonly Mutant[] = [
     find: '2 * this.#pause',
     plant: 'this.#pause',
     killer: leadership,
+  },
+  {
+    id: 'leader-that-cannot-be-dialled',
+    guard: 'a leader that its followers cannot dial is replaced',
+    in: 'Admission',
+    find: 'if (!this.#oneWayPeers.ignores(from, packet)) ',
+    plant: '',
+    killer: { ...oneWay, seeds: 200 },
+  },
+  {
+    id: 'last-leader-ignored',
+    guard: 'a node ignores a leader that it cannot dial only if the others can elect one',
+    in: 'OneWayPeers',
+    find: ' || !this.#canDoWithout(from)',
+    plant: '',
+    killer: oneWay,
   },
   {
     id: 'session-before-start',

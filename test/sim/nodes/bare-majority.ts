@@ -4,7 +4,7 @@ import type { NodeSimulation } from './node-simulation.ts';
 
 const lastingFaults = ['down', 'paused', 'hanging disk', 'isolated', 'deaf', 'mute', 'partly connected'] as const;
 
-type LastingFault = (typeof lastingFaults)[number];
+type LastingFault = (typeof lastingFaults)[number] | 'not to be dialled';
 
 /** The time for a grant: this many election timeouts, and at least `grantMs`. */
 const grantTimeouts = 40;
@@ -30,10 +30,15 @@ export class BareMajority {
     const simulation = this.#simulation;
     const { cluster, conditions, machines, nodeIds } = simulation;
     if (!conditions.faults.includes('bare-majority') || !machines.areQuorum(nodeIds)) return;
-    const majority = this.#chooseMajority();
+    const blocked = conditions.faults.includes('one-way-dialling') ? cluster.leader() : undefined;
+    const majority = this.#chooseMajority(blocked);
     const others = nodeIds.filter((id) => !majority.includes(id));
     if (others.length === 0) return;
-    const faults = new Map(others.map((id) => [id, cluster.isAlive(id) ? this.#stream.pick(lastingFaults) : 'down']));
+    const faults = new Map<string, LastingFault>(
+      others.map((id) => [id, cluster.isAlive(id) ? this.#stream.pick(lastingFaults) : 'down']),
+    );
+    const isLeaderBlocked = blocked !== undefined && faults.has(blocked);
+    if (isLeaderBlocked) faults.set(blocked, 'not to be dialled');
     const reached = majority.filter(() => this.#stream.chance(0.5));
     for (const [nodeId, fault] of faults) simulation.trace(nodeId, `stays ${fault}`);
     for (const nodeId of majority) this.#nemesis.revive(nodeId);
@@ -54,16 +59,20 @@ export class BareMajority {
       `${majority.join(' and ')} grant nothing within ${ms.toFixed(0)} ms: ${[...faults].join('; ')}`;
     simulation.checker.assert(isOver, 'L7', text);
     if (isGranted) simulation.count('grants by a bare majority');
+    if (isGranted && isLeaderBlocked) simulation.count('grants beside a leader that cannot be dialled');
     this.#heal(faults);
   }
 
-  /** In half of the runs it prefers the nodes with the oldest data, which have the most trouble. */
-  #chooseMajority(): readonly string[] {
+  /**
+   * In half of the runs it prefers the nodes with the oldest data, which have the most trouble. `unwanted` is left out if
+   * possible.
+   */
+  #chooseMajority(unwanted: string | undefined): readonly string[] {
     const { cluster, machines, nodeIds } = this.#simulation;
     const prefersOld = this.#stream.chance(0.5);
     const ranked = nodeIds.map((id) => {
       const term = prefersOld ? (cluster.disks.get(id)?.image.log?.hardState.term ?? 0) : 0;
-      return { id, rank: term + this.#stream.unit() };
+      return { id, rank: id === unwanted ? Number.POSITIVE_INFINITY : term + this.#stream.unit() };
     });
     let majority = nodeIds;
     for (const { id } of ranked.sort((one, other) => other.rank - one.rank)) {
@@ -78,6 +87,10 @@ export class BareMajority {
     if (fault === 'down') return this.#simulation.kill(nodeId);
     if (fault === 'paused') return cluster.pause(nodeId);
     if (fault === 'hanging disk') return void hanging.add(nodeId);
+    if (fault === 'not to be dialled') {
+      for (const other of nodeIds) cluster.cutOneWay(other, nodeId, 'dial');
+      return;
+    }
     for (const other of nodeIds) {
       if (other === nodeId || (fault === 'partly connected' && reached.includes(other))) continue;
       if (fault !== 'deaf') cluster.cutOneWay(nodeId, other);

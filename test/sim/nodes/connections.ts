@@ -36,3 +36,29 @@ export function cutConnections(simulation: NodeSimulation, isOver: () => boolean
   };
   recur();
 }
+
+/** Some or all peers cannot dial a node for a while, usually the leader. The connections that it opens itself work. */
+export function blockDialling(simulation: NodeSimulation, isOver: () => boolean): void {
+  const { cluster, conditions, nodeIds } = simulation;
+  if (!conditions.faults.includes('one-way-dialling') || nodeIds.length < 2) return;
+  const { electionTimeout } = conditions.timings;
+  const stream = new RandomStream(conditions.seed, 'blocked dialling');
+  const recur = (): void => {
+    cluster.time.at(stream.exponential(electionTimeout * 5), () => {
+      if (isOver()) return;
+      blockOne();
+      recur();
+    });
+  };
+  const blockOne = (): void => {
+    const leader = cluster.leader();
+    const to = leader !== undefined && stream.chance(0.7) ? leader : stream.pick(nodeIds);
+    const others = nodeIds.filter((id) => id !== to && stream.chance(0.8));
+    if (to === leader && others.length > 0) simulation.count('leaders that cannot be dialled');
+    for (const from of others) cluster.cutOneWay(from, to, 'dial');
+    cluster.time.at(stream.exponential(electionTimeout * 8), () => {
+      for (const from of others) cluster.mend(from, to, 'dial');
+    });
+  };
+  recur();
+}

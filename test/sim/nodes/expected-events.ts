@@ -66,6 +66,8 @@ export const expectedEvents: readonly CountedEvent[] = [
 /** Events that must occur at least once in a search of 1,000 seeds. */
 export const rareEvents: readonly CountedEvent[] = [
   'refusals by one node behind a balancer',
+  'leaders that cannot be dialled',
+  'grants beside a leader that cannot be dialled',
   'connections with grown limits',
   'added observers',
   'resizes',

@@ -2,7 +2,7 @@ import type { AdminOutcome } from '../../../src/gateway/index.ts';
 import { type NodeClock, RandomStream } from '../../../src/testing/index.ts';
 import { allShapes, linksCut } from '../partitions.ts';
 import { moveClients } from './client-moves.ts';
-import { cutConnections } from './connections.ts';
+import { blockDialling, cutConnections } from './connections.ts';
 import { freezeMachines } from './frozen-machine.ts';
 import { requestChange } from './member-requests.ts';
 import type { Recurring } from './node-conditions.ts';
@@ -64,6 +64,7 @@ export class NodeNemesis {
     this.#recur('stop', () => this.#withVictim((victim) => this.stopGracefully(victim)));
     this.#removeMembers();
     cutConnections(this.#simulation, () => this.#isOver);
+    blockDialling(this.#simulation, () => this.#isOver);
     freezeMachines(this.#simulation, () => this.#isOver);
     this.#endMoves = moveClients(this.#simulation);
   }

@@ -15,6 +15,7 @@ export const memberFaults = [
   'bare-majority',
   'leader-transfers',
   'avoided-leadership',
+  'one-way-dialling',
 ] as const;
 
 /** Faults that are drawn from random streams of their own. */
@@ -66,6 +67,7 @@ const chances: Readonly<Partial<Record<NodeFault, number>>> = {
   'long-timeouts': 0.35,
   'leader-transfers': 0.3,
   'avoided-leadership': 0.3,
+  'one-way-dialling': 0.15,
 };
 
 /**
