@@ -86,11 +86,12 @@ it('A process that takes over a shared node uses the newest files, not those of 
   await using next = await Holdfast.open({ ...options, shared: true });
   const takenOver = new Promise((resolve) => next.on('role', resolve));
 
-  install(issue('renewed'));
+  // Only the host follows the steps of a change of the authority.
+  install(issue('renewed', other), other.cert);
   await host.close();
   await takenOver;
 
-  const socket = connect({ host: '127.0.0.1', port, ca: root.cert });
+  const socket = connect({ host: '127.0.0.1', port, ca: other.cert });
   await once(socket, 'secureConnect');
   expect(socket.getPeerCertificate().subject.CN).toBe('renewed');
   socket.destroy();

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server } from 'node:tls';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Holdfast } from '../../src/index.ts';
 import { silentLogger, systemClock } from '../../src/platform/index.ts';
 import { checkClientOptions, checkNodeOptions, verifyTls } from '../../src/settings.ts';
@@ -19,7 +19,7 @@ import {
   root,
   working,
 } from './certificate-sets.ts';
-import { keyOn, ofAuthority } from './issuer.ts';
+import { keyOn, ofAuthority, ofNodeA } from './issuer.ts';
 
 afterAll(() => issuer.remove());
 
@@ -166,6 +166,62 @@ describe('A node', () => {
           ? Holdfast.open({ ...options, shared: true })
           : Holdfast.open(options);
     await expect(opening).rejects.toThrow('tls: cert: the chain');
+  });
+});
+
+describe('A running node', () => {
+  const both = root.cert + other.cert;
+  const foreign = { ...node({ by: other }), ca: other.cert };
+
+  function running(store: CertificateStore | undefined): CertificateStore | undefined {
+    const watch = store?.watch({ clock: systemClock, logger: silentLogger }, () => undefined);
+    onTestFinished(() => watch?.cancel());
+    return store;
+  }
+
+  it.each([
+    ['all files of another authority', plain, foreign],
+    ['a certificate of an authority that it did not trust before', plain, { ...foreign, ca: both }],
+    ['a ca without the authority of its former certificate', { ...plain, ca: both }, foreign],
+  ])('refuses %s, and names the steps of a change', async (_name, former, next) => {
+    expect(await reloadWith(running(storeOfNode(former)), next)).toMatch(/^kept.*three steps.*A restart takes/);
+  });
+
+  it('changes its authority by the steps of the manual', async () => {
+    const store = running(storeOfNode(plain));
+    for (const files of [{ ...plain, ca: both }, { ...foreign, ca: both }, foreign]) {
+      expect(await reloadWith(store, files)).toBe('replaced');
+    }
+  });
+
+  it('changes its authority in one step if its certificate has expired', async () => {
+    const expired = node({ from: -9, to: -1 });
+    const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() - 5 * 86_400_000);
+    const { certificates } = nodeTlsOf(written(expired), { nodeId: 'a', host: '127.0.0.1' });
+    now.mockRestore();
+    expect(await reloadWith(running(certificates), foreign)).toBe('replaced');
+  });
+
+  it('renews a self-signed certificate that is its own authority in one step', async () => {
+    const selfSigned = (): Files => {
+      const own = issuer.issue('a', { extensions: ofNodeA });
+      return { ...own, ca: own.cert };
+    };
+    expect(await reloadWith(running(storeOfNode(selfSigned())), selfSigned())).toBe('replaced');
+  });
+
+  it('accepts the root that its ca has lacked', async () => {
+    expect(await reloadWith(running(storeOfNode({ ...chained, ca: middle.cert })), chained)).toBe('replaced');
+  });
+
+  it('warns of the hosts that a renewal drops', async () => {
+    const store = running(storeOfNode(forHosts('IP:127.0.0.1,DNS:balancer.test,DNS:a.nodes.test')));
+    const warn = vi.fn();
+
+    written(forHosts('IP:127.0.0.1,DNS:*.nodes.test'));
+    await store?.reload({ clock: systemClock, logger: { ...silentLogger, warn } });
+
+    expect(warn.mock.calls).toEqual([[{ hosts: ['balancer.test'] }, expect.stringContaining('not for balancer.test')]]);
   });
 });
 

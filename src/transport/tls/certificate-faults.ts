@@ -27,11 +27,18 @@ export async function faultsOf(certificates: Certificates, use: CertificateUse):
   return [...authorityFaults(certificates), ...(await clientFaults(certificates, own))];
 }
 
+/** The files that a reload would replace. */
+export interface FormerFiles {
+  readonly current: Certificates;
+  readonly use: CertificateUse;
+  /** False if they were only read, perhaps long ago. They then say nothing about the files of the other nodes. */
+  readonly isInUse: boolean;
+}
+
 /** Why `next` must not replace `current`: something would fail that works now. Undefined if it may. */
 export async function objectionTo(
   next: Certificates,
-  current: Certificates,
-  use: CertificateUse,
+  { current, use, isInUse }: FormerFiles,
 ): Promise<string | undefined> {
   const faults = await faultsOf(next, use);
   const fatal = faults.find(({ severity }) => severity === 'fatal');
@@ -41,7 +48,38 @@ export async function objectionTo(
   if (present.some(({ part, severity }) => severity === 'fatal' || part === 'handshake')) return undefined;
   const added = faults.find(({ part }) => !present.some((each) => each.part === part));
   const text = added?.text ?? (use.kind === 'node' ? lostHosts(next, current, use) : undefined);
-  return text && `${text}. If that is intended, restart the process with these files`;
+  if (text !== undefined) return `${text}. If that is intended, restart the process with these files`;
+  // A self-signed certificate is its own authority, so each renewal replaces `ca`, also in the clients.
+  if (use.kind !== 'node' || !isInUse || (isOwnRoot(current) && isOwnRoot(next))) return undefined;
+  return (await shakeHands(next, current, present)) ? undefined : otherAuthority;
+}
+
+/** The hosts of the current certificate for which the next one is not valid. */
+export function droppedHosts({ lineage: [next] }: Certificates, current: Certificates): readonly string[] {
+  return hostsOf(current).filter((host) => next === undefined || !isValidFor(next, host.replace('*', 'any')));
+}
+
+const otherAuthority =
+  'nodes with the former files and this node would refuse each other, because the authority has changed. ' +
+  'Change it in three steps, each in all processes before the next: add the new authority to ca, replace cert and key, ' +
+  'and remove the former authority from ca. A restart takes these files as they are';
+
+/**
+ * Whether a node with the next files and one with the current files accept each other, whichever of them dials. A check
+ * does not count if it fails with the current files on both sides, too.
+ */
+async function shakeHands(
+  next: Certificates,
+  current: Certificates,
+  present: readonly CertificateFault[],
+): Promise<boolean> {
+  const passes = (part: CertificateFault['part'], code: string | undefined): boolean =>
+    code === undefined || present.some((each) => each.part === part);
+  const outcomes = await Promise.all([trialHandshake(next, current), trialHandshake(current, next)]);
+  return outcomes.every(
+    (outcome) =>
+      outcome.kind === 'completed' && passes('server', outcome.asServer) && passes('client', outcome.asClient),
+  );
 }
 
 async function nodeFaults(
@@ -96,12 +134,20 @@ function authorityFaults({ roots }: Certificates): readonly CertificateFault[] {
 }
 
 /** Clients that do not use an advertised host, as behind a balancer, use one of those in the current certificate. */
-function lostHosts({ lineage: [next] }: Certificates, { lineage: [current] }: Certificates, { host }: NodeUse) {
-  if (next === undefined || current === undefined || (host !== undefined && isValidFor(next, host))) return undefined;
-  const { dns, ips } = namesOf(current);
-  const hosts = [...dns, ...ips];
-  if (hosts.length === 0 || hosts.some((each) => isValidFor(next, each.replace('*', 'any')))) return undefined;
-  return `cert: clients would refuse this node: its certificate (${shownNames(next)}) is not for ${hosts.join(' or ')}`;
+function lostHosts(next: Certificates, current: Certificates, { host }: NodeUse): string | undefined {
+  const [own] = next.lineage;
+  if (own === undefined || (host !== undefined && isValidFor(own, host))) return undefined;
+  const hosts = hostsOf(current);
+  if (hosts.length === 0 || droppedHosts(next, current).length < hosts.length) return undefined;
+  return `cert: clients would refuse this node: its certificate (${shownNames(own)}) is not for ${hosts.join(' or ')}`;
+}
+
+const isOwnRoot = ({ lineage: [own], roots }: Certificates): boolean => own !== undefined && isAmong(own, roots);
+
+function hostsOf({ lineage: [own] }: Certificates): readonly string[] {
+  if (own === undefined) return [];
+  const { dns, ips } = namesOf(own);
+  return [...dns, ...ips];
 }
 
 /** Whether `ca` has a certificate of the chain, but no valid root of it. */

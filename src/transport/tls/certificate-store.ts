@@ -1,5 +1,5 @@
 import { type Clock, type Logger, messageOf, repeat, report, type Timer } from '../../platform/index.ts';
-import { faultsOf, objectionTo } from './certificate-faults.ts';
+import { droppedHosts, faultsOf, objectionTo } from './certificate-faults.ts';
 import { type CertificateSources, filesAt, filesNowAt } from './certificate-sources.ts';
 import { type CertificateFiles, type Certificates, type CertificateUse, readCertificates } from './certificates.ts';
 
@@ -81,8 +81,13 @@ export class CertificateStore {
       const files = await filesNowAt(this.#sources, this.#files);
       if (!areSame(files, this.#files)) {
         const next = readCertificates(files, this.#use, clock.wall());
-        const objection = await objectionTo(next, this.#current, this.#use);
+        const objection = await objectionTo(next, {
+          current: this.#current,
+          use: this.#use,
+          isInUse: this.#listeners.size > 0,
+        });
         if (objection !== undefined) throw new Error(objection);
+        this.#warnOfDroppedHosts(next, logger);
         this.#current = next;
         this.#files = files;
         logger.info({ expires: shownDate(next.expiresAt) }, 'other TLS certificates are in force');
@@ -96,6 +101,14 @@ export class CertificateStore {
       this.#lastError = text;
     }
     this.#warn(clock.wall(), logger);
+  }
+
+  /** No reason to refuse the files, because that is also how a host is given up on purpose. */
+  #warnOfDroppedHosts(next: Certificates, logger: Logger): void {
+    const hosts = this.#use.kind === 'node' ? droppedHosts(next, this.#current) : [];
+    if (hosts.length === 0) return;
+    const text = `the new TLS certificate is not for ${hosts.join(' or ')} any more: clients that connect there will refuse this node`;
+    logger.warn({ hosts }, text);
   }
 
   /** Once a day, and at once when the certificate expires. */

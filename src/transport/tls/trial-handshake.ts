@@ -9,20 +9,20 @@ export type TrialOutcome =
   | { readonly kind: 'failed'; readonly text: string };
 
 /**
- * Makes a TLS handshake in memory, with these certificates on both sides, as between two nodes that were given the same
- * files. Names are not checked. Never rejects.
+ * Makes a TLS handshake in memory. Without `ofClient`, it is as between two nodes that were given the same files. Names are
+ * not checked. Never rejects.
  */
-export async function trialHandshake(certificates: Certificates): Promise<TrialOutcome> {
+export async function trialHandshake(ofServer: Certificates, ofClient: Certificates = ofServer): Promise<TrialOutcome> {
   const near: Duplex = streamTo(() => far);
   const far: Duplex = streamTo(() => near);
   const sockets: TLSSocket[] = [];
   try {
     const accepted = new Promise<TLSSocket>((secured, reject) => {
-      new TlsAcceptor(certificates, { secured, failed: (_host, text) => reject(text) }).accept(far);
+      new TlsAcceptor(ofServer, { secured, failed: (_host, text) => reject(text) }).accept(far);
     });
     const client = connect({
       socket: near,
-      secureContext: certificates.context,
+      secureContext: ofClient.context,
       ALPNProtocols: [probeProtocol],
       // The handshake goes on after a refusal, so that both sides give their verdict.
       rejectUnauthorized: false,

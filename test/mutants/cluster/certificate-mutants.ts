@@ -39,6 +39,14 @@ export const certificateMutants: readonly Mutant[] = [
     killer: verdicts,
   },
   {
+    id: 'certificate-other-authority',
+    guard: 'a running node takes only files that shake hands with its former ones',
+    in: 'objectionTo',
+    find: '!isInUse ||',
+    plant: 'true ||',
+    killer: verdicts,
+  },
+  {
     id: 'certificate-removed-authority',
     guard: 'open connections are checked when an authority is removed, also an intermediate one',
     in: 'TlsAcceptor',
