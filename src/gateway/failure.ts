@@ -35,6 +35,12 @@ export const diskLow = (nodeId: string): Failure => ({
   text: `the disk of node ${nodeId} is almost full: free space on it; nothing new is locked through this node until then`,
 });
 
+/** What to do about a fleet that cannot get its majority back. */
+export const lostFleetRemedy: string =
+  'If most voters have lost their disks for good, stop, back up and wipe the other members, start all founders with ' +
+  'sealed (--sealed) and without founded (--founded), and run "holdfast restore": see "A lost majority" in ' +
+  'docs/runbook-fleet.md';
+
 /** Why a session was not opened, by the reason in the event of the lock table. */
 export const openFailures: Readonly<Record<(TableEvent & { readonly kind: 'session-refused' })['reason'], Failure>> = {
   'limit-exceeded': { code: 'LIMIT_EXCEEDED', text: 'the cluster has as many sessions as its limit allows' },

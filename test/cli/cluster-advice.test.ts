@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type Answer, adviceFor } from '../../src/cli/inspect/cluster-advice.ts';
+import { type Answer, adviceFor, adviceWithoutAnswers } from '../../src/cli/inspect/cluster-advice.ts';
 import type { NodeStatus } from '../../src/gateway/index.ts';
 
 const members = ['a', 'b', 'c'].map((id) => ({ id, address: `${id}:7400`, voter: true, matchIndex: undefined }));
@@ -94,4 +94,21 @@ it.each(['blank', 'down'] as const)('a fleet is not told to replace a node that 
   const leader = withStatus(answerOf('a', 'leader', 'a'), { founders: ['a', 'b', 'c'] });
 
   expect(adviceFor([leader, answerOf('b', 'follower', 'a'), answerOf('c', state)])).not.toContain('holdfast replace');
+});
+
+it.each(['blank', 'down'] as const)('a fleet whose majority is %s is told of founded and the restore', (state) => {
+  const survivor = withStatus(answerOf('a', 'candidate'), { founders: ['a', 'b', 'c'] });
+
+  const advice = adviceFor([survivor, answerOf('b', state), answerOf('c', state)]);
+
+  expect(advice).toMatch(/^nothing is granted.*without founded.*"holdfast restore".*runbook-fleet/);
+  expect(advice).not.toContain('holdfast replace');
+});
+
+it('if no endpoint listens, the advice names founded as a possible reason', () => {
+  const answers = [answerOf('a', 'down'), answerOf('b', 'down')];
+
+  expect(adviceWithoutAnswers(answers, { endpoints: 'a:7400,b:7400', connectTimeout: 3_000 })).toMatch(
+    /founded.*restore/,
+  );
 });

@@ -1,4 +1,4 @@
-import type { NodeStatus } from '../../gateway/index.ts';
+import { lostFleetRemedy, type NodeStatus } from '../../gateway/index.ts';
 import type { ClientFlags } from '../common/connect.ts';
 import { formatDuration } from '../common/duration.ts';
 import { endpointsDefault } from '../common/endpoints.ts';
@@ -48,7 +48,7 @@ export function adviceFor(answers: readonly Answer[]): string | undefined {
   if (voters.all.length === 0) return statuses.some(({ role }) => role === 'blank') ? unfounded(statuses) : undefined;
   const { running, blank, down, needed } = voters;
   if (statuses.every(({ leader }) => leader === undefined)) {
-    return running.length >= needed ? electing : withoutQuorum(voters);
+    return running.length >= needed ? electing : withoutQuorum(voters, isFleet(answers));
   }
   const isSealed = statuses.some((status) => status.isSealed === true);
   if (running.length === voters.all.length) return isSealed ? sealed : undefined;
@@ -85,12 +85,22 @@ function votersOf(answers: readonly Answer[]): Voters {
   return { all, running, blank, down, needed: Math.floor(all.length / 2) + 1 };
 }
 
-function withoutQuorum({ all, running, blank, down, needed }: Voters): string {
+function withoutQuorum({ all, running, blank, down, needed }: Voters, isOfFleet: boolean): string {
   const count = `nothing is granted: ${running.length} of ${all.length} voters run, and ${needed} are needed`;
-  return running.length + down.length < needed
+  const isLost = running.length + down.length < needed;
+  if (isOfFleet) {
+    const state = isLost
+      ? `The data of ${blank.join(' and ')} is lost`
+      : `Start ${down.join(' and ')} again. ${unseenFounders}`;
+    return `${count}. ${state}. ${lostFleetRemedy}`;
+  }
+  return isLost
     ? `${count}. The data of ${blank.join(' and ')} is lost, and "holdfast replace" needs a majority. If no disk comes back, ${beginAnew}`
     : `${count}. Start ${down.join(' and ')} again. If too many disks are lost for that, ${beginAnew}`;
 }
+
+const unseenFounders =
+  'With the option founded, a process that runs without data does not listen until there is a leader';
 
 const beginAnew = 'begin a new cluster with the data that is left: see "The majority is lost" in docs/backup.md';
 
@@ -145,6 +155,9 @@ export function adviceWithoutAnswers(
   if (isLockedOut(answers)) return 'this client has no access: check --tls-dir and --token-file, or their variables';
   if ((endpoints ?? process.env['HOLDFAST_ENDPOINTS']) === undefined) {
     return `${endpointsDefault} is only the default: name any node with --endpoints or HOLDFAST_ENDPOINTS`;
+  }
+  if (answers.length > 1 && answers.every((answer) => 'error' in answer && answer.error.includes('nobody listens'))) {
+    return `start the nodes. If they are a fleet and run already, see their logs. ${unseenFounders}; it may need a restore`;
   }
   if (!answers.some((answer) => 'error' in answer && isTimeout(answer.error))) return undefined;
   return `no node has answered in ${formatDuration(connectTimeout)}: if they are far away or busy, raise --connect-timeout`;

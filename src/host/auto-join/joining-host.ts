@@ -16,7 +16,7 @@ import type { CheckedNode, Health } from '../embedded/index.ts';
 import { healthOf, lockFor, measuredNode, memberDataIn, NodeHost, resetDataDir } from '../embedded/index.ts';
 import { ClusterSearch } from './cluster-search.ts';
 import { discovererOf } from './discovery.ts';
-import { JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';
+import { foundingIsForbidden, JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';
 import type { JoiningSettings } from './joining-settings.ts';
 import type { LocalNode } from './local-node.ts';
 import { StatusProbes } from './status-probes.ts';
@@ -224,10 +224,7 @@ function whyNot(
   if (ownOutage !== undefined) return ownOutage.text;
   if (lastSearch?.cluster !== undefined) return outage?.text ?? 'the cluster was found, but does not serve yet';
   const found = `no cluster was found at the founders (${names}) and ${lastSearch?.discovered ?? 0} discovered addresses`;
-  if (isFounded) {
-    const remedy = 'start its members. If their disks are lost for good, start all founders once without that option';
-    return `${found}, and the option founded (--founded) forbids a new one: ${remedy}`;
-  }
+  if (isFounded) return `${found}, and ${foundingIsForbidden}`;
   if (Object.hasOwn(founders, own.nodeId)) {
     return `${found}. A new one is founded when all founders run with empty data directories and reach each other: start them`;
   }

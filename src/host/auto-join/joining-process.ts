@@ -1,6 +1,6 @@
 import type { FleetConnection } from '../../client/index.ts';
 import { invariant } from '../../commands/index.ts';
-import { type Failure, leaveCluster } from '../../gateway/index.ts';
+import { type Failure, leaveCluster, lostFleetRemedy } from '../../gateway/index.ts';
 import { Backoff, type Clock, jittered, type Logger, type Random, type Timer } from '../../platform/index.ts';
 import type { CheckedNode } from '../embedded/index.ts';
 import { ClusterFollower } from './cluster-follower.ts';
@@ -32,6 +32,12 @@ export interface JoiningProcessDeps {
   /** Moves the data of a former member aside, so that the next node is blank. */
   readonly setAside: (done: () => void) => void;
 }
+
+/** Continues a sentence which says that no cluster was found. */
+export const foundingIsForbidden: string = `the option founded (--founded) forbids a new one: start its members. ${lostFleetRemedy}`;
+
+/** When a process with `founded` first logs that it finds no cluster, and how often after that, in milliseconds. */
+const adviceMs = { first: 30_000, again: 60_000 } as const;
 
 /** How often this process looks at its situation, in milliseconds. */
 const pollMs = 200;
@@ -93,6 +99,8 @@ export class JoiningProcess {
   /** The pause after a node has failed. It doubles with each failure in a row. */
   readonly #failurePause = new Backoff({ minMs: 1_000, maxMs: 60_000 });
   #hostAt = 0;
+  /** Undefined unless this process waits for a cluster that it must not found. */
+  #adviseAt: number | undefined;
   #refused: (failure: Failure) => void = () => undefined;
   #isClosed = false;
 
@@ -191,6 +199,7 @@ export class JoiningProcess {
     if (this.#isClosed) return;
     this.#timer?.cancel();
     this.#timer = this.#deps.clock.after(pollMs, () => this.#act());
+    this.#advise();
     const hosting = this.#hosting?.isStopping === false ? this.#hosting : undefined;
     if (hosting?.node !== undefined) this.#compare(hosting, hosting.node);
     if (hosting?.node?.runtime.isReady === true) return this.#serve(hosting.node);
@@ -199,6 +208,18 @@ export class JoiningProcess {
     this.#follower.follow(ownCluster, (result) => this.#searched(result));
     if (this.#hosting === undefined) this.#considerHosting();
     else this.#considerGivingUp(this.#hosting);
+  }
+
+  /** With `founded`, a process without data hosts no node until there is a leader, so no node says what it waits for. */
+  #advise(): void {
+    const { clock, logger, mayFound } = this.#deps;
+    const { cluster, lastSearch } = this.#follower;
+    const isAlone = this.#hosting === undefined && cluster === undefined && lastSearch?.foreign === undefined;
+    this.#adviseAt =
+      !mayFound && isAlone && this.#data === 'none' ? (this.#adviseAt ?? clock.now() + adviceMs.first) : undefined;
+    if (this.#adviseAt === undefined || clock.now() < this.#adviseAt) return;
+    this.#adviseAt = clock.now() + adviceMs.again;
+    logger.error({}, `this process has no data and finds no cluster with a leader, and ${foundingIsForbidden}`);
   }
 
   /** The node can serve, so this process uses it. */

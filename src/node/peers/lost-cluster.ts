@@ -1,5 +1,5 @@
 import { type Configuration, type Member, type MemberId, memberId, nodeIdOf } from '../../../raft/index.ts';
-import type { Failure } from '../../gateway/index.ts';
+import { type Failure, lostFleetRemedy } from '../../gateway/index.ts';
 import type { Clock, Timer } from '../../platform/index.ts';
 import type { Hello } from '../../transport/index.ts';
 
@@ -111,9 +111,7 @@ export class LostCluster {
     if (membership === undefined || membership.leader !== undefined || isOver) this.#ledAt = clock.now();
     if (membership === undefined || !isOver) return;
     const names = membership.configuration.voters.map(({ id }) => nodeIdOf(id)).join(', ');
-    const remedy =
-      'start them, or, if a majority has lost its disks for good, start all others with empty data directories';
-    leaderless(`no leader for ${leaderlessMs / 1_000} s. The voters are ${names}: ${remedy}`);
+    leaderless(`no leader for ${leaderlessMs / 1_000} s. The voters are ${names}: start them. ${lostFleetRemedy}`);
   }
 
   #isMember(member: MemberId): boolean {

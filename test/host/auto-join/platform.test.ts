@@ -152,10 +152,28 @@ describe('processes that are no founders leave when they close', () => {
 
 describe('with the option founded', () => {
   function startFounded(fleet: FleetSimulation, name: string): void {
-    const { cluster } = fleet;
+    const { cluster, journal } = fleet;
     const options = { name, cluster, founders: fleet.founders, ttlMs: 2_000, discover: () => [], mayFound: false };
-    fleet.processes.set(name, new FleetProcess(options));
+    fleet.processes.set(name, new FleetProcess({ ...options, journal }));
   }
+
+  it('all processes of a fleet that has lost its majority name the option and the restore in their logs', () => {
+    const fleet = running(3);
+    const advised = (): readonly string[] =>
+      founders.filter((name) =>
+        fleet.journal.story.some((line) => new RegExp(`${name}: .*without founded.*holdfast restore`).test(line)),
+      );
+    for (const name of ['p1', 'p2']) {
+      fleet.kill(name);
+      fleet.wipe(name);
+      startFounded(fleet, name);
+    }
+
+    fleet.run(20_000);
+    expect(advised()).toEqual([]);
+    fleet.run(45_000);
+    expect(advised()).toEqual(founders);
+  });
 
   it('founders without disks found no cluster, and the former one continues when its disks return', () => {
     const fleet = running(3);
