@@ -79,6 +79,7 @@ export abstract class LockError extends Error {
 
 /** A holder of a lock that a call has waited for. */
 export interface LockHolder {
+  /** The name of the lock. */
   readonly lock: string;
   /** The node id, or the label of a client. */
   readonly label: string;
@@ -86,6 +87,7 @@ export interface LockHolder {
   readonly node: string | null;
   /** Null if the holder has named none. */
   readonly owner: string | null;
+  /** The fencing token of the hold. */
   readonly token: number;
   /** Time of the grant in milliseconds since 1970, by the clock of the leader. */
   readonly since: number;
@@ -180,6 +182,7 @@ export interface ForcedBy {
 export class LockLostError extends LockError {
   readonly code = 'LOCK_LOST' as const;
   readonly retryable: boolean = false;
+  /** Why the hold has ended. */
   readonly reason: LossReason;
   /** Set only if `reason` is `forced`. */
   readonly by: ForcedBy | undefined;
@@ -214,7 +217,9 @@ export interface FencedErrorInit extends LockErrorInit {
 export class FencedError extends LockError {
   readonly code = 'FENCED' as const;
   readonly retryable: boolean = false;
+  /** The rejected fencing token. */
   readonly token: number;
+  /** The highest token that the resource has seen, if known. */
   readonly highestSeen: number | undefined;
 
   constructor(message: string, init: FencedErrorInit) {
@@ -298,6 +303,7 @@ export class NotHeldError extends LockError {
 export interface DeadlockStep {
   /** Null if the request has no owner. */
   readonly owner: string | null;
+  /** The name of the lock. */
   readonly lock: string;
 }
 

@@ -133,6 +133,7 @@ export interface SharedNodeOptions extends Omit<HoldfastOptions, 'shared'> {
  * and this can change while it holds locks. Unknown options are a TypeError.
  */
 export interface JoiningOptions extends Omit<HoldfastOptions, 'join' | 'members' | 'shared'> {
+  /** Selects this way of opening. See docs/fleets.md. */
   readonly join: 'auto';
   /** Different for each process, for example its host name. A process that comes back should have the same as before. */
   readonly nodeId: string;
@@ -162,6 +163,7 @@ export interface JoiningOptions extends Omit<HoldfastOptions, 'join' | 'members'
 export interface TlsOptions {
   /** The certificate, followed by those of intermediate authorities. It must be for TLS servers and clients. */
   readonly cert: string;
+  /** The private key of `cert`. */
   readonly key: string;
   /** The trusted root authorities: one certificate, or several during a change. */
   readonly ca: string;

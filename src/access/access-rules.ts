@@ -13,6 +13,7 @@ export type Permission = 'acquire' | 'inspect' | 'operate' | 'admin';
 export interface AccessRules {
   /** The SHA-256 of each token, as `holdfast token` prints it, by the name of its owner. */
   readonly tokens?: Readonly<Record<string, string>> | undefined;
+  /** A client may do what any rule for it allows. */
   readonly rules: readonly AccessRule[];
 }
 
@@ -20,10 +21,18 @@ export interface AccessRules {
 export interface AccessRule {
   /** Names of tokens, names in certificates, or `*` for everybody who may connect. */
   readonly who: string | readonly string[];
-  /** Lock names, or prefixes such as `invoices/*`; `*` means all. */
+  /**
+   * The locks and elections that they may acquire, and the registers that they may write: names, or prefixes such as
+   * `invoices/*`. `*` means all.
+   */
   readonly acquire?: readonly string[] | undefined;
+  /** The locks and registers that they may read, written like `acquire`. */
   readonly inspect?: readonly string[] | undefined;
+  /**
+   * The locks that they may release by force, and the semaphores whose limit they may change, written like `acquire`.
+   */
   readonly operate?: readonly string[] | undefined;
+  /** Whether they may change the cluster itself, such as its members, and make backups. Default false. */
   readonly admin?: boolean | undefined;
 }
 

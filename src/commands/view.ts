@@ -5,10 +5,13 @@ import type { LockKind, Mode } from './lock-mode.ts';
 export interface HolderView {
   /** 0 for a sticky hold whose session has ended and which was not taken over yet. */
   readonly session: SessionId;
+  /** The node id, or the label of a client. */
   readonly label: string;
   /** The node to which the session belongs; null for a remote client. */
   readonly node: string | null;
+  /** The fencing token of the hold. */
   readonly token: number;
+  /** How the lock is held. */
   readonly mode: Mode;
   /** Number of permits of a semaphore; 1 for other locks. */
   readonly permits: number;
@@ -28,14 +31,21 @@ export interface HolderView {
 export interface WaiterView {
   /** The next waiter to be granted has position 1. */
   readonly position: number;
+  /** The number of its session. */
   readonly session: SessionId;
+  /** The node id, or the label of a client. */
   readonly label: string;
+  /** The node to which the session belongs; null for a remote client. */
   readonly node: string | null;
+  /** The number of the request within its session. */
   readonly sequence: Sequence;
   /** `W` at the head of a queue may be an upgrade. Its session then also holds the lock in mode `U`. */
   readonly mode: Mode;
+  /** Number of permits of a semaphore; 1 for other locks. */
   readonly permits: number;
+  /** Null if the request has no owner. */
   readonly owner: string | null;
+  /** Null if the request has no metadata. */
   readonly metadata: string | null;
   /** Whether the hold will outlive its session. */
   readonly sticky: boolean;
@@ -49,7 +59,7 @@ export interface LockSummary {
   readonly kind: LockKind;
   /** Total number of permits of a semaphore; null for other locks. */
   readonly limit: number | null;
-  /** At most `viewMax` holders. */
+  /** At most 1,000 holders. */
   readonly holders: readonly HolderView[];
   /** Number of all waiters. */
   readonly waiting: number;
@@ -59,7 +69,7 @@ export interface LockSummary {
 
 /** A lock with its queue. */
 export interface LockView extends LockSummary {
-  /** The first waiters, at most `viewMax`. */
+  /** The first waiters, at most 1,000. */
   readonly queue: readonly WaiterView[];
 }
 

@@ -47,6 +47,7 @@ export interface WebLockInfo {
 
 /** All held locks and all waiting requests. */
 export interface WebLocksSnapshot {
+  /** One item for each holder. */
   readonly held: readonly WebLockInfo[];
   /** The requests for each lock are in the order of its queue. */
   readonly pending: readonly WebLockInfo[];

@@ -15,6 +15,7 @@ export type SqlColumns = Readonly<Record<string, unknown>>;
 
 /** Options of all guarded statements. */
 export interface GuardedStatement {
+  /** The kind of database. */
   readonly dialect: SqlDialect;
   /** The name of the table, or the parts of a qualified name, such as `['public', 'account']`. */
   readonly table: string | readonly string[];
@@ -26,6 +27,7 @@ export interface GuardedStatement {
 
 /** Updates the rows that match `where`. */
 export interface GuardedUpdate extends GuardedStatement {
+  /** The new values. */
   readonly set: SqlColumns;
   /** At least one column. A row must equal all values, and none can be null. */
   readonly where: SqlColumns;
@@ -35,6 +37,7 @@ export interface GuardedUpdate extends GuardedStatement {
 export interface GuardedUpsert extends GuardedStatement {
   /** The columns of a unique key, with their values. */
   readonly key: SqlColumns;
+  /** The values of the other columns. */
   readonly set: SqlColumns;
 }
 

@@ -5,13 +5,19 @@ import { BackendError } from '../errors.ts';
 /** The status of a node, for display. */
 export interface NodeStatus {
   readonly nodeId: string;
+  /** Undefined before the node is a member. */
   readonly clusterId: string | undefined;
+  /** Its role in Raft, or why it has none. A `blank` node has no data yet, and a `learner` does not vote. */
   readonly role: 'leader' | 'follower' | 'candidate' | 'learner' | 'blank' | 'quarantined' | 'failed' | 'stopped';
+  /** The Raft term. */
   readonly term: number;
   /** The node id of the leader, if this node knows one. */
   readonly leader: string | undefined;
+  /** The last log entry that this node knows to be committed. */
   readonly commitIndex: number;
+  /** The last log entry that its lock table contains. */
   readonly appliedIndex: number;
+  /** The members of the cluster, as this node knows them. */
   readonly members: readonly {
     readonly id: string;
     readonly address: string;

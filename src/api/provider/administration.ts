@@ -52,7 +52,9 @@ export interface RemoveMemberOptions extends SignalOptions {
 
 /** One member of the cluster. */
 export interface ClusterMember {
+  /** The node id. */
   readonly id: string;
+  /** `host:port`. */
   readonly address: string;
   /** A `standby` votes when it is needed, and an `observer` never. New members are standbys until they are up to date. */
   readonly role: 'leader' | MemberRole;
