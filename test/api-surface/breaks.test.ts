@@ -30,6 +30,7 @@ describe('a breaking API change', () => {
     ['a method that takes less', 'given', call([['number', 'string']], ['void']), call([['string']], ['void'])],
     ['a method that may give null', 'given', call([], ['Promise<T>']), call([], ['Promise<T>', 'Promise<null>'])],
     ['a callback that is told less', 'taken', call([['"a"', '"b"']], ['void']), call([['"a"']], ['void'])],
+    ['a callback that may return less', 'taken', ['() => A | B'], ['() => A']],
     ['a method that disappears', 'given', call([], ['void']), undefined],
   ])('is %s', (_what, direction, released, present) => {
     expect(between(direction, released, present)).not.toEqual([]);
@@ -38,6 +39,7 @@ describe('a breaking API change', () => {
   it.each<[string, Direction, Member | undefined, Member | undefined]>([
     ['a new option', 'taken', undefined, ['absent', 'number']],
     ['an option that accepts more', 'taken', ['number'], ['absent', 'number', 'string']],
+    ['a callback that may return more', 'taken', ['() => A'], ['() => A | B']],
     ['a new field', 'given', undefined, ['number']],
     ['a field that is always there', 'given', ['absent', 'null', 'number'], ['number']],
     ['a further name', 'given', ['"a"'], ['"a"', '"b"']],

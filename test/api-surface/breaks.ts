@@ -70,11 +70,21 @@ function callBreaks(released: Signature, present: Signature, direction: Directio
 
 /** Nothing may be missing, but that something may be absent; what is handed out may gain names and kinds only. */
 function valueBreaks(released: Values, present: Values, direction: Direction): readonly string[] {
-  const missing = released.filter((value) => !present.includes(value) && !(direction === 'given' && isNothing(value)));
+  const isKept = (value: string): boolean =>
+    present.includes(value) || (direction === 'taken' && present.some((other) => mayReturnMore(value, other)));
+  const missing = released.filter((value) => !isKept(value) && !(direction === 'given' && isNothing(value)));
   const found = missing.map((value) => (value === 'absent' ? ' has become required' : ` has lost ${value}`));
   if (direction === 'taken') return found;
   const surprising = present.filter((value) => !released.includes(value) && !isNameOrKind(value));
   return [...found, ...surprising.map((value) => ` may be ${value}, which callers do not expect`)];
+}
+
+/** Of a function that callers pass in: it gets the same arguments, and everything that it could return is still allowed. */
+function mayReturnMore(released: string, present: string): boolean {
+  const [takes, gives, ...more] = released.split(' => ');
+  const [presentTakes, presentGives = ''] = present.split(' => ');
+  if (gives === undefined || more.length > 0 || takes !== presentTakes) return false;
+  return gives.split(' | ').every((value) => presentGives.split(' | ').includes(value));
 }
 
 const isNothing = (value: string): boolean => /^(absent|null|undefined|Promise<(null|undefined)>)$/.test(value);
