@@ -4,7 +4,15 @@ import type { NodeStatus } from '../../gateway/index.ts';
 import type { MetricsFormat } from '../../metrics/index.ts';
 import type { SignalOptions } from '../arguments.ts';
 import type { EventSource } from '../event-source.ts';
-import type { LockHandle, TickOptions, TickResult } from '../locks/index.ts';
+import type {
+  AcquireOptions,
+  CompositeHandle,
+  LockHandle,
+  LockRequest,
+  Scope,
+  TickOptions,
+  TickResult,
+} from '../locks/index.ts';
 import type {
   AddMemberOptions,
   ClusterMember,
@@ -257,6 +265,16 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * @throws Rejects with {@link ConnectionError} if leadership has not moved within 10 seconds.
    */
   transferLeader(nodeId?: string, options?: SignalOptions): Promise<string>;
+
+  /** Like {@link LockProvider.useAll}, with both forms in one signature: the function, or the options and the function. */
+  useAll<T>(
+    requests: readonly LockRequest[],
+    first: AcquireOptions | undefined | Scope<CompositeHandle, T>,
+    second?: Scope<CompositeHandle, T>,
+  ): Promise<T>;
+
+  /** For `await using`: the same as `close`. */
+  [Symbol.asyncDispose](): Promise<void>;
 }
 
 /**

@@ -83,7 +83,7 @@ import {
 import { type BackupOptions, BackupReader, type RestoreOptions, Restorer } from './backups.ts';
 import { type Answered, ClusterCalls, type ClusterCallsDeps } from './cluster-calls.ts';
 import type { HoldfastProvider, ProviderEvents } from './holdfast-provider.ts';
-import type { GraceOptions } from './lock-provider.ts';
+import type { GraceOptions, LockProvider } from './lock-provider.ts';
 import { Shutdown } from './shutdown.ts';
 
 /** What distinguishes the kinds of providers. `Provider` builds everything else from it. */
@@ -111,7 +111,7 @@ const providerEvents: readonly (keyof ProviderEvents)[] = [
  * The base class of nodes and clients: all their common calls, on top of a gateway. `LockProvider` and `HoldfastProvider`
  * describe these calls.
  */
-export class Provider extends EventSource<ProviderEvents> implements HoldfastProvider {
+export class Provider extends EventSource<ProviderEvents> implements HoldfastProvider, LockProvider {
   readonly #deps: ProviderDeps;
   readonly #pool: SessionPool;
   readonly #context: LockContext;
