@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { flagName, variableName } from '../../src/cli/common/setting-names.ts';
 import { settingKeys } from '../../src/cli/serve/setting-table.ts';
+import { serveSettings } from '../../src/cli/serve/settings.ts';
 import { defaultNodeLimits } from '../../src/node/options.ts';
 import { checkClientOptions, checkNodeOptions } from '../../src/settings.ts';
 import { membersOf } from './declarations.ts';
@@ -8,25 +9,28 @@ import { document, rowsOf, sectionOf } from './markdown.ts';
 
 const plain = (cell: string | undefined): string => (cell ?? '').replaceAll('`', '');
 
+/** The cells of the table under a heading, without its head. */
+const cellsUnder = (heading: string): readonly (readonly string[])[] =>
+  rowsOf(sectionOf(document('docs/configuration.md'), `## ${heading}`))
+    .slice(2)
+    .map((cells) => cells.map(plain));
+
 interface Row {
   readonly option: string;
-  readonly flag: string;
-  readonly variable: string;
-  readonly fileKey: string;
   readonly default: string;
   readonly range: string;
 }
 
-/** The rows of the table under a heading, without its head. */
-function tableUnder(heading: string, columns: readonly (keyof Row)[]): readonly Row[] {
-  const empty = { option: '', flag: '', variable: '', fileKey: '', default: '', range: '' };
-  return rowsOf(sectionOf(document('docs/configuration.md'), `## ${heading}`))
-    .slice(2)
-    .map((cells) => ({ ...empty, ...Object.fromEntries(columns.map((column, at) => [column, plain(cells[at])])) }));
-}
+/** The example `limits: { keptEvents: 7 }` stands for the option `limits.keptEvents`. */
+const optionsUnder = (heading: string): readonly Row[] =>
+  cellsUnder(heading).map(([example = '', , fallback = '', range = '']) => ({
+    option: example.replace('limits: { ', 'limits.').replace(/:.*/, ''),
+    default: fallback,
+    range,
+  }));
 
-const nodes = tableUnder('Nodes', ['option', 'flag', 'variable', 'fileKey', 'default', 'range']);
-const clients = tableUnder('Clients', ['option', 'flag', 'variable', 'default', 'range']);
+const nodes = optionsUnder('Nodes');
+const clients = optionsUnder('Clients');
 
 const numberIn = (text: string | undefined): number => Number((text ?? '').replaceAll(',', ''));
 
@@ -58,7 +62,7 @@ describe('the configuration page', () => {
   it('has a row for each option of a node, and no other', () => {
     const options = membersOf('HoldfastOptions').filter((option) => option !== 'limits');
     const limits = membersOf('LimitOptions').map((option) => `limits.${option}`);
-    const documented = nodes.map(({ option }) => option).filter((option) => option !== '');
+    const documented = nodes.map(({ option }) => option);
 
     expect(limits.length).toBeGreaterThan(3);
     expect([...documented].sort()).toEqual([...options, ...limits].sort());
@@ -68,15 +72,17 @@ describe('the configuration page', () => {
     expect(clients.map(({ option }) => option).sort()).toEqual([...membersOf('ConnectOptions')].sort());
   });
 
-  it('has the flag, variable and file key of each setting of the program', () => {
-    const documented = nodes.filter(({ fileKey }) => fileKey !== '');
+  it('has a valid example and the variable of each setting of serve, in the order of --help', () => {
+    const rows = cellsUnder('serve').map(([example = '', variable]) => ({
+      words: example.replaceAll("'", '').split(' '),
+      variable,
+    }));
 
-    expect(settingKeys.length).toBeGreaterThan(10);
-    expect(documented.map(({ fileKey }) => fileKey).sort()).toEqual([...settingKeys].sort());
-    for (const { option, flag, variable, fileKey } of documented) {
-      expect({ flag, variable }).toEqual({ flag: flagName(fileKey), variable: variableName(fileKey) });
-      if (option !== '') expect(option.replace('limits.', '')).toBe(fileKey);
-    }
+    expect(rows.map(({ words, variable }) => [words[0], variable])).toEqual(
+      settingKeys.map((key) => [flagName(key), variableName(key)]),
+    );
+    const flags = Object.fromEntries(settingKeys.map((key, at) => [key, rows[at]?.words[1] ?? true]));
+    expect(() => serveSettings(flags, {})).not.toThrow();
   });
 
   it.each([...numeric(nodes, withNodeOption), ...numeric(clients, withClientOption)])(

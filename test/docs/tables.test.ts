@@ -44,12 +44,20 @@ describe('the table', () => {
     expect(documented.filter((kind) => errorOf(kind) === errorOf('no-such-kind'))).toEqual([]);
   });
 
-  it('of limits matches the values in the code', () => {
-    const { text } = sectionOf(document('docs/configuration.md'), '## Cluster limits');
-    const { holdsPerSessionMax, waitersPerSessionMax, sessionsMax, locksMax, stickyMax, registersMax } =
-      defaultTableLimits;
-    const numbers = [holdsPerSessionMax, waitersPerSessionMax, sessionsMax, locksMax, stickyMax, registersMax];
+  it('of limits has each limit of the lock table beside what it limits', () => {
+    const rows = rowsOf(sectionOf(document('docs/configuration.md'), '## Cluster limits'));
+    const documented = rows
+      .filter(([, , error]) => error === '`LIMIT_EXCEEDED`')
+      .map(([limit = '', what = '']) => [what.replace(/^\[(.*?)\].*/, '$1'), Number(limit.replaceAll(',', ''))]);
 
-    for (const number of numbers) expect(text).toContain(number.toLocaleString('en-US'));
+    expect(Object.fromEntries(documented)).toEqual({
+      sessions: defaultTableLimits.sessionsMax,
+      'holds of one session': defaultTableLimits.holdsPerSessionMax,
+      'waiting requests of one session': defaultTableLimits.waitersPerSessionMax,
+      locks: defaultTableLimits.locksMax,
+      'sticky holds': defaultTableLimits.stickyMax,
+      registers: defaultTableLimits.registersMax,
+      'bytes in the names and values of all registers': defaultTableLimits.registerBytesMax,
+    });
   });
 });
