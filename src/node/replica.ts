@@ -203,20 +203,13 @@ export class Replica {
   start(): void {
     this.#recordLevel();
     const { pendingRequests, watches, queries } = this.#deps;
-    const { deadlines, proposals } = this.#leaderServices;
+    const leader = this.#leaderServices;
     const copyCheck: TableListener = { onEvent: (event) => this.#refuseCopy(event) };
-    this.#applier.subscribe(
-      this.#leaderServices,
-      copyCheck,
-      this.#revocations,
-      this.#waiting,
-      pendingRequests,
-      watches,
-    );
+    this.#applier.subscribe(leader, copyCheck, this.#revocations, this.#waiting, pendingRequests, watches);
     const dueQueries: RequestSource = { flush: (now) => queries.flush(now, this.#reads, this.#applier) };
     // The forwarder is first, because it leaves requests to the others only at the leader. Proposals are last, so that
     // one entry has all commands of a turn.
-    this.driver.start([this.#forwarder, deadlines, dueQueries, this.admin, this.#leaderServices, proposals]);
+    this.driver.start([this.#forwarder, leader, dueQueries, this.admin, leader.proposals]);
   }
 
   /** Messages are dropped after the node has stopped. */
@@ -296,7 +289,7 @@ export class Replica {
     return {
       requests: pendingRequests,
       proposals: this.#leaderServices.proposals,
-      deadlines: this.#leaderServices.deadlines,
+      deadlines: this.#leaderServices,
       waiting: this.#waiting,
       reads: this.#reads,
       revocations: this.#revocations,
@@ -311,7 +304,7 @@ export class Replica {
     return {
       installing: (write) => this.#installer.begin(write),
       installed: (write) => this.#installer.load(write),
-      proposalAnswered: (answer) => this.#leaderServices.answered(answer),
+      proposalAnswered: (answer) => this.#leaderServices.proposals.answered(answer),
       sendSnapshot: (to) => this.#snapshots.send(to, this.#core.term),
       isIdle: () => this.#core.role === 'follower' && this.#deps.pendingRequests.isEmpty,
       turnEnded: (now) => this.#turnEnded(now),
@@ -323,7 +316,7 @@ export class Replica {
     const [status, former] = [this.#core, this.#status];
     const isOtherLeader = status.leader !== former.leader || status.term !== former.term;
     if (isOtherLeader || status.configIndex !== former.configIndex) this.#status = this.#core.status;
-    this.#leaderServices.turnEnded(status, this.applied, now);
+    this.#leaderServices.turnEnded(this.applied, now);
     if (isOtherLeader) this.#leaderChanged(this.#status);
     if (former.role === 'leader' && status.role !== 'leader') this.#snapshots.stopSending();
     if (this.#isSnapshotUndecided) this.#snapshots.decided(this.#installer.isUnderWay);

@@ -1,16 +1,21 @@
 import type { CoreStatus, MemberId } from '../../../raft/index.ts';
-import type { CommandFilter } from '../../commands/index.ts';
-import { type Command, type Founders, fleetTtlMsMax, type SessionId, type TableEvent } from '../../commands/index.ts';
+import {
+  type Command,
+  type CommandFilter,
+  type Founders,
+  fleetTtlMsMax,
+  type SessionId,
+  type TableEvent,
+  tokenFloor,
+} from '../../commands/index.ts';
 import type { AdminOutcome, AdminRequest } from '../../gateway/index.ts';
 import type { Table } from '../../table/index.ts';
 import type { LevelledRequest } from '../levels/levelled-changes.ts';
 import type { RuntimeOptions } from '../options.ts';
-import { FirstSeal } from './first-seal.ts';
-import { FirstTokens } from './first-tokens.ts';
 import { FounderRecord } from './founder-record.ts';
 import { ReturnWait } from './return-wait.ts';
 
-interface ClusterBeginningsDeps {
+interface BootstrapDeps {
   readonly options: RuntimeOptions;
   readonly table: () => Table;
   readonly status: () => CoreStatus;
@@ -24,25 +29,23 @@ interface ClusterBeginningsDeps {
   readonly askMember: (member: MemberId, request: AdminRequest, done: (outcome: AdminOutcome) => void) => void;
 }
 
-/** What the leader of a new cluster does before the first session: it seals it, chooses the first token, and records founders. */
-export class ClusterBeginnings {
-  readonly #deps: ClusterBeginningsDeps;
-  readonly #tokens: FirstTokens | undefined;
-  readonly #seal: FirstSeal | undefined;
+/**
+ * What the leader of a new or returning cluster does before the first session: it seals the cluster, chooses the first token,
+ * records the founders, and waits for the sessions of another cluster to end. This is no `Duty`, because a follower must
+ * watch too, and because the waits go on when a node is elected again.
+ */
+export class Bootstrap {
+  readonly #deps: BootstrapDeps;
+  readonly #tokens: FirstChange | undefined;
+  readonly #seal: FirstChange | undefined;
   readonly #founders: FounderRecord | undefined;
   readonly #wait: ReturnWait;
 
-  constructor(deps: ClusterBeginningsDeps) {
+  constructor(deps: BootstrapDeps) {
     const { options, table, status, isFounder, ask } = deps;
     const { clock, logger, founders } = options;
     this.#deps = deps;
-    if (options.isSealed === true) {
-      this.#seal = new FirstSeal({
-        table,
-        seal: (done) => ask({ kind: 'seal' }, done),
-        failed: ({ text }) => logger.warn({}, `this new cluster waits until it can be sealed: ${text}`),
-      });
-    }
+    if (options.isSealed === true) this.#seal = firstSeal(deps);
     this.#wait = new ReturnWait({
       clock,
       table,
@@ -63,14 +66,7 @@ export class ClusterBeginnings {
       });
     }
     // The record of the founders raises the tokens, too.
-    if (options.hasTimedTokens === true && founders === undefined) {
-      this.#tokens = new FirstTokens({
-        table,
-        wall: () => clock.wall(),
-        raise: (above, done) => ask({ kind: 'tokens', above }, done),
-        failed: ({ text }) => logger.warn({}, `this new cluster begins with token 1: ${text}`),
-      });
-    }
+    if (options.hasTimedTokens === true && founders === undefined) this.#tokens = firstTokens(deps);
   }
 
   /** Undefined unless this is the cluster of a fleet. A member of one can also have been started with `members`. */
@@ -142,5 +138,75 @@ export class ClusterBeginnings {
     if (this.#fleet === undefined) this.#wait.sweepWithoutFounders(this.#deps.status(), now);
     else this.#wait.sweep(this.#deps.status(), now);
     if (this.#deps.status().leads) this.#founders?.sweep(now);
+  }
+}
+
+/**
+ * Seals a new cluster before its first session, if its nodes were started with `sealed`. The seal is part of the lock table,
+ * so a new leader has it too.
+ */
+const firstSeal = ({ options, table, ask }: BootstrapDeps): FirstChange =>
+  new FirstChange({
+    isNeeded: () => table().seal.phase === 'none' && !table().hasHadSessions,
+    isOptional: false,
+    ask: (done) => ask({ kind: 'seal' }, done),
+    failed: (text) => options.logger.warn({}, `this new cluster waits until it can be sealed: ${text}`),
+  });
+
+/**
+ * Lets a new cluster begin with a token that follows from the time. So it is above all tokens of a cluster whose disks were
+ * lost, and resources that remember those accept the new holders. The clock decides nothing else: if it is behind, the
+ * resources reject the new tokens. Clusters that have had sessions keep their small tokens.
+ */
+const firstTokens = ({ options, table, ask }: BootstrapDeps): FirstChange =>
+  new FirstChange({
+    isNeeded: () => table().lastToken === 0 && !table().hasHadSessions,
+    isOptional: true,
+    ask: (done) => ask({ kind: 'tokens', above: tokenFloor(options.clock.wall()) }, done),
+    failed: (text) => options.logger.warn({}, `this new cluster begins with token 1: ${text}`),
+  });
+
+interface FirstChangeDeps {
+  /** Whether the lock table is new, and lacks the change. */
+  readonly isNeeded: () => boolean;
+  /** The cluster begins without the change if it is refused for another reason than a lost connection or leader. */
+  readonly isOptional: boolean;
+  readonly ask: (done: (outcome: AdminOutcome) => void) => void;
+  /** Called once for each new reason. */
+  readonly failed: (text: string) => void;
+}
+
+/** A change that a new cluster needs before its first session. The leader tries it once per heartbeat interval. */
+class FirstChange {
+  readonly #deps: FirstChangeDeps;
+  #state: 'idle' | 'asked' | 'paused' | 'over' = 'idle';
+  #lastReported: string | undefined;
+
+  constructor(deps: FirstChangeDeps) {
+    this.#deps = deps;
+  }
+
+  /** Whether sessions must wait, so that nothing is granted before. */
+  get isPending(): boolean {
+    return this.#state !== 'over' && this.#deps.isNeeded();
+  }
+
+  /** Call it at the end of each turn in which this node leads. */
+  lead(): void {
+    const { isNeeded, isOptional, ask, failed } = this.#deps;
+    if (this.#state !== 'idle' || !isNeeded()) return;
+    this.#state = 'asked';
+    ask((outcome) => {
+      const isTransient = !outcome.ok && outcome.failure.code === 'CONNECTION';
+      this.#state = isOptional && !isTransient ? 'over' : 'paused';
+      if (outcome.ok || isTransient || outcome.failure.text === this.#lastReported) return;
+      this.#lastReported = outcome.failure.text;
+      failed(outcome.failure.text);
+    });
+  }
+
+  /** Call it once per heartbeat interval. */
+  sweep(): void {
+    if (this.#state === 'paused') this.#state = 'idle';
   }
 }

@@ -1,38 +1,25 @@
-import type { Configuration, Core, CoreStatus, MemberId, ProposalAnswer, Term } from '../../../raft/index.ts';
-import {
-  type Command,
-  type CommandFilter,
-  type Founders,
-  knownLevels,
-  type TableEvent,
-  tokenFloor,
-} from '../../commands/index.ts';
-import type { AdminOutcome, AdminRequest, LeadQuestion } from '../../gateway/index.ts';
-import type { Clock } from '../../platform/index.ts';
-import type { Table } from '../../table/index.ts';
-import { ClusterBeginnings } from '../bootstrap/bootstrap.ts';
+import type { Configuration, Core } from '../../../raft/index.ts';
+import type { Command, CommandFilter, Founders, TableEvent } from '../../commands/index.ts';
+import type { AdminOutcome, AdminRequest, BeatHandler, LeadQuestion, SessionHeartbeat } from '../../gateway/index.ts';
+import type { Logger } from '../../platform/index.ts';
+import { Bootstrap } from '../bootstrap/bootstrap.ts';
 import type { Driver } from '../driver/driver.ts';
-import { membersBelow } from '../levels/level-support.ts';
-import { RaiseRequests } from '../levels/levelled-changes.ts';
-import { MemberDuties } from '../membership/member-duties.ts';
-import type { RuntimeOptions } from '../options.ts';
+import type { DutyDeps, LeadershipEnd } from '../duty.ts';
+import { AddressPauses } from '../membership/address-writer.ts';
+import type { ProposeChange } from '../membership/member-proposals.ts';
+import { Replacements } from '../membership/replacements.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
 import type { PendingRequests } from '../requests/pending-requests.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 import { isDiskLow, makesTableGrow } from '../status/disk-watch.ts';
 import { EnqueueDelay } from './enqueue-delay.ts';
 import { answerToLeadQuestion } from './fitness-to-lead.ts';
-import { reportForce } from './forced-ends.ts';
-import { LeaderTransfers } from './leader-transfers.ts';
+import { type DutyRequest, Leadership, type LeadershipDeps } from './leadership.ts';
 import { LeadershipAvoidance } from './leadership-avoidance.ts';
-import { LockDelayTimers } from './lock-delay-timers.ts';
 import { LoopWatch } from './loop-watch.ts';
-import { MaxHoldTimers } from './max-hold-timers.ts';
 import { ProposalBatcher } from './proposal-batcher.ts';
-import { SessionDeadlines } from './session-deadlines.ts';
 
-export interface LeaderServicesDeps {
-  readonly options: RuntimeOptions;
+export interface LeaderServicesDeps extends Pick<DutyDeps, 'options' | 'table' | 'askMember'> {
   readonly core: Core;
   readonly driver: Driver;
   readonly reads: ReadBarriers;
@@ -40,8 +27,6 @@ export interface LeaderServicesDeps {
   readonly members: PeerRegistry;
   readonly isFounder: boolean;
   readonly loggedFounders: Founders | undefined;
-  readonly table: () => Table;
-  readonly askMember: (member: MemberId, request: AdminRequest, done: (outcome: AdminOutcome) => void) => void;
 }
 
 /** The text must differ from that of release 0.2.0, which `ReturnWait` recognises by it. */
@@ -51,157 +36,132 @@ const notLeader: AdminOutcome = {
 };
 
 /**
- * The duties of a leader: proposes commands, enforces the deadlines of sessions, holds and lock delays, changes the
- * members, and hands leadership on.
+ * The part of a node that can lead. It has a `Leadership` for each term in which the node leads. It also has the parts that
+ * cannot be a `Duty`, because they watch as a follower too, or must remember earlier terms.
  */
 export class LeaderServices {
   readonly proposals: ProposalBatcher;
-  readonly deadlines: SessionDeadlines;
   readonly #deps: LeaderServicesDeps;
-  readonly #clock: Clock;
-  readonly #holdTimers: MaxHoldTimers;
-  readonly #delayTimers: LockDelayTimers;
-  readonly #members: MemberDuties;
-  readonly #raises: RaiseRequests;
-  readonly #beginnings: ClusterBeginnings;
+  readonly #bootstrap: Bootstrap;
+  readonly #replacements: Replacements;
   readonly #loopWatch: LoopWatch;
-  readonly #transfers: LeaderTransfers;
   readonly #avoidance: LeadershipAvoidance | undefined;
+  readonly #leadershipDeps: LeadershipDeps;
+  #leadership: Leadership | undefined;
 
   constructor(deps: LeaderServicesDeps) {
-    const { core, options, table, reads, requests } = deps;
+    const { core, options, members, driver } = deps;
+    const dutyDeps = this.#dutyDeps(deps);
+    const proposeChange: ProposeChange = (change, done) => driver.feed({ ...change, id: this.proposals.expect(done) });
     this.#deps = deps;
-    this.#clock = options.clock;
     this.proposals = this.#newBatcher();
-    this.deadlines = new SessionDeadlines({
-      table,
-      clock: options.clock,
-      reads,
-      requests,
-      stallMs: options.timings.electionTimeout / 2,
-      serves: (session) => this.#beginnings.serves(session),
-      expire: (session, version, refused) => this.#propose({ kind: 'expire', session, version }, refused),
-    });
-    this.#holdTimers = new MaxHoldTimers(table, (command, refused) => this.#propose(command, refused));
-    this.#delayTimers = new LockDelayTimers(table, (command, refused) => this.#propose(command, refused));
-    this.#raises = new RaiseRequests({
-      table,
-      levels: options.levels ?? knownLevels,
-      below: (level) => membersBelow(level, core.configuration, deps.members),
-      propose: (command, refused) => this.#propose(command, refused),
-      firstToken: () => (options.hasTimedTokens === true ? tokenFloor(options.clock.wall()) : 0),
-      wake: () => deps.driver.wake(),
-    });
-    this.#beginnings = new ClusterBeginnings({
-      options,
-      table,
-      status: () => core.status,
-      isFounder: deps.isFounder,
-      boot: deps.members.boot,
-      loggedFounders: deps.loggedFounders,
-      askMember: deps.askMember,
-      ask: (request, done) => this.#raises.start(request, this.#present, done),
-    });
-    this.#members = new MemberDuties({
+    this.#bootstrap = new Bootstrap({
       ...deps,
-      takeId: () => this.proposals.takeId(),
-      awaitsFounders: () => this.#beginnings.fixesVoters,
-      writeSettings: (settings, done) => this.#raises.start({ kind: 'settings', settings }, this.#present, done),
+      status: dutyDeps.status,
+      boot: members.boot,
+      ask: (request, done) => this.#askDuty(request, done),
     });
-    this.#loopWatch = new LoopWatch(options, deps.driver);
-    this.#transfers = new LeaderTransfers({
-      status: () => core.status,
-      electionTimeout: options.timings.electionTimeout,
-      introductionOf: (member) => deps.members.introductionOf(member),
-      askMember: deps.askMember,
-      handTo: (to) => deps.driver.feed({ kind: 'transfer', to }),
-    });
-    this.#avoidance = options.avoidsLeadership === true ? this.#newAvoidance() : undefined;
+    this.#replacements = new Replacements({ ...dutyDeps, members, proposeChange });
+    this.#loopWatch = new LoopWatch(options, driver);
+    if (options.avoidsLeadership === true) {
+      this.#avoidance = new LeadershipAvoidance({ ...dutyDeps, isBeginning: () => this.#bootstrap.opensNoSession });
+    }
+    this.#leadershipDeps = {
+      ...dutyDeps,
+      core,
+      members,
+      proposeChange,
+      reads: deps.reads,
+      bootstrap: this.#bootstrap,
+      replacements: this.#replacements,
+      addressPauses: new AddressPauses(),
+      handTo: (to) => driver.feed({ kind: 'transfer', to }),
+    };
   }
 
-  /** See `ClusterBeginnings.awaitsSeal`. */
+  /** See `Bootstrap.awaitsSeal`. */
   get awaitsSeal(): boolean {
-    return this.#beginnings.awaitsSeal;
+    return this.#bootstrap.awaitsSeal;
   }
 
-  /** Changes the cluster itself, if this node leads. */
+  /** Answers the questions of other members in every role. Changes the cluster only if this node leads. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {
     if (request.kind === 'can-lead') return done(this.#answerTo(request));
-    const answer = this.#beginnings.answerTo(request);
+    const answer = this.#bootstrap.answerTo(request);
     if (answer !== undefined) return done(answer);
+    if (request.kind !== 'replace') return this.#askDuty(request, done);
     if (this.#deps.core.role !== 'leader') return done(notLeader);
-    switch (request.kind) {
-      case 'level':
-      case 'tokens':
-      case 'unseal':
-      case 'restore':
-        return this.#raises.start(request, this.#present, done);
-      case 'transfer':
-        return this.#transfers.request(
-          request,
-          { mayAvoid: this.#avoidance !== undefined, now: this.#clock.now() },
-          done,
-        );
-      case 'replace':
-        return this.#members.replace(request.nodeId, done);
-      default:
-        return this.#members.administer(request, done);
-    }
+    this.#replacements.start(request.nodeId, done);
   }
 
-  /** Adds the commands of administrators to the proposals of this turn. */
+  /** Takes heartbeats of sessions. `handler` gets those that are acknowledged, which only a leader does. */
+  beat(beats: readonly SessionHeartbeat[], handler: BeatHandler): void {
+    this.#leadership?.beat(beats, handler);
+  }
+
+  /** Call it in each turn, after a follower has forwarded its own heartbeats and before `proposals.flush`. */
   flush(now: number): void {
-    this.#raises.propose(this.#deps.core, now);
-  }
-
-  answered(answer: ProposalAnswer): void {
-    if (!this.proposals.answered(answer)) this.#members.answered(answer);
+    const { requests } = this.#deps;
+    const own = requests.takeBeats();
+    if (own.length > 0) this.beat(own, (beats) => requests.beatsAcknowledged(beats));
+    this.#leadership?.flush(now);
   }
 
   onEvent(event: TableEvent): void {
-    if (event.kind === 'session-opened') this.deadlines.opened(event.session, event.ttlMs, this.#clock.now());
-    if (event.kind === 'session-ended') this.deadlines.ended(event.session);
-    this.#holdTimers.onEvent(event);
-    this.#beginnings.onEvent(event);
-    if (event.kind === 'delayed') this.#delayTimers.onEvent(event, this.#clock.now());
+    this.#leadership?.onEvent(event);
+    this.#bootstrap.onEvent(event);
     if (this.#deps.core.leads) reportForce(event, this.#deps.options.logger);
   }
 
   executed(command: Command): void {
-    this.#beginnings.executed(command);
-    if (command.kind === 'expire') this.deadlines.expiryExecuted(command.session, this.#clock.now());
-    if (command.kind === 'begun') this.#holdTimers.begun(command, this.#clock.now());
-    if (command.kind === 'unseal') this.#holdTimers.restored(this.#clock.now());
+    this.#bootstrap.executed(command);
+    this.#leadership?.executed(command);
   }
 
-  /** Call it at the end of each turn, with the resulting state. */
-  turnEnded(status: Pick<CoreStatus, 'role' | 'term' | 'leads'>, applied: Configuration, now: number): void {
-    this.deadlines.lead(status.leads, now);
-    this.#holdTimers.lead(status.leads, now);
-    this.#delayTimers.lead(status.leads, now);
-    this.#members.turnEnded(applied, now);
-    this.#raises.turnEnded(status);
-    this.#transfers.turnEnded(status, now);
-    if (status.leads) this.#beginnings.lead();
+  /** Call it at the end of each turn, with the configuration that was applied last. */
+  turnEnded(applied: Configuration, now: number): void {
+    const { role, leads } = this.#deps.core;
+    this.#replacements.settle(applied, role === 'leader', now);
+    this.#followRole()?.turnEnded(now);
+    if (leads) this.#bootstrap.lead();
   }
 
-  /** Call it once per heartbeat interval. */
+  /** Call it once per heartbeat interval, right after `turnEnded`. */
   sweep(now: number): void {
-    this.deadlines.sweep(now);
-    this.#holdTimers.sweep(now);
-    this.#delayTimers.sweep(now);
-    this.#raises.sweep();
-    this.#beginnings.sweep(now);
-    this.#members.sweep(now);
-    this.#loopWatch.check(this.#deps.core.status, now);
-    this.#avoidance?.sweep(this.#deps.core.status, now);
+    const { status } = this.#deps.core;
+    // Before the duties: while it records the founders, they must leave the voters as they are.
+    this.#bootstrap.sweep(now);
+    this.#replacements.sweep(now);
+    this.#leadership?.sweep(now);
+    this.#loopWatch.check(status, now);
+    this.#avoidance?.sweep(status, this.#leadership?.transfers, now);
   }
 
   /** Fails the requests of administrators that are under way. */
   stop(): void {
-    this.#members.stop();
-    this.#raises.close();
-    this.#transfers.close();
+    this.#replacements.close();
+    this.#endLeadership('stopped');
+  }
+
+  /** Begins or ends a `Leadership` if the role or term of the core has changed. Returns the present one. */
+  #followRole(): Leadership | undefined {
+    const { role, term } = this.#deps.core;
+    if (role !== 'leader' || term !== this.#leadership?.term) this.#endLeadership('stepped-down');
+    if (role === 'leader' && !this.#deps.driver.isStopped) this.#leadership ??= new Leadership(this.#leadershipDeps);
+    return this.#leadership;
+  }
+
+  #endLeadership(end: LeadershipEnd): void {
+    const ended = this.#leadership;
+    this.#leadership = undefined;
+    ended?.close(end);
+  }
+
+  /** A request can arrive in the very turn of the election, before `turnEnded`. */
+  #askDuty(request: DutyRequest, done: (outcome: AdminOutcome) => void): void {
+    const leadership = this.#deps.core.role === 'leader' ? this.#followRole() : undefined;
+    if (leadership === undefined) return done(notLeader);
+    leadership.administer(request, done);
   }
 
   #answerTo(question: LeadQuestion): AdminOutcome {
@@ -211,18 +171,25 @@ export class LeaderServices {
       status: core.status,
       isConnected: (member) => members.introductionOf(member) !== undefined,
       writeMs: driver.writeMs,
-      hasJustReturned: this.#beginnings.hasJustReturned(this.#clock.now()),
+      hasJustReturned: this.#bootstrap.hasJustReturned(options.clock.now()),
     });
   }
 
-  #newAvoidance(): LeadershipAvoidance {
-    const { logger, timings } = this.#deps.options;
-    return new LeadershipAvoidance({
-      transfers: this.#transfers,
-      electionTimeout: timings.electionTimeout,
-      logger,
-      isBeginning: () => this.#beginnings.opensNoSession,
-    });
+  #dutyDeps({ options, core, driver, table, askMember }: LeaderServicesDeps): DutyDeps {
+    return {
+      options,
+      table,
+      askMember,
+      clock: options.clock,
+      logger: options.logger,
+      electionTimeoutMs: options.timings.electionTimeout,
+      status: () => core.status,
+      propose: (command, refused) =>
+        this.proposals.add([command], (receipt) => {
+          if (receipt !== 'accepted') refused();
+        }),
+      wake: () => driver.wake(),
+    };
   }
 
   #newBatcher(): ProposalBatcher {
@@ -240,24 +207,26 @@ export class LeaderServices {
       enqueueDelay,
       level: () => table().level,
       refused: () => this.#refusedCommands(),
-      delayed: () => this.#beginnings.delayed,
+      delayed: () => this.#bootstrap.delayed,
     });
   }
 
   #refusedCommands(): CommandFilter | undefined {
     const isLow = isDiskLow(this.#deps.options);
-    const isSealed = this.#deps.table().isSealed || this.#beginnings.opensNoSession;
+    const isSealed = this.#deps.table().isSealed || this.#bootstrap.opensNoSession;
     if (!isLow && !isSealed) return undefined;
     return (command) => (isLow && makesTableGrow(command)) || (isSealed && command.kind === 'open');
   }
+}
 
-  get #present(): { readonly term: Term; readonly now: number } {
-    return { term: this.#deps.core.term, now: this.#clock.now() };
+/** Logs who has ended a hold or a session of another process, because events are not stored for long. */
+function reportForce(event: TableEvent, logger: Logger): void {
+  if (event.kind === 'lost' && event.by !== undefined && event.reason !== 'handed-over') {
+    const { name: lock, token, by } = event;
+    logger.info({ lock, token, actor: by.actor, reason: by.reason }, 'a lock was released by force');
   }
-
-  #propose(command: Command, refused: () => void): void {
-    this.proposals.add([command], (receipt) => {
-      if (receipt !== 'accepted') refused();
-    });
+  if (event.kind === 'session-ended' && event.by !== undefined) {
+    const { session, by } = event;
+    logger.info({ session, actor: by.actor, reason: by.reason }, 'a session was closed by force');
   }
 }

@@ -1,18 +1,17 @@
-import { type CoreStatus, type MemberId, nodeIdOf, type Term } from '../../../raft/index.ts';
+import { type CoreStatus, type MemberId, nodeIdOf } from '../../../raft/index.ts';
 import { levelOfMessage } from '../../commands/index.ts';
-import type { AdminOutcome, AdminRequest, Failure, TransferRequest } from '../../gateway/index.ts';
-import type { Hello } from '../../transport/index.ts';
+import type { AdminOutcome, Failure, TransferRequest } from '../../gateway/index.ts';
+import type { Duty, DutyDeps, LeadershipEnd } from '../duty.ts';
 import { levelsOf } from '../levels/level-support.ts';
 import { isSettled, namesOf } from '../membership/member-view.ts';
+import type { PeerSilence } from '../membership/peer-silence.ts';
+import type { PeerRegistry } from '../peers/peer-registry.ts';
 
 type Done = (outcome: AdminOutcome) => void;
 
-export interface LeaderTransfersDeps {
-  readonly status: () => CoreStatus;
-  readonly electionTimeout: number;
-  /** Undefined if the member is not connected. */
-  readonly introductionOf: (member: MemberId) => Pick<Hello, 'levels'> | undefined;
-  readonly askMember: (member: MemberId, request: AdminRequest, done: Done) => void;
+export interface LeaderTransfersDeps extends DutyDeps {
+  readonly members: Pick<PeerRegistry, 'introductionOf'>;
+  readonly silence: PeerSilence;
   /** Lets the Raft core hand leadership to this voter. */
   readonly handTo: (member: MemberId) => void;
 }
@@ -31,7 +30,6 @@ export type TransferEnd =
   | { readonly kind: 'declined' | 'failed'; readonly failure: Failure };
 
 interface Attempt {
-  readonly term: Term;
   readonly done: (end: TransferEnd) => void;
   until: number;
   /** The voters whose answers are awaited. */
@@ -53,54 +51,50 @@ const tryAgain = (text: string): AdminOutcome => ({ ok: false, failure: { code: 
  * that cannot lead takes a whole election timeout. So the leader first asks those that are up to date whether they can
  * lead, and takes the first that agrees.
  */
-export class LeaderTransfers {
+export class LeaderTransfers implements Duty {
   readonly #deps: LeaderTransfersDeps;
   #open: Attempt | undefined;
-  /** When this node last did not lead. */
-  #followedAt = 0;
+  #caughtUpAt: number | undefined;
 
   constructor(deps: LeaderTransfersDeps) {
     this.#deps = deps;
+  }
+
+  caughtUp(now: number): void {
+    this.#caughtUpAt = now;
   }
 
   get isUnderWay(): boolean {
     return this.#open !== undefined;
   }
 
-  /**
-   * Executes the request of an administrator. Call it only while this node leads. `mayAvoid`: this node has the option
-   * `avoidLeadership`, so a voter that has it too would not hand leadership back.
-   */
-  request(
-    { term, to }: TransferRequest,
-    { mayAvoid, now }: { readonly mayAvoid: boolean; readonly now: number },
-    done: Done,
-  ): void {
+  /** Executes the request of an administrator. */
+  request({ term, to }: TransferRequest, now: number, done: Done): void {
     const status = this.#deps.status();
     if (status.term > term || to === nodeIdOf(status.self)) return done({ ok: true });
     if (status.term < term) return done(tryAgain('this node does not lead any more: try again'));
     const others = status.configuration.voters.map(({ id }) => id).filter((id) => id !== status.self);
     const among = others.filter((id) => to === undefined || nodeIdOf(id) === to);
     if (among.length === 0) return done({ ok: false, failure: noSuchVoter(to, status) });
-    if (this.isUnderWay || !isSettled(status) || this.#isTooEarly(among, status, now)) {
+    if (this.isUnderWay || !isSettled(status) || this.#isTooEarly(among, now)) {
       return done(tryAgain('the leader or the members are changing: try again'));
     }
+    // If this node avoids leadership too, a successor that does so would not hand it back.
+    const mayAvoid = this.#deps.options.avoidsLeadership === true;
     this.start({ among, mayAvoid }, now, (end) =>
       done(end.kind === 'handed-on' ? { ok: true } : { ok: false, failure: end.failure }),
     );
   }
 
-  /** Call it only while this node leads, and no other attempt is under way. `done` may be called within this call. */
+  /** Call it only while no other attempt is under way. `done` may be called within this call. */
   start({ among, mayAvoid }: Successors, now: number, done: (end: TransferEnd) => void): void {
-    const { status, electionTimeout, askMember } = this.#deps;
-    const { term, progress } = status();
-    const obstacles = new Map(among.map((id) => [id, this.#obstacleOf(id, progress, now)]));
+    const { electionTimeoutMs, askMember } = this.#deps;
+    const obstacles = new Map(among.map((id) => [id, this.#obstacleOf(id, now)]));
     const able = among.filter((id) => obstacles.get(id) === undefined);
     const asked = able.filter((id) => this.#canBeAsked(id));
     const attempt: Attempt = {
-      term,
       done,
-      until: now + electionTimeoutsMax * electionTimeout,
+      until: now + electionTimeoutsMax * electionTimeoutMs,
       asked: new Set(asked),
       unasked: able.find((id) => !asked.includes(id)),
       reasons: [...obstacles.values()].filter((reason) => reason !== undefined),
@@ -112,13 +106,9 @@ export class LeaderTransfers {
     if (asked.length === 0) this.#nobodyAgrees(attempt);
   }
 
-  /** Call it at the end of each turn. */
-  turnEnded({ role, term, leads }: Pick<CoreStatus, 'role' | 'term' | 'leads'>, now: number): void {
-    if (!leads) this.#followedAt = now;
+  turnEnded(now: number): void {
     const attempt = this.#open;
-    if (attempt === undefined) return;
-    if (role !== 'leader' || term !== attempt.term) return this.#end({ kind: 'handed-on' });
-    if (now < attempt.until) return;
+    if (attempt === undefined || now < attempt.until) return;
     if (attempt.target !== undefined) {
       const text = `${nodeIdOf(attempt.target)} has not taken over in time: see "holdfast status", and try again`;
       return this.#end({ kind: 'failed', failure: { code: 'NOT_READY', text } });
@@ -127,28 +117,29 @@ export class LeaderTransfers {
     this.#nobodyAgrees(attempt);
   }
 
-  /** This node stops. */
-  close(): void {
+  /** An attempt has succeeded if this node steps down, whoever is elected then. */
+  close(end: LeadershipEnd): void {
+    if (end === 'stepped-down') return this.#end({ kind: 'handed-on' });
     this.#end({ kind: 'failed', failure: { code: 'CONNECTION', text: 'this node has stopped: try again' } });
   }
 
   /** A new leader needs a moment to learn who is up to date. */
-  #isTooEarly(among: readonly MemberId[], { leads, progress }: CoreStatus, now: number): boolean {
-    if (!leads) return true;
-    if (now - this.#followedAt >= this.#deps.electionTimeout) return false;
-    return among.every((id) => this.#obstacleOf(id, progress, now) !== undefined);
+  #isTooEarly(among: readonly MemberId[], now: number): boolean {
+    if (this.#caughtUpAt === undefined) return true;
+    if (now - this.#caughtUpAt >= this.#deps.electionTimeoutMs) return false;
+    return among.every((id) => this.#obstacleOf(id, now) !== undefined);
   }
 
-  #obstacleOf(member: MemberId, progress: CoreStatus['progress'], now: number): string | undefined {
-    const { electionTimeout, introductionOf } = this.#deps;
-    const peer = progress.find(({ id }) => id === member);
-    const isHeard = peer !== undefined && now - peer.contactAt < electionTimeout / 2;
-    if (!isHeard || introductionOf(member) === undefined) return `${nodeIdOf(member)} does not answer`;
-    return peer.mayVote ? undefined : `${nodeIdOf(member)} has not caught up with the log`;
+  #obstacleOf(member: MemberId, now: number): string | undefined {
+    const { electionTimeoutMs, members, silence, status } = this.#deps;
+    const isHeard = silence.sinceContactMs(member, now) < electionTimeoutMs / 2;
+    if (!isHeard || members.introductionOf(member) === undefined) return `${nodeIdOf(member)} does not answer`;
+    const isUpToDate = status().progress.some(({ id, mayVote }) => id === member && mayVote);
+    return isUpToDate ? undefined : `${nodeIdOf(member)} has not caught up with the log`;
   }
 
   #canBeAsked(member: MemberId): boolean {
-    return levelsOf(this.#deps.introductionOf(member) ?? {}).max >= levelOfMessage('adminRequests', 'can-lead');
+    return levelsOf(this.#deps.members.introductionOf(member) ?? {}).max >= levelOfMessage('adminRequests', 'can-lead');
   }
 
   #answered(attempt: Attempt, member: MemberId, answer: AdminOutcome): void {
@@ -168,7 +159,7 @@ export class LeaderTransfers {
   #handTo(attempt: Attempt, member: MemberId): void {
     attempt.asked.clear();
     attempt.target = member;
-    attempt.until += electionTimeoutsMax * this.#deps.electionTimeout;
+    attempt.until += electionTimeoutsMax * this.#deps.electionTimeoutMs;
     this.#deps.handTo(member);
   }
 

@@ -1,18 +1,16 @@
 import type { CoreStatus, LogIndex, Term } from '../../../raft/index.ts';
-import type { Logger } from '../../platform/index.ts';
+import { Backoff } from '../../platform/index.ts';
+import type { DutyDeps } from '../duty.ts';
 import { isSettled } from '../membership/member-view.ts';
 import type { LeaderTransfers, TransferEnd } from './leader-transfers.ts';
 
-interface LeadershipAvoidanceDeps {
-  readonly transfers: Pick<LeaderTransfers, 'start' | 'isUnderWay'>;
-  readonly electionTimeout: number;
-  readonly logger: Logger;
+interface LeadershipAvoidanceDeps extends Pick<DutyDeps, 'electionTimeoutMs' | 'logger'> {
   /** Whether this leader waits before it opens sessions. Another one would begin that wait anew. */
   readonly isBeginning: () => boolean;
 }
 
 /** The pause after a transfer, in election timeouts. It doubles with each one whose successor did not last. */
-const pauses = { min: 2, max: 256 } as const;
+const pauseTimeouts = { min: 2, max: 256 } as const;
 
 /** A successor has lasted if this node has followed for so many election timeouts. */
 const lastingTimeouts = 30;
@@ -26,24 +24,29 @@ export class LeadershipAvoidance {
   readonly #deps: LeadershipAvoidanceDeps;
   /** The end of the log at the last look. A voter that has not reached it since is too slow to lead. */
   #lastLook: { readonly term: Term; readonly lastIndex: LogIndex; readonly at: number } | undefined;
-  #pause: number = pauses.min;
+  readonly #pauses: Backoff;
   #pausedUntil = 0;
   #ledAt = 0;
   /** The term for which the log says why this node still leads. */
   #explained: Term | undefined;
 
   constructor(deps: LeadershipAvoidanceDeps) {
+    const { electionTimeoutMs } = deps;
     this.#deps = deps;
+    this.#pauses = new Backoff({
+      minMs: pauseTimeouts.min * electionTimeoutMs,
+      maxMs: pauseTimeouts.max * electionTimeoutMs,
+    });
   }
 
-  /** Call it once per heartbeat interval, in every role. */
-  sweep(status: CoreStatus, now: number): void {
-    const { transfers, electionTimeout, isBeginning } = this.#deps;
-    if (!status.leads) return this.#follow(status, now);
+  /** Call it once per heartbeat interval, in every role. `transfers`: those of this term, if this node leads. */
+  sweep(status: CoreStatus, transfers: LeaderTransfers | undefined, now: number): void {
+    const { electionTimeoutMs, isBeginning } = this.#deps;
+    if (transfers === undefined || !status.leads) return this.#follow(status, now);
     this.#ledAt = now;
     const { term, lastIndex, progress, configuration } = status;
     const before = this.#lastLook?.term === term ? this.#lastLook : undefined;
-    if (before !== undefined && now - before.at < electionTimeout) return;
+    if (before !== undefined && now - before.at < electionTimeoutMs) return;
     this.#lastLook = { term, lastIndex, at: now };
     if (before === undefined || now < this.#pausedUntil) return;
     if (transfers.isUnderWay || !isSettled(status) || isBeginning()) return;
@@ -54,17 +57,14 @@ export class LeadershipAvoidance {
   }
 
   #follow({ leader }: CoreStatus, now: number): void {
-    if (leader === undefined || now - this.#ledAt < lastingTimeouts * this.#deps.electionTimeout) return;
-    this.#pause = pauses.min;
+    if (leader === undefined || now - this.#ledAt < lastingTimeouts * this.#deps.electionTimeoutMs) return;
+    this.#pauses.reset();
     this.#pausedUntil = 0;
   }
 
   #ended(end: TransferEnd, term: Term): void {
-    const { logger, electionTimeout } = this.#deps;
-    if (end.kind !== 'declined') {
-      this.#pausedUntil = this.#ledAt + this.#pause * electionTimeout;
-      this.#pause = Math.min(pauses.max, 2 * this.#pause);
-    }
+    const { logger } = this.#deps;
+    if (end.kind !== 'declined') this.#pausedUntil = this.#ledAt + this.#pauses.next();
     if (end.kind === 'handed-on') return logger.info({}, 'this node avoids leadership, and has handed it on');
     if (this.#explained !== term) logger.info({}, `this node avoids leadership, but ${end.failure.text}`);
     this.#explained = term;

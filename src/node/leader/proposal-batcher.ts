@@ -1,14 +1,22 @@
 import type { Core, MemberId, ProposalAnswer } from '../../../raft/index.ts';
-import type { CommandFilter } from '../../commands/index.ts';
-import { type Command, commandTuple, levelOfTuple, parseCommand } from '../../commands/index.ts';
+import {
+  type Command,
+  type CommandFilter,
+  commandTuple,
+  levelOfTuple,
+  parseCommand,
+  type UnguardedCommand,
+  withoutGuard,
+} from '../../commands/index.ts';
 import type { RuntimeOptions } from '../options.ts';
 import type { PendingRequests, Receipt } from '../requests/pending-requests.ts';
 import { encodeBatch } from '../state/batch-codec.ts';
 import type { EnqueueDelay } from './enqueue-delay.ts';
-import { mayRevoke } from './revocations.ts';
 
 /** Receives the leader's answer to commands. */
 export type ReceiptHandler = (receipt: Receipt) => void;
+
+type AnswerHandler = (receipt: Receipt, answer: ProposalAnswer) => void;
 
 /** The most commands in one log entry. More are split into several entries. */
 const batchCommandsMax = 4_096;
@@ -43,7 +51,7 @@ export interface ProposalBatcherDeps {
 /** Gathers the commands of a turn, and proposes them together in as few log entries as possible. */
 export class ProposalBatcher {
   readonly #deps: ProposalBatcherDeps;
-  readonly #answered = new Map<number, ReceiptHandler[]>();
+  readonly #unanswered = new Map<number, readonly AnswerHandler[]>();
   #waiting: GatheredCommand[] = [];
   #nextId = 1;
 
@@ -71,11 +79,9 @@ export class ProposalBatcher {
     return this.#waiting.length === 0;
   }
 
-  /** Reserves an id for another kind of proposal, whose answer comes in the same way. */
-  takeId(): number {
-    const id = this.#nextId;
-    this.#nextId += 1;
-    return id;
+  /** Returns the id for a proposal that has no commands, such as a change of members. `done` gets the core's answer. */
+  expect(done: (answer: ProposalAnswer) => void): number {
+    return this.#register([(_receipt, answer) => done(answer)]);
   }
 
   /** Proposes the gathered commands, and if this node leads, its own requests. Call it within a turn. */
@@ -101,8 +107,7 @@ export class ProposalBatcher {
     let bytes = 0;
     const propose = (): void => {
       if (tuples.length === 0) return;
-      const id = this.takeId();
-      this.#answered.set(id, handlers);
+      const id = this.#register(handlers);
       const payload = encodeBatch(stamp, tuples);
       this.#deps.core.step({ kind: 'propose', id, payload, awaitedBy, leaderCommitsFirst }, now);
       tuples = [];
@@ -144,14 +149,20 @@ export class ProposalBatcher {
     this.#waiting = later;
   }
 
-  /** Returns whether the answer belongs to an entry of this batcher. */
-  answered(answer: ProposalAnswer): boolean {
-    const handlers = this.#answered.get(answer.id);
-    if (handlers === undefined) return false;
-    this.#answered.delete(answer.id);
+  /** Passes an answer of the core to those who have made the proposal. */
+  answered(answer: ProposalAnswer): void {
+    const handlers = this.#unanswered.get(answer.id);
+    if (handlers === undefined) return;
+    this.#unanswered.delete(answer.id);
     const receipt = receiptOf(answer);
-    for (const handler of handlers) handler(receipt);
-    return true;
+    for (const handler of handlers) handler(receipt, answer);
+  }
+
+  #register(handlers: readonly AnswerHandler[]): number {
+    const id = this.#nextId;
+    this.#nextId += 1;
+    this.#unanswered.set(id, handlers);
+    return id;
   }
 }
 
@@ -165,3 +176,22 @@ function sizeOf(tuple: readonly unknown[]): number {
   for (const field of tuple) if (typeof field === 'string') size += field.length * 3;
   return size;
 }
+
+/** These commands take nothing from another session, and do not end their own. */
+const harmless: ReadonlySet<UnguardedCommand['kind']> = new Set([
+  'open',
+  'acquire',
+  'acquire-all',
+  'upgrade',
+  'downgrade',
+  'cancel',
+  'release',
+  'proclaim',
+  'write',
+]);
+
+/**
+ * Whether the command may end a session or revoke a hold. No follower may execute it before the leader, which would
+ * otherwise go on acknowledging heartbeats for a lock that has another holder.
+ */
+const mayRevoke = (command: Command): boolean => !harmless.has(withoutGuard(command).kind);

@@ -1,22 +1,12 @@
-import type { SessionId } from '../../commands/index.ts';
+import type { Command, SessionId, TableEvent } from '../../commands/index.ts';
 import type { BeatHandler, SessionHeartbeat } from '../../gateway/index.ts';
-import type { Clock } from '../../platform/index.ts';
-import type { Table } from '../../table/index.ts';
-import type { PendingRequests } from '../requests/pending-requests.ts';
+import type { Duty, DutyDeps } from '../duty.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 
-interface SessionDeadlinesDeps {
-  readonly table: () => Table;
-  readonly clock: Pick<Clock, 'now'>;
+interface SessionDeadlinesDeps extends Pick<DutyDeps, 'table' | 'clock' | 'electionTimeoutMs' | 'propose'> {
   readonly reads: Pick<ReadBarriers, 'confirm'>;
-  /** Has the heartbeats of the sessions that are attached to this node. */
-  readonly requests: Pick<PendingRequests, 'takeBeats' | 'beatsAcknowledged'>;
-  /** If two sweeps are further apart than this, the process was paused. */
-  readonly stallMs: number;
   /** Whether the heartbeats of this session may be acknowledged; see `ReturnWait`. */
   readonly serves: (session: SessionId) => boolean;
-  /** Proposes the expiry of a session. `refused` is called if the command certainly did not enter the log. */
-  readonly expire: (session: SessionId, version: number, refused: () => void) => void;
 }
 
 /** The most expiries that are under way at a time, so that many that are due after an outage are spread out. */
@@ -34,7 +24,7 @@ interface Group {
  * A heartbeat is acknowledged only after a quorum has answered a round that was started after the heartbeat arrived. So
  * a leader that was replaced acknowledges nothing, however long it was paused.
  */
-export class SessionDeadlines {
+export class SessionDeadlines implements Duty {
   readonly #deps: SessionDeadlinesDeps;
   readonly #deadlines = new Map<SessionId, number>();
   /** Sessions whose expiry was proposed and is not decided yet. Their heartbeats are not acknowledged. */
@@ -42,45 +32,38 @@ export class SessionDeadlines {
   /** Heartbeats that wait for the answer of a quorum. */
   readonly #groups = new Set<Group>();
   #gathering: Group = { beats: [], handlers: [] };
-  #leads = false;
   #sweptAt = 0;
 
   constructor(deps: SessionDeadlinesDeps) {
     this.#deps = deps;
   }
 
-  /** Starts or stops counting. `leads`: whether this node leads and has applied an entry of its own term. */
-  lead(leads: boolean, now: number): void {
-    if (leads === this.#leads) return;
-    this.#leads = leads;
-    this.#deadlines.clear();
-    this.#expiring.clear();
+  caughtUp(now: number): void {
+    this.#sweptAt = now;
+    this.#extendAll(now);
+  }
+
+  onEvent(event: TableEvent): void {
+    if (event.kind === 'session-opened') this.#deadlines.set(event.session, this.#deps.clock.now() + event.ttlMs);
+    else if (event.kind === 'session-ended') {
+      this.#deadlines.delete(event.session);
+      this.#expiring.delete(event.session);
+    }
+  }
+
+  /** If a session still exists after its `expire`, one of its requests came first, and it gets its full TTL again. */
+  executed(command: Command): void {
+    if (command.kind !== 'expire' || !this.#expiring.delete(command.session)) return;
+    this.#renew(command.session, this.#deps.clock.now());
+  }
+
+  /** A round that is confirmed after this acknowledges nothing. */
+  close(): void {
     this.#groups.clear();
-    this.#gathering = { beats: [], handlers: [] };
-    if (leads) this.#extendAll(now);
-  }
-
-  opened(session: SessionId, ttlMs: number, now: number): void {
-    if (this.#leads) this.#deadlines.set(session, now + ttlMs);
-  }
-
-  ended(session: SessionId): void {
-    this.#deadlines.delete(session);
-    this.#expiring.delete(session);
-  }
-
-  /**
-   * An `expire` command was executed. If the session still exists, one of its requests came first, and it gets its full
-   * TTL again.
-   */
-  expiryExecuted(session: SessionId, now: number): void {
-    if (!this.#leads || !this.#expiring.delete(session)) return;
-    this.#renew(session, now);
   }
 
   /** Adds heartbeats that arrived in this turn. They share one round. */
   beat(beats: readonly SessionHeartbeat[], handler: BeatHandler): void {
-    if (!this.#leads) return;
     // Unknown sessions are left out after the round, because a follower can open one before this node knows of it.
     const mine = beats.filter((beat) => !this.#expiring.has(beat.session));
     if (mine.length === 0) return;
@@ -88,11 +71,8 @@ export class SessionDeadlines {
     this.#gathering.handlers.push({ handler, beats: mine });
   }
 
-  /** Starts the round for the gathered heartbeats, and for those of this node that were not forwarded. Once per turn. */
+  /** Starts the round for the gathered heartbeats. */
   flush(now: number): void {
-    const { requests } = this.#deps;
-    const own = requests.takeBeats();
-    if (own.length > 0) this.beat(own, (beats) => requests.beatsAcknowledged(beats));
     if (this.#gathering.beats.length === 0) return;
     const group = this.#gathering;
     this.#groups.add(group);
@@ -110,14 +90,13 @@ export class SessionDeadlines {
     for (const { handler, beats } of group.handlers) handler(beats.filter(counts));
   }
 
-  /** Proposes the expiry of sessions that were silent for their TTL. Call it once per heartbeat interval. */
+  /** Proposes the expiry of sessions that were silent for their TTL. */
   sweep(now: number): void {
-    const stoodStill = now - this.#sweptAt;
+    const stoodStillMs = now - this.#sweptAt;
     this.#sweptAt = now;
-    if (!this.#leads) return;
     // This process was paused. Heartbeats that arrived meanwhile may not have been read yet, so all sessions get their
     // full TTL again.
-    if (stoodStill > this.#deps.stallMs) return this.#extendAll(now);
+    if (stoodStillMs > this.#deps.electionTimeoutMs / 2) return this.#extendAll(now);
     let room = expiriesPerSweepMax - this.#expiring.size;
     for (const [session, deadline] of this.#deadlines) {
       if (room <= 0) return;
@@ -131,7 +110,7 @@ export class SessionDeadlines {
     const known = this.#deps.table().views.session(session);
     if (known === undefined) return;
     this.#expiring.add(session);
-    this.#deps.expire(session, known.version, () => {
+    this.#deps.propose({ kind: 'expire', session, version: known.version }, () => {
       // The leader may have lost its quorum, so the session's heartbeats may have been lost as well.
       if (this.#expiring.delete(session)) this.#renew(session, now);
     });

@@ -9,6 +9,12 @@ const unannounced: LevelRange = { min: firstLevel, max: firstLevel };
 /** The levels of the node that introduced itself. */
 export const levelsOf = ({ levels = unannounced }: Pick<Hello, 'levels'>): LevelRange => levels;
 
+/** How the connected members have introduced themselves. */
+export interface Introductions {
+  readonly self: MemberId;
+  introductionOf(member: MemberId): Hello | undefined;
+}
+
 /** A member that may not know a level. */
 export interface MemberBelow {
   readonly nodeId: string;
@@ -22,7 +28,7 @@ export interface MemberBelow {
 export function membersBelow(
   level: number,
   configuration: Configuration,
-  members: { readonly self: MemberId; introductionOf(member: MemberId): Hello | undefined },
+  members: Introductions,
 ): readonly MemberBelow[] {
   return membersOf(configuration).flatMap(({ id }) => {
     if (id === members.self) return [];

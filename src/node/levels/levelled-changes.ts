@@ -1,31 +1,22 @@
-import type { CoreStatus, Term } from '../../../raft/index.ts';
 import {
   type Command,
   commandTuple,
   type Founders,
   firstLevel,
-  type LevelRange,
+  knownLevels,
   levelHold,
   levelOfTuple,
   type MemberSettings,
+  type RestorePart,
+  tokenFloor,
 } from '../../commands/index.ts';
 import type { AdminOutcome, Failure, RaiseRequest, SealRequest } from '../../gateway/index.ts';
 import type { Table } from '../../table/index.ts';
-import { type MemberBelow, upgradePending } from './level-support.ts';
-import { isFailure, type Step, sealStep } from './seal-steps.ts';
+import { type Duty, type DutyDeps, failureAtEnd, type LeadershipEnd } from '../duty.ts';
+import { type Introductions, type MemberBelow, membersBelow, upgradePending } from './level-support.ts';
 
-interface RaiseRequestsDeps {
-  readonly table: () => Table;
-  /** The levels that this node knows. */
-  readonly levels: LevelRange;
-  /** See `membersBelow`. */
-  readonly below: (level: number) => readonly MemberBelow[];
-  /** Adds a command to the log in this turn. `refused` is called if that is impossible. */
-  readonly propose: (command: Command, refused: () => void) => void;
-  /** The token above which a cluster begins that is founded now. */
-  readonly firstToken: () => number;
-  /** Requests a turn. */
-  readonly wake: () => void;
+interface LevelledChangesDeps extends DutyDeps {
+  readonly members: Introductions;
 }
 
 /** What this class can be asked for: everything that first needs a higher level. */
@@ -36,13 +27,14 @@ export type LevelledRequest =
   | { readonly kind: 'founders'; readonly founders: Founders }
   | { readonly kind: 'settings'; readonly settings: MemberSettings };
 
-type Status = Pick<CoreStatus, 'role' | 'term' | 'leads'>;
+/** What a request needs next: a command, or nothing because it is complete, or it cannot be executed. */
+type Step = Command | Failure | undefined;
 
-interface OpenRaise {
+const isFailure = (step: Step): step is Failure => step !== undefined && 'code' in step;
+
+interface OpenChange {
   readonly request: LevelledRequest;
   readonly done: (outcome: AdminOutcome) => void;
-  /** Proposals of an earlier term may be lost. */
-  readonly term: Term;
   /** The last command that was proposed for it. */
   proposed: Command['kind'] | undefined;
   readonly startedAt: number;
@@ -56,83 +48,78 @@ const connectMsMax = 2_000;
 /** The most requests that are under way. */
 const openMax = 64;
 
-const connection = (text: string): Failure => ({ code: 'CONNECTION', text });
+const cannotWrite: Failure = { code: 'CONNECTION', text: 'the leader cannot write now: try again' };
 
 /**
- * Raises the feature level and the counter of tokens, and seals and restores new clusters, at the leader. A request that needs a new level first raises the
- * level, if every member knows it. The command itself follows only when the raise was applied, so no entry ever comes
- * before the level that it needs. A request is complete when the table of this node shows its effect.
+ * Makes the changes that may need a higher feature level: of the level itself, of the counter of tokens, the seal, a restore,
+ * the founders and the settings for members.
+ *
+ * A request that needs a new level first raises the level, if every member knows it. The command itself follows only when the
+ * raise was applied, so no entry ever comes before the level that it needs. A request is complete when the table of this node
+ * shows its effect. Requests wait until a new leader has caught up: before that, an old cluster would look new.
  */
-export class RaiseRequests {
-  readonly #deps: RaiseRequestsDeps;
-  readonly #open = new Set<OpenRaise>();
+export class LevelledChanges implements Duty {
+  readonly #deps: LevelledChangesDeps;
+  readonly #levelMax: number;
+  readonly #open = new Set<OpenChange>();
 
-  constructor(deps: RaiseRequestsDeps) {
+  constructor(deps: LevelledChangesDeps) {
     this.#deps = deps;
+    this.#levelMax = (deps.options.levels ?? knownLevels).max;
   }
 
-  /** Call it only while this node leads, in this term. */
-  start(
-    request: LevelledRequest,
-    { term, now }: { readonly term: Term; readonly now: number },
-    done: (outcome: AdminOutcome) => void,
-  ): void {
+  start(request: LevelledRequest, done: (outcome: AdminOutcome) => void): void {
     if (this.#open.size >= openMax) {
       return done({ ok: false, failure: { code: 'OVERLOADED', text: `${openMax} such requests are under way` } });
     }
-    this.#open.add({ request, done, term, proposed: undefined, startedAt: now, isPaused: false });
+    this.#open.add({ request, done, proposed: undefined, startedAt: this.#deps.clock.now(), isPaused: false });
     this.#deps.wake();
   }
 
-  /**
-   * Call it within a turn, right before the gathered commands are added to the log. So no member can disconnect between
-   * the check and the proposal. Requests wait until a new leader has applied its log: an old cluster would look new before.
-   */
-  propose(status: Status, now: number): void {
-    if (this.#open.size === 0 || !status.leads) return;
-    for (const raise of [...this.#open]) {
-      const command = this.#next(raise.request);
+  /** Checks the members in the turn that adds the command to the log, so that none can disconnect in between. */
+  flush(now: number): void {
+    if (this.#open.size === 0) return;
+    for (const change of [...this.#open]) {
+      const command = this.#next(change.request);
       // `turnEnded` reports a failure.
-      if (command === undefined || isFailure(command)) continue;
-      if (command.kind === raise.proposed || !leads(raise, status)) continue;
-      const below = command.kind === 'raise-level' ? this.#below(raise.request, command.level) : [];
-      if (below.length > 0 && below.every(({ isConnected }) => !isConnected) && now - raise.startedAt < connectMsMax) {
-        raise.isPaused = true;
+      if (command === undefined || isFailure(command) || command.kind === change.proposed) continue;
+      const below = command.kind === 'raise-level' ? this.#below(change.request, command.level) : [];
+      if (below.length > 0 && below.every(({ isConnected }) => !isConnected) && now - change.startedAt < connectMsMax) {
+        change.isPaused = true;
         continue;
       }
-      const refusal = command.kind === 'raise-level' ? this.#refusal(raise.request, command.level, below) : undefined;
+      const refusal = command.kind === 'raise-level' ? this.#refusal(change.request, command.level, below) : undefined;
       if (refusal !== undefined) {
-        this.#end(raise, refusal);
+        this.#end(change, refusal);
         continue;
       }
-      raise.proposed = command.kind;
-      this.#deps.propose(command, () => this.#end(raise, connection('the leader cannot write now: try again')));
+      change.proposed = command.kind;
+      this.#deps.propose(command, () => this.#end(change, cannotWrite));
     }
   }
 
-  /** Call it at the end of each turn. */
-  turnEnded(status: Status): void {
-    if (this.#open.size === 0 || (status.role === 'leader' && !status.leads)) return;
-    for (const raise of [...this.#open]) {
-      const command = this.#next(raise.request);
-      if (command === undefined || isFailure(command)) this.#end(raise, command);
-      else if (!leads(raise, status)) this.#end(raise, connection('the leader changed: try again'));
-      else if (command.kind !== raise.proposed && !raise.isPaused) this.#deps.wake();
+  turnEnded(): void {
+    if (this.#open.size === 0) return;
+    for (const change of [...this.#open]) {
+      const command = this.#next(change.request);
+      if (command === undefined || isFailure(command)) this.#end(change, command);
+      else if (command.kind !== change.proposed && !change.isPaused) this.#deps.wake();
     }
   }
 
-  /** Call it once per heartbeat interval. */
   sweep(): void {
-    for (const raise of this.#open) {
-      if (raise.isPaused) this.#deps.wake();
-      raise.isPaused = false;
+    for (const change of this.#open) {
+      if (change.isPaused) this.#deps.wake();
+      change.isPaused = false;
     }
   }
 
-  /** This node stops. */
-  close(): void {
-    for (const raise of [...this.#open])
-      this.#end(raise, connection('this node has stopped: try again at another one'));
+  /** The last turn of a leader may have completed a request. */
+  close(end: LeadershipEnd): void {
+    for (const change of [...this.#open]) {
+      const step = end === 'stopped' ? failureAtEnd.stopped : this.#next(change.request);
+      this.#end(change, step === undefined || isFailure(step) ? step : failureAtEnd[end]);
+    }
   }
 
   /**
@@ -140,14 +127,14 @@ export class RaiseRequests {
    * so they need not be connected.
    */
   #below(request: LevelledRequest, level: number): readonly MemberBelow[] {
-    const below = this.#deps.below(level);
+    const below = this.#membersBelow(level);
     const isNew = request.kind === 'founders' && !this.#deps.table().hasHadSessions;
     return isNew ? below.filter(({ isConnected }) => isConnected) : below;
   }
 
   #refusal(request: LevelledRequest, level: number, below: readonly MemberBelow[]): Failure | undefined {
     if (below.length > 0) return upgradePending(level, below);
-    if (level > this.#deps.levels.max) {
+    if (level > this.#levelMax) {
       const text = `this needs feature level ${level}, but the leader runs an earlier version of holdfast`;
       return { code: 'UPGRADE_PENDING', text: `${text}: upgrade it, then try again` };
     }
@@ -158,20 +145,20 @@ export class RaiseRequests {
   }
 
   #next(request: LevelledRequest): Step {
-    if (request.kind === 'level') return this.#levelCommand(this.#deps.levels.max);
+    if (request.kind === 'level') return this.#levelCommand(this.#levelMax);
     const command = this.#ownStep(request);
     if (command === undefined || isFailure(command)) return command;
     const raise = this.#levelCommand(levelOfTuple(commandTuple(command)));
     if (raise === undefined) return command;
     // A new cluster has no earlier version to return to, so it begins at the highest level that all members know.
-    const isNew = request.kind === 'tokens' && this.#deps.firstToken() > 0 && !this.#deps.table().hasHadSessions;
+    const isNew = request.kind === 'tokens' && this.#firstToken() > 0 && !this.#deps.table().hasHadSessions;
     return (isNew ? this.#levelCommand(this.#commonLevel()) : undefined) ?? raise;
   }
 
   /** The highest level that all members are known to support. */
   #commonLevel(): number {
-    let level = this.#deps.levels.max;
-    while (level > firstLevel && this.#deps.below(level).length > 0) level -= 1;
+    let level = this.#levelMax;
+    while (level > firstLevel && this.#membersBelow(level).length > 0) level -= 1;
     return level;
   }
 
@@ -179,18 +166,28 @@ export class RaiseRequests {
   #ownStep(request: Exclude<LevelledRequest, { readonly kind: 'level' }>): Step {
     const table = this.#deps.table();
     if (request.kind === 'settings') return settingsCommand(request.settings, table);
-    if (request.kind === 'tokens') return tokensCommand(request.above, table, this.#deps.firstToken);
-    if (request.kind === 'founders') return foundersCommand(request.founders, table, this.#deps.firstToken);
-    return sealStep(request, table, this.#deps.firstToken);
+    if (request.kind === 'tokens') return tokensCommand(request.above, table, this.#firstToken);
+    if (request.kind === 'founders') return foundersCommand(request.founders, table, this.#firstToken);
+    return sealStep(request, table, this.#firstToken);
   }
 
   #levelCommand(level: number): Command | undefined {
     return this.#deps.table().level < level ? { kind: 'raise-level', level } : undefined;
   }
 
-  #end(raise: OpenRaise, failure: Failure | undefined): void {
-    if (!this.#open.delete(raise)) return;
-    raise.done(failure === undefined ? { ok: true } : { ok: false, failure });
+  #membersBelow(level: number): readonly MemberBelow[] {
+    return membersBelow(level, this.#deps.status().configuration, this.#deps.members);
+  }
+
+  /** The token above which a cluster begins that is founded now. */
+  readonly #firstToken = (): number => {
+    const { hasTimedTokens, clock } = this.#deps.options;
+    return hasTimedTokens === true ? tokenFloor(clock.wall()) : 0;
+  };
+
+  #end(change: OpenChange, failure: Failure | undefined): void {
+    if (!this.#open.delete(change)) return;
+    change.done(failure === undefined ? { ok: true } : { ok: false, failure });
   }
 }
 
@@ -213,5 +210,44 @@ function settingsCommand(settings: MemberSettings, table: Table): Command | unde
   return commandTuple(command).join('\n') === commandTuple(present).join('\n') ? undefined : command;
 }
 
-/** Whether this node still leads in the term in which the request came. */
-const leads = (raise: OpenRaise, { role, term }: Status): boolean => role === 'leader' && term === raise.term;
+/** The next step of a request that seals a cluster, unseals it or restores it. `above`: see `Seal`. */
+function sealStep(request: SealRequest | { readonly kind: 'seal' }, table: Table, above: () => number): Step {
+  const { phase, restore } = table.seal;
+  const seal: Step = phase === 'none' && !table.hasHadSessions ? { kind: 'seal', above: above() } : undefined;
+  switch (request.kind) {
+    case 'seal':
+      return seal;
+    case 'unseal':
+      if (request.restore !== undefined && request.restore !== restore) return interrupted;
+      // A cluster that is about to be sealed must be sealed first, or it would be after this request.
+      if (phase === 'none' || phase === 'open') return seal;
+      return phase === 'restoring' ? incomplete : { kind: 'unseal', restore: request.restore };
+    case 'restore':
+      return restoreStep(request, table, above);
+    default:
+      return request satisfies never;
+  }
+}
+
+function restoreStep(part: RestorePart, table: Table, above: () => number): Step {
+  const { phase, restore, refusal, part: applied, parts } = table.seal;
+  const isSame = restore === part.restore;
+  if (isSame && refusal !== null) return { code: 'INVALID_ARGUMENT', text: `the backup was refused: ${refusal}` };
+  if (isSame && applied > part.part) return undefined;
+  if (phase === 'open') return { code: 'INVALID_ARGUMENT', text: `this cluster is open already: ${startNew}` };
+  if (phase === 'none' && table.hasHadSessions) {
+    return { code: 'INVALID_ARGUMENT', text: `this cluster has granted locks already: ${startNew}` };
+  }
+  if (phase === 'none') return { kind: 'seal', above: above() };
+  if (!isSame && part.part === 0) return part;
+  return isSame && applied === part.part && parts === part.parts ? part : interrupted;
+}
+
+const startNew = 'restore into a new one, whose nodes were started with --sealed and empty data directories';
+
+const incomplete: Failure = {
+  code: 'NOT_READY',
+  text: 'a restore is incomplete: run "holdfast restore" again, and the cluster opens at its end',
+};
+
+const interrupted: Failure = { code: 'NOT_READY', text: 'another restore has begun since, so this one has ended' };

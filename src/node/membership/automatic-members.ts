@@ -9,29 +9,12 @@ import {
   nodeIdOf,
   waitingLearner,
 } from '../../../raft/index.ts';
-import type { Founders, MemberSettings } from '../../commands/index.ts';
-import { type AdminOutcome, type Failure, membersMax } from '../../gateway/index.ts';
-import type { Logger } from '../../platform/index.ts';
+import { type Failure, membersMax } from '../../gateway/index.ts';
+import type { Duty } from '../duty.ts';
 import type { JoinRequest } from '../peers/join-requests.ts';
 import { votersMax } from './founder-rule.ts';
-import type { MemberProposals } from './member-proposals.ts';
-import type { SilentMembers } from './silent-members.ts';
-
-export interface AutomaticMembersDeps {
-  readonly status: () => CoreStatus;
-  readonly settings: () => MemberSettings;
-  readonly founders: () => Founders | undefined;
-  /** Whether this node was started with founders. They may not be recorded yet. */
-  readonly hasFounders: boolean;
-  /** The blank node with this id that has asked to join. Each attempt gives another object. */
-  readonly joinRequestOf: (nodeId: string) => JoinRequest | undefined;
-  readonly isConnected: (member: MemberId) => boolean;
-  readonly proposals: MemberProposals;
-  readonly silence: Pick<SilentMembers, 'msOf'>;
-  /** Puts the blank node in place of the voter with the same node id. */
-  readonly replace: (nodeId: string, done: (outcome: AdminOutcome) => void) => void;
-  readonly logger: Logger;
-}
+import type { MembershipDeps } from './member-proposals.ts';
+import type { Replacements } from './replacements.ts';
 
 /** How many standbys a cluster should have. */
 const standbysWanted = 2;
@@ -53,8 +36,9 @@ const forgetFactor = 10;
  * Lets processes join by themselves, at the leader of a cluster that has recorded its founders. Processes ask for a place
  * first, so that only those start a node that the cluster needs. Also replaces members that have lost their disks.
  */
-export class AutomaticMembers {
-  readonly #deps: AutomaticMembersDeps;
+export class AutomaticMembers implements Duty {
+  readonly #deps: MembershipDeps;
+  readonly #replacements: Replacements;
   /** Places for nodes that are about to join: until when, by node id. */
   readonly #places = new Map<string, number>();
   /** When a blank node tried to connect last. */
@@ -63,8 +47,9 @@ export class AutomaticMembers {
   readonly #replacing = new Set<MemberId>();
   #triedAt = 0;
 
-  constructor(deps: AutomaticMembersDeps) {
+  constructor(deps: MembershipDeps, replacements: Replacements) {
     this.#deps = deps;
+    this.#replacements = replacements;
   }
 
   /** Returns why this node has no place in the cluster; undefined if it has one now. */
@@ -97,11 +82,11 @@ export class AutomaticMembers {
     this.#places.delete(nodeId);
   }
 
-  /** Call it once per heartbeat interval. */
   sweep(now: number): void {
-    const { status: statusOf, founders, hasFounders, proposals } = this.#deps;
+    const { status: statusOf, founders, options, proposals } = this.#deps;
     const status = statusOf();
-    if (!status.leads || (founders() === undefined && !hasFounders)) {
+    // The founders of the options may not be recorded yet.
+    if (founders() === undefined && options.founders === undefined) {
       this.#places.clear();
       this.#seen.clear();
       return;
@@ -148,21 +133,23 @@ export class AutomaticMembers {
 
   /** Voters that were replaced come back as standbys, and must not fill the places that founders need. */
   #surplusStandby({ voters, learners }: Configuration, now: number): Member | undefined {
-    const { settings, founders, isConnected } = this.#deps;
+    const { settings, founders } = this.#deps;
     if (!settings().hasAutoVoters) return undefined;
     const isHeard = ({ id }: Member): boolean => this.#deps.silence.msOf(id, now) < presentMs;
-    const standbys = learners.filter((each) => isHeard(each) && isConnected(each.id) && !this.#isObserver(each.id));
+    const standbys = learners.filter(
+      (each) => isHeard(each) && this.#isConnected(each.id) && !this.#isObserver(each.id),
+    );
     if (standbys.length <= standbysWanted || voters.length < this.#wanted || !voters.every(isHeard)) return undefined;
     return standbys.findLast(({ id }) => founders()?.nodeIds.includes(nodeIdOf(id)) !== true);
   }
 
   #replace(nodeId: string): void {
-    const { logger, replace, joinRequestOf } = this.#deps;
-    const newcomer = memberId(nodeId, joinRequestOf(nodeId)?.incarnation ?? '');
+    const { logger, members } = this.#deps;
+    const newcomer = memberId(nodeId, members.joinRequestOf(nodeId)?.incarnation ?? '');
     if (this.#replacing.has(newcomer)) return;
     this.#replacing.add(newcomer);
     logger.info({ nodeId }, `${nodeId} has lost its disk, and its new one takes its place`);
-    replace(nodeId, (outcome) => {
+    this.#replacements.start(nodeId, (outcome) => {
       this.#replacing.delete(newcomer);
       if (!outcome.ok) logger.debug({ nodeId, reason: outcome.failure.text }, 'the disk is not replaced yet');
     });
@@ -176,14 +163,14 @@ export class AutomaticMembers {
     const nodeId = nodeIdOf(member);
     const request = this.#presentAs(nodeId, now);
     const isOther = request !== undefined && memberId(nodeId, request.incarnation) !== member;
-    return isOther && member !== this.#deps.status().self && !this.#deps.isConnected(member);
+    return isOther && member !== this.#deps.status().self && !this.#isConnected(member);
   }
 
   #presentAs(nodeId: string, now: number): JoinRequest | undefined {
-    const request = this.#deps.joinRequestOf(nodeId);
+    const request = this.#deps.members.joinRequestOf(nodeId);
     if (request === undefined) return undefined;
     const seen = this.#seen.get(nodeId);
-    // The first one may be old, so it counts only when another follows.
+    // Each attempt to connect gives another object. The first one may be old, so it counts only when another follows.
     if (seen?.request !== request) {
       this.#seen.set(nodeId, { request, at: seen === undefined ? Number.NEGATIVE_INFINITY : now });
     }
@@ -200,6 +187,10 @@ export class AutomaticMembers {
   /** Only administrators add and remove observers. */
   #isObserver(member: MemberId): boolean {
     return this.#deps.settings().observers.includes(nodeIdOf(member));
+  }
+
+  #isConnected(member: MemberId): boolean {
+    return this.#deps.members.introductionOf(member) !== undefined;
   }
 
   #isGone(member: MemberId, now: number): boolean {

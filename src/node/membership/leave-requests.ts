@@ -1,15 +1,9 @@
-import {
-  type CoreStatus,
-  type Member,
-  type MemberChange,
-  type MemberId,
-  membersOf,
-  nodeIdOf,
-} from '../../../raft/index.ts';
-import type { AdminOutcome, Failure } from '../../gateway/index.ts';
+import { type Member, type MemberChange, type MemberId, membersOf, nodeIdOf } from '../../../raft/index.ts';
+import type { AdminOutcome } from '../../gateway/index.ts';
+import { type Duty, failureAtEnd, type LeadershipEnd } from '../duty.ts';
 import { fleetVotersMin } from './founder-rule.ts';
+import type { MembershipDeps } from './member-proposals.ts';
 import { isSettled, readyStandbysIn, setVoters, standbysIn } from './member-view.ts';
-import type { VoterChangeDeps } from './voter-change-deps.ts';
 
 interface LeaveRequest {
   readonly nodeId: string;
@@ -20,7 +14,7 @@ interface LeaveRequest {
 }
 
 /** How long a request may take, in milliseconds. */
-const msMax = 5_000;
+const requestMsMax = 5_000;
 
 /** The most requests that are under way. */
 const openMax = 64;
@@ -31,17 +25,17 @@ const openMax = 64;
  * A voter passes its vote to a standby, which makes it a standby itself, and is then removed like any other standby. Without a
  * standby, it leaves only if the remaining voters are enough.
  */
-export class LeaveRequests {
-  readonly #deps: VoterChangeDeps;
+export class LeaveRequests implements Duty {
+  readonly #deps: MembershipDeps;
   #open: readonly LeaveRequest[] = [];
   /** The core has refused the last proposal. */
   #isPaused = false;
 
-  constructor(deps: VoterChangeDeps) {
+  constructor(deps: MembershipDeps) {
     this.#deps = deps;
   }
 
-  /** Call it only while this node leads. The work begins at the end of the turn. */
+  /** The work begins at the end of the turn. */
   start(nodeId: string, now: number, done: (outcome: AdminOutcome) => void): void {
     if (this.#open.length >= openMax) {
       return done({ ok: false, failure: { code: 'OVERLOADED', text: `${openMax} such requests are under way` } });
@@ -52,12 +46,15 @@ export class LeaveRequests {
     this.#open = [...this.#open, { nodeId, members, startedAt: now, done }];
   }
 
-  /** Call it at the end of each turn. */
+  catchingUp(now: number): void {
+    this.#settle(now);
+  }
+
   turnEnded(now: number): void {
     if (this.#open.length === 0) return;
-    const status = this.#deps.status();
-    for (const request of this.#open) this.#settle(request, status, now);
+    this.#settle(now);
     if (this.#isPaused || !this.#deps.proposals.isIdle) return;
+    const status = this.#deps.status();
     // Voters come first, because a dead one does more harm than a dead standby. The leader is last: it ends all requests.
     const { voters, learners } = status.configuration;
     const isLeader = ({ id }: Member): boolean => id === status.self;
@@ -67,29 +64,36 @@ export class LeaveRequests {
     }
   }
 
-  /** Call it once per heartbeat interval. */
   sweep(): void {
     this.#isPaused = false;
   }
 
-  /** This node stops. */
-  close(): void {
-    const failure: Failure = { code: 'CONNECTION', text: 'this node has stopped: try again at another one' };
-    for (const request of this.#open) this.#end(request, { ok: false, failure });
+  /** The leader steps down when it has left itself. */
+  close(end: LeadershipEnd): void {
+    for (const request of this.#open) {
+      const hasLeft = end === 'stepped-down' && this.#hasLeft(request);
+      this.#end(request, hasLeft ? { ok: true } : { ok: false, failure: failureAtEnd[end] });
+    }
   }
 
-  #settle(request: LeaveRequest, status: CoreStatus, now: number): void {
-    const isGone = isSettled(status) && !membersOf(status.configuration).some(({ id }) => request.members.includes(id));
-    if (isGone) return this.#end(request, { ok: true });
-    if (status.role !== 'leader') {
-      return this.#end(request, { ok: false, failure: { code: 'CONNECTION', text: 'the leader changed: try again' } });
+  /** Ends the requests that are complete, or have taken too long. */
+  #settle(now: number): void {
+    for (const request of this.#open) {
+      if (this.#hasLeft(request)) this.#end(request, { ok: true });
+      else if (now - request.startedAt >= requestMsMax) {
+        this.#refuse(request, 'the change takes too long: see "holdfast members"');
+      }
     }
-    if (now - request.startedAt >= msMax) this.#refuse(request, 'the change takes too long: see "holdfast members"');
+  }
+
+  #hasLeft({ members }: LeaveRequest): boolean {
+    const status = this.#deps.status();
+    return isSettled(status) && !membersOf(status.configuration).some(({ id }) => members.includes(id));
   }
 
   /** Proposes the next step for this member, or refuses its request. Returns whether it has proposed one. */
   #remove(member: Member, request: LeaveRequest, now: number): boolean {
-    const { status, settings, founders, silence, electionTimeout } = this.#deps;
+    const { status, settings, founders, silence, electionTimeoutMs } = this.#deps;
     const { voters, learners } = status().configuration;
     if (!voters.includes(member)) return this.#propose([{ kind: 'remove-learner', member: member.id }]) === 'proposed';
     // The replacement of a lost disk blocks all other changes. It may be that of a node that leaves.
@@ -99,11 +103,11 @@ export class LeaveRequests {
     const ready = readyStandbysIn(status(), settings());
     const changes = ready.filter(stays).map((standby) => setVoters([...others, standby]));
     const isCatchingUp = (standby: Member): boolean =>
-      stays(standby) && !ready.includes(standby) && silence.msOf(standby.id, now) < electionTimeout;
+      stays(standby) && !ready.includes(standby) && silence.msOf(standby.id, now) < electionTimeoutMs;
     const expectsStandby = standbysIn(status(), settings()).some(isCatchingUp);
     // An even number of voters survives no more failures than the odd number below it. But a fleet grows again by itself.
     const areEnough = others.length % 2 === 1 || (founders() !== undefined && others.length >= fleetVotersMin);
-    if (areEnough && (!expectsStandby || now - request.startedAt >= electionTimeout / 2))
+    if (areEnough && (!expectsStandby || now - request.startedAt >= electionTimeoutMs / 2))
       changes.push(setVoters(others));
     const proposed = this.#propose(changes);
     if (proposed === undefined && !expectsStandby) {

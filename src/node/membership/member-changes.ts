@@ -1,5 +1,4 @@
 import {
-  type CoreStatus,
   type Member,
   type MemberChange,
   type MemberId,
@@ -7,37 +6,25 @@ import {
   membersOf,
   nodeIdOf,
   type ProposalAnswer,
-  type Term,
 } from '../../../raft/index.ts';
-import type { Founders, MemberSettings } from '../../commands/index.ts';
+import type { MemberSettings } from '../../commands/index.ts';
 import {
   type AdminOutcome,
+  evenVotersWarning,
   type Failure,
   type MemberRequest,
   type MemberRole,
   membersMax,
 } from '../../gateway/index.ts';
-import type { JoinRequest } from '../peers/join-requests.ts';
+import { type Duty, failureAtEnd, type LeadershipEnd } from '../duty.ts';
+import type { LevelledChanges } from '../levels/levelled-changes.ts';
 import { chooseVoters } from './founder-rule.ts';
-import type { MemberProposals } from './member-proposals.ts';
-import { byPreference, isSettled, isSilent, namesOf, setVoters, standbysIn, type View } from './member-view.ts';
+import type { MembershipDeps } from './member-proposals.ts';
+import { byPreference, isSettled, namesOf, setVoters, standbysIn, type View } from './member-view.ts';
 import { votersFor } from './voter-keeper.ts';
 
-export interface MemberChangesDeps {
-  readonly status: () => CoreStatus;
-  readonly electionTimeout: number;
-  /** The blank node with this id that has asked to join. */
-  readonly joinRequestOf: (nodeId: string) => JoinRequest | undefined;
-  /** Whether the cluster has ever had a member with this id. */
-  readonly hasBeenMember: (nodeId: string) => boolean;
-  readonly settings: () => MemberSettings;
-  readonly founders: () => Founders | undefined;
-  readonly writeSettings: (settings: MemberSettings, done: (outcome: AdminOutcome) => void) => void;
-  readonly proposals: MemberProposals;
-}
-
 /** Nodes that leave ask for it themselves: see `LeaveRequests`. */
-export type ChangeRequest = Exclude<MemberRequest, { readonly kind: 'leave' }>;
+type ChangeRequest = Exclude<MemberRequest, { readonly kind: 'leave' }>;
 
 /** The members at a moment, as an open request sees them. */
 interface RequestView extends View, Pick<OpenRequest, 'present'> {
@@ -47,7 +34,6 @@ interface RequestView extends View, Pick<OpenRequest, 'present'> {
 interface OpenRequest {
   readonly request: ChangeRequest;
   readonly key: string;
-  readonly term: Term;
   /**
    * The members at the start of the request. A node that joins meanwhile, perhaps again under the same name, is not meant
    * by a removal.
@@ -70,7 +56,7 @@ const observerLevel = 2;
 const joinMsMax = 5_000;
 
 /** How long a request may take, in milliseconds. A new member has to fetch the table. */
-const msMax: Readonly<Record<ChangeRequest['kind'], number>> = {
+const requestMsMax: Readonly<Record<ChangeRequest['kind'], number>> = {
   add: 600_000,
   remove: 30_000,
   resize: 30_000,
@@ -83,18 +69,55 @@ const invalid = (text: string): Failure => ({ code: 'INVALID_ARGUMENT', text });
  * Changes the members at the request of administrators, at the leader. Each step follows from the configuration alone, so
  * a request that is repeated at another leader goes on where the first one ended.
  */
-export class MemberChanges {
-  readonly #deps: MemberChangesDeps;
+export class MemberChanges implements Duty {
+  readonly #deps: MembershipDeps;
+  readonly #levelled: Pick<LevelledChanges, 'start'>;
   #open: OpenRequest | undefined;
-  #led = false;
-  #leadsSince = 0;
 
-  constructor(deps: MemberChangesDeps) {
+  constructor(deps: MembershipDeps, levelled: Pick<LevelledChanges, 'start'>) {
     this.#deps = deps;
+    this.#levelled = levelled;
   }
 
-  /** Call it only while this node leads. */
+  /** Logs a warning if the request leaves an even number of voters. */
   start(request: ChangeRequest, now: number, done: (outcome: AdminOutcome) => void): void {
+    const { status, logger } = this.#deps;
+    const before = status().configuration.voters.length;
+    this.#begin(request, now, (outcome) => {
+      const { length } = status().configuration.voters;
+      const warning = outcome.ok && length !== before ? evenVotersWarning(length) : undefined;
+      if (warning !== undefined) logger.warn({ voters: length }, warning);
+      done(outcome);
+    });
+  }
+
+  /** Whether new settings are on their way into the log. They can make a standby an observer. */
+  get isWritingSettings(): boolean {
+    return this.#open?.isWriting === true;
+  }
+
+  catchingUp(now: number): void {
+    this.#continue(now);
+  }
+
+  turnEnded(now: number): void {
+    if (this.#open?.isPaused === false) this.#continue(now);
+  }
+
+  sweep(now: number): void {
+    if (this.#open === undefined) return;
+    this.#open.isPaused = false;
+    this.#continue(now);
+  }
+
+  /** The request may have removed the leader itself. */
+  close(end: LeadershipEnd): void {
+    if (this.#open === undefined) return;
+    const isDone = end === 'stepped-down' && this.#nextOf(this.#open, this.#deps.clock.now()) === 'done';
+    this.#end(isDone ? undefined : failureAtEnd[end]);
+  }
+
+  #begin(request: ChangeRequest, now: number, done: (outcome: AdminOutcome) => void): void {
     const key = JSON.stringify(request);
     if (this.#open?.key === key) {
       this.#open.done.push(done);
@@ -110,12 +133,11 @@ export class MemberChanges {
       const text = 'another change of members is under way: see "holdfast members", and try again when it is complete';
       done({ ok: false, failure: { code: 'OVERLOADED', text } });
     } else {
-      const { term, configuration } = this.#deps.status();
+      const { configuration } = this.#deps.status();
       const present = new Set(membersOf(configuration).map(({ id }) => id));
       this.#open = {
         request,
         key,
-        term,
         present,
         startedAt: now,
         done: [done],
@@ -124,11 +146,6 @@ export class MemberChanges {
       };
       this.#continue(now);
     }
-  }
-
-  /** Whether new settings are on their way into the log. They can make a standby an observer. */
-  get isWritingSettings(): boolean {
-    return this.#open?.isWriting === true;
   }
 
   #answered(open: OpenRequest, change: MemberChange, answer: ProposalAnswer, now: number): void {
@@ -152,59 +169,25 @@ export class MemberChanges {
     }
   }
 
-  /** Call it at the end of each turn. */
-  turnEnded(leads: boolean, now: number): void {
-    if (leads && !this.#led) this.#leadsSince = now;
-    this.#led = leads;
-    if (this.#open?.isPaused === false) this.#continue(now);
-  }
-
-  /** Call it once per heartbeat interval. */
-  sweep(now: number): void {
-    if (this.#open === undefined) return;
-    this.#open.isPaused = false;
-    this.#continue(now);
-  }
-
-  /** This node stops. */
-  close(): void {
-    this.#end({ code: 'CONNECTION', text: 'this node has stopped: try again at another one' });
-  }
-
   #continue(now: number): void {
+    const { proposals, silence } = this.#deps;
     const open = this.#open;
     if (open === undefined || open.isWriting) return;
-    const status = this.#deps.status();
-    const next = isSettled(status)
-      ? this.#next(open.request, { ...status, now, waitedMs: now - open.startedAt, present: open.present })
-      : 'wait';
-    // The request may have removed the leader itself.
+    const next = this.#nextOf(open, now);
     if (next === 'done') return this.#end(undefined);
-    if (status.role !== 'leader' || status.term !== open.term) {
-      return this.#end({ code: 'CONNECTION', text: 'the leader changed: try again' });
-    }
-    if (now - open.startedAt >= msMax[open.request.kind]) {
+    if (now - open.startedAt >= requestMsMax[open.request.kind]) {
       return this.#end({ code: 'NOT_READY', text: 'the change takes too long: see "holdfast members", and try again' });
     }
-    if (next === 'wait' || !this.#deps.proposals.isIdle || !this.#knowsWhoIsSilent(status, now)) return;
+    if (next === 'wait' || !proposals.isIdle || !silence.knowsWhoIsSilent(now)) return;
     if ('code' in next) return this.#end(next);
     if ('settings' in next) return this.#write(open, next.settings);
-    const proposed = this.#deps.proposals.propose(next, (answer) => this.#answered(open, next, answer, now));
+    const proposed = proposals.propose(next, (answer) => this.#answered(open, next, answer, now));
     if (typeof proposed === 'object') this.#end(proposed);
-  }
-
-  /** A new leader has not heard of all members yet. After an election timeout, the others are silent. */
-  #knowsWhoIsSilent({ self, leads, progress }: CoreStatus, now: number): boolean {
-    if (!leads) return false;
-    return (
-      now - this.#leadsSince >= this.#deps.electionTimeout ||
-      progress.every(({ id, contactAt }) => id === self || contactAt >= this.#leadsSince)
-    );
   }
 
   #write(open: OpenRequest, settings: MemberSettings): void {
     open.isWriting = true;
-    this.#deps.writeSettings(settings, (outcome) => {
+    this.#levelled.start({ kind: 'settings', settings }, (outcome) => {
       open.isWriting = false;
       if (!outcome.ok && this.#open === open) this.#end(outcome.failure);
     });
@@ -216,7 +199,10 @@ export class MemberChanges {
     for (const done of open?.done ?? []) done(failure === undefined ? { ok: true } : { ok: false, failure });
   }
 
-  #next(request: ChangeRequest, view: RequestView): Next {
+  #nextOf({ request, present, startedAt }: OpenRequest, now: number): Next {
+    const status = this.#deps.status();
+    if (!isSettled(status)) return 'wait';
+    const view: RequestView = { ...status, now, waitedMs: now - startedAt, present };
     switch (request.kind) {
       case 'add':
         return this.#nextForAdd(request, view);
@@ -252,18 +238,18 @@ export class MemberChanges {
       const wanted = settings.hasAutoVoters ? votersFor(present) - configuration.voters.length : learners.length;
       if (wanted > 0 && learners.length > 0) return setVoters([...configuration.voters, ...learners.slice(0, wanted)]);
     }
-    return learners.some(({ id }) => isSilent(id, view, this.#deps.electionTimeout)) ? 'wait' : 'done';
+    return learners.some(({ id }) => this.#deps.silence.isSilent(id, view.now)) ? 'wait' : 'done';
   }
 
   /** What is needed until the node is at least a learner; undefined if it is. */
   #nextForNewcomer(nodeId: string, role: MemberRole, view: RequestView): Next | undefined {
     const members = membersOf(view.configuration);
     const member = members.find(({ id }) => nodeIdOf(id) === nodeId);
-    const joining = this.#deps.joinRequestOf(nodeId);
+    const joining = this.#deps.members.joinRequestOf(nodeId);
     const isOther = joining !== undefined && member?.id !== memberId(nodeId, joining.incarnation);
     if (member !== undefined) {
       // Only a new data directory asks to join, so that of the member is lost.
-      if (!isOther || !isSilent(member.id, view, this.#deps.electionTimeout)) return undefined;
+      if (!isOther || !this.#deps.silence.isSilent(member.id, view.now)) return undefined;
       if (view.configuration.learners.some(({ id }) => id === member.id)) {
         return { kind: 'remove-learner', member: member.id };
       }
@@ -290,10 +276,12 @@ export class MemberChanges {
     const named = members.filter(({ id }) => nodeIds.includes(nodeIdOf(id)) && view.present.has(id));
     const isMember = (nodeId: string): boolean => members.some(({ id }) => nodeIdOf(id) === nodeId);
     const isKnown = (nodeId: string): boolean =>
-      isMember(nodeId) || this.#deps.hasBeenMember(nodeId) || this.#deps.joinRequestOf(nodeId) !== undefined;
+      isMember(nodeId) ||
+      this.#deps.table().views.runOf(nodeId) !== undefined ||
+      this.#deps.members.joinRequestOf(nodeId) !== undefined;
     const unknown = nodeIds.find((nodeId) => !isKnown(nodeId));
     if (unknown !== undefined) return invalid(`no member is called ${unknown}: members are ${namesOf(members)}`);
-    const running = force ? undefined : named.find(({ id }) => !isSilent(id, view, this.#deps.electionTimeout));
+    const running = force ? undefined : named.find(({ id }) => !this.#deps.silence.isSilent(id, view.now));
     if (running !== undefined) {
       const name = nodeIdOf(running.id);
       return invalid(`${name} is running: stop it first, or remove it nevertheless with --force (force: true)`);
@@ -310,7 +298,7 @@ export class MemberChanges {
     const { voters } = view.configuration;
     if (voters.length === wanted) return 'done';
     const founders = this.#deps.founders();
-    const present = byPreference(voters, view, this.#deps.electionTimeout);
+    const present = byPreference(voters, view, this.#deps.silence);
     if (voters.length > wanted) return setVoters(chooseVoters(present, wanted, founders));
     const learners = this.#standbys(view);
     const missing = wanted - voters.length;
@@ -336,16 +324,15 @@ export class MemberChanges {
 
   /** Running members that replicate and may vote, the most up-to-date first. */
   #standbys(view: View): readonly Member[] {
-    const { settings, electionTimeout } = this.#deps;
-    const running = standbysIn(view, settings()).filter(({ id }) => !isSilent(id, view, electionTimeout));
-    return byPreference(running, view, electionTimeout);
+    const { settings, silence } = this.#deps;
+    const running = standbysIn(view, settings()).filter(({ id }) => !silence.isSilent(id, view.now));
+    return byPreference(running, view, silence);
   }
 
   /** Names the voters without which the wanted set has no majority. */
   #lostQuorum(change: MemberChange, now: number): Failure {
-    const status = this.#deps.status();
     const wanted = change.kind === 'set-voters' ? change.voters : [];
-    const silent = wanted.filter((id) => isSilent(id, { ...status, now }, this.#deps.electionTimeout)).map(nodeIdOf);
+    const silent = wanted.filter((id) => this.#deps.silence.isSilent(id, now)).map(nodeIdOf);
     const text = `the new voters would have no majority, because ${silent.join(' and ')} cannot be reached`;
     return { code: 'NOT_READY', text: `${text}: start them first, or remove them as well` };
   }

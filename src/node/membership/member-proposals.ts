@@ -1,17 +1,33 @@
-import { type CoreStatus, type MemberChange, membersOf, type ProposalAnswer } from '../../../raft/index.ts';
-import type { Founders } from '../../commands/index.ts';
+import { type Input, type MemberChange, membersOf, type ProposalAnswer } from '../../../raft/index.ts';
+import type { Founders, MemberSettings } from '../../commands/index.ts';
 import type { Failure } from '../../gateway/index.ts';
+import type { DutyDeps } from '../duty.ts';
+import type { PeerRegistry } from '../peers/peer-registry.ts';
 import { areEnoughFounders, tooFewFounders } from './founder-rule.ts';
 import { isSettled } from './member-view.ts';
+import type { PeerSilence } from './peer-silence.ts';
 
-export interface MemberProposalsDeps {
-  readonly status: () => CoreStatus;
+/** What the duties that change the members can use. */
+export interface MembershipDeps extends DutyDeps {
+  readonly settings: () => MemberSettings;
   readonly founders: () => Founders | undefined;
-  /** Whether an entry is awaited that changes who may vote: the founders, or the observers. */
-  readonly areVotersFixed: () => boolean;
-  /** Passes the change to the core. Returns the id under which `answered` is called. */
-  readonly feed: (change: MemberChange) => number;
+  readonly members: Pick<PeerRegistry, 'joinRequestOf' | 'introductionOf' | 'moved'>;
+  readonly silence: PeerSilence;
+  readonly proposals: MemberProposals;
+  /** Checks no rule, so it is only for changes that keep the names of the voters. Others go through `proposals`. */
+  readonly proposeChange: ProposeChange;
 }
+
+/** Passes a change of the configuration to the core. `done` gets its answer in the next turn, unless the node stops. */
+export type ProposeChange = (change: ConfigurationChange, done: (answer: ProposalAnswer) => void) => void;
+
+type ConfigurationChange = WithoutId<
+  Extract<Input, { readonly kind: 'change-members' | 'replace' | 'update-address' }>
+>;
+
+type WithoutId<Proposal> = Proposal extends unknown ? Omit<Proposal, 'id'> : never;
+
+type MemberProposalsDeps = Pick<MembershipDeps, 'status' | 'table' | 'proposeChange'>;
 
 /** `busy`: nothing was proposed, and the caller can try again later. */
 export type Proposed = 'proposed' | 'busy' | Failure;
@@ -23,36 +39,36 @@ export type Proposed = 'proposed' | 'busy' | Failure;
  */
 export class MemberProposals {
   readonly #deps: MemberProposalsDeps;
-  #open: { readonly id: number; readonly answered: (answer: ProposalAnswer) => void } | undefined;
+  readonly #areVotersFixed: () => boolean;
+  #isAsked = false;
 
-  constructor(deps: MemberProposalsDeps) {
+  /** `areVotersFixed`: whether an entry is awaited that changes who may vote: the founders, or the observers. */
+  constructor(deps: MemberProposalsDeps, areVotersFixed: () => boolean) {
     this.#deps = deps;
+    this.#areVotersFixed = areVotersFixed;
   }
 
   /** Whether no change is under way, so that the next one can be planned from the present configuration. */
   get isIdle(): boolean {
     const status = this.#deps.status();
-    return this.#open === undefined && status.leads && isSettled(status);
+    return !this.#isAsked && status.leads && isSettled(status);
   }
 
-  /** Proposes the change unless a rule forbids it. `answered` is called with the answer of the core. */
-  propose(change: MemberChange, answered: (answer: ProposalAnswer) => void = () => undefined): Proposed {
-    if (!this.isIdle || (change.kind === 'set-voters' && this.#deps.areVotersFixed())) return 'busy';
+  /** Proposes the change unless a rule forbids it. `done` is called with the answer of the core. */
+  propose(change: MemberChange, done: (answer: ProposalAnswer) => void = () => undefined): Proposed {
+    if (!this.isIdle || (change.kind === 'set-voters' && this.#areVotersFixed())) return 'busy';
     const refusal = this.#refusalOf(change);
     if (refusal !== undefined) return refusal;
-    this.#open = { id: this.#deps.feed(change), answered };
+    this.#isAsked = true;
+    this.#deps.proposeChange({ kind: 'change-members', change }, (answer) => {
+      this.#isAsked = false;
+      done(answer);
+    });
     return 'proposed';
   }
 
-  answered(answer: ProposalAnswer): void {
-    const open = this.#open;
-    if (open?.id !== answer.id) return;
-    this.#open = undefined;
-    open.answered(answer);
-  }
-
   #refusalOf(change: MemberChange): Failure | undefined {
-    const founders = this.#deps.founders();
+    const { founders } = this.#deps.table();
     if (change.kind !== 'set-voters' || founders === undefined) return undefined;
     const voters = membersOf(this.#deps.status().configuration).filter(({ id }) => change.voters.includes(id));
     return areEnoughFounders(voters, founders) ? undefined : tooFewFounders(voters, founders);

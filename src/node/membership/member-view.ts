@@ -1,5 +1,6 @@
 import {
   type CoreStatus,
+  incarnationOf,
   isJoint,
   type Member,
   type MemberChange,
@@ -7,6 +8,7 @@ import {
   nodeIdOf,
 } from '../../../raft/index.ts';
 import type { MemberSettings } from '../../commands/index.ts';
+import type { Table } from '../../table/index.ts';
 
 /** What the leader knows of the members at a moment. */
 export interface View extends CoreStatus {
@@ -20,26 +22,22 @@ export const setVoters = (members: readonly Member[]): MemberChange => ({
 
 export const namesOf = (members: readonly Member[]): string => members.map(({ id }) => nodeIdOf(id)).join(', ');
 
-/** Whether the leader has not heard of the member for an election timeout. */
-export function isSilent(
-  id: MemberId,
-  { self, progress, now }: Pick<View, 'self' | 'progress' | 'now'>,
-  electionTimeout: number,
-): boolean {
-  const contactAt = progress.find((peer) => peer.id === id)?.contactAt ?? Number.NEGATIVE_INFINITY;
-  return id !== self && now - contactAt >= electionTimeout;
+/** Whether the lock table has recorded a start of this member, so that it was reached once. */
+export function hasStarted(member: MemberId, { views }: Table): boolean {
+  const nodeId = nodeIdOf(member);
+  return views.runOf(nodeId)?.incarnation === incarnationOf(member) || !views.canRecordStartOf(nodeId);
 }
 
 /** The leader first, then those that answer, the most up-to-date first. */
 export function byPreference<M extends Member>(
   members: readonly M[],
   view: View,
-  electionTimeout: number,
+  silence: { isSilent(member: MemberId, now: number): boolean },
 ): readonly M[] {
   const rankOf = ({ id }: Member): number => {
     if (id === view.self) return Number.POSITIVE_INFINITY;
     const match = view.progress.find((peer) => peer.id === id)?.match ?? 0;
-    return isSilent(id, view, electionTimeout) ? match - Number.MAX_SAFE_INTEGER : match;
+    return silence.isSilent(id, view.now) ? match - Number.MAX_SAFE_INTEGER : match;
   };
   return members.toSorted((one, other) => rankOf(other) - rankOf(one));
 }

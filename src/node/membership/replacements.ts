@@ -1,6 +1,5 @@
 import {
   type Configuration,
-  type CoreStatus,
   isJoint,
   type Member,
   type MemberId,
@@ -10,8 +9,9 @@ import {
   type Refusal,
 } from '../../../raft/index.ts';
 import type { AdminOutcome } from '../../gateway/index.ts';
-import type { Timings } from '../options.ts';
-import type { JoinRequest } from '../peers/join-requests.ts';
+import type { DutyDeps } from '../duty.ts';
+import type { PeerRegistry } from '../peers/peer-registry.ts';
+import type { ProposeChange } from './member-proposals.ts';
 
 type Done = (outcome: AdminOutcome) => void;
 
@@ -22,16 +22,9 @@ interface Replacement {
   hasJoined: boolean;
 }
 
-/** What the leader knows when a replacement is requested. */
-interface ReplacementContext {
-  /** The newest configuration, committed or not. */
-  readonly configuration: Configuration;
-  /** The blank node with the same id that has tried to connect. */
-  readonly joinRequest: JoinRequest | undefined;
-  readonly isConnected: (member: MemberId) => boolean;
-  /** The id under which the change is proposed. */
-  readonly id: number;
-  readonly now: number;
+interface ReplacementsDeps extends Pick<DutyDeps, 'options' | 'clock' | 'status'> {
+  readonly members: Pick<PeerRegistry, 'joinRequestOf' | 'provenProcess'>;
+  readonly proposeChange: ProposeChange;
 }
 
 /** For this long after a replacement, a request for it counts as repeated by a caller that did not get the answer. */
@@ -54,52 +47,57 @@ const refusalTexts: Readonly<Record<Refusal, string>> = {
   'bad-change': 'it is not a voter of this cluster, or has been replaced already',
 };
 
-/** Replacements of members that were requested at this leader. Each is answered when the cluster has completed it. */
+/**
+ * Replacements of members that were requested at this leader. Each is answered when the cluster has completed it. This is no
+ * `Duty`, because a follower notes completed replacements too: their requests may be repeated when it leads.
+ */
 export class Replacements {
-  readonly #asked = new Map<number, Replacement>();
+  readonly #deps: ReplacementsDeps;
+  /** The core has not answered their proposals yet. */
+  readonly #asked = new Set<Replacement>();
   #underWay: Replacement[] = [];
   #repeated: { readonly member: MemberId; readonly done: Done; readonly requestedAt: number }[] = [];
   /** The voters of the last applied configuration that was not joint. */
   #voters: readonly Member[] = [];
-  /** When voters took the place of a former incarnation. Every node records it, because any can be the next leader. */
+  /** When voters took the place of a former incarnation. */
   readonly #completedAt = new Map<MemberId, number>();
 
-  /**
-   * Returns the change to propose, or undefined if none is needed: the request is invalid, or the same replacement is
-   * under way or has just been completed.
-   */
-  start(
-    nodeId: string,
-    context: ReplacementContext,
-    done: Done,
-  ): { readonly member: { id: MemberId; address: string }; readonly replaces: MemberId } | undefined {
-    const { configuration, joinRequest } = context;
+  constructor(deps: ReplacementsDeps) {
+    this.#deps = deps;
+  }
+
+  /** Call it only while this node leads. Proposes nothing if the same replacement is under way or has just been completed. */
+  start(nodeId: string, done: Done): void {
+    const { status, members, proposeChange } = this.#deps;
+    const { configuration } = status();
     const current = configuration.voters.find((voter) => nodeIdOf(voter.id) === nodeId);
     if (current === undefined) {
       const isLearner = configuration.learners.some((learner) => nodeIdOf(learner.id) === nodeId);
       const hint = isLearner ? `${nodeId} does not vote: run "holdfast members add ${nodeId}"` : undefined;
-      done(refused(hint ?? `no voter of this cluster is called ${nodeId}`));
-      return undefined;
+      return done(refused(hint ?? `no voter of this cluster is called ${nodeId}`));
     }
+    const joinRequest = members.joinRequestOf(nodeId);
     if (joinRequest === undefined || memberId(nodeId, joinRequest.incarnation) === current.id) {
-      this.#repeat(current.id, context, done);
-      return undefined;
+      return this.#repeat(current.id, configuration, done);
     }
     const replacement = { member: memberId(nodeId, joinRequest.incarnation), done, hasJoined: false };
     if (configuration.learners.some((learner) => learner.id === replacement.member)) {
       this.#underWay.push(replacement);
-      return undefined;
+      return;
     }
-    this.#asked.set(context.id, replacement);
-    return { member: { id: replacement.member, address: joinRequest.address }, replaces: current.id };
+    this.#asked.add(replacement);
+    const member = { id: replacement.member, address: joinRequest.address };
+    proposeChange({ kind: 'replace', member, replaces: current.id }, (answer) => this.#answered(replacement, answer));
   }
 
   /** No blank node waits, so the request is valid only if it repeats an earlier one. */
-  #repeat(voter: MemberId, { configuration, isConnected, now }: ReplacementContext, done: Done): void {
+  #repeat(voter: MemberId, configuration: Configuration, done: Done): void {
+    const now = this.#deps.clock.now();
     const learner = configuration.learners.find(({ replaces }) => replaces === voter);
     const completedAt = this.#completedAt.get(voter) ?? Number.NEGATIVE_INFINITY;
     const member = learner?.id ?? voter;
-    if (!isConnected(member)) done(noBlankNode(voter));
+    const isConnected = this.#deps.members.provenProcess(member) !== undefined;
+    if (!isConnected) done(noBlankNode(voter));
     else if (learner !== undefined || this.#isSuccessor(voter)) this.#underWay.push({ member, done, hasJoined: false });
     else if (now - completedAt < repeatMsMax) this.#repeated.push({ member, done, requestedAt: now });
     else done(noBlankNode(voter));
@@ -111,7 +109,9 @@ export class Replacements {
    * election timeouts, so only after that time is the silence known to be the voter's. Call it once per heartbeat
    * interval.
    */
-  sweep({ self, role, progress }: CoreStatus, { heartbeatInterval, electionTimeout }: Timings, now: number): void {
+  sweep(now: number): void {
+    const { self, role, progress } = this.#deps.status();
+    const { heartbeatInterval, electionTimeout } = this.#deps.options.timings;
     const open = this.#repeated;
     this.#repeated = [];
     for (const request of open) {
@@ -138,10 +138,8 @@ export class Replacements {
     this.#voters = voters;
   }
 
-  answered(answer: ProposalAnswer): void {
-    const replacement = this.#asked.get(answer.id);
-    if (replacement === undefined) return;
-    this.#asked.delete(answer.id);
+  #answered(replacement: Replacement, answer: ProposalAnswer): void {
+    if (!this.#asked.delete(replacement)) return;
     if (answer.kind !== 'accepted') return replacement.done(refused(refusalTexts[answer.reason]));
     this.#endOvertaken(replacement.member);
     this.#underWay.push(replacement);
@@ -160,7 +158,7 @@ export class Replacements {
 
   /** This node stops, so all open replacements fail. */
   close(): void {
-    const open = [...this.#asked.values(), ...this.#underWay, ...this.#repeated];
+    const open = [...this.#asked, ...this.#underWay, ...this.#repeated];
     this.#repeated = [];
     this.#asked.clear();
     this.#underWay = [];

@@ -6,9 +6,10 @@ import {
   nodeIdOf,
   waitingLearner,
 } from '../../../raft/index.ts';
+import type { Duty } from '../duty.ts';
 import { areEnoughFounders, chooseVoters, fleetVotersMin, isFounder, votersMax } from './founder-rule.ts';
+import type { MembershipDeps } from './member-proposals.ts';
 import { byPreference, namesOf, readyStandbysIn, setVoters, type View } from './member-view.ts';
-import type { VoterChangeDeps } from './voter-change-deps.ts';
 
 /** The shortest time between two changes, and between an election and the first one, in milliseconds. */
 const pauseMs = 60_000;
@@ -32,26 +33,20 @@ interface Plan {
  * Without founders, the number of voters never falls: a cluster that shrank while nodes were down could end with one node
  * that decides alone, and only an administrator could make it grow again.
  */
-export class VoterKeeper {
-  readonly #deps: VoterChangeDeps;
-  /** When this node began to lead, or last changed the voters. Undefined while it does not lead. */
+export class VoterKeeper implements Duty {
+  readonly #deps: MembershipDeps;
+  /** When this node began to lead, or last changed the voters. */
   #changedAt: number | undefined;
   #retryAt = 0;
   /** How far the learner of a replacement has come, and when. */
   #newcomer: { readonly id: MemberId; readonly match: number; readonly at: number } | undefined;
 
-  constructor(deps: VoterChangeDeps) {
+  constructor(deps: MembershipDeps) {
     this.#deps = deps;
   }
 
-  /** Call it once per heartbeat interval. */
   sweep(now: number): void {
     const { status, proposals, founders, logger } = this.#deps;
-    if (!status().leads) {
-      this.#changedAt = undefined;
-      this.#newcomer = undefined;
-      return;
-    }
     this.#changedAt ??= now;
     if (!proposals.isIdle) return;
     const view: View = { ...status(), now };
@@ -100,7 +95,7 @@ export class VoterKeeper {
     const founders = this.#deps.founders();
     const { voters } = view.configuration;
     if (areEnoughFounders(voters, founders)) return;
-    const candidates = [...byPreference(voters, view, this.#deps.electionTimeout), ...standbys];
+    const candidates = [...byPreference(voters, view, this.#deps.silence), ...standbys];
     for (let count = voters.length; count > 0; count -= 1) {
       const chosen = chooseVoters(candidates, count, founders);
       yield { change: setVoters(chosen), reason: `the voters are ${namesOf(chosen)} now: too few were founders` };

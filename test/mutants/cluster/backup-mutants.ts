@@ -49,9 +49,9 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'seal-after-sessions',
     guard: 'no session is opened before a new cluster is sealed',
-    in: 'FirstSeal',
-    find: "return seal.phase === 'none' && !hasHadSessions;",
-    plant: "return seal.phase === 'none' && !hasHadSessions && this.#state === 'idle';",
+    in: 'FirstChange',
+    find: "return this.#state !== 'over' && this.#deps.isNeeded();",
+    plant: "return (this.#deps.isOptional ? this.#state !== 'over' : this.#state === 'idle') && this.#deps.isNeeded();",
     killer: nodes,
   },
   {

@@ -29,9 +29,9 @@ export const fleetMutants: readonly Mutant[] = [
   {
     id: 'waiting-request-blocks-policy',
     guard: 'a request that is refused again and again does not keep out automatic changes',
-    in: 'MemberDuties',
-    find: 'this.#voters.sweep(now);',
-    plant: 'this.#changes.sweep(now); this.#voters.sweep(now);',
+    in: 'Leadership',
+    find: 'new VoterKeeper(membership),',
+    plant: 'this.#changes, new VoterKeeper(membership),',
     killer: unfinished,
   },
   {
@@ -102,8 +102,8 @@ export const fleetMutants: readonly Mutant[] = [
     id: 'third-disk-ignored',
     guard: 'a replacement begins again for another incarnation',
     in: 'AutomaticMembers',
-    find: "memberId(nodeId, joinRequestOf(nodeId)?.incarnation ?? '')",
-    plant: "memberId(nodeId, joinRequestOf(nodeId) === null ? '?' : '')",
+    find: "memberId(nodeId, members.joinRequestOf(nodeId)?.incarnation ?? '')",
+    plant: "memberId(nodeId, members.joinRequestOf(nodeId) === null ? '?' : '')",
     killer: unfinished,
   },
   {
@@ -125,7 +125,7 @@ export const fleetMutants: readonly Mutant[] = [
   {
     id: 'silent-before-admission',
     guard: 'the silence of a member counts from its admission',
-    in: 'SilentMembers',
+    in: 'PeerSilence',
     find: '(this.#since.get(id) ?? now)',
     plant: '(this.#since.get(id) ?? Math.min(now, ...this.#since.values()))',
     killer: unfinished,
@@ -149,7 +149,7 @@ export const fleetMutants: readonly Mutant[] = [
   {
     id: 'plain-leader-returns-at-once',
     guard: 'a member of a fleet waits after a return, whatever its options',
-    in: 'ClusterBeginnings',
+    in: 'Bootstrap',
     find: 'options.founders ?? table().founders ?? loggedFounders',
     plant: 'options.founders ?? (table() === undefined ? loggedFounders : undefined)',
     killer: { tests: ['test/node/bootstrap/returning-cluster.test.ts'] },

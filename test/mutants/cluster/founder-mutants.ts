@@ -157,7 +157,7 @@ export const founderMutants: readonly Mutant[] = [
   {
     id: 'return-kept-waiting',
     guard: 'the requests of a session that must expire do not keep it alive',
-    in: 'ClusterBeginnings',
+    in: 'Bootstrap',
     find: "'sequence' in command && !this.serves(command.session)",
     plant: "'sequence' in command && command.session < 0",
     killer: returning,
@@ -245,7 +245,7 @@ export const founderMutants: readonly Mutant[] = [
   {
     id: 'first-token-after-restart',
     guard: 'a new cluster chooses its first token also if its first leader was restarted',
-    in: 'ClusterBeginnings',
+    in: 'Bootstrap',
     find: '=== true && founders === undefined',
     plant: '=== true && isFounder && founders === undefined',
     killer: { tests: ['test/node/bootstrap/first-tokens.test.ts'] },
@@ -261,9 +261,9 @@ export const founderMutants: readonly Mutant[] = [
   {
     id: 'raise-before-the-log-is-applied',
     guard: 'a new leader does not take an old cluster for a new one',
-    in: 'RaiseRequests',
-    find: ' || !status.leads) return;',
-    plant: ') return;',
+    in: 'Leadership',
+    find: 'if (this.#having === undefined || !this.#deps.core.leads) return;',
+    plant: 'if (this.#having === undefined || !this.#deps.core.leads) return this.#levelled.flush(now);',
     killer: { tests: ['test/node/bootstrap/first-tokens.test.ts'] },
   },
   {

@@ -42,8 +42,8 @@ export const leadershipMutants: readonly Mutant[] = [
     id: 'transfers-without-pause',
     guard: 'the pauses between transfers grow',
     in: 'LeadershipAvoidance',
-    find: '2 * this.#pause',
-    plant: 'this.#pause',
+    find: 'this.#pauses.next()',
+    plant: 'this.#pauses.ms',
     killer: leadership,
   },
   {
@@ -81,7 +81,7 @@ export const leadershipMutants: readonly Mutant[] = [
   {
     id: 'unseal-before-seal',
     guard: 'a new cluster counts as sealed before its seal is applied',
-    in: 'ClusterBeginnings',
+    in: 'Bootstrap',
     find: 'return this.#deps.isFounder && this.#seal',
     plant: 'return !this.#deps.isFounder && this.#seal',
     killer: early,

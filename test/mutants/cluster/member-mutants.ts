@@ -82,7 +82,7 @@ export const memberMutants: readonly Mutant[] = [
   {
     id: 'dead-after-own-stall',
     guard: 'a leader that was itself paused considers no member dead',
-    in: 'SilentMembers',
+    in: 'PeerSilence',
     find: 'hasStalled ? now',
     plant: 'hasStalled && now < 0 ? now',
     killer: node,
@@ -115,8 +115,8 @@ export const memberMutants: readonly Mutant[] = [
     id: 'replacement-waits-for-dead-node',
     guard: 'a repeated replacement is refused if the new node is gone',
     in: 'Replacements',
-    find: '!isConnected(member)',
-    plant: '!isConnected(member) && learner === undefined',
+    find: '(!isConnected)',
+    plant: '(!isConnected && learner === undefined)',
     killer: repeats,
   },
   {

@@ -88,17 +88,16 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'stall-expires',
     guard: 'a leader that was paused gives every session a full TTL (S110)',
     in: 'SessionDeadlines',
-    find: 'if (stoodStill > this.#deps.stallMs) return this.#extendAll(now);',
-    plant: 'if (stoodStill < 0) return this.#extendAll(now);',
+    find: 'stoodStillMs > this.#deps.electionTimeoutMs / 2',
+    plant: 'stoodStillMs < 0',
     killer: nodes,
   },
   {
     id: 'new-leader-expires',
     guard: 'a new leader gives every session its full TTL (S86)',
     in: 'SessionDeadlines',
-    find: '    if (leads) this.#extendAll(now);\n',
-    plant:
-      '    if (leads) for (const { session } of this.#deps.table().views.sessions()) this.#deadlines.set(session, now);\n',
+    find: '    this.#extendAll(now);\n',
+    plant: '    for (const { session } of this.#deps.table().views.sessions()) this.#deadlines.set(session, now);\n',
     killer: { ...nodes, seeds: 100 },
   },
   {

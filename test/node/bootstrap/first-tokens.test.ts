@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { tokenFloor } from '../../../src/commands/index.ts';
-import { FirstTokens } from '../../../src/node/bootstrap/first-tokens.ts';
+import { Bootstrap } from '../../../src/node/bootstrap/bootstrap.ts';
 import { SimulatedCluster } from '../../../src/testing/index.ts';
 import { grantedTo, openOn, three } from '../client.ts';
 
@@ -49,7 +49,7 @@ describe('the first token of a new cluster', () => {
 
   it('follows from the time also if an operator asks for a small one before the leader has chosen it', () => {
     // A leader with a slow disk can be refused its own raise, and then tries again only after a heartbeat interval.
-    const ownRaise = vi.spyOn(FirstTokens.prototype, 'lead').mockReturnValue();
+    const ownRaise = vi.spyOn(Bootstrap.prototype, 'lead').mockReturnValue();
     onTestFinished(() => ownRaise.mockRestore());
     const cluster = clusterOf(['a']);
     const before = tokenFloor(cluster.clock('a').wall());

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type Command, defaultTableLimits, type LockDelayExpired } from '../../../src/commands/index.ts';
-import { LockDelayTimers } from '../../../src/node/leader/lock-delay-timers.ts';
+import { type Command, defaultTableLimits } from '../../../src/commands/index.ts';
+import { LockDelayTimers } from '../../../src/node/leader/hold-timers.ts';
 import { Table } from '../../../src/table/index.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { openOn, readyCluster, type TestClient } from '../client.ts';
@@ -12,13 +12,19 @@ const by = { actor: 'ann', reason: 'it hangs' } as const;
 /** The timers of a leader. Its table has two permits of one semaphore with a lock delay. */
 function setUp() {
   const table = new Table(defaultTableLimits);
-  const proposed: { readonly command: LockDelayExpired; readonly refused: () => void }[] = [];
-  const timers = new LockDelayTimers(
-    () => table,
-    (command, refused) => proposed.push({ command, refused }),
-  );
-  const applyAt = (now: number, command: Command): void =>
-    table.apply(table.appliedIndex + 1, 1, command, (event) => timers.onEvent(event, now));
+  const proposed: { readonly command: Command; readonly refused: () => void }[] = [];
+  let time = 0;
+  const newTimers = (): LockDelayTimers =>
+    new LockDelayTimers({
+      table: () => table,
+      clock: { now: () => time },
+      propose: (command, refused) => proposed.push({ command, refused }),
+    });
+  const timers = newTimers();
+  const applyAt = (now: number, command: Command): void => {
+    time = now;
+    table.apply(table.appliedIndex + 1, 1, command, (event) => timers.onEvent(event));
+  };
   applyAt(0, { kind: 'open', nonce: 'a'.repeat(32), ttlMs: 10_000, home: undefined, label: 'x' });
   for (const sequence of [1, 2]) {
     applyAt(0, {
@@ -37,14 +43,15 @@ function setUp() {
     sequence += 1;
     applyAt(now, { ...turn, ...by, kind: 'force-release', sequence, name: 's', token });
   };
-  const tokens = (): readonly number[] => proposed.map(({ command }) => command.token);
-  return { table, timers, proposed, force, tokens };
+  const tokens = (): readonly number[] =>
+    proposed.flatMap(({ command }) => ('token' in command ? (command.token ?? []) : []));
+  return { table, timers, newTimers, proposed, force, tokens };
 }
 
 describe('the leader times a lock delay', () => {
   it('from when it applies the end of the hold, and proposes its expiry once and not early', () => {
     const { timers, force, proposed } = setUp();
-    timers.lead(true, 0);
+    timers.caughtUp(0);
     force(1_000, 1);
 
     timers.sweep(1_000 + delayMs - 1);
@@ -56,26 +63,22 @@ describe('the leader times a lock delay', () => {
     expect(proposed.map(({ command }) => command)).toEqual([{ kind: 'delay-over', name: 's', token: 1 }]);
   });
 
-  it('again in full when it becomes leader, and not at all while it is not the leader', () => {
-    const { timers, force, tokens } = setUp();
+  it('again in full when it becomes leader', () => {
+    const { newTimers, force, tokens } = setUp();
     force(0, 1);
-    timers.sweep(10 * delayMs);
-    timers.lead(true, 4_000);
+    const timers = newTimers();
+    timers.caughtUp(4_000);
 
     timers.sweep(4_000 + delayMs - 1);
     const early = tokens();
-    timers.lead(false, 4_000 + delayMs);
-    timers.sweep(10 * delayMs);
-    const never = tokens();
-    timers.lead(true, 20 * delayMs);
-    timers.sweep(21 * delayMs);
+    timers.sweep(4_000 + delayMs);
 
-    expect([early, never, tokens()]).toEqual([[], [], [1]]);
+    expect([early, tokens()]).toEqual([[], [1]]);
   });
 
   it('again after its proposal was refused', () => {
     const { timers, force, proposed } = setUp();
-    timers.lead(true, 0);
+    timers.caughtUp(0);
     force(0, 1);
     timers.sweep(delayMs);
 
@@ -87,7 +90,7 @@ describe('the leader times a lock delay', () => {
 
   it('from the start when another hold of the name is lost, and stops once an operator ends it', () => {
     const { table, timers, force, tokens } = setUp();
-    timers.lead(true, 0);
+    timers.caughtUp(0);
     force(0, 1);
     force(3_000, 2);
     timers.sweep(3_000 + delayMs - 1);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type Command, defaultTableLimits, type MaxHoldExpired } from '../../../src/commands/index.ts';
-import { MaxHoldTimers } from '../../../src/node/leader/max-hold-timers.ts';
+import { type Command, defaultTableLimits } from '../../../src/commands/index.ts';
+import { MaxHoldTimers } from '../../../src/node/leader/hold-timers.ts';
 import { Table } from '../../../src/table/index.ts';
 
 const holdMsMax = 5_000;
@@ -10,11 +10,15 @@ const begun = { ...turn, kind: 'begun', sequence: 2, name: 'x', token: 1 } as co
 /** The timers of a leader. Its table has an upgradeable read with a maximum hold time. */
 function setUp() {
   const table = new Table(defaultTableLimits);
-  const proposed: { readonly command: MaxHoldExpired; readonly refused: () => void }[] = [];
-  const timers = new MaxHoldTimers(
-    () => table,
-    (command, refused) => proposed.push({ command, refused }),
-  );
+  const proposed: { readonly command: Command; readonly refused: () => void }[] = [];
+  let time = 0;
+  const newTimers = (): MaxHoldTimers =>
+    new MaxHoldTimers({
+      table: () => table,
+      clock: { now: () => time },
+      propose: (command, refused) => proposed.push({ command, refused }),
+    });
+  const timers = newTimers();
   const apply = (command: Command): void =>
     table.apply(table.appliedIndex + 1, 1, command, (event) => timers.onEvent(event));
   apply({ kind: 'open', nonce: 'a'.repeat(32), ttlMs: 10_000, home: undefined, label: 'x' });
@@ -29,17 +33,19 @@ function setUp() {
     options: { holdMsMax },
   });
   const begin = (now: number): void => {
+    time = now;
     apply(begun);
-    timers.begun(begun, now);
+    timers.executed(begun);
   };
-  const tokens = (): readonly number[] => proposed.map(({ command }) => command.token);
-  return { table, timers, proposed, apply, begin, tokens };
+  const tokens = (): readonly number[] =>
+    proposed.flatMap(({ command }) => ('token' in command ? (command.token ?? []) : []));
+  return { table, timers, newTimers, proposed, apply, begin, tokens };
 }
 
 describe('the leader times the maximum hold time', () => {
   it('from the start of the hold, and does not end it early', () => {
     const { timers, begin, proposed } = setUp();
-    timers.lead(true, 0);
+    timers.caughtUp(0);
     timers.sweep(1_000_000);
     begin(1_000_000);
 
@@ -53,9 +59,10 @@ describe('the leader times the maximum hold time', () => {
   });
 
   it('again in full when it becomes leader', () => {
-    const { timers, begin, tokens } = setUp();
+    const { newTimers, begin, tokens } = setUp();
     begin(0);
-    timers.lead(true, 4_000);
+    const timers = newTimers();
+    timers.caughtUp(4_000);
 
     timers.sweep(4_000 + holdMsMax - 1);
     const early = tokens();
@@ -65,23 +72,19 @@ describe('the leader times the maximum hold time', () => {
     expect(tokens()).toEqual([1]);
   });
 
-  it('without a restart when the holder reports the start again, and not at all while it is not the leader', () => {
+  it('without a restart when the holder reports the start again', () => {
     const { timers, begin, tokens } = setUp();
-    timers.lead(true, 0);
+    timers.caughtUp(0);
     begin(0);
-    timers.begun(begun, 4_000);
+    begin(4_000);
     timers.sweep(holdMsMax);
-    expect(tokens()).toEqual([1]);
-
-    timers.lead(false, holdMsMax);
-    timers.sweep(10 * holdMsMax);
 
     expect(tokens()).toEqual([1]);
   });
 
   it('again after its proposal was refused', () => {
     const { timers, begin, proposed } = setUp();
-    timers.lead(true, 0);
+    timers.caughtUp(0);
     begin(0);
     timers.sweep(holdMsMax);
 
@@ -93,7 +96,7 @@ describe('the leader times the maximum hold time', () => {
 
   it('no longer once the hold has ended', () => {
     const { timers, begin, apply, tokens } = setUp();
-    timers.lead(true, 0);
+    timers.caughtUp(0);
     begin(0);
 
     apply({ ...turn, kind: 'release', sequence: 3, name: 'x', token: 1 });
@@ -104,7 +107,7 @@ describe('the leader times the maximum hold time', () => {
 
   it('across an upgrade, and proposes the expiry again if the upgrade made it stale', () => {
     const { table, timers, begin, apply, tokens, proposed } = setUp();
-    timers.lead(true, 0);
+    timers.caughtUp(0);
     begin(0);
     timers.sweep(holdMsMax);
 

@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { defaultTableLimits } from '../../../src/commands/index.ts';
+import { type Command, defaultTableLimits } from '../../../src/commands/index.ts';
 import { SessionDeadlines } from '../../../src/node/leader/session-deadlines.ts';
 import { Table } from '../../../src/table/index.ts';
-import { idleHandlers } from '../forwarding/forward-handlers.ts';
 
 const ttlMs = 5_000;
 const beat = { session: 1, counter: 7 };
@@ -15,15 +14,14 @@ function leading() {
   const rounds: ((isLeader: boolean) => void)[] = [];
   let time = 0;
   const deadlines = new SessionDeadlines({
-    requests: idleHandlers.requests,
     table: () => table,
     clock: { now: () => time },
     reads: { confirm: (_now, done) => rounds.push(done) },
-    stallMs: 1_000_000,
+    electionTimeoutMs: 2_000_000,
     serves: () => true,
-    expire: (_session, _version, refused) => expiries.push(refused),
+    propose: (_command, refused) => expiries.push(refused),
   });
-  deadlines.lead(true, 0);
+  deadlines.caughtUp(0);
   const acknowledged: unknown[] = [];
   const heard = (now: number): void => {
     deadlines.beat([beat], (beats) => acknowledged.push(...beats));
@@ -33,7 +31,11 @@ function leading() {
     time = now;
     rounds[0]?.(true);
   };
-  return { deadlines, expiries, rounds, acknowledged, heard, confirm };
+  const open = (session: number): void => {
+    const command = { kind: 'open', nonce: 'b'.repeat(32), ttlMs, home: undefined, label: 'x' } as const;
+    table.apply(session, 1, command, (event) => deadlines.onEvent(event));
+  };
+  return { deadlines, open, expiries, rounds, acknowledged, heard, confirm };
 }
 
 describe('a heartbeat', () => {
@@ -59,14 +61,24 @@ describe('a heartbeat', () => {
     expect(acknowledged).toEqual([]);
   });
 
+  it('is not acknowledged when the leader has stepped down before the round is confirmed', () => {
+    const { deadlines, confirm, acknowledged, heard } = leading();
+
+    heard(10);
+    deadlines.close();
+    confirm(20);
+
+    expect(acknowledged).toEqual([]);
+  });
+
   it('of a session that the leader does not know is acknowledged only if it knows it after the round', () => {
-    const { deadlines, confirm, acknowledged } = leading();
+    const { deadlines, confirm, acknowledged, open } = leading();
     const opening = { session: 2, counter: 1 };
     const unknown = { session: 3, counter: 1 };
 
     deadlines.beat([opening, unknown], (beats) => acknowledged.push(...beats));
     deadlines.flush(10);
-    deadlines.opened(2, ttlMs, 15);
+    open(2);
     confirm(20);
 
     expect(acknowledged).toEqual([opening]);
@@ -94,29 +106,28 @@ describe('many silent sessions (S86)', () => {
       const nonce = number.toString(16).padStart(32, '0');
       table.apply(number, 1, { kind: 'open', nonce, ttlMs, home: undefined, label: 'x' }, () => {});
     }
-    const proposed: number[] = [];
+    const proposed: Command[] = [];
     const deadlines = new SessionDeadlines({
-      requests: idleHandlers.requests,
       table: () => table,
       clock: { now: () => 0 },
       reads: { confirm: () => {} },
-      stallMs: 1_000_000,
+      electionTimeoutMs: 2_000_000,
       serves: () => true,
-      expire: (session) => proposed.push(session),
+      propose: (command) => proposed.push(command),
     });
-    deadlines.lead(true, 0);
+    deadlines.caughtUp(0);
 
     deadlines.sweep(ttlMs - 1);
     const early = proposed.length;
     deadlines.sweep(ttlMs);
     deadlines.sweep(ttlMs + 100);
     const first = [...proposed];
-    for (const session of first) deadlines.ended(session);
+    for (const command of first) table.apply(table.appliedIndex + 1, 1, command, (event) => deadlines.onEvent(event));
     deadlines.sweep(ttlMs + 200);
 
     expect(early).toBe(0);
     expect(first.length).toBeLessThan(count / 100);
     expect(proposed).toHaveLength(2 * first.length);
-    expect(new Set(proposed).size).toBe(proposed.length);
+    expect(new Set(proposed.map((command) => JSON.stringify(command))).size).toBe(proposed.length);
   });
 });

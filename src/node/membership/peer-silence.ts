@@ -1,0 +1,89 @@
+import { type MemberId, membersOf, nodeIdOf } from '../../../raft/index.ts';
+import type { Duty, DutyDeps } from '../duty.ts';
+import { hasStarted } from './member-view.ts';
+
+/** A restart takes less time, in milliseconds. */
+const silenceMsMax = 5_000;
+
+/**
+ * Knows how long each member has not answered this leader. Logs when that is long, and when it answers again.
+ *
+ * There are two measures. `sinceContactMs` decides whether the leader can count on a member now, so a member that it has not
+ * heard yet is silent. `msOf` decides whether a member is dead, so only the time counts in which the leader could have heard it.
+ */
+export class PeerSilence implements Duty {
+  readonly #deps: DutyDeps;
+  /** Since when each peer has been a member while this node has led and run without a break. */
+  #since: ReadonlyMap<MemberId, number> = new Map();
+  #caughtUpAt: number | undefined;
+  #sweptAt = 0;
+  /** The members whose silence was logged. */
+  readonly #silent = new Set<MemberId>();
+
+  constructor(deps: DutyDeps) {
+    this.#deps = deps;
+  }
+
+  /** The time since the last answer of the member. Infinite if there was none in this term, and 0 for this node itself. */
+  sinceContactMs(member: MemberId, now: number): number {
+    const { self, progress } = this.#deps.status();
+    if (member === self) return 0;
+    return now - (progress.find(({ id }) => id === member)?.contactAt ?? Number.NEGATIVE_INFINITY);
+  }
+
+  /** Whether the leader has not heard of the member for an election timeout. */
+  isSilent(member: MemberId, now: number): boolean {
+    return this.sinceContactMs(member, now) >= this.#deps.electionTimeoutMs;
+  }
+
+  /** Whether `isSilent` can be trusted. A new leader must first hear of all members, or wait for an election timeout. */
+  knowsWhoIsSilent(now: number): boolean {
+    const caughtUpAt = this.#caughtUpAt;
+    if (caughtUpAt === undefined) return false;
+    const { self, progress } = this.#deps.status();
+    const hasWaited = now - caughtUpAt >= this.#deps.electionTimeoutMs;
+    return hasWaited || progress.every(({ id, contactAt }) => id === self || contactAt >= caughtUpAt);
+  }
+
+  /** For how long the member has been silent while this leader was listening. 0 for this node itself. */
+  msOf(member: MemberId, now: number): number {
+    const peer = this.#deps.status().progress.find(({ id }) => id === member);
+    return peer === undefined ? 0 : now - Math.max(peer.contactAt, this.#since.get(member) ?? now);
+  }
+
+  caughtUp(now: number): void {
+    this.#caughtUpAt = now;
+  }
+
+  sweep(now: number): void {
+    const { status, logger, electionTimeoutMs } = this.#deps;
+    const { progress } = status();
+    const hasStalled = now - this.#sweptAt > electionTimeoutMs;
+    this.#sweptAt = now;
+    this.#since = new Map(progress.map(({ id }) => [id, hasStalled ? now : (this.#since.get(id) ?? now)]));
+    for (const { id, contactAt } of progress) {
+      const member = nodeIdOf(id);
+      if (this.msOf(id, now) >= Math.max(silenceMsMax, 2 * electionTimeoutMs) && !this.#silent.has(id)) {
+        this.#silent.add(id);
+        this.#warnOf(id);
+      } else if (contactAt >= now - electionTimeoutMs && this.#silent.delete(id)) {
+        logger.info({ member }, `${member} answers again`);
+      }
+    }
+    for (const id of this.#silent) if (!progress.some((peer) => peer.id === id)) this.#silent.delete(id);
+  }
+
+  #warnOf(id: MemberId): void {
+    const member = nodeIdOf(id);
+    const address = membersOf(this.#deps.status().configuration).find((each) => each.id === id)?.address;
+    this.#deps.logger.warn({ member, address }, `${member} does not answer at ${address}: ${this.#remedyFor(id)}`);
+  }
+
+  #remedyFor(id: MemberId): string {
+    const { table, options } = this.#deps;
+    if (!hasStarted(id, table()))
+      return 'start it, and if the other nodes cannot reach that address, correct its advertise';
+    if (options.founders !== undefined) return 'start it again, with an empty data directory if its disk is lost';
+    return 'start it again, or replace it if its disk is lost';
+  }
+}
