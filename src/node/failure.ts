@@ -1,17 +1,18 @@
 import { types } from 'node:util';
 import { InvariantViolation } from '../../raft/index.ts';
 import type { Failure } from '../gateway/index.ts';
+import { codeOf } from '../platform/index.ts';
 import type { RuntimeOptions } from './options.ts';
 
 /** Converts the error that stopped the node for its callers. */
 export function failureOf(error: Error): Failure {
-  const code = 'code' in error ? error.code : undefined;
+  const code = codeOf(error);
   // Callers must be able to tell these two codes apart. Other codes of a store only appear in the message.
   if (code === 'DATA_DIR_IN_USE' || code === 'CORRUPT_STORAGE') return { code, text: error.message, cause: error };
   return { code: 'BACKEND', text: textOf(error, code), cause: error };
 }
 
-function textOf(error: Error, code: unknown): string {
+function textOf(error: Error, code: string | undefined): string {
   if (code === 'NEWER_FORMAT') return `NEWER_FORMAT: ${error.message}`;
   if (!(error instanceof InvariantViolation)) return error.message;
   return `a broken invariant stopped this node, its data is left as it is: ${error.message}`;

@@ -5,8 +5,7 @@ import type { Failure } from '../gateway/index.ts';
 import { Table } from '../table/index.ts';
 import type { PeerTransport } from '../transport/index.ts';
 import { Admission } from './admission.ts';
-import { beginningIn, type LoggedBeginning } from './bootstrap/bootstrap-in-log.ts';
-import { startsIn } from './bootstrap/logged-starts.ts';
+import { findBootstrap, findStarts, type LoggedBootstrap } from './bootstrap/bootstrap-in-log.ts';
 import { failureOf, NewerFormatError, recoveryOf } from './failure.ts';
 import { NewerRows } from './levels/newer-rows.ts';
 import type { RuntimeOptions } from './options.ts';
@@ -61,7 +60,7 @@ export class NodeLifecycle {
   #isFounder = false;
   #isStoreClosed = false;
   readonly #closeWaiters: (() => void)[] = [];
-  #logged: LoggedBeginning | undefined;
+  #logged: LoggedBootstrap | undefined;
   #lostCluster: LostCluster | undefined;
 
   /** `joined` is called once, when the node becomes a member. */
@@ -102,7 +101,7 @@ export class NodeLifecycle {
   }
 
   /** What the stored log adds to the lock table, until the node has caught up. */
-  get logged(): LoggedBeginning | undefined {
+  get logged(): LoggedBootstrap | undefined {
     return this.#hasBegun ? undefined : this.#logged;
   }
 
@@ -220,7 +219,7 @@ export class NodeLifecycle {
   #load(restored: Restored, stored: TableLoader): void {
     warnOfOtherMembers(this.#options.members, restored, this.#options.logger);
     const table = stored.finish();
-    if (table.ok && table.value.founders === undefined) this.#logged = beginningIn(restored.entries);
+    if (table.ok && table.value.founders === undefined) this.#logged = findBootstrap(restored.entries);
     if (table.ok) this.#join(restored, table.value);
     // The rows have passed their checksums and are not from a newer version, but do not form a valid table.
     else this.#quarantine(table.error.message);
@@ -261,7 +260,7 @@ export class NodeLifecycle {
       restored,
       table,
     );
-    members.logged(startsIn(restored));
+    members.logged(findStarts(restored));
     this.#phase = 'member';
     this.#joined(this.#replica);
     const { nodeId: node, incarnation, run } = members.identity;

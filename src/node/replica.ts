@@ -28,7 +28,7 @@ import type { ContentionWatches } from './requests/contention-watches.ts';
 import type { PendingRequests } from './requests/pending-requests.ts';
 import type { Queries } from './requests/queries.ts';
 import { ReadBarriers } from './requests/read-barriers.ts';
-import { WaitingMembers } from './requests/waiting-followers.ts';
+import { WaitingFollowers } from './requests/waiting-followers.ts';
 import { SnapshotInstaller } from './snapshots/installer.ts';
 import type { ReceivedSnapshot } from './snapshots/receiver.ts';
 import { SnapshotTransfers } from './snapshots/transfers.ts';
@@ -75,7 +75,7 @@ export class Replica {
   readonly #applier: Applier;
   readonly #reads: ReadBarriers;
   readonly #revocations: RevocationIndexes;
-  readonly #waiting: WaitingMembers;
+  readonly #waiting: WaitingFollowers;
   readonly #leaderServices: LeaderServices;
   readonly #checkpoints: Checkpoints;
   readonly #forwarder: Forwarder;
@@ -118,7 +118,7 @@ export class Replica {
     });
     this.#reads = new ReadBarriers(this.#core, restored.checkpoint.position.index);
     this.#revocations = new RevocationIndexes(this.#applier);
-    this.#waiting = new WaitingMembers(pendingRequests, (id) => this.#applier.table.views.session(id) !== undefined);
+    this.#waiting = new WaitingFollowers(pendingRequests, (id) => this.#applier.table.views.session(id) !== undefined);
     this.driver = new Driver({
       core: this.#core,
       applier: this.#applier,

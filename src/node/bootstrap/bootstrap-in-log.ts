@@ -1,15 +1,15 @@
-import type { Entry } from '../../../raft/index.ts';
-import type { Command, RecordedFounders } from '../../commands/index.ts';
+import type { Entry, Restored } from '../../../raft/index.ts';
+import type { Command, RecordedFounders, Started } from '../../commands/index.ts';
 import { decodeBatch } from '../state/batch-codec.ts';
 
 /** What the log says about the beginning of a cluster. After a restart, the lock table shows it only once there is a leader. */
-export interface LoggedBeginning {
+export interface LoggedBootstrap {
   readonly founders: RecordedFounders | undefined;
   /** Whether sessions may have been opened. */
   readonly isUsed: boolean;
 }
 
-export function beginningIn(entries: readonly Entry[]): LoggedBeginning {
+export function findBootstrap(entries: readonly Entry[]): LoggedBootstrap {
   let isUsed = false;
   for (const entry of entries) {
     for (const command of commandsIn(entry)) {
@@ -20,8 +20,15 @@ export function beginningIn(entries: readonly Entry[]): LoggedBeginning {
   return { founders: undefined, isUsed };
 }
 
+/** The starts of nodes that the stored log has and the stored lock table does not, in the order of the log. */
+export function findStarts({ checkpoint, entries }: Restored): readonly Started[] {
+  return entries
+    .filter(({ index }) => index > checkpoint.position.index)
+    .flatMap((entry) => commandsIn(entry).filter((command) => command.kind === 'started'));
+}
+
 /** Empty if the entry cannot be decoded. */
-export function commandsIn(entry: Entry): readonly Command[] {
+function commandsIn(entry: Entry): readonly Command[] {
   try {
     return entry.kind === 'commands' ? decodeBatch(entry.payload).commands : [];
   } catch {

@@ -49,7 +49,7 @@ export class Bootstrap {
     this.#wait = new ReturnWait({
       clock,
       table,
-      ttlMax: () => this.#fleet?.ttlMax ?? fleetTtlMsMax,
+      ttlMsMax: () => this.#fleet?.ttlMax ?? fleetTtlMsMax,
       boot: deps.boot,
       hasFormed: isFounder,
       askMember: deps.askMember,

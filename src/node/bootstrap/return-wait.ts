@@ -7,7 +7,7 @@ import type { Table } from '../../table/index.ts';
 interface ReturnWaitDeps {
   readonly clock: Clock;
   /** The longest session TTL, in milliseconds. */
-  readonly ttlMax: () => number;
+  readonly ttlMsMax: () => number;
   /** Identifies this process in its command `started`. */
   readonly boot: string;
   /** Whether `founders` names this node. While it runs, no other cluster can be founded. */
@@ -86,7 +86,7 @@ export class ReturnWait {
   /** Whether this node would let sessions wait if it became the leader now. */
   wouldWait(now: number): boolean {
     if (!this.servesAll || this.#wasAway) return true;
-    return this.#state !== 'over' && now - (this.#led?.since ?? now) < this.#deps.ttlMax();
+    return this.#state !== 'over' && now - (this.#led?.since ?? now) < this.#deps.ttlMsMax();
   }
 
   /** Whether this node, if it leads, also serves the sessions that do not lapse. */
@@ -137,13 +137,13 @@ export class ReturnWait {
     if (status.leads) this.#servesAll ||= this.#hasNoSessionToEnd;
     if (!this.#servesAll) return this.#askMembers(status);
     if (this.#state === 'over' || !status.leads || this.#isRaising) return;
-    if (now - this.#led.since >= this.#deps.ttlMax()) this.#raiseTokens();
+    if (now - this.#led.since >= this.#deps.ttlMsMax()) this.#raiseTokens();
   }
 
   get #wasAway(): boolean {
-    const { isFounder, ttlMax, clock } = this.#deps;
+    const { isFounder, ttlMsMax, clock } = this.#deps;
     if (this.#ledAt === undefined || (isFounder && this.#state === 'over')) return false;
-    return Math.max(clock.now() - this.#ledAt.now, clock.wall() - this.#ledAt.wall) >= ttlMax();
+    return Math.max(clock.now() - this.#ledAt.now, clock.wall() - this.#ledAt.wall) >= ttlMsMax();
   }
 
   #beginAgain(): void {

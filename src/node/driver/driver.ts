@@ -7,7 +7,7 @@ import { asError } from '../failure.ts';
 import type { Observer } from '../observer.ts';
 import type { Timings } from '../options.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
-import type { WaitingMembers } from '../requests/waiting-followers.ts';
+import type { WaitingFollowers } from '../requests/waiting-followers.ts';
 import type { Applier } from '../state/applier.ts';
 import { CommitNotices } from './commit-notices.ts';
 import { LogWriter } from './log-writer.ts';
@@ -37,7 +37,7 @@ export interface DriverDeps {
   readonly core: Core;
   readonly applier: Applier;
   readonly reads: ReadBarriers;
-  readonly waiting: WaitingMembers;
+  readonly waiting: WaitingFollowers;
   readonly store: Store;
   readonly transport: PeerTransport;
   readonly clock: Clock;

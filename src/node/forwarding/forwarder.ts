@@ -16,14 +16,14 @@ import {
   failureCodes,
   type SessionHeartbeat,
 } from '../../gateway/index.ts';
-import type { Clock } from '../../platform/index.ts';
+import { BoundedMap, type Clock } from '../../platform/index.ts';
 import type { PeerTransport, Value } from '../../transport/index.ts';
 import type { ProposalBatcher } from '../leader/proposal-batcher.ts';
 import type { SessionDeadlines } from '../leader/session-deadlines.ts';
 import type { ProcessAddress } from '../peers/peer-addresses.ts';
 import type { PendingRequest, PendingRequests, Receipt } from '../requests/pending-requests.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
-import type { WaitingMembers } from '../requests/waiting-followers.ts';
+import type { WaitingFollowers } from '../requests/waiting-followers.ts';
 import { PendingAdminRequests } from './admin-requests.ts';
 import { DelayedAcknowledgements, type ForwardedHeartbeat } from './delayed-acknowledgements.ts';
 import type { RevocationIndexes } from './revocation-indexes.ts';
@@ -35,7 +35,7 @@ export interface ForwardHandlers {
   /** Get what other nodes have forwarded. `wake` is called afterwards. */
   readonly proposals: Pick<ProposalBatcher, 'take'>;
   readonly deadlines: Pick<SessionDeadlines, 'beat'>;
-  readonly waiting: Pick<WaitingMembers, 'forwarded'>;
+  readonly waiting: Pick<WaitingFollowers, 'forwarded'>;
   readonly reads: Pick<ReadBarriers, 'whenApplied'>;
   readonly revocations: Pick<RevocationIndexes, 'of'>;
   wake(): void;
@@ -69,7 +69,7 @@ const receipts: readonly Receipt[] = ['accepted', 'try-there', 'slow-down'];
 export class Forwarder {
   readonly #transport: Pick<PeerTransport, 'send'>;
   readonly #handlers: ForwardHandlers;
-  readonly #batches = new Map<number, readonly PendingRequest[]>();
+  readonly #batches = new BoundedMap<number, readonly PendingRequest[]>(openBatchesMax);
   readonly #adminRequests: PendingAdminRequests;
   readonly #acknowledgements: DelayedAcknowledgements;
   /** By peer: batches that were accepted, and whose receipts have not been sent yet. */
@@ -102,7 +102,6 @@ export class Forwarder {
     for (const batch of batchesOf(pendingRequests)) {
       const id = this.#takeId();
       this.#batches.set(id, batch);
-      forgetOldest(this.#batches, openBatchesMax);
       this.#send(to, false, ['commands', id, batch.map(({ command }) => commandTuple(command))]);
     }
   }
@@ -290,14 +289,6 @@ const beatTuple = (beat: SessionHeartbeat): readonly [number, number] => [beat.s
 
 const isCounter = (value: unknown): value is number =>
   typeof value === 'number' && Number.isSafeInteger(value) && value > 0;
-
-/** Removes the first keys, which are the oldest: a `Map` keeps the order of insertion. */
-function forgetOldest<T>(open: Map<number, T>, max: number): void {
-  for (const id of open.keys()) {
-    if (open.size <= max) return;
-    open.delete(id);
-  }
-}
 
 /** An upper bound of the size of a command, counted in names. */
 function namesIn(command: Command): number {

@@ -4,7 +4,7 @@ import type { Applier, TableListener } from '../state/applier.ts';
 
 /**
  * For each session, a log index after which none of its holds was revoked. The records of the table cannot tell that:
- * any release of the token removes one, even if the holder does not know of the revocation and has further entries.
+ * any release of the token removes one, even if the holder does not know of the revocation and has further reentries.
  */
 export class RevocationIndexes implements TableListener {
   readonly #applier: Pick<Applier, 'head' | 'table'>;

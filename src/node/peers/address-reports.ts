@@ -1,18 +1,20 @@
 import type { CoreStatus, MemberId } from '../../../raft/index.ts';
+import { type BackoffRange, backoffMs } from '../../platform/index.ts';
 import type { ProcessAddress } from './peer-addresses.ts';
 
 interface Report {
   readonly run: number;
   readonly leader: MemberId;
   readonly dueAt: number;
-  readonly pauseMs: number;
+  /** How often it was reported. */
+  readonly count: number;
 }
 
 /**
  * How long a moved member must have been known before it is reported, in milliseconds. By then the leader has usually
  * met it too. Doubled after each report.
  */
-const pauseMs = { min: 250, max: 60_000 };
+const pauses: BackoffRange = { minMs: 250, maxMs: 60_000 };
 
 /**
  * Decides what a follower reports to the leader: members that it has met at other addresses than those in the
@@ -33,8 +35,8 @@ export class AddressReports {
       const last = this.#reports.get(member);
       const isSame = last?.run === run && last.leader === leader;
       if (isSame && now < last.dueAt) return false;
-      const next = isSame ? Math.min(last.pauseMs * 2, pauseMs.max) : pauseMs.min;
-      this.#reports.set(member, { run, leader, dueAt: now + next, pauseMs: next });
+      const count = isSame ? last.count + 1 : 0;
+      this.#reports.set(member, { run, leader, dueAt: now + backoffMs(pauses, count), count });
       return isSame;
     });
   }

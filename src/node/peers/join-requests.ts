@@ -1,3 +1,4 @@
+import { BoundedMap } from '../../platform/index.ts';
 import type { Hello } from '../../transport/index.ts';
 import { levelsOf } from '../levels/level-support.ts';
 
@@ -14,7 +15,7 @@ const requestsMax = 1_000;
 
 /** The blank nodes that have asked to join, by their ids. */
 export class JoinRequests {
-  readonly #byNode = new Map<string, JoinRequest>();
+  readonly #byNode = new BoundedMap<string, JoinRequest>(requestsMax);
 
   of(nodeId: string): JoinRequest | undefined {
     return this.#byNode.get(nodeId);
@@ -22,8 +23,6 @@ export class JoinRequests {
 
   add(hello: Hello): void {
     const { nodeId, incarnation, address } = hello;
-    this.#byNode.delete(nodeId);
     this.#byNode.set(nodeId, { incarnation, address, levelMax: levelsOf(hello).max });
-    for (const oldest of this.#byNode.keys()) if (this.#byNode.size > requestsMax) this.#byNode.delete(oldest);
   }
 }

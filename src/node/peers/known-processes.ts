@@ -1,5 +1,6 @@
 import { type MemberId, memberId } from '../../../raft/index.ts';
 import type { Started } from '../../commands/index.ts';
+import { BoundedMap } from '../../platform/index.ts';
 import type { Hello } from '../../transport/index.ts';
 
 export interface NodeProcess {
@@ -27,7 +28,7 @@ const directoriesMax = 1_000;
  * data directory could pass for the original, and vote a second time in a term.
  */
 export class KnownPeerProcesses {
-  readonly #newest = new Map<MemberId, KnownProcess>();
+  readonly #newest = new BoundedMap<MemberId, KnownProcess>(directoriesMax);
   readonly #recorded: (nodeId: string) => RecordedNode | undefined;
 
   constructor(recorded: (nodeId: string) => RecordedNode | undefined) {
@@ -39,14 +40,14 @@ export class KnownPeerProcesses {
     const member = memberId(nodeId, incarnation);
     // A handshake that a process began while it was blank can arrive after a later one.
     const hasJoined = clusterId !== undefined || this.#newest.get(member)?.hasJoined === true;
-    this.#remember(member, { incarnation, run, boot, hasJoined });
+    this.#newest.set(member, { incarnation, run, boot, hasJoined });
   }
 
   /** The log has this start. Call it in the order of the log, because the first of two processes of a run counts. */
   logged({ node, incarnation, run, boot }: Started): void {
     const process: KnownProcess = { incarnation, run, boot, hasJoined: true };
     const isRefused = this.#known(node, incarnation).some((known) => isOlder(process, known));
-    if (!isRefused) this.#remember(memberId(node, incarnation), process);
+    if (!isRefused) this.#newest.set(memberId(node, incarnation), process);
   }
 
   /** Whether the lock table has recorded a start of this data directory. */
@@ -78,12 +79,6 @@ export class KnownPeerProcesses {
     const recorded = this.#recorded(nodeId);
     const started = recorded?.incarnation === incarnation ? { ...recorded, hasJoined: true } : undefined;
     return [started, this.#newest.get(memberId(nodeId, incarnation))].filter((process) => process !== undefined);
-  }
-
-  #remember(member: MemberId, process: KnownProcess): void {
-    this.#newest.delete(member);
-    this.#newest.set(member, process);
-    for (const oldest of this.#newest.keys()) if (this.#newest.size > directoriesMax) this.#newest.delete(oldest);
   }
 }
 

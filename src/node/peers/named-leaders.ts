@@ -1,3 +1,4 @@
+import { BoundedMap } from '../../platform/index.ts';
 import type { NamedLeader } from '../../transport/index.ts';
 
 /** The most leaders that are remembered. The one named longest ago is dropped first. */
@@ -8,7 +9,7 @@ const leadersMax = 8;
  * that have asked it. Former leaders are kept, because they name the next one if the listed members stop.
  */
 export class NamedLeaders {
-  readonly #addresses = new Map<string, string>();
+  readonly #addresses = new BoundedMap<string, string>(leadersMax);
 
   get nodeIds(): readonly string[] {
     return [...this.#addresses.keys()];
@@ -21,9 +22,7 @@ export class NamedLeaders {
   /** Returns true if that is new. */
   add({ nodeId, address }: NamedLeader): boolean {
     const isNew = this.#addresses.get(nodeId) !== address;
-    this.#addresses.delete(nodeId);
     this.#addresses.set(nodeId, address);
-    for (const oldest of this.#addresses.keys()) if (this.#addresses.size > leadersMax) this.#addresses.delete(oldest);
     return isNew;
   }
 }

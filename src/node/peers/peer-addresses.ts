@@ -1,4 +1,5 @@
 import { type MemberId, memberId, nodeIdOf } from '../../../raft/index.ts';
+import { BoundedMap } from '../../platform/index.ts';
 import type { Hello } from '../../transport/index.ts';
 
 /** The address of one process of a member. A process has the same address for its whole life. */
@@ -15,7 +16,7 @@ export interface ProcessAddress {
  */
 export class PeerAddresses {
   /** By member: its newest known process. */
-  readonly #heard = new Map<MemberId, ProcessAddress>();
+  readonly #heard = new BoundedMap<MemberId, ProcessAddress>(processesMax);
   /** By node id: the hello received on the connection that this node has opened. */
   readonly #connected = new Map<string, Hello>();
 
@@ -35,7 +36,7 @@ export class PeerAddresses {
     if (hello.address === '') return;
     const { nodeId, incarnation, run, address } = hello;
     const member = memberId(nodeId, incarnation);
-    if (this.#runOf(member) <= run) this.#remember({ member, run, address });
+    if (this.#runOf(member) <= run) this.#heard.set(member, { member, run, address });
   }
 
   /**
@@ -43,7 +44,7 @@ export class PeerAddresses {
    */
   reported(process: ProcessAddress): boolean {
     if (this.#runOf(process.member) >= process.run) return false;
-    this.#remember(process);
+    this.#heard.set(process.member, process);
     return true;
   }
 
@@ -68,12 +69,6 @@ export class PeerAddresses {
   /** The newest known run of a member; 0 if none is known. */
   #runOf(member: MemberId): number {
     return this.#heard.get(member)?.run ?? 0;
-  }
-
-  #remember(process: ProcessAddress): void {
-    this.#heard.delete(process.member);
-    this.#heard.set(process.member, process);
-    for (const oldest of this.#heard.keys()) if (this.#heard.size > processesMax) this.#heard.delete(oldest);
   }
 }
 

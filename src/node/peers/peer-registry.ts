@@ -13,11 +13,11 @@ import type { Hello, NamedLeader, PeerAddress, Refused } from '../../transport/i
 import { refusalOfLevels } from '../levels/level-support.ts';
 import { Claims } from './claims.ts';
 import { clusterIdOf, genesisOf, genesisRow } from './first-members.ts';
+import type { OwnProcess } from './founding-agreement.ts';
 import { FoundingAgreement } from './founding-agreement.ts';
 import { type JoinRequest, JoinRequests } from './join-requests.ts';
 import { KnownPeerProcesses, type RecordedNode } from './known-processes.ts';
 import { NamedLeaders } from './named-leaders.ts';
-import type { OwnProcess } from './own-process.ts';
 import { PeerAddresses, type ProcessAddress } from './peer-addresses.ts';
 
 export interface PeerRegistryDeps {

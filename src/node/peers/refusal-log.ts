@@ -1,4 +1,4 @@
-import type { Logger } from '../../platform/index.ts';
+import { BoundedMap, type Logger } from '../../platform/index.ts';
 import type { Rejection } from '../../transport/index.ts';
 
 /** A peer has a few addresses, and each can answer differently. The oldest refusal is forgotten first. */
@@ -7,18 +7,17 @@ const refusalsPerPeerMax = 16;
 /** Logs each refusal once until the next connection to the peer, because a refused node tries several times a second. */
 export class RefusalLog {
   readonly #logger: Logger;
-  readonly #logged = new Map<string, Set<string>>();
+  readonly #logged = new Map<string, BoundedMap<string, true>>();
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
   refused(peer: string, { code, text, by, isExpected }: Rejection): void {
-    const logged = this.#logged.get(peer) ?? new Set<string>();
+    const logged = this.#logged.get(peer) ?? new BoundedMap<string, true>(refusalsPerPeerMax);
     const key = `${by} ${code} ${text}`;
     if (logged.has(key)) return;
-    this.#logged.set(peer, logged.add(key));
-    for (const oldest of logged) if (logged.size > refusalsPerPeerMax) logged.delete(oldest);
+    this.#logged.set(peer, logged.set(key, true));
     // Blank nodes refuse each other like this at every first start, until all of them have met.
     if (code === 'NOT_READY' || isExpected === true) this.#logger.debug({ peer, code }, text);
     else this.#logger.warn({ peer, code }, text);

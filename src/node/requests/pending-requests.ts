@@ -19,7 +19,7 @@ import {
   type SessionHeartbeat,
   type SessionListener,
 } from '../../gateway/index.ts';
-import type { Clock } from '../../platform/index.ts';
+import { type BackoffRange, backoffMs, type Clock } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
 
 /** A command that is sent repeatedly, with the same sequence number, until this node's own table has its outcome. */
@@ -55,7 +55,11 @@ interface Opening {
 /** A leader's answer to a batch of commands. `try-there`: it is not the leader. `slow-down`: try again later. */
 export type Receipt = 'accepted' | 'try-there' | 'slow-down';
 
-const retryMs = { first: 250, accepted: 2_000, tryThere: 50, max: 4_000 };
+/** When a request without an outcome is sent again, after these receipts. */
+const retryMs = { accepted: 2_000, tryThere: 50 };
+
+/** The same without a receipt, and when the leader asks to slow down. It doubles with each attempt. */
+const retryBackoff: BackoffRange = { minMs: 250, maxMs: 4_000 };
 
 /**
  * The open requests of all sessions attached to this node. Outcomes come only from the events of the local table, by
@@ -204,7 +208,7 @@ export class PendingRequests {
       if (pending.due === Number.POSITIVE_INFINITY) continue;
       if (receipt === 'accepted') pending.due = now + retryMs.accepted;
       else if (receipt === 'try-there') pending.due = now + retryMs.tryThere;
-      else pending.due = now + backOff(pending.attempts);
+      else pending.due = now + backoffMs(retryBackoff, pending.attempts);
     }
   }
 
@@ -278,7 +282,7 @@ export class PendingRequests {
   }
 
   #resend(pending: PendingRequest): void {
-    pending.due = this.#clock.now() + backOff(pending.attempts);
+    pending.due = this.#clock.now() + backoffMs(retryBackoff, pending.attempts);
     pending.attempts += 1;
     // A leader of an earlier version would drop the whole batch, with the requests of other sessions.
     if (abandons(pending.command) && this.#level() < abandonLevel) return;
@@ -358,5 +362,3 @@ export class PendingRequests {
 }
 
 const isHomeOpening = (command: Command): boolean => command.kind === 'open' && command.home !== undefined;
-
-const backOff = (attempts: number): number => Math.min(retryMs.first * 2 ** Math.min(attempts, 8), retryMs.max);

@@ -6,7 +6,7 @@ import type { PendingRequests } from './pending-requests.ts';
  * Finds out which followers have a session that waits for the entries of a turn. A session is expected at the node that
  * forwarded its last request. If that is wrong, its answer is only late by the delay of commit notices.
  */
-export class WaitingMembers {
+export class WaitingFollowers {
   readonly #requests: Pick<PendingRequests, 'listenerOf'>;
   readonly #exists: (session: SessionId) => boolean;
   readonly #forwardedBy = new Map<SessionId, MemberId>();

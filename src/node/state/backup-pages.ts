@@ -1,7 +1,7 @@
 import type { Position } from '../../../raft/index.ts';
 import { type Fact, factText } from '../../commands/index.ts';
 import type { BackupPage } from '../../gateway/index.ts';
-import type { Clock, Timer } from '../../platform/index.ts';
+import { BoundedMap, type Clock, type Timer } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
 import type { Applier } from './applier.ts';
 
@@ -22,7 +22,7 @@ const pageCharsMax = 256 * 1024;
 /** Answers queries for backups. All pages of a backup show the table at the time of the first, whatever happens since. */
 export class BackupPages {
   readonly #clock: Clock;
-  readonly #snapshots = new Map<string, Snapshot>();
+  readonly #snapshots = new BoundedMap<string, Snapshot>(snapshotsMax, ({ timer }) => timer.cancel());
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -60,8 +60,6 @@ export class BackupPages {
     const facts = [counters, ...others];
     const snapshot = { level: table.level, term, index, sessionTtlMax, facts, timer: this.#expiry(backup) };
     this.#snapshots.set(backup, snapshot);
-    const [oldest] = this.#snapshots.keys();
-    if (this.#snapshots.size > snapshotsMax && oldest !== undefined) this.#drop(oldest);
     return snapshot;
   }
 

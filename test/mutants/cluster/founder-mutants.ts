@@ -102,7 +102,7 @@ export const founderMutants: readonly Mutant[] = [
     id: 'return-without-wait',
     guard: 'a cluster that comes back waits for the locks of one that ran meanwhile',
     in: 'ReturnWait',
-    find: 'now - this.#led.since >= this.#deps.ttlMax',
+    find: 'now - this.#led.since >= this.#deps.ttlMsMax',
     plant: 'now >= this.#led.since',
     killer: two,
   },
@@ -117,7 +117,7 @@ export const founderMutants: readonly Mutant[] = [
   {
     id: 'beginning-forgotten',
     guard: 'a restarted node knows without a leader when its cluster began',
-    in: 'beginningIn',
+    in: 'findBootstrap',
     find: '{ founders: command, isUsed: true }',
     plant: '{ founders: undefined, isUsed }',
     killer: two,

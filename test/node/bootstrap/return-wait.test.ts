@@ -24,7 +24,7 @@ function restarted(isFounder: boolean, nonces: readonly string[] = []) {
   const questions: ((outcome: AdminOutcome) => void)[] = [];
   const wait = new ReturnWait({
     clock,
-    ttlMax: () => ttlMax,
+    ttlMsMax: () => ttlMax,
     boot: started.boot,
     isFounder,
     hasFormed: false,
