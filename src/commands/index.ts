@@ -84,6 +84,7 @@ export {
   abandons,
   firstLevel,
   formatsByLevel,
+  isLevelHeld,
   knownLevels,
   type LevelRange,
   levelHold,

@@ -140,6 +140,10 @@ export const knownLevels: LevelRange = { min: 1, max: Object.keys(formatsByLevel
  */
 export const levelHold = { name: 'holdfast/level-hold', held: 1, free: 2 } as const;
 
+/** Whether the feature level is held. `semaphore`: what the lock table shows under `levelHold.name`. */
+export const isLevelHeld = (semaphore: { readonly limit?: number | null | undefined } | undefined): boolean =>
+  semaphore?.limit === levelHold.held;
+
 /** The level of nodes and clients that do not announce any, and of a new cluster. */
 export const firstLevel = 1;
 

@@ -1,5 +1,5 @@
 import { type InspectOptions, inspect } from 'node:util';
-import { type HoldName, levelHold } from '../../commands/index.ts';
+import { type HoldName, isLevelHeld, levelHold } from '../../commands/index.ts';
 import { type LockError, wrongType } from '../../errors.ts';
 import { decodeStatus, errorFor, type Failure, type NodeStatus, type Query } from '../../gateway/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
@@ -382,8 +382,8 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
 
   async raiseLevel(options?: SignalOptions): Promise<void> {
     const signal = signalIn(options);
-    const { limit } = await this.inspect(levelHold.name, { signal });
-    if (limit === levelHold.held) await this.changeSemaphoreLimit(levelHold.name, levelHold.free, { signal });
+    const isHeld = isLevelHeld(await this.inspect(levelHold.name, { signal }));
+    if (isHeld) await this.changeSemaphoreLimit(levelHold.name, levelHold.free, { signal });
     await this.#calls.administer({ signal }, (requests) => requests.raiseLevel());
   }
 

@@ -1,4 +1,4 @@
-import { levelHold } from '../../commands/index.ts';
+import { isLevelHeld, levelHold } from '../../commands/index.ts';
 import type { NodeStatus } from '../../gateway/index.ts';
 import { type ClientFlags, connectWith } from '../common/connect.ts';
 import { columns } from '../output/columns.ts';
@@ -22,7 +22,7 @@ export async function showLevel(flags: LevelFlags): Promise<void> {
   if (flags.hold === true && flags.raise === true) throw usageFailure('--hold, --raise: expected one of them');
   if (flags.hold === true) await client.holdLevel();
   if (flags.raise === true) await client.raiseLevel();
-  const isHeld = (await client.inspect(levelHold.name)).limit === levelHold.held;
+  const isHeld = isLevelHeld(await client.inspect(levelHold.name));
   const { level = firstLevel, levels: own, nodeId, members } = await client.status();
   if (flags.json === true)
     return printJson({ level, isHeld, members: members.map(({ id, levels }) => ({ id, levels })) });

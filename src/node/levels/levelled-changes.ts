@@ -3,6 +3,7 @@ import {
   commandTuple,
   type Founders,
   firstLevel,
+  isLevelHeld,
   knownLevels,
   levelHold,
   levelOfTuple,
@@ -138,7 +139,7 @@ export class LevelledChanges implements Duty {
       const text = `this needs feature level ${level}, but the leader runs an earlier version of holdfast`;
       return { code: 'UPGRADE_PENDING', text: `${text}: upgrade it, then try again` };
     }
-    const isHeld = this.#deps.table().views.inspect(levelHold.name)?.limit === levelHold.held;
+    const isHeld = isLevelHeld(this.#deps.table().views.inspect(levelHold.name));
     if (!isHeld || request.kind === 'level') return undefined;
     const text = `this needs feature level ${level}, but an administrator holds the level`;
     return { code: 'UPGRADE_PENDING', text: `${text}: run "holdfast level --raise" when no node has to go back` };
