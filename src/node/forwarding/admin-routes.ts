@@ -23,6 +23,12 @@ export interface AdminRoutesDeps {
 
 const noLeader: Failure = { code: 'CONNECTION', text: 'no leader is known' };
 
+/** A transfer works at any feature level, and whatever the other members run. */
+function cannotTransfer(leader: string): Failure {
+  const text = `the leader ${leader} runs an earlier version of holdfast, which does not know this request`;
+  return { code: 'UPGRADE_PENDING', text: `${text}: upgrade that node, which hands leadership on when it is stopped` };
+}
+
 /** Requests after which nobody reads the table of this node. One that has left could not even catch up. */
 const unread: ReadonlySet<AdminRequest['kind']> = new Set(['join', 'leave', 'restore', 'transfer']);
 
@@ -44,7 +50,7 @@ export class AdminRoutes implements RequestSource {
     const { role, leader } = core;
     if (role === 'leader') return this.#deps.leader.administer(request, done);
     if (leader === undefined) return this.#fail(done, noLeader);
-    const obstacle = this.#obstacleAt(leader, levelOfMessage('adminRequests', request.kind));
+    const obstacle = this.#obstacleAt(leader, request);
     if (obstacle !== undefined) return this.#fail(done, obstacle);
     forwarder.sendAdmin(leader, request, unread.has(request.kind) ? done : this.#whenCaughtUp(done));
   }
@@ -58,12 +64,16 @@ export class AdminRoutes implements RequestSource {
   }
 
   /** A leader must have announced the level of a request, because it drops an unknown one without an answer. */
-  #obstacleAt(leader: MemberId, level: number): Failure | undefined {
+  #obstacleAt(leader: MemberId, { kind }: AdminRequest): Failure | undefined {
+    const level = levelOfMessage('adminRequests', kind);
     if (level === firstLevel) return undefined;
     const { core, members } = this.#deps;
     const hello = members.introductionOf(leader);
     if (hello === undefined) return { code: 'CONNECTION', text: 'the leader is not connected' };
-    if (levelsOf(hello).max < level) return upgradePending(level, membersBelow(level, core.configuration, members));
+    if (levelsOf(hello).max < level) {
+      if (kind === 'transfer') return cannotTransfer(hello.nodeId);
+      return upgradePending(level, membersBelow(level, core.configuration, members));
+    }
     return undefined;
   }
 

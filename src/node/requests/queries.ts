@@ -45,7 +45,8 @@ export class Queries {
       const failure = { code: 'OVERLOADED', text: `${openMax} queries wait already` } as const;
       return this.#clock.soon(() => done({ ok: false, failure }));
     }
-    const timer = this.#clock.after(this.#timeoutMs, () => this.#settle(asked, tooLate));
+    const timedOut = query.consistency === 'local' ? stillBlank : tooLate;
+    const timer = this.#clock.after(this.#timeoutMs, () => this.#settle(asked, timedOut));
     const asked: PendingQuery = { query, done, timer };
     this.#open.add(asked);
     this.#waiting.push({ asked, from: this.#clock.now() });
@@ -101,6 +102,15 @@ const tooLate: QueryOutcome = {
   failure: {
     code: 'CONNECTION',
     text: 'no leader with a quorum confirmed the read in time; ask with consistency "local" for this node\'s own view',
+  },
+};
+
+/** A member answers a local query in its next turn, so only a node without a lock table lets one time out. */
+const stillBlank: QueryOutcome = {
+  ok: false,
+  failure: {
+    code: 'CONNECTION',
+    text: 'this node is blank, and has no locks to show until it is a member: see its status',
   },
 };
 

@@ -90,7 +90,7 @@ describe('a transfer of leadership', () => {
 
     expect(mixed.leader()).toBe(earlier);
     const again = ask(mixed, { kind: 'transfer', term: termOf(cluster), to: undefined }, leader);
-    expect(again).toEqual(refusal('UPGRADE_PENDING', `${earlier} runs an earlier version`));
+    expect(again).toEqual(refusal('UPGRADE_PENDING', `the leader ${earlier} runs an earlier version`));
   });
 
   it.each<[string, (cluster: SimulatedCluster, nodeId: string) => void]>([

@@ -96,6 +96,18 @@ describe('a blank node', () => {
     expect(reasonOf(cluster, 'd')).toContain('reaches no member of one (a does not answer at a:7400)');
   });
 
+  it('says that it is blank when a local query times out, and does not advise a local query', () => {
+    const cluster = clusterWith(first, ['d']);
+    const outcomes: unknown[] = [];
+
+    cluster.runtime('d').query({ kind: 'inspect', name: 'x', consistency: 'local' }, (each) => outcomes.push(each));
+    cluster.time.until(() => outcomes.length > 0, 60_000, 'an answer');
+
+    expect(outcomes).toMatchObject([
+      { failure: { code: 'CONNECTION', text: expect.stringMatching(/^this node is blank/) } },
+    ]);
+  });
+
   it('names the command that admits it, and has no reason afterwards', () => {
     const cluster = clusterWith(first, ['d']);
 
