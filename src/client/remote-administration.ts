@@ -74,7 +74,7 @@ export class RemoteAdministration {
     const refusal = this.#refusal ?? (this.#open.size >= openMax ? tooMany : undefined);
     if (refusal !== undefined) return this.#failSoon(done, refusal);
     const id = takeId();
-    const message = messageOf(request, id);
+    const message = clientMessageOf(request, id);
     const malformed = failureOfMalformed(message);
     if (malformed !== undefined) return this.#failSoon(done, malformed);
     if (!connection.send(message)) return this.#failSoon(done, connection.failure);
@@ -98,5 +98,5 @@ export class RemoteAdministration {
   }
 }
 
-const messageOf = (request: AdminRequest, id: number): ClientMessage =>
+const clientMessageOf = (request: AdminRequest, id: number): ClientMessage =>
   request.kind === 'replace' ? { kind: 'replace', id, nodeId: request.nodeId } : { kind: 'admin', id, request };

@@ -32,7 +32,7 @@ export interface HistogramMetric extends Description {
 
 export type Metric = NumberMetric | HistogramMetric;
 
-export const noLabels: Labels = {};
+const noLabels: Labels = {};
 
 /** The samples of a metric without labels; none while its value is unknown. */
 export const single = <V>(value: V | undefined): readonly Sample<V>[] =>

@@ -81,7 +81,7 @@ export const nodeCatalogue: readonly Metric[] = [
   number('gauge', 'peer_lag_entries', 'Committed entries that the peer lacks. Only at the leader.', ({ peers }) =>
     each(
       'peer',
-      peers.flatMap(({ id, lag }) => (lag === undefined ? [] : [[id, lag] as const])),
+      peers.flatMap(({ id, lagEntries }) => (lagEntries === undefined ? [] : [[id, lagEntries] as const])),
     ),
   ),
 ];

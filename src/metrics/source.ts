@@ -14,7 +14,7 @@ export interface PeerFigures {
   readonly id: string;
   readonly isConnected: boolean;
   /** How many committed entries the peer has not acknowledged. Known only to the leader. */
-  readonly lag: number | undefined;
+  readonly lagEntries: number | undefined;
 }
 
 /** What every node of a cluster reports alike, apart from short delays. */

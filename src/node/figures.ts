@@ -29,7 +29,7 @@ export function figuresOf({ options, status, replica }: FigureParts): NodeFigure
       .map(({ id, levels, matchIndex }) => ({
         id,
         isConnected: levels !== undefined,
-        lag: matchIndex === undefined ? undefined : Math.max(0, commitIndex - matchIndex),
+        lagEntries: matchIndex === undefined ? undefined : Math.max(0, commitIndex - matchIndex),
       })),
     member: replica && {
       leaderChanges: replica.roles.leaderChanges,

@@ -5,7 +5,7 @@ import { MessageReader, reading, refuse } from './message-reader.ts';
 import { type CodecBounds, decodeValue, encodeValue } from './msgpack.ts';
 
 /** Incremented when older nodes could misinterpret the messages of newer ones. */
-export const protocolVersion = 1;
+const protocolVersion = 1;
 
 /**
  * The first message of a stream, in either direction. With the kind `refused`, `byUs` is true if this node refused the
