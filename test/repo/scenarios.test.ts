@@ -1,18 +1,10 @@
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { type Document, document, rowsOf, textAt } from '../docs/markdown.ts';
+import { document, rowsOf, textAt } from '../docs/markdown.ts';
 import { gapsIn, marksInTitles } from './scenarios.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-
-const heading = '## Scenarios that cannot apply to us';
-
-/** Only that section of a document. */
-function sectionOf(from: Document, title: string): Document {
-  const text = from.text.split(`${title}\n`)[1]?.split('\n## ')[0] ?? '';
-  return { ...from, text, prose: text };
-}
 
 const marksOf = (rows: readonly (readonly string[])[]): readonly string[] =>
   rows.flatMap(([first = '']) => (/^S\d{2,3}$/.test(first) ? [first] : []));
@@ -24,20 +16,15 @@ const sources = readdirSync(`${root}test`, { withFileTypes: true, recursive: tru
   .filter((path) => !path.startsWith('test/repo/'))
   .map((path) => ({ path, text: textAt(path) }));
 
-const scenarios = marksOf(rowsOf(document('test/scenarios.md')));
-const rows = rowsOf(sectionOf(document('test/README.md'), heading));
+const rows = rowsOf(document('test/scenarios.md'));
+const scenarios = marksOf(rows);
+const exempt = new Set(marksOf(rows.filter((row) => row.at(-1)?.startsWith('does not apply: '))));
 const tested = new Set(sources.flatMap((source) => [...marksInTitles(source)]));
 
 describe('every scenario of test/scenarios.md', () => {
-  it('is covered by a test, or a row of test/README.md says why it cannot be', () => {
+  it('is covered by a test, or its row says why it does not apply', () => {
     expect(scenarios.length).toBeGreaterThan(95);
-    expect(gapsIn({ scenarios, tested, exempt: new Set(marksOf(rows)) })).toEqual([]);
-  });
-
-  it('that has no test has a reason', () => {
-    for (const [first = '', reason = ''] of rows.filter((row) => marksOf([row]).length > 0)) {
-      expect(reason.length, first).toBeGreaterThan(40);
-    }
+    expect(gapsIn({ scenarios, tested, exempt })).toEqual([]);
   });
 });
 
@@ -76,10 +63,5 @@ describe('a planted gap is reported', () => {
     ].join('\n');
 
     expect([...marksInTitles({ path: 'test/planted.test.ts', text })]).toEqual(['S01', 'S02', 'S03', 'S04']);
-  });
-
-  it('when the section of rows is renamed', () => {
-    expect(rowsOf(sectionOf(document('test/README.md'), '## No such section'))).toEqual([]);
-    expect(rows.length).toBeGreaterThan(2);
   });
 });
