@@ -155,7 +155,7 @@ const unfinishedWords = (file: Parsed): readonly Violation[] =>
 const isEntry = (path: string): boolean =>
   folders.some(({ entries }) => entries.includes(path)) ||
   ['src/adapters/index.ts', 'src/facades/index.ts', 'test/time-limits.ts'].includes(path) ||
-  /\.test\.ts$|\.test-d\.ts$|(^|\/)[\w-]+\.config\.ts$|(^|\/)main\.ts$|^(bench|examples)\//.test(path);
+  /\.(test|spec)\.ts$|\.test-d\.ts$|(^|\/)[\w-]+\.config\.ts$|(^|\/)main\.ts$|^(bench|examples)\//.test(path);
 
 function deadFiles(files: readonly Parsed[]): readonly Violation[] {
   const imported = new Set(files.flatMap((file) => importsFor(file)));
