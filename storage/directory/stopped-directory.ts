@@ -5,7 +5,7 @@
  */
 
 import { type BigIntStats, close, constants, fchown, fstat, open, type Stats } from 'node:fs';
-import { lstat, mkdir, mkdtemp, rm, stat, symlink } from 'node:fs/promises';
+import { lstat, mkdir, mkdtemp, readdir, rm, rmdir, stat, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -85,7 +85,7 @@ class ForeignDirectory {
         lockDirectory(layout, {
           openClaim: () => this.#openFile(layout.claim, constants.O_RDONLY),
           // The claim may be a hard link to any file, so root does not write its process id there.
-          takeLock: () => this.#takeLock(layout.lock),
+          takeLock: () => this.#takeLock(layout),
         }),
       enter: (path) => this.#enter(path),
       inspect: inspectWithoutLink,
@@ -104,17 +104,31 @@ class ForeignDirectory {
    * LevelDB follows links, and writes several files when it opens a database. So it gets a temporary directory of root,
    * whose `LOCK` leads to the node's. The descriptor of that file stays open, because closing it would end the lock.
    */
-  async #takeLock(lock: string): Promise<DirectoryLock> {
+  async #takeLock({ root, lock }: Layout): Promise<DirectoryLock> {
     const path = join(await this.#enter(lock), 'LOCK');
     const lockFile = await this.#pin(await this.#openFile(path, constants.O_RDWR), path);
-    const database = await mkdtemp(join(tmpdir(), 'holdfast-lock-'));
+    // A container with a read-only root has no temporary directory.
+    const outside = await mkdtemp(join(tmpdir(), 'holdfast-lock-')).catch(() => undefined);
+    const folder = outside ?? (await mkdtemp(join(root, '.lock-')));
+    const database = outside ?? (await this.#pinOwnFolder(folder));
     this.#realPaths.set(database, this.#realText(lock));
     try {
       await symlink(lockFile, join(database, 'LOCK'));
       return await openLock(database);
     } finally {
-      await rm(database, { recursive: true, force: true });
+      // A failure here must not leave the lock taken.
+      await removeFolder(folder, database).catch(() => undefined);
     }
+  }
+
+  /** The owner of the data can put another folder in place of root's new one, but cannot write into one of root. */
+  async #pinOwnFolder(path: string): Promise<string> {
+    const descriptor = await openWithoutLink(path, constants.O_DIRECTORY);
+    const pinned = await this.#pin(descriptor, path);
+    const { uid, mode } = await promisify(fstat)(descriptor);
+    if (uid === 0 && (mode & groupOrOthersWrite) === 0 && (await readdir(pinned)).length === 0) return pinned;
+    const remedy = 'set TMPDIR to a writable directory, or run this as the owner of the data';
+    throw new StorageError('DATA_DIR_UNSAFE', `${path} is not a new folder that only root can change: ${remedy}`);
   }
 
   async #enter(path: string): Promise<string> {
@@ -154,6 +168,12 @@ class ForeignDirectory {
     const paths = [...this.#realPaths].sort(([a], [b]) => b.length - a.length);
     return paths.reduce((result, [used, real]) => result.replaceAll(used, () => real), text);
   }
+}
+
+/** Removes the files through `pinned`, and then the folder. `rmdir` follows no link. */
+async function removeFolder(path: string, pinned: string): Promise<void> {
+  for (const name of await readdir(pinned)) await rm(join(pinned, name));
+  await rmdir(path);
 }
 
 /** The node's files tell best. The directory itself may belong to root, as a mounted volume does. */

@@ -16,7 +16,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { backupOfStoppedNode, resetDataDir } from '../../../src/host/embedded/stopped-node.ts';
 import { temporaryDirectory } from '../../api/real-cluster.ts';
 import { DirectoriesCopy } from '../../formats/golden.ts';
@@ -72,14 +72,17 @@ async function lockInOtherProcess(dataDir: string): Promise<AsyncDisposable> {
   };
 }
 
-const { copyFile, rename } = promises;
+const { copyFile, mkdtemp, rename } = promises;
 
 function replaceInFs(functions: object): void {
   Object.assign(promises, functions);
   syncBuiltinESMExports();
 }
 
-afterEach(() => replaceInFs({ copyFile, rename }));
+afterEach(() => {
+  replaceInFs({ copyFile, mkdtemp, rename });
+  vi.unstubAllEnvs();
+});
 
 describe.skipIf(!isRoot)('in the data directory of another user', () => {
   it.each([
@@ -165,6 +168,58 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
         code: 'DATA_DIR_IN_USE',
         message: expect.stringContaining(`${join(dataDir, 'lock')} is in use`),
       });
+    });
+  });
+
+  describe.each([
+    ['a reset', (dataDir: string) => resetDataDir(dataDir)],
+    ['a backup', (dataDir: string) => backupOfStoppedNode(dataDir, `${dataDir}.jsonl`)],
+  ])('without a temporary directory, %s by root', (_name, work) => {
+    it('works, and leaves no files of root', async () => {
+      await using directory = await temporaryDirectory();
+      const dataDir = await stoppedNode(directory.path);
+      vi.stubEnv('TMPDIR', join(directory.path, 'missing'));
+
+      await work(dataDir);
+
+      expect(pathsIn(dataDir).filter((path) => lstatSync(path).uid !== service)).toEqual([]);
+    });
+
+    it('is refused while the node runs', async () => {
+      await using directory = await temporaryDirectory();
+      const dataDir = await stoppedNode(directory.path);
+      await using _holder = await lockInOtherProcess(dataDir);
+      vi.stubEnv('TMPDIR', join(directory.path, 'missing'));
+
+      await expect(work(dataDir)).rejects.toMatchObject({ code: 'DATA_DIR_IN_USE' });
+    });
+
+    it.each([
+      ['a link', (path: string, outside: string) => symlinkSync(outside, path)],
+      [
+        'a folder of the owner',
+        (path: string) => {
+          mkdirSync(path, { mode: 0o700 });
+          chownSync(path, service, service);
+        },
+      ],
+    ])('is refused if %s replaces the folder that it has made instead', async (_what, put) => {
+      await using directory = await temporaryDirectory();
+      const { dataDir, outside } = await besideFilesOfRoot(directory.path);
+      const before = contentOf(outside);
+      vi.stubEnv('TMPDIR', join(directory.path, 'missing'));
+      const makeAndReplace = async (prefix: string): Promise<string> => {
+        const path = await mkdtemp(prefix);
+        if (!prefix.endsWith('.lock-')) return path;
+        rmSync(path, { recursive: true });
+        put(path, outside);
+        return path;
+      };
+      replaceInFs({ mkdtemp: makeAndReplace });
+
+      await expect(work(dataDir)).rejects.toThrow(/\.lock-\w+ is (a link|not a new folder)/);
+
+      expect(contentOf(outside)).toEqual(before);
     });
   });
 
