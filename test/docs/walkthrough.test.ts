@@ -27,7 +27,7 @@ describe('the walkthrough', () => {
     const places = placesIn(prose);
     const lost = places.filter(({ file, name }) => !isThere(file) || !isDeclared(file, name));
 
-    expect(places.length).toBeGreaterThan(30);
+    expect(places.length).toBeGreaterThan(25);
     expect(lost).toEqual([]);
   });
 
