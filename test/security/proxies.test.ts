@@ -8,6 +8,7 @@ import {
   type ClientAcceptor,
   type ConnectOptions,
   connectClient,
+  type ReachedAddress,
   sourcesIn,
   type TlsSecurity,
 } from '../../src/transport/index.ts';
@@ -23,8 +24,8 @@ afterEach(async () => {
 });
 afterAll(() => authority.remove());
 
-function tlsOf(nodeId: string): TlsSecurity {
-  const { directory } = authority.issue(nodeId, {
+function tlsOf(nodeId: string, issuer: Authority = authority): TlsSecurity {
+  const { directory } = issuer.issue(nodeId, {
     names: [`URI:holdfast:node:${nodeId}`, 'DNS:localhost', 'IP:127.0.0.1'],
   });
   const store = new CertificateStore(sourcesIn(directory), { kind: 'node', refusal: () => undefined });
@@ -153,6 +154,32 @@ describe('a client', () => {
     await dial(`localhost:${port}`, { progressed: () => void steps.push(true) });
 
     expect(steps).toHaveLength(3);
+  });
+
+  it('does not rely on an earlier probe after its authority was removed', async () => {
+    const { address } = await start('a', tlsOfA);
+    const probes: ReachedAddress[] = [];
+    await dial(address, { probed: (reached) => void probes.push(reached) });
+    const other = new Authority();
+    closing.push(() => other.remove());
+
+    const outcome = await dial(address, { tls: tlsOf('b', other), reached: probes[0] });
+
+    expect(outcome).toMatchObject({ refused: { code: 'UNAUTHENTICATED' } });
+  });
+
+  it('does not use plaintext because an earlier probe has found no TLS', async () => {
+    let node = await start('a', undefined);
+    const { endpoint, firsts } = await proxy((socket, first, nth) => passTo(node)(socket, first, nth));
+    const probes: ReachedAddress[] = [];
+    await dial(endpoint, { insecure: true, probed: (reached) => void probes.push(reached) });
+    node = await start('a', tlsOfA);
+    firsts.length = 0;
+
+    const outcome = await dial(endpoint, { insecure: true, reached: probes[0] });
+
+    expect(firsts.filter((first) => !isTls(first))).toEqual([]);
+    expect(outcome).toBe('opened');
   });
 
   it('closes a connection that a balancer has passed to a node that hangs', async () => {

@@ -34,7 +34,7 @@ export interface ConnectOptions {
   readonly attempt?: number | undefined;
   /** The probe of the endpoint has succeeded, and the connection of the stream begins. */
   readonly probed?: ((reached: ReachedAddress) => void) | undefined;
-  /** What `probed` has reported a moment ago. The stream connects there without a probe of its own. */
+  /** What `probed` has reported a moment ago. If that is still valid, the stream needs no probe of its own. */
   readonly reached?: ReachedAddress | undefined;
   /** Interval of pings to a silent node, and the maximum time for each reply, in milliseconds. Default: 5,000. */
   readonly keepaliveMs?: number | undefined;
@@ -58,6 +58,10 @@ export function connectClient(options: ConnectOptions): ClientChannel {
 }
 
 const localPrefix = 'unix:';
+
+/** An earlier probe must not decide for plaintext if this client has certificates, nor bring back former certificates. */
+const isStillValid = (reached: ReachedAddress, tls: TlsSecurity | undefined): boolean =>
+  reached.tls?.certificates === tls?.certificates();
 
 class Connecting {
   readonly channel: SessionStream;
@@ -90,8 +94,8 @@ class Connecting {
       closed: (reason) => this.#closed(reason),
     });
     if (typeof target === 'string') this.#reachLocally(target);
-    else if (options.reached === undefined) this.#reach(target);
-    else this.#dial(options.reached);
+    else if (options.reached !== undefined && isStillValid(options.reached, options.tls)) this.#dial(options.reached);
+    else this.#reach(target);
   }
 
   /** The node may be gone, and finding that out with gRPC takes much longer. */
