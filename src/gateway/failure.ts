@@ -37,9 +37,9 @@ export const diskLow = (nodeId: string): Failure => ({
 
 /** What to do about a fleet that cannot get its majority back. */
 export const lostFleetRemedy: string =
-  'If most voters have lost their disks for good, stop, back up and wipe the other members, start all founders with ' +
-  'sealed (--sealed) and without founded (--founded), and run "holdfast restore": see "A lost majority" in ' +
-  'docs/runbook-fleet.md';
+  'If most voters have lost their disks for good, first make sure that their processes have ended and are not only cut ' +
+  'off. Then stop, back up and wipe the other members, start all founders with sealed (--sealed) and without founded ' +
+  '(--founded), and run "holdfast restore": see "A lost majority" in docs/runbook-fleet.md';
 
 /** Why a session was not opened, by the reason in the event of the lock table. */
 export const openFailures: Readonly<Record<(TableEvent & { readonly kind: 'session-refused' })['reason'], Failure>> = {
