@@ -1,6 +1,7 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { LockProvider } from '../../src/index.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
+import { SimulatedHost } from '../../src/testing/simulated-host.ts';
 import { codeOf, start } from './start.ts';
 
 const gracePeriod = 20_000;
@@ -98,4 +99,21 @@ it('an invalid grace period is refused, and nothing closes', async () => {
 
   expect(() => Reflect.apply(node.close, node, [{ gracePeriod: '10s' }])).toThrow('gracePeriod must be a number');
   expect((await node.acquireLock('x')).isHeld).toBe(true);
+});
+
+it('a node sends its clients away when the grace period ends, before it waits for its own releases', async () => {
+  const cluster = await start();
+  const node = cluster.node('a');
+  const steps: string[] = [];
+  const retire = vi.spyOn(SimulatedHost.prototype, 'retire').mockImplementation(() => void steps.push('retired'));
+  onTestFinished(() => retire.mockRestore());
+  const handle = await node.acquireLock('report');
+  handle.signal.addEventListener('abort', () => steps.push('handle ended'));
+
+  const closed = node.close({ gracePeriod });
+  await cluster.advance(gracePeriod / 2);
+  steps.push('half time');
+  await cluster.settle(closed);
+
+  expect(steps).toEqual(['half time', 'retired', 'handle ended']);
 });

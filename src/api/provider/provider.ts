@@ -158,7 +158,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
       catchingUp: deps.catchingUp,
       isClosed: () => this.isClosed,
     });
-    this.#shutdown = new Shutdown({ pool, clock, closeTimeoutMs, shutDown });
+    this.#shutdown = new Shutdown({ pool, clock, closeTimeoutMs, shutDown, closeNow: () => this.close() });
   }
 
   createLock(name: string): DistributedLock {

@@ -9,6 +9,8 @@ export interface ShutdownDeps {
   readonly closeTimeoutMs: number;
   /** Closes the node or connection after the sessions have ended or their time limit has passed. Never rejects. */
   readonly shutDown: (leftMs: number) => Promise<void>;
+  /** Calls `close` of the provider at the end of a grace period, so that a node takes its own first steps. */
+  readonly closeNow: () => Promise<void>;
 }
 
 /** Share of `closeTimeout` in which the cluster may confirm the releases. */
@@ -47,7 +49,7 @@ export class Shutdown {
       if (this.#retiring === undefined) {
         const { promise, follow } = earlyPromise();
         this.#retiring = promise;
-        follow(this.#retire(options.gracePeriod).then(() => this.close()));
+        follow(this.#retire(options.gracePeriod).then(this.#deps.closeNow));
       }
       const { signal } = options;
       if (isAbortSignal(signal)) void this.#retiring.then(whenAborted(signal, () => this.#endGrace()));
