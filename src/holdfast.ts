@@ -173,13 +173,9 @@ const notLoaded = (cause: unknown): never => {
   throw new BackendError(`the store cannot be loaded: ${messageOf(cause)}`, { cause });
 };
 
-/** See `Holdfast.open`. The last form is for the adapters, which pass on options of any kind. */
-export function open(options: SharedNodeOptions | JoiningOptions): Promise<FleetProvider>;
-export function open(options: HoldfastOptions): Promise<HoldfastNode>;
-export function open(
-  options: HoldfastOptions | SharedNodeOptions | JoiningOptions,
-): Promise<HoldfastNode | FleetProvider>;
-export async function open(
+function open(options: SharedNodeOptions | JoiningOptions): Promise<FleetProvider>;
+function open(options: HoldfastOptions): Promise<HoldfastNode>;
+async function open(
   options: HoldfastOptions | SharedNodeOptions | JoiningOptions,
 ): Promise<HoldfastNode | FleetProvider> {
   if (isJoining(options)) {

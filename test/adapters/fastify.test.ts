@@ -1,9 +1,9 @@
 import { EventEmitter, once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
-import { afterAll, beforeAll, describe, expect, expectTypeOf, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { type HoldfastPluginOptions, holdfastPlugin } from '../../src/adapters/fastify.ts';
-import { FleetProvider, type JoiningOptions } from '../../src/index.ts';
+import { FleetProvider, Holdfast, type JoiningOptions } from '../../src/index.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
 import { quick, temporaryDirectory } from '../api/real-cluster.ts';
 
@@ -29,6 +29,16 @@ it("takes the options of join: 'auto' and of a shared node, and then provides a 
   expect((await app.inject('/')).body).toBe('x');
   expect(app.holdfast instanceof FleetProvider && app.holdfast.role).toBe('host');
   await app.close();
+});
+
+it.each([
+  ['open', { dataDir: '' }],
+  ['connect', { endpoints: [] }],
+] as const)('calls Holdfast.%s, so that a test of the application can replace it', async (call, options) => {
+  const replaced = vi.spyOn(Holdfast, call).mockRejectedValue(new Error('replaced'));
+  onTestFinished(() => replaced.mockRestore());
+
+  await expect(async () => await Fastify().register(holdfastPlugin, options)).rejects.toThrow('replaced');
 });
 
 describe('a route with a lock', () => {
