@@ -9,7 +9,7 @@ COPY raft raft
 COPY storage storage
 COPY src src
 COPY web web
-RUN npm run build && rm -r dist/unbundled && npm prune --omit=dev --ignore-scripts --no-audit --no-fund
+RUN npm run build && rm -r dist/unbundled dist/commonjs && npm prune --omit=dev --ignore-scripts --no-audit --no-fund
 
 FROM node:22-bookworm-slim
 ENV NODE_ENV=production
