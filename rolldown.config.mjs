@@ -101,6 +101,7 @@ const modules = {
  *
  * A process with both copies would have each class twice. So `exports` in `package.json` offers this one only to a
  * `require` that runs on Node.js (`node-addons`, which bundlers do not set) and cannot load ES modules (no `module-sync`).
+ * Bun can load them, but version 1.3 sets `node-addons` without `module-sync`, so it has a condition of its own.
  */
 const commonJs = {
   ...common,

@@ -170,6 +170,18 @@ describe('the package', () => {
     expect(new Set(printed.split('\n'))).toEqual(new Set(['true']));
   });
 
+  it('gives Bun 1.3 no second copy, although it lacks the condition module-sync', async () => {
+    const script = `
+      for (const path of Object.keys(require('holdfast/package.json').exports)) {
+        console.log(require.resolve('holdfast' + path.slice(1)).endsWith('.cjs'));
+      }`;
+    const asBun = ['--no-experimental-require-module', '--conditions=bun'];
+
+    const printed = await node(...asBun, '--input-type=commonjs', '-e', script);
+
+    expect(new Set(printed.split('\n'))).toEqual(new Set(['false']));
+  });
+
   it('is bundled once into a program that both imports and requires it', async () => {
     const program = `
       import { LockError } from 'holdfast';
