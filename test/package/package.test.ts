@@ -243,7 +243,9 @@ describe('the package', () => {
     const built = [...files].filter((path) => /^dist\/.*\.(js|d\.ts)$/.test(path));
     const { dependencies, peerDependencies } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'));
     const texts = await Promise.all(built.map((path) => readFile(join(project, 'package', path), 'utf8')));
-    const imported = texts.flatMap((text) => [
+    // The examples in comments have imports, too.
+    const sources = texts.map((text) => text.replace(/^\s*\*.*$/gm, ''));
+    const imported = sources.flatMap((text) => [
       ...text.matchAll(/^(?:import|export)\b[^'"=]* from ['"]([^.'"][^'"]*)['"];$/gm),
     ]);
     const names = new Set(imported.map(([, name = '']) => name).filter((name) => !name.startsWith('node:')));
