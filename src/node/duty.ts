@@ -6,7 +6,7 @@ import type { Table } from '../table/index.ts';
 import type { RuntimeOptions } from './options.ts';
 
 /**
- * Something that a node does only while it leads. `Leadership` creates each duty when the node is elected, and closes it
+ * Something that a node does only while it leads. `LeaderDuties` creates each duty when the node is elected, and closes it
  * when the node steps down. So a duty lives for one term, and never has to ask whether the node still leads.
  *
  * A new leader must first apply the entries of earlier terms. Until then its lock table is out of date, and only

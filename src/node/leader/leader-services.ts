@@ -14,7 +14,7 @@ import type { ReadBarriers } from '../requests/read-barriers.ts';
 import { isDiskLow, makesTableGrow } from '../status/disk-watch.ts';
 import { EnqueueDelay } from './enqueue-delay.ts';
 import { answerToLeadQuestion } from './fitness-to-lead.ts';
-import { type DutyRequest, Leadership, type LeadershipDeps } from './leadership.ts';
+import { type DutyRequest, LeaderDuties, type LeaderDutiesDeps } from './leader-duties.ts';
 import { LeadershipAvoidance } from './leadership-avoidance.ts';
 import { LoopWatch } from './loop-watch.ts';
 import { ProposalBatcher } from './proposal-batcher.ts';
@@ -36,7 +36,7 @@ const notLeader: AdminOutcome = {
 };
 
 /**
- * The part of a node that can lead. It has a `Leadership` for each term in which the node leads. It also has the parts that
+ * The part of a node that can lead. It has `LeaderDuties` for each term in which the node leads. It also has the parts that
  * cannot be a `Duty`, because they watch as a follower too, or must remember earlier terms.
  */
 export class LeaderServices {
@@ -46,8 +46,8 @@ export class LeaderServices {
   readonly #replacements: Replacements;
   readonly #loopWatch: LoopWatch;
   readonly #avoidance: LeadershipAvoidance | undefined;
-  readonly #leadershipDeps: LeadershipDeps;
-  #leadership: Leadership | undefined;
+  readonly #dutiesDeps: LeaderDutiesDeps;
+  #duties: LeaderDuties | undefined;
 
   constructor(deps: LeaderServicesDeps) {
     const { core, options, members, driver } = deps;
@@ -66,7 +66,7 @@ export class LeaderServices {
     if (options.avoidsLeadership === true) {
       this.#avoidance = new LeadershipAvoidance({ ...dutyDeps, isBeginning: () => this.#bootstrap.opensNoSession });
     }
-    this.#leadershipDeps = {
+    this.#dutiesDeps = {
       ...dutyDeps,
       core,
       members,
@@ -96,7 +96,7 @@ export class LeaderServices {
 
   /** Takes heartbeats of sessions. `handler` gets those that are acknowledged, which only a leader does. */
   beat(beats: readonly SessionHeartbeat[], handler: BeatHandler): void {
-    this.#leadership?.beat(beats, handler);
+    this.#duties?.beat(beats, handler);
   }
 
   /** Call it in each turn, after a follower has forwarded its own heartbeats and before `proposals.flush`. */
@@ -104,18 +104,18 @@ export class LeaderServices {
     const { requests } = this.#deps;
     const own = requests.takeBeats();
     if (own.length > 0) this.beat(own, (beats) => requests.beatsAcknowledged(beats));
-    this.#leadership?.flush(now);
+    this.#duties?.flush(now);
   }
 
   onEvent(event: TableEvent): void {
-    this.#leadership?.onEvent(event);
+    this.#duties?.onEvent(event);
     this.#bootstrap.onEvent(event);
     if (this.#deps.core.leads) reportForce(event, this.#deps.options.logger);
   }
 
   executed(command: Command): void {
     this.#bootstrap.executed(command);
-    this.#leadership?.executed(command);
+    this.#duties?.executed(command);
   }
 
   /** Call it at the end of each turn, with the configuration that was applied last. */
@@ -132,9 +132,9 @@ export class LeaderServices {
     // Before the duties: while it records the founders, they must leave the voters as they are.
     this.#bootstrap.sweep(now);
     this.#replacements.sweep(now);
-    this.#leadership?.sweep(now);
+    this.#duties?.sweep(now);
     this.#loopWatch.check(status, now);
-    this.#avoidance?.sweep(status, this.#leadership?.transfers, now);
+    this.#avoidance?.sweep(status, this.#duties?.transfers, now);
   }
 
   /** Fails the requests of administrators that are under way. */
@@ -143,25 +143,25 @@ export class LeaderServices {
     this.#endLeadership('stopped');
   }
 
-  /** Begins or ends a `Leadership` if the role or term of the core has changed. Returns the present one. */
-  #followRole(): Leadership | undefined {
+  /** Creates or closes the duties if the role or term of the core has changed. Returns the present ones. */
+  #followRole(): LeaderDuties | undefined {
     const { role, term } = this.#deps.core;
-    if (role !== 'leader' || term !== this.#leadership?.term) this.#endLeadership('stepped-down');
-    if (role === 'leader' && !this.#deps.driver.isStopped) this.#leadership ??= new Leadership(this.#leadershipDeps);
-    return this.#leadership;
+    if (role !== 'leader' || term !== this.#duties?.term) this.#endLeadership('stepped-down');
+    if (role === 'leader' && !this.#deps.driver.isStopped) this.#duties ??= new LeaderDuties(this.#dutiesDeps);
+    return this.#duties;
   }
 
   #endLeadership(end: LeadershipEnd): void {
-    const ended = this.#leadership;
-    this.#leadership = undefined;
+    const ended = this.#duties;
+    this.#duties = undefined;
     ended?.close(end);
   }
 
   /** A request can arrive in the very turn of the election, before `turnEnded`. */
   #askDuty(request: DutyRequest, done: (outcome: AdminOutcome) => void): void {
-    const leadership = this.#deps.core.role === 'leader' ? this.#followRole() : undefined;
-    if (leadership === undefined) return done(notLeader);
-    leadership.administer(request, done);
+    const duties = this.#deps.core.role === 'leader' ? this.#followRole() : undefined;
+    if (duties === undefined) return done(notLeader);
+    duties.administer(request, done);
   }
 
   #answerTo(question: LeadQuestion): AdminOutcome {

@@ -29,7 +29,7 @@ export const fleetMutants: readonly Mutant[] = [
   {
     id: 'waiting-request-blocks-policy',
     guard: 'a request that is refused again and again does not keep out automatic changes',
-    in: 'Leadership',
+    in: 'LeaderDuties',
     find: 'new VoterKeeper(membership),',
     plant: 'this.#changes, new VoterKeeper(membership),',
     killer: unfinished,

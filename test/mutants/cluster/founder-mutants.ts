@@ -261,7 +261,7 @@ export const founderMutants: readonly Mutant[] = [
   {
     id: 'raise-before-the-log-is-applied',
     guard: 'a new leader does not take an old cluster for a new one',
-    in: 'Leadership',
+    in: 'LeaderDuties',
     find: 'if (this.#having === undefined || !this.#deps.core.leads) return;',
     plant: 'if (this.#having === undefined || !this.#deps.core.leads) return this.#levelled.flush(now);',
     killer: { tests: ['test/node/bootstrap/first-tokens.test.ts'] },

@@ -25,7 +25,7 @@ import { LeaderTransfers } from './leader-transfers.ts';
 import { SessionDeadlines } from './session-deadlines.ts';
 
 /** All of this outlives a term. */
-export interface LeadershipDeps extends DutyDeps {
+export interface LeaderDutiesDeps extends DutyDeps {
   readonly core: Pick<Core, 'term' | 'leads'>;
   readonly reads: ReadBarriers;
   readonly members: PeerRegistry;
@@ -41,10 +41,10 @@ export interface LeadershipDeps extends DutyDeps {
 export type DutyRequest = Exclude<GeneralAdminRequest, LeadQuestion> | LevelledRequest;
 
 /** One term in which this node leads, from its election until it steps down. Creates the duties, calls and closes them. */
-export class Leadership {
+export class LeaderDuties {
   readonly term: Term;
   readonly transfers: LeaderTransfers;
-  readonly #deps: LeadershipDeps;
+  readonly #deps: LeaderDutiesDeps;
   readonly #deadlines: SessionDeadlines;
   readonly #levelled: LevelledChanges;
   readonly #leaves: LeaveRequests;
@@ -54,7 +54,7 @@ export class Leadership {
   /** For the methods that are called often: the duties that have them. Undefined until this leader has caught up. */
   #having: Readonly<Record<'flush' | 'onEvent' | 'executed' | 'turnEnded', readonly Duty[]>> | undefined;
 
-  constructor(deps: LeadershipDeps) {
+  constructor(deps: LeaderDutiesDeps) {
     const { bootstrap, table } = deps;
     const silence = new PeerSilence(deps);
     const membership: MembershipDeps = {
