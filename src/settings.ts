@@ -171,15 +171,15 @@ export const checkNodeOptions = (
   { mayChoosePort = false, inForce }: NodeCheck = {},
 ): NodeSettings => {
   const given = readOptions(nodeOptions, options);
-  const timings = {
-    heartbeatInterval: given.heartbeatInterval,
-    electionTimeout: given.electionTimeout,
-    diskStallTimeout: given.diskStallTimeout ?? given.electionTimeout,
-    commitNoticeDelay: 4,
-    enqueueDelay: 4,
+  const { heartbeatInterval, electionTimeout } = given;
+  const timings: Timings = {
+    heartbeatIntervalMs: heartbeatInterval,
+    electionTimeoutMs: electionTimeout,
+    diskStallTimeoutMs: given.diskStallTimeout ?? electionTimeout,
+    commitNoticeDelayMs: 4,
+    enqueueDelayMs: 4,
   };
-  if (timings.electionTimeout < 5 * timings.heartbeatInterval) {
-    const { electionTimeout, heartbeatInterval } = timings;
+  if (electionTimeout < 5 * heartbeatInterval) {
     throw outOfRange(
       `electionTimeout (${electionTimeout}) must be at least 5 times heartbeatInterval (${heartbeatInterval})`,
     );

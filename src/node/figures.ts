@@ -58,7 +58,7 @@ function clusterFigures(
     orphans: views.orphans,
     oldestWaitMs: () => Math.max(0, clock.wall() - (views.oldestWait() ?? Number.POSITIVE_INFINITY)),
     members: { voter: voters, standby: members.length - voters - observers, observer: observers },
-    spareVoters: spareVoters(status, clock.now() - timings.electionTimeout),
+    spareVoters: spareVoters(status, clock.now() - timings.electionTimeoutMs),
   };
 }
 

@@ -116,7 +116,7 @@ export class NodeLifecycle {
 
   #serves(): boolean {
     const replica = this.#replica;
-    return replica?.status.leader !== undefined && replica.driver.writeMs <= this.#options.timings.diskStallTimeout;
+    return replica?.status.leader !== undefined && replica.driver.writeMs <= this.#options.timings.diskStallTimeoutMs;
   }
 
   start(done: Done): void {
@@ -151,7 +151,7 @@ export class NodeLifecycle {
     if (replica === undefined || !leads) return this.#halt(giveUpAt, done);
     replica.transfer();
     // At most for an election timeout: after that, the other members elect a leader by themselves.
-    const handOverUntil = Math.min(giveUpAt, clock.now() + timings.electionTimeout);
+    const handOverUntil = Math.min(giveUpAt, clock.now() + timings.electionTimeoutMs);
     const check = (): void => {
       const isOver = replica.status.role !== 'leader' || clock.now() >= handOverUntil || this.#phase !== 'member';
       if (isOver) this.#halt(giveUpAt, done);
@@ -198,8 +198,8 @@ export class NodeLifecycle {
       lostCluster: this.#lostCluster,
       removed: (text) => this.#removed(text),
       now: () => clock.now(),
-      graceMs: 2 * this.#options.timings.electionTimeout,
-      electionTimeoutMs: this.#options.timings.electionTimeout,
+      graceMs: 2 * this.#options.timings.electionTimeoutMs,
+      electionTimeoutMs: this.#options.timings.electionTimeoutMs,
     });
     this.#admission = admission;
     this.#transport = this.#options.transport(admission);

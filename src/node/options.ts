@@ -6,16 +6,15 @@ import type { Clock, Logger, Random } from '../platform/index.ts';
 import type { PeerHandlers, PeerTransport } from '../transport/index.ts';
 import type { Observer } from './observer.ts';
 
-/** In milliseconds. */
 export interface Timings {
-  readonly heartbeatInterval: number;
-  readonly electionTimeout: number;
+  readonly heartbeatIntervalMs: number;
+  readonly electionTimeoutMs: number;
   /** If a write to the log takes longer than this, a leader stops its heartbeats, so that another member takes over. */
-  readonly diskStallTimeout: number;
+  readonly diskStallTimeoutMs: number;
   /** How late followers may learn of a commit for which none of their sessions waits. Default 0. */
-  readonly commitNoticeDelay?: number;
+  readonly commitNoticeDelayMs?: number;
   /** How long an acquire behind other waiters may wait to share a log entry. Default 0. */
-  readonly enqueueDelay?: number;
+  readonly enqueueDelayMs?: number;
 }
 
 export interface NodeLimits {

@@ -61,7 +61,7 @@ const eventBufferLimitsOf = ({ keptEvents, keptEventBytes }: NodeLimits): EventB
 });
 
 function coreOf(self: MemberId, { chainOf, random, timings, limits }: RuntimeOptions, restored: Restored): Core {
-  const { heartbeatInterval, electionTimeout } = timings;
+  const { heartbeatIntervalMs: heartbeatInterval, electionTimeoutMs: electionTimeout } = timings;
   return new Core(
     { self, chainOf, seed: random.u32(), heartbeatInterval, electionTimeout, limits: limits.core, demotedIn },
     restored,
@@ -326,7 +326,7 @@ export class Replica {
     for (const member of this.#departures.since(status, () => members.takeUnverified())) transport.disconnect(member);
     const canSave = !this.#installer.isUnderWay && this.#levelRecord.covers(this.#applier.table.level);
     if (canSave) this.#checkpoints.consider(this.#applier, status.durableIndex);
-    if (now - this.#sweptAt < this.#deps.options.timings.heartbeatInterval) return;
+    if (now - this.#sweptAt < this.#deps.options.timings.heartbeatIntervalMs) return;
     this.#sweptAt = now;
     this.#leaderServices.sweep(now);
     this.#reportAddresses(this.#core.status, now);

@@ -59,7 +59,7 @@ export class Runtime implements Gateway {
   constructor(options: RuntimeOptions) {
     this.#options = options;
     this.#pendingRequests = new PendingRequests(options.clock, options.limits.openRequestsMax, () => this.level);
-    this.#queries = new Queries(options.clock, options.timings.electionTimeout * queryElections);
+    this.#queries = new Queries(options.clock, options.timings.electionTimeoutMs * queryElections);
     this.#watches = new ContentionWatches({
       clock: options.clock,
       perSessionMax: options.limits.table.holdsPerSessionMax,

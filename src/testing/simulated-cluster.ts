@@ -13,8 +13,12 @@ import { RandomStream, seededRandom } from './random-stream.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
 import { VirtualTime } from './virtual-time.ts';
 
-/** Default timings of simulated nodes, in milliseconds. */
-export const simulatedTimings: Timings = { heartbeatInterval: 100, electionTimeout: 1_000, diskStallTimeout: 1_000 };
+/** Default timings of simulated nodes. */
+export const simulatedTimings: Timings = {
+  heartbeatIntervalMs: 100,
+  electionTimeoutMs: 1_000,
+  diskStallTimeoutMs: 1_000,
+};
 
 /** Options of a simulated cluster. */
 export interface SimulatedClusterOptions {

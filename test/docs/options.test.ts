@@ -101,7 +101,7 @@ describe('the configuration page', () => {
     const client = checkClientOptions({ endpoints: ['127.0.0.1:7400'] });
     const actual = new Map<string, unknown>([
       ...Object.entries(node),
-      ...Object.entries(timings),
+      ...Object.entries(timings).map(([key, ms]) => [key.replace(/Ms$/, ''), ms] as const),
       ['limits.openRequests', limits.openRequestsMax],
       ['limits.freeDiskBytes', limits.diskFreeBytesMin],
       ...(['checkpointEntries', 'keptEntries', 'keptEvents'] as const).map(

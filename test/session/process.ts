@@ -79,7 +79,7 @@ export const simulatedProcesses = (ttl = ttlMs, nodeIds: readonly string[] = ['a
   const clock = new VirtualClock();
   // A leader notices an expired session up to two heartbeat intervals late. Its clock gains that much in a TTL, so that
   // the delay cannot hide a holder that gives up too late.
-  const timings = { ...simulatedTimings, heartbeatInterval: ttl / 200 };
+  const timings = { ...simulatedTimings, heartbeatIntervalMs: ttl / 200 };
   const cluster = new InstantCluster(nodeIds, { time: clock.time, timings, clockRate: 1.01 });
   const process = () => new Process(cluster, clock, ttl);
   const holders = (name: string) => cluster.table.views.inspect(name)?.holders.map((holder) => holder.token) ?? [];

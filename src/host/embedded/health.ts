@@ -16,7 +16,7 @@ export function healthOf(
     clock: systemClock,
     node,
     metrics,
-    diskStallTimeoutMs: timings.diskStallTimeout,
+    diskStallTimeoutMs: timings.diskStallTimeoutMs,
     certificateExpiresAt: () => tls?.certificates.current.expiresAt,
   });
 }

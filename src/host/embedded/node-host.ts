@@ -103,7 +103,7 @@ export class NodeHost implements NodeEnvironment {
     this.#settings = settings;
     this.#listen = listen;
     this.#trace = journal;
-    this.#watch = new ProcessWatch({ clock, logger, pauseMs: timings.electionTimeout });
+    this.#watch = new ProcessWatch({ clock, logger, pauseMs: timings.electionTimeoutMs });
     this.#service = new LockService({ clock, logger, access: settings.access, node: () => this.runtime });
     this.runtime = new Runtime({
       nodeId,

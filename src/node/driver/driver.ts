@@ -88,7 +88,7 @@ export class Driver {
 
   constructor(deps: DriverDeps) {
     this.#deps = deps;
-    this.#commitNotices = new CommitNotices(deps.clock, deps.timings.commitNoticeDelay ?? 0, (message) =>
+    this.#commitNotices = new CommitNotices(deps.clock, deps.timings.commitNoticeDelayMs ?? 0, (message) =>
       deps.transport.send(message.to, [{ kind: 'raft', message }]),
     );
     this.#logWriter = new LogWriter(deps.store, deps.clock, {
@@ -159,9 +159,11 @@ export class Driver {
   /** Schedules the next tick, or moves it forward if the core needs one earlier. */
   #armTicker(): void {
     const { core, clock, timings } = this.#deps;
-    const { heartbeatInterval, electionTimeout } = timings;
-    const earliest = this.#tickedAt + heartbeatInterval / ticksPerHeartbeat.max;
-    const pauseMs = this.#isIdle() ? electionTimeout / idleTicksPerElection : heartbeatInterval / ticksPerHeartbeat.min;
+    const { heartbeatIntervalMs, electionTimeoutMs } = timings;
+    const earliest = this.#tickedAt + heartbeatIntervalMs / ticksPerHeartbeat.max;
+    const pauseMs = this.#isIdle()
+      ? electionTimeoutMs / idleTicksPerElection
+      : heartbeatIntervalMs / ticksPerHeartbeat.min;
     const latest = this.#tickedAt + pauseMs;
     const at = Math.min(latest, Math.max(earliest, core.due ?? latest));
     if (this.#ticker !== undefined && at >= this.#tickAt) return;
@@ -169,7 +171,7 @@ export class Driver {
     this.#tickAt = at;
     this.#ticker = clock.after(Math.max(0, at - clock.now()), () => {
       const delay = clock.now() - at;
-      if (delay >= heartbeatInterval) this.#lateMs += delay;
+      if (delay >= heartbeatIntervalMs) this.#lateMs += delay;
       this.#ticker = undefined;
       this.#isTickDue = true;
       this.wake();
@@ -211,7 +213,7 @@ export class Driver {
 
   /** Whether a tick in this turn can replace the timer. One that is overdue must fire, because it measures the delay. */
   #savesWakeUp(now: number): boolean {
-    return now - this.#tickedAt >= this.#deps.timings.heartbeatInterval && now < this.#tickAt;
+    return now - this.#tickedAt >= this.#deps.timings.heartbeatIntervalMs && now < this.#tickAt;
   }
 
   #tick(now: number): void {
@@ -219,7 +221,7 @@ export class Driver {
     this.#ticker = undefined;
     this.#isTickDue = false;
     this.#tickedAt = now;
-    const isStalled = this.#logWriter.busyMs > this.#deps.timings.diskStallTimeout;
+    const isStalled = this.#logWriter.busyMs > this.#deps.timings.diskStallTimeoutMs;
     if (isStalled !== this.#isStalled) {
       this.#isStalled = isStalled;
       this.#step({ kind: 'disk-stalled', stalled: isStalled }, now);

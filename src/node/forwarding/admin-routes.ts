@@ -88,7 +88,7 @@ export class AdminRoutes implements RequestSource {
         timer.cancel();
         done(outcome);
       };
-      const timer = options.clock.after(options.timings.electionTimeout, report);
+      const timer = options.clock.after(options.timings.electionTimeoutMs, report);
       this.#confirmed.push(report);
       driver.wake();
     };

@@ -29,6 +29,6 @@ function obstacleIn({ options, status, isConnected, writeMs, hasJustReturned }: 
   const reached = voters.filter(({ id }) => id === status.self || isConnected(id));
   if (2 * reached.length <= voters.length) return 'is not connected to a majority of the voters';
   if (isDiskLow(options)) return 'has too little disk space';
-  if (writeMs > options.timings.diskStallTimeout / 2) return 'waits for its disk';
+  if (writeMs > options.timings.diskStallTimeoutMs / 2) return 'waits for its disk';
   return hasJustReturned ? 'has just started, and would open no session for some seconds' : undefined;
 }

@@ -182,7 +182,7 @@ export class LeaderServices {
       askMember,
       clock: options.clock,
       logger: options.logger,
-      electionTimeoutMs: options.timings.electionTimeout,
+      electionTimeoutMs: options.timings.electionTimeoutMs,
       status: () => core.status,
       propose: (command, refused) =>
         this.proposals.add([command], (receipt) => {
@@ -196,7 +196,7 @@ export class LeaderServices {
     const { core, options, requests, table, driver } = this.#deps;
     const enqueueDelay = new EnqueueDelay({
       clock: options.clock,
-      delayMs: options.timings.enqueueDelay ?? 0,
+      delayMs: options.timings.enqueueDelayMs ?? 0,
       hasWaiters: (name) => table().views.hasWaiters(name),
       wake: () => driver.wake(),
     });

@@ -29,15 +29,15 @@ export class LoopWatch {
   /** Call it once per heartbeat interval. */
   check({ role, configuration }: CoreStatus, now: number): void {
     const { logger, timings } = this.#options;
-    const { electionTimeout } = timings;
+    const { electionTimeoutMs } = timings;
     const late = this.#driver.lateMs - this.#lateMs;
     const excess = this.#excessMs + late - allowedPart * (now - this.#checkedAt);
     this.#checkedAt = now;
     this.#lateMs += late;
     this.#excessMs = role === 'leader' && configuration.voters.length > 1 ? Math.max(0, excess) : 0;
     // A single pause of this length has caused an election already.
-    if (this.#excessMs < 2 * electionTimeout) return;
-    if (now - this.#handedOverAt < electionTimeoutsBetween * electionTimeout) return;
+    if (this.#excessMs < 2 * electionTimeoutMs) return;
+    if (now - this.#handedOverAt < electionTimeoutsBetween * electionTimeoutMs) return;
     this.#handedOverAt = now;
     this.#excessMs = 0;
     logger.warn({}, 'the event loop of this process is blocked again and again: another node is to lead the cluster');

@@ -111,18 +111,18 @@ export class Replacements {
    */
   sweep(now: number): void {
     const { self, role, progress } = this.#deps.status();
-    const { heartbeatInterval, electionTimeout } = this.#deps.options.timings;
+    const { heartbeatIntervalMs, electionTimeoutMs } = this.#deps.options.timings;
     const open = this.#repeated;
     this.#repeated = [];
     for (const request of open) {
       const { member, done, requestedAt } = request;
       const isHeard = progress.some(
-        ({ id, contactAt }) => id === member && contactAt > requestedAt + heartbeatInterval,
+        ({ id, contactAt }) => id === member && contactAt > requestedAt + heartbeatIntervalMs,
       );
       if (isHeard || member === self) done({ ok: true });
       else if (role !== 'leader')
         done({ ok: false, failure: { code: 'CONNECTION', text: refusalTexts['not-leader'] } });
-      else if (now - requestedAt < 2 * electionTimeout) this.#repeated.push(request);
+      else if (now - requestedAt < 2 * electionTimeoutMs) this.#repeated.push(request);
       else done(noBlankNode(member));
     }
   }

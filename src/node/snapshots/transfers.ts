@@ -33,7 +33,7 @@ export class SnapshotTransfers {
       clock,
       level,
       chunkBytes: limits.snapshotChunkBytes,
-      timeoutMs: timings.electionTimeout * timeoutElections,
+      timeoutMs: timings.electionTimeoutMs * timeoutElections,
       ended: sent,
       unreadable: (to, { message: reason }) =>
         logger.error({ to, reason }, 'the table cannot be read, so that no snapshot of it can be sent'),

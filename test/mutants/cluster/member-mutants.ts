@@ -107,8 +107,8 @@ export const memberMutants: readonly Mutant[] = [
     id: 'replacement-confirmed-without-answer',
     guard: 'a repeated replacement succeeds only if the new voter answers',
     in: 'Replacements',
-    find: 'contactAt > requestedAt + heartbeatInterval',
-    plant: 'contactAt > requestedAt - 100 * heartbeatInterval',
+    find: 'contactAt > requestedAt + heartbeatIntervalMs',
+    plant: 'contactAt > requestedAt - 100 * heartbeatIntervalMs',
     killer: repeats,
   },
   {

@@ -275,7 +275,7 @@ export const storageMutants: readonly Mutant[] = [
     id: 'hung-disk-serves',
     guard: 'a node whose disk hangs sends its clients to another',
     in: 'NodeLifecycle',
-    find: 'replica.driver.writeMs <= this.#options.timings.diskStallTimeout;',
+    find: 'replica.driver.writeMs <= this.#options.timings.diskStallTimeoutMs;',
     plant: 'replica.driver.writeMs < Number.POSITIVE_INFINITY;',
     killer: { tests: ['test/node/driver/stalls.test.ts'] },
   },

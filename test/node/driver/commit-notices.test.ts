@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { simulatedTimings } from '../../../src/testing/simulated-cluster.ts';
 import { grantedTo, openOn, readyCluster } from '../client.ts';
 
-const timings = { ...simulatedTimings, heartbeatInterval: 1_000, electionTimeout: 5_000, commitNoticeDelay: 200 };
+const timings = { ...simulatedTimings, heartbeatIntervalMs: 1_000, electionTimeoutMs: 5_000, commitNoticeDelayMs: 200 };
 
 describe('a follower learns of a commit', () => {
   it('at once if one of its sessions waits for it', () => {
@@ -11,7 +11,7 @@ describe('a follower learns of a commit', () => {
 
     grantedTo(cluster, openOn(cluster, followers[0], 1), 'lock');
 
-    expect(cluster.time.now - since).toBeLessThan(timings.commitNoticeDelay);
+    expect(cluster.time.now - since).toBeLessThan(timings.commitNoticeDelayMs);
   });
 
   it('at once if a release at another follower grants the lock to one of its sessions', () => {
@@ -31,7 +31,7 @@ describe('a follower learns of a commit', () => {
     const { cluster, followers } = readyCluster({ timings });
     const appliedAt = (nodeId: string): number => cluster.runtime(nodeId).status().appliedIndex;
     const client = openOn(cluster, followers[0], 1);
-    cluster.time.advance(2 * timings.commitNoticeDelay);
+    cluster.time.advance(2 * timings.commitNoticeDelayMs);
     grantedTo(cluster, client, 'lock');
 
     const behind = [100, 150].map((ms) => {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { simulatedTimings } from '../../../src/testing/simulated-cluster.ts';
 import { grantedTo, openOn, readyCluster } from '../client.ts';
 
-const timings = { ...simulatedTimings, heartbeatInterval: 1_000, electionTimeout: 5_000, enqueueDelay: 200 };
+const timings = { ...simulatedTimings, heartbeatIntervalMs: 1_000, electionTimeoutMs: 5_000, enqueueDelayMs: 200 };
 
 /** A lock with a holder and a waiter, whose request was the last proposal. */
 function contended() {
@@ -48,7 +48,7 @@ describe('an acquire behind other waiters', () => {
 
   it('is not delayed in a quiet cluster', () => {
     const { cluster, other, entriesWithin } = contended();
-    cluster.time.advance(timings.enqueueDelay);
+    cluster.time.advance(timings.enqueueDelayMs);
 
     other.acquire('lock');
 

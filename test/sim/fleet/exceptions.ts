@@ -29,7 +29,7 @@ export function excuseQuickReturn(
   takenAt: number,
 ): void {
   const { ttlMs, timings = simulatedTimings } = fleet.options;
-  if (fleet.now - takenAt > ttlMs + 5 * timings.electionTimeout) return;
+  if (fleet.now - takenAt > ttlMs + 5 * timings.electionTimeoutMs) return;
   for (const [name, { identity }] of disks) {
     const returning = fleet.histories.find(({ clusterId }) => clusterId === identity?.clusterId);
     const present = fleet.historyOf(name);

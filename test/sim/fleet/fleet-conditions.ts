@@ -67,10 +67,10 @@ export function conditionsOf(seed: number, without: readonly string[]): FleetCon
   const stream = new RandomStream(seed, 'conditions of a fleet');
   const hasOperations = stream.chance(0.4);
   // The time of a run grows with the number of messages. The limit for outages during operations needs the default timeout.
-  const heartbeatInterval = stream.pick(
+  const heartbeatIntervalMs = stream.pick(
     hasOperations ? [100, 200, 200, 200, 200, 200] : [100, 200, 400, 400, 400, 400, 400, 400],
   );
-  const fleet = optionsOf(seed, heartbeatInterval, stream);
+  const fleet = optionsOf(seed, heartbeatIntervalMs, stream);
   const hasFaults = !hasOperations || stream.chance(0.15);
   const drawnOperations = Array.from({ length: hasOperations ? stream.int(2, 4) : 0 }, () => stream.pick(operations));
   const drawnFaults = faults.filter((fault) => stream.chance(faultShares[fault]) && hasFaults);
@@ -99,25 +99,25 @@ export function applyDelays({ cluster }: FleetSimulation, conditions: FleetCondi
   cluster.writeMs = (name, bytes) => timeOfHangs(name, bytes) + writeMs;
 }
 
-function optionsOf(seed: number, heartbeatInterval: number, stream: RandomStream): FleetOptions {
+function optionsOf(seed: number, heartbeatIntervalMs: number, stream: RandomStream): FleetOptions {
   const founders = stream.pick([3, 3, 3, 3, 4, 5]);
-  const electionTimeout = Math.max(1_000, 5 * heartbeatInterval);
+  const electionTimeoutMs = Math.max(1_000, 5 * heartbeatIntervalMs);
   const checkpointEntries = stream.pick([32, 128, 512]);
   return {
     seed,
     founders,
     processes: founders + stream.pick([0, 0, 0, 1, 1, 1, 2, 2, 3, 4, 5]),
-    ttlMs: stream.chance(0.15) && electionTimeout === 1_000 ? 5_000 : fleetTtlMsMax,
+    ttlMs: stream.chance(0.15) && electionTimeoutMs === 1_000 ? 5_000 : fleetTtlMsMax,
     locks: stream.int(1, 3),
     thinkMs: stream.chance(0.1) ? 1_500 : 6_000,
     userShare: stream.pick([0, 0.2, 0.2, 0.2, 0.2, 0.4, 0.4, 1]),
     redialMs: stream.chance(0.15) ? 50 : 250,
     timings: {
-      heartbeatInterval,
-      electionTimeout,
-      diskStallTimeout: electionTimeout,
-      commitNoticeDelay: 4,
-      enqueueDelay: 4,
+      heartbeatIntervalMs,
+      electionTimeoutMs,
+      diskStallTimeoutMs: electionTimeoutMs,
+      commitNoticeDelayMs: 4,
+      enqueueDelayMs: 4,
     },
     limits: { checkpointEntries, keptEntries: checkpointEntries / 4, keptEvents: 256 },
     wallErrorMs: stream.pick([0, 2_000]),

@@ -48,7 +48,7 @@ export class BareMajority {
     };
     // Nobody else uses this lock.
     for (const nodeId of majority) simulation.workers.get(nodeId)?.acquireOnce(conditions.locks + 1, granted);
-    const ms = this.#nemesis.hangsMs + Math.max(grantMs, grantTimeouts * conditions.timings.electionTimeout);
+    const ms = this.#nemesis.hangsMs + Math.max(grantMs, grantTimeouts * conditions.timings.electionTimeoutMs);
     const isOver = simulation.run(ms, () => {
       // Again and again, because the planned end of an earlier fault would end these too.
       for (const [nodeId, fault] of faults) this.#impose(nodeId, fault, reached);

@@ -12,7 +12,7 @@ const movesChance = 0.3;
 export function moveClients(simulation: NodeSimulation): () => void {
   const { conditions, cluster, directGateways: gateways } = simulation;
   const stream = new RandomStream(conditions.seed, 'moves of clients');
-  const everyMs = conditions.timings.electionTimeout * stream.logUniform(1, 8);
+  const everyMs = conditions.timings.electionTimeoutMs * stream.logUniform(1, 8);
   const everywhere = { endpoints: Object.values(cluster.members) };
   if (gateways.length === 0 || !stream.chance(movesChance)) return () => undefined;
   let isOver = false;

@@ -10,7 +10,7 @@ export function cutConnections(simulation: NodeSimulation, isOver: () => boolean
   if (!conditions.faults.includes('connections') || nodeIds.length < 2) return;
   const stream = new RandomStream(conditions.seed, 'cut connections');
   const recur = (): void => {
-    cluster.time.at(stream.exponential(conditions.timings.electionTimeout * 4), () => {
+    cluster.time.at(stream.exponential(conditions.timings.electionTimeoutMs * 4), () => {
       if (isOver()) return;
       cutOne();
       recur();
@@ -41,10 +41,10 @@ export function cutConnections(simulation: NodeSimulation, isOver: () => boolean
 export function blockDialling(simulation: NodeSimulation, isOver: () => boolean): void {
   const { cluster, conditions, nodeIds } = simulation;
   if (!conditions.faults.includes('one-way-dialling') || nodeIds.length < 2) return;
-  const { electionTimeout } = conditions.timings;
+  const { electionTimeoutMs } = conditions.timings;
   const stream = new RandomStream(conditions.seed, 'blocked dialling');
   const recur = (): void => {
-    cluster.time.at(stream.exponential(electionTimeout * 5), () => {
+    cluster.time.at(stream.exponential(electionTimeoutMs * 5), () => {
       if (isOver()) return;
       blockOne();
       recur();
@@ -56,7 +56,7 @@ export function blockDialling(simulation: NodeSimulation, isOver: () => boolean)
     const others = nodeIds.filter((id) => id !== to && stream.chance(0.8));
     if (to === leader && others.length > 0) simulation.count('leaders that cannot be dialled');
     for (const from of others) cluster.cutOneWay(from, to, 'dial');
-    cluster.time.at(stream.exponential(electionTimeout * 8), () => {
+    cluster.time.at(stream.exponential(electionTimeoutMs * 8), () => {
       for (const from of others) cluster.mend(from, to, 'dial');
     });
   };

@@ -11,7 +11,7 @@ const setRightChance = 0.6;
 export function freezeMachines(simulation: NodeSimulation, isOver: () => boolean): void {
   const { conditions, cluster } = simulation;
   const stream = new RandomStream(conditions.seed, 'frozen machines');
-  const everyMs = conditions.timings.electionTimeout * stream.logUniform(4, 16);
+  const everyMs = conditions.timings.electionTimeoutMs * stream.logUniform(4, 16);
   if (!conditions.faults.includes('suspends') || !stream.chance(0.6)) return;
   const next = (): void => {
     cluster.time.at(stream.exponential(everyMs), () => {

@@ -47,10 +47,10 @@ export class Leadership {
   awaitRest(): void {
     const simulation = this.#simulation;
     const { cluster, conditions, checker } = simulation;
-    const { electionTimeout } = conditions.timings;
-    if (conditions.faults.includes('leader-transfers')) simulation.run(transferTimeouts * electionTimeout);
+    const { electionTimeoutMs } = conditions.timings;
+    if (conditions.faults.includes('leader-transfers')) simulation.run(transferTimeouts * electionTimeoutMs);
     if (this.#avoiding.length === 0) return;
-    const isAtRest = simulation.run(handOnTimeouts * electionTimeout, () => this.#isLeaderRight());
+    const isAtRest = simulation.run(handOnTimeouts * electionTimeoutMs, () => this.#isLeaderRight());
     checker.assert(isAtRest, 'L10', () => `${cluster.leader()} avoids leadership, and still leads`);
   }
 
@@ -72,7 +72,7 @@ export class Leadership {
 
   #requestLater(): void {
     const { cluster, conditions } = this.#simulation;
-    cluster.time.at(this.#stream.exponential(requestEvery * conditions.timings.electionTimeout), () => {
+    cluster.time.at(this.#stream.exponential(requestEvery * conditions.timings.electionTimeoutMs), () => {
       if (this.#simulation.isOver) return;
       this.#request();
       this.#requestLater();

@@ -15,7 +15,7 @@ export const deadAfterMs = 60_000;
 
 /** The times of a run with long timeouts. */
 export const longTimeouts = {
-  electionTimeout: 5_000,
+  electionTimeoutMs: 5_000,
   ttl: 9_000,
   holdMin: 3_000,
   /** How many times longer workers pause. */
@@ -28,12 +28,12 @@ const machinesMax = 7;
 
 interface Run {
   readonly nodes: number;
-  readonly electionTimeout: number;
+  readonly electionTimeoutMs: number;
   readonly hasLongTimeouts: boolean;
 }
 
-export function drawAdministration(seed: number, { nodes, electionTimeout, hasLongTimeouts }: Run): Administration {
+export function drawAdministration(seed: number, { nodes, electionTimeoutMs, hasLongTimeouts }: Run): Administration {
   const stream = new RandomStream(seed, 'administration of members');
   const spares = Math.min(stream.int(1, 3) + (nodes < 3 ? 1 : 0), machinesMax - nodes);
-  return { spares, everyMs: electionTimeout * stream.logUniform(0.2, 1), hasLongTimeouts };
+  return { spares, everyMs: electionTimeoutMs * stream.logUniform(0.2, 1), hasLongTimeouts };
 }

@@ -35,12 +35,12 @@ export class MemberRecovery {
   /** L9: the steps of the manual make each machine a member, with a sound disk. Returns false if the majority gets lost. */
   admitAll(): boolean {
     const simulation = this.#simulation;
-    const { electionTimeout } = simulation.conditions.timings;
-    const ms = Math.max(admissionMs, admissionTimeouts * electionTimeout);
+    const { electionTimeoutMs } = simulation.conditions.timings;
+    const ms = Math.max(admissionMs, admissionTimeouts * electionTimeoutMs);
     const isDone = (): boolean => this.#isQuiet && this.#outside().length === 0;
     for (const end = simulation.cluster.time.now + ms; simulation.cluster.time.now < end && !isDone(); ) {
       this.#requestNext();
-      simulation.run(electionTimeout / 2, isDone);
+      simulation.run(electionTimeoutMs / 2, isDone);
       if (!simulation.machines.areQuorum(simulation.nodeIds)) return false;
     }
     const text = (): string => `${this.#outside().join(' and ') || 'all'} cannot be let in or changed within ${ms} ms`;

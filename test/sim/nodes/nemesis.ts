@@ -76,7 +76,7 @@ export class NodeNemesis {
     this.#simulation.onCrashPoint = () => {};
     this.#endMoves();
     cluster.heal();
-    const delay = conditions.timings.electionTimeout / 100;
+    const delay = conditions.timings.electionTimeoutMs / 100;
     this.#simulation.links.reset({
       delay,
       jitter: delay / 10,
@@ -157,7 +157,7 @@ export class NodeNemesis {
     this.#simulation.count('stops');
     this.#simulation.trace(victim, 'is asked to stop');
     this.#stopping.add(victim);
-    cluster.stop(victim, conditions.timings.electionTimeout * 2, () => {
+    cluster.stop(victim, conditions.timings.electionTimeoutMs * 2, () => {
       if (this.#isOver) return;
       this.#stopping.delete(victim);
       this.#simulation.forgetWorker(victim);
@@ -284,7 +284,7 @@ export class NodeNemesis {
   #removeMembers(): void {
     const { cluster, conditions } = this.#simulation;
     if (!conditions.faults.includes('members') || conditions.administration !== undefined) return;
-    cluster.time.at(this.#members.exponential(conditions.timings.electionTimeout * 3), () => {
+    cluster.time.at(this.#members.exponential(conditions.timings.electionTimeoutMs * 3), () => {
       if (this.#isOver) return;
       this.#removeMember();
       this.#removeMembers();

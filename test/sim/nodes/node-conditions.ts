@@ -170,16 +170,16 @@ export function drawNodeConditions(seed: number, overrides: NodeOverrides = {}):
   const hasLongTimeouts = drawn.faults.includes('long-timeouts');
   const conditions = hasLongTimeouts ? withLongTimeouts(drawn, overrides) : drawn;
   const nodes = Math.min(Math.max(conditions.nodes, hasLongTimeouts ? 3 : 1), 5);
-  const { electionTimeout } = conditions.timings;
-  const administration = drawAdministration(seed, { nodes, electionTimeout, hasLongTimeouts });
+  const { electionTimeoutMs } = conditions.timings;
+  const administration = drawAdministration(seed, { nodes, electionTimeoutMs, hasLongTimeouts });
   // More machines have more workers, which must not make the run much slower.
   return { ...conditions, nodes, administration, think: conditions.think * 2 };
 }
 
 /** Stretches timeouts, faults and work. Messages and disks stay as fast as they are. */
 function withLongTimeouts(drawn: NodeConditions, overrides: NodeOverrides): NodeConditions {
-  const { electionTimeout, ttl, holdMin, thinkFactor, calmFactor } = longTimeouts;
-  const factor = electionTimeout / drawn.timings.electionTimeout;
+  const { electionTimeoutMs, ttl, holdMin, thinkFactor, calmFactor } = longTimeouts;
+  const factor = electionTimeoutMs / drawn.timings.electionTimeoutMs;
   const every = { ...drawn.every };
   for (const what of recurringFaults) every[what] &&= every[what] * factor * calmFactor;
   const { partition, down, pause, stall } = drawn.lasts;
@@ -189,16 +189,16 @@ function withLongTimeouts(drawn: NodeConditions, overrides: NodeOverrides): Node
     ttl,
     timings: {
       ...drawn.timings,
-      electionTimeout,
-      heartbeatInterval: electionTimeout / 5,
-      diskStallTimeout: electionTimeout,
+      electionTimeoutMs,
+      heartbeatIntervalMs: electionTimeoutMs / 5,
+      diskStallTimeoutMs: electionTimeoutMs,
     },
     every,
     lasts: { partition: partition * factor, down: down * factor, pause: pause * factor, stall: stall * factor },
     crashPoints: drawn.crashPoints / calmFactor ** 2,
     hold: Math.max(drawn.hold, holdMin),
     think: drawn.think * thinkFactor,
-    safetyMs: overrides.safetyMs ?? electionTimeout * new RandomStream(drawn.seed, 'long run').int(15, 35),
+    safetyMs: overrides.safetyMs ?? electionTimeoutMs * new RandomStream(drawn.seed, 'long run').int(15, 35),
   };
 }
 
@@ -210,9 +210,9 @@ function drawWithFirstMembers(seed: number, overrides: NodeOverrides): NodeCondi
     const isOn = drawn.chance(chances[fault] ?? 0.4);
     return isOn && overrides.without?.includes(fault) !== true;
   });
-  const electionTimeout = stream.pick([400, 1000, 1000, 2000]);
+  const electionTimeoutMs = stream.pick([400, 1000, 1000, 2000]);
   const clients = stream.pick([0, 0, 1, 2, 3]);
-  const drawnMs = electionTimeout * stream.int(5, 20);
+  const drawnMs = electionTimeoutMs * stream.int(5, 20);
   const nodes = stream.pick([1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 7]);
   // Otherwise all holders of a lost cluster have given up before its successor has a leader.
   const isLongTtl = faults.includes('disasters') && new RandomStream(seed, 'long sessions').chance(0.6);
@@ -223,7 +223,7 @@ function drawWithFirstMembers(seed: number, overrides: NodeOverrides): NodeCondi
     new RandomStream(seed, 'local hand-off').chance(0.35);
   const concurrency = stream.pick([1, 1, 2, 3]);
   const hasOperators = overrides.exclusiveOnly !== true && new RandomStream(seed, 'meddling').chance(0.35);
-  const appendReplyDelay = electionTimeout * drawReplyDelay(seed, { faults, nodes, hasOperators });
+  const appendReplyDelay = electionTimeoutMs * drawReplyDelay(seed, { faults, nodes, hasOperators });
   return {
     seed,
     faults,
@@ -244,18 +244,18 @@ function drawWithFirstMembers(seed: number, overrides: NodeOverrides): NodeCondi
     concurrency: sharesHolds ? concurrency + 3 : concurrency,
     ttl: Math.max(stream.pick([1_000, 1_500, 3_000, 6_000]), isLongTtl ? 6_000 : 0),
     timings: {
-      electionTimeout,
-      heartbeatInterval: electionTimeout / stream.pick([5, 10]),
-      diskStallTimeout: electionTimeout,
-      commitNoticeDelay: 4,
-      enqueueDelay: 4,
+      electionTimeoutMs,
+      heartbeatIntervalMs: electionTimeoutMs / stream.pick([5, 10]),
+      diskStallTimeoutMs: electionTimeoutMs,
+      commitNoticeDelayMs: 4,
+      enqueueDelayMs: 4,
     },
     limits: {
       ...drawLimits(stream, faults.includes('compaction')),
       openRequestsMax: drawOpenRequestsMax(seed),
     },
-    ...drawEnvironment(stream, electionTimeout, { faults, appendReplyDelay }),
-    ...drawFaultTimes(stream, electionTimeout, faults),
+    ...drawEnvironment(stream, electionTimeoutMs, { faults, appendReplyDelay }),
+    ...drawFaultTimes(stream, electionTimeoutMs, faults),
     hold: stream.logUniform(2, 1_000),
     think: stream.logUniform(20, 500),
     safetyMs: overrides.safetyMs ?? drawnMs,
@@ -317,17 +317,17 @@ function drawLimits(stream: RandomStream, isCompacted: boolean): NodeLimits {
 
 function drawEnvironment(
   stream: RandomStream,
-  electionTimeout: number,
+  electionTimeoutMs: number,
   { faults, appendReplyDelay }: { readonly faults: readonly NodeFault[]; readonly appendReplyDelay: number },
 ) {
   // Each value is drawn even if its fault is off. So switching a fault off does not change the other values.
   const when = <T>(fault: NodeFault, on: T, off: T): T => (faults.includes(fault) ? on : off);
-  const delay = (electionTimeout / stream.pick([0.5, 2, 10, 40, 100, 200, 400])) * 0.5;
+  const delay = (electionTimeoutMs / stream.pick([0.5, 2, 10, 40, 100, 200, 400])) * 0.5;
   const clockSpread = stream.pick([clockSpreadMax, clockSpreadMax, 0.22]);
   return {
     network: {
       delay,
-      jitter: Math.min(delay * stream.logUniform(0.1, 4), electionTimeout / 8),
+      jitter: Math.min(delay * stream.logUniform(0.1, 4), electionTimeoutMs / 8),
       loss: when('loss', stream.logUniform(0.002, 0.3), 0),
       duplicate: when('duplicates', stream.logUniform(0.005, 0.5), 0),
       fifo: !when('reordering', true, false),
@@ -335,20 +335,20 @@ function drawEnvironment(
       isEncoded: stream.chance(0.1),
     },
     disk: {
-      delay: when('slow-disk', electionTimeout * stream.logUniform(0.01, 0.4), electionTimeout / 500),
-      jitter: electionTimeout * stream.logUniform(0.0005, 0.05),
+      delay: when('slow-disk', electionTimeoutMs * stream.logUniform(0.01, 0.4), electionTimeoutMs / 500),
+      jitter: electionTimeoutMs * stream.logUniform(0.0005, 0.05),
     },
     clockSpread: when('clocks', clockSpread, 0),
     crashPoints: when('crash-points', stream.logUniform(0.001, 0.02), 0),
   };
 }
 
-function drawFaultTimes(stream: RandomStream, electionTimeout: number, faults: readonly NodeFault[]) {
+function drawFaultTimes(stream: RandomStream, electionTimeoutMs: number, faults: readonly NodeFault[]) {
   const wait = (fault: NodeFault, shortest = 1.5): number | undefined => {
-    const drawn = electionTimeout * stream.logUniform(shortest, 12);
+    const drawn = electionTimeoutMs * stream.logUniform(shortest, 12);
     return faults.includes(fault) ? drawn : undefined;
   };
-  const length = (longest: number): number => electionTimeout * stream.logUniform(0.1, longest);
+  const length = (longest: number): number => electionTimeoutMs * stream.logUniform(0.1, longest);
   return {
     every: {
       partition: wait('partitions'),

@@ -128,7 +128,7 @@ export class NodeSimulation {
     this.versionChanges = new VersionChanges(this.cluster, this.checker, {
       seed,
       areOn: conditions.faults.includes('versions'),
-      everyMs: timings.electionTimeout * 2,
+      everyMs: timings.electionTimeoutMs * 2,
     });
     this.#routes = new ClientRoutes(this);
     this.leadership = new Leadership(this);
@@ -263,7 +263,7 @@ export class NodeSimulation {
     const end = time.now + ms;
     while (time.now < end && !holds()) {
       const from = time.now;
-      time.advance(Math.min(end - from, this.conditions.timings.electionTimeout / 10));
+      time.advance(Math.min(end - from, this.conditions.timings.electionTimeoutMs / 10));
       if (this.#violation !== undefined) throw this.#violation;
       this.lockChecker.check();
       this.#checkNodes();

@@ -66,7 +66,7 @@ export class Recovery {
 
   #awaitLeader(): void {
     const { cluster, conditions } = this.#simulation;
-    const ms = 5_000 + 10 * conditions.timings.electionTimeout;
+    const ms = 5_000 + 10 * conditions.timings.electionTimeoutMs;
     const hasLeader = (): boolean => cluster.leader() !== undefined;
     if (this.#simulation.run(ms, hasLeader)) return;
     const isWiped = this.#wipeBeforeFounding();
@@ -206,7 +206,7 @@ export class Recovery {
   #await(rule: string, timeouts: number, problem: string, holds: () => boolean): void {
     this.#awaitMs(
       rule,
-      Math.max(answerMs, this.#simulation.conditions.timings.electionTimeout * timeouts),
+      Math.max(answerMs, this.#simulation.conditions.timings.electionTimeoutMs * timeouts),
       problem,
       holds,
     );
