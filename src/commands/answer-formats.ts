@@ -34,8 +34,8 @@ interface Declaration<Of extends Answer> {
   readonly number: number;
   /** The number instead, if the answer has its optional last field. */
   readonly longNumber?: number;
-  /** The feature level that introduced it. Default: 1. */
-  readonly level?: number;
+  /** The feature level that introduced it. */
+  readonly level: number;
   /** The fields in the order in which they are encoded, or the answer itself if it has none. */
   readonly fields: [keyof Of] extends ['kind']
     ? Answer
@@ -43,33 +43,33 @@ interface Declaration<Of extends Answer> {
 }
 
 const declarations: { readonly [Of in Answer as Of['kind']]: Declaration<Of> } = {
-  queued: { number: 1, fields: answers.queued },
-  granted: { number: 2, longNumber: 20, fields: { token: 'positive', grantedAt: 'time', terms: 'terms' } },
-  busy: { number: 3, fields: answers.busy },
-  cancelled: { number: 4, fields: answers.cancelled },
-  'already-granted': { number: 5, fields: { token: 'positive' } },
-  released: { number: 6, fields: answers.released },
-  'not-held': { number: 7, fields: answers.notHeld },
-  stale: { number: 8, fields: answers.stale },
-  mismatch: { number: 9, fields: answers.mismatch },
-  'session-expired': { number: 10, fields: answers.sessionExpired },
-  'limit-exceeded': { number: 11, fields: { limit: 'label', max: 'nonNegative' } },
-  'wrong-mode': { number: 12, fields: { mode: 'mode' } },
-  'kind-mismatch': { number: 13, fields: { name: 'lockName', is: 'lockKind' } },
-  'semaphore-limit': { number: 14, fields: { name: 'lockName', limit: 'positive' } },
-  downgraded: { number: 15, fields: answers.downgraded },
-  'limit-changed': { number: 16, fields: answers.limitChanged },
-  deadlock: { number: 17, fields: { cycle: 'cycle' } },
-  'queue-full': { number: 18, fields: { name: 'lockName', max: 'nonNegative' } },
-  begun: { number: 19, fields: answers.begun },
-  'force-released': { number: 25, fields: { count: 'positive', tokens: 'tokens' } },
-  'session-closed': { number: 26, fields: answers.sessionClosed },
-  'not-closed': { number: 27, fields: { why: 'why' } },
-  'revoke-requested': { number: 28, fields: { count: 'positive', tokens: 'tokens' } },
-  proclaimed: { number: 35, fields: answers.proclaimed },
-  fenced: { number: 45, fields: { highest: 'nonNegative' } },
-  written: { number: 46, fields: { version: 'nonNegative' } },
-  'version-mismatch': { number: 47, fields: { version: 'nonNegative' } },
+  queued: { number: 1, level: 1, fields: answers.queued },
+  granted: { number: 2, longNumber: 20, level: 1, fields: { token: 'positive', grantedAt: 'time', terms: 'terms' } },
+  busy: { number: 3, level: 1, fields: answers.busy },
+  cancelled: { number: 4, level: 1, fields: answers.cancelled },
+  'already-granted': { number: 5, level: 1, fields: { token: 'positive' } },
+  released: { number: 6, level: 1, fields: answers.released },
+  'not-held': { number: 7, level: 1, fields: answers.notHeld },
+  stale: { number: 8, level: 1, fields: answers.stale },
+  mismatch: { number: 9, level: 1, fields: answers.mismatch },
+  'session-expired': { number: 10, level: 1, fields: answers.sessionExpired },
+  'limit-exceeded': { number: 11, level: 1, fields: { limit: 'label', max: 'nonNegative' } },
+  'wrong-mode': { number: 12, level: 1, fields: { mode: 'mode' } },
+  'kind-mismatch': { number: 13, level: 1, fields: { name: 'lockName', is: 'lockKind' } },
+  'semaphore-limit': { number: 14, level: 1, fields: { name: 'lockName', limit: 'positive' } },
+  downgraded: { number: 15, level: 1, fields: answers.downgraded },
+  'limit-changed': { number: 16, level: 1, fields: answers.limitChanged },
+  deadlock: { number: 17, level: 1, fields: { cycle: 'cycle' } },
+  'queue-full': { number: 18, level: 1, fields: { name: 'lockName', max: 'nonNegative' } },
+  begun: { number: 19, level: 1, fields: answers.begun },
+  'force-released': { number: 25, level: 1, fields: { count: 'positive', tokens: 'tokens' } },
+  'session-closed': { number: 26, level: 1, fields: answers.sessionClosed },
+  'not-closed': { number: 27, level: 1, fields: { why: 'why' } },
+  'revoke-requested': { number: 28, level: 1, fields: { count: 'positive', tokens: 'tokens' } },
+  proclaimed: { number: 35, level: 1, fields: answers.proclaimed },
+  fenced: { number: 45, level: 1, fields: { highest: 'nonNegative' } },
+  written: { number: 46, level: 1, fields: { version: 'nonNegative' } },
+  'version-mismatch': { number: 47, level: 1, fields: { version: 'nonNegative' } },
   denied: { number: 0, level: 2, fields: { text: 'text' } },
 };
 
@@ -85,7 +85,7 @@ export interface AnswerFormat {
 }
 
 export const answerFormats: readonly AnswerFormat[] = Object.entries(declarations).map(
-  ([kind, { number, longNumber, level = 1, fields }]) => ({
+  ([kind, { number, longNumber, level, fields }]) => ({
     kind: kind as Answer['kind'],
     number,
     longNumber,
