@@ -33,7 +33,7 @@ it.each([
   [
     'two are down',
     [answerOf('a', 'candidate'), answerOf('b', 'down'), answerOf('c', 'down')],
-    /^nothing is granted: 1 of 3 voters run, and 2 are needed\. Start b and c again.*If too many disks are lost for that, begin a new/,
+    /^nothing is granted: 1 of 3 voters run, and 2 are needed\. Start b and c again.*If too many disks are lost for that, make sure that the lost nodes have ended.*begin a new/,
   ],
   [
     'two have lost their data',

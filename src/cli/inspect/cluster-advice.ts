@@ -102,7 +102,9 @@ function withoutQuorum({ all, running, blank, down, needed }: Voters, isOfFleet:
 const unseenFounders =
   'With the option founded, a process that runs without data does not listen until there is a leader';
 
-const beginAnew = 'begin a new cluster with the data that is left: see "The majority is lost" in docs/backup.md';
+const beginAnew =
+  'make sure that the lost nodes have ended and are not only cut off. Then begin a new cluster with the data that is ' +
+  'left: see "The majority is lost" in docs/backup.md';
 
 const sealed = 'nothing is granted, because the cluster is sealed: run "holdfast restore", or "holdfast unseal"';
 
