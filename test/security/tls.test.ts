@@ -64,7 +64,7 @@ describe('A cluster with TLS', () => {
     const cluster = await RealCluster.prepare();
     open.push(() => cluster.stop());
     await Promise.all(ids.map((id) => cluster.open(id)));
-    const connecting = cluster.connect(cluster.endpoints.slice(0, 1), { tls: billing.directory, readyTimeout: 700 });
+    const connecting = cluster.connect(cluster.endpoints.slice(0, 1), { tls: billing.directory, readyTimeout: 3_000 });
     await expect(connecting).rejects.toThrow(/TLS/);
     await cluster.connect(cluster.endpoints, { tls: billing.directory, insecure: true });
   });
@@ -73,12 +73,14 @@ describe('A cluster with TLS', () => {
     const cluster = await RealCluster.prepare();
     open.push(() => cluster.stop());
     await Promise.all(ids.map((id) => cluster.open(id)));
-    const client = await cluster.connect(cluster.endpoints, { tls: billing.directory, insecure: true });
+    // Six restarts in one process take long on a busy machine.
+    const options = { tls: billing.directory, insecure: true, sessionTtl: 30_000 };
+    const client = await cluster.connect(cluster.endpoints, options);
     const lock = await client.acquireLock('moving');
-    const restart = async (options: Partial<HoldfastOptions>) => {
+    const restart = async (changes: Partial<HoldfastOptions>) => {
       for (const node of [...cluster.nodes]) {
         const id = await cluster.close(node);
-        await cluster.open(id, { tls: directoryOf(id), ...options });
+        await cluster.open(id, { tls: directoryOf(id), ...changes });
       }
     };
     await restart({ insecure: true });

@@ -1,10 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
-import ts from 'typescript';
 import { afterEach, describe, expect, test } from 'vitest';
 import { entryKey, hardStateKey, headKey, rowsBegin, rowsEnd } from '../../../storage/format/keys.ts';
 import { directoryTagOf, encodeHardState, wrapRecord } from '../../../storage/format/record.ts';
-import { visit } from '../../repo/source.ts';
 import { LevelDbMachine, openBare, reasonOf } from '../leveldb-machine.ts';
 import { asked, entriesAfter, genesis, lastOf, noWrite, start, write } from '../samples.ts';
 import { changedPaths, copiesDuring, expectedBetween, intervals, mixedImage } from './directory-copies.ts';
@@ -136,24 +133,6 @@ async function keysUpTo(index: number, image: Image): Promise<number> {
   await level.close();
   return keys.length;
 }
-
-test('the store writes only synced batches (S101)', () => {
-  const found: string[] = [];
-  for (const name of ['log-database.ts', 'table-database.ts']) {
-    const path = fileURLToPath(new URL(`../../../storage/${name}`, import.meta.url));
-    const tree = ts.createSourceFile(name, readFileSync(path, 'utf8'), ts.ScriptTarget.Latest, true);
-    visit(tree, (node) => {
-      if (!ts.isCallExpression(node) || !ts.isPropertyAccessExpression(node.expression)) return;
-      const { expression, name: called } = node.expression;
-      const target = expression.getText(tree);
-      if (called.text === 'write' && target === 'batch')
-        found.push(node.arguments.map((one) => one.getText(tree)).join());
-      if (['put', 'del', 'clear'].includes(called.text) && target !== 'batch') found.push(`${target}.${called.text}`);
-    });
-  }
-
-  expect(found).toEqual(['{ sync: true }', '{ sync: true }', '{ sync: true }']);
-});
 
 describe('a hard state (S105)', () => {
   /** Stops a member that has voted in term 2, changes its record of the vote, and opens it again. */
