@@ -55,7 +55,7 @@ export const cliMutants: readonly Mutant[] = [
     in: 'ForeignGroup',
     find: 'return processesOf(this.#command, this.#session);',
     plant: 'return processesOf(this.#command, this.#session).slice(0, 0);',
-    killer: { tests: ['test/e2e/cli/lock-command-on-terminal.test.ts'] },
+    killer: { tests: ['test/e2e/cli/scenarios/lock-command-on-terminal.test.ts'] },
   },
   {
     id: 'cli-terminal-unguarded',
@@ -63,7 +63,7 @@ export const cliMutants: readonly Mutant[] = [
     in: 'Watchdog',
     find: 'new ForeignGroup(message)',
     plant: "new ForeignGroup({ pid: 0, job: '-' })",
-    killer: { tests: ['test/e2e/cli/lock-command-on-terminal.test.ts'] },
+    killer: { tests: ['test/e2e/cli/scenarios/lock-command-on-terminal.test.ts'] },
   },
   {
     id: 'use-hides-error',

@@ -150,7 +150,7 @@ const bounded: readonly Mutant[] = [
     in: 'Grant',
     find: 'this.#bounded === 0 && !Number.isFinite(this.#holdMsMax)',
     plant: 'this.#bounded === 0',
-    killer: { tests: ['test/node/requests/reentrant-max-hold.test.ts'] },
+    killer: { tests: ['test/node/scenarios/reentrant-max-hold.test.ts'] },
   },
   {
     id: 'bound-outlives-release',

@@ -20,7 +20,7 @@ export const backupMutants: readonly Mutant[] = [
     in: 'copyUnchanged',
     find: 'JSON.stringify(await dataOf(directory)) !== JSON.stringify(before)',
     plant: '(await dataOf(directory)).length !== before.length',
-    killer: { tests: ['test/storage/directory/other-users.test.ts'] },
+    killer: { tests: ['test/storage/scenarios/other-users.test.ts'] },
   },
   {
     id: 'versions-not-raised',

@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
-const verdicts = { tests: ['test/security/verdicts.test.ts'] };
+const verdicts = { tests: ['test/security/scenarios/verdicts.test.ts'] };
 const renewal = { tests: ['test/security/renewal.test.ts'] };
 const secrets = { tests: ['test/security/secrets.test.ts'] };
 

@@ -1,11 +1,11 @@
 import type { Mutant } from '../mutant.ts';
 
-const rules = { tests: ['test/node/membership/voter-rules.test.ts'] };
+const rules = { tests: ['test/node/scenarios/voter-rules.test.ts'] };
 const leaving = { tests: ['test/node/membership/leaving.test.ts'] };
 const removed = { tests: ['test/node/membership/removed-nodes.test.ts'] };
-const unfinished = { tests: ['test/node/membership/unfinished-replacements.test.ts'] };
+const unfinished = { tests: ['test/node/scenarios/unfinished-replacements.test.ts'] };
 const conversion = { tests: ['test/node/requests/conversion.test.ts'] };
-const platform = { tests: ['test/host/auto-join/platform.test.ts'] };
+const platform = { tests: ['test/host/auto-join/scenarios/platform.test.ts'] };
 const host = { tests: ['test/host/auto-join/scenarios/host.test.ts'] };
 
 /** Bugs that let a fleet lose its majority, or keep it from healing, while its processes come and go. */
@@ -152,7 +152,7 @@ export const fleetMutants: readonly Mutant[] = [
     in: 'Bootstrap',
     find: 'options.founders ?? table().founders ?? loggedFounders',
     plant: 'options.founders ?? (table() === undefined ? loggedFounders : undefined)',
-    killer: { tests: ['test/node/bootstrap/returning-cluster.test.ts'] },
+    killer: { tests: ['test/node/scenarios/returning-cluster.test.ts'] },
   },
   {
     id: 'conversion-unknown-to-client',
@@ -312,7 +312,7 @@ export const fleetMutants: readonly Mutant[] = [
     in: 'notLeader',
     find: 'this node does not lead: try again',
     plant: 'the leader changed: try again',
-    killer: { tests: ['test/node/bootstrap/returning-cluster.test.ts'] },
+    killer: { tests: ['test/node/scenarios/returning-cluster.test.ts'] },
   },
   {
     id: 'founded-founds-again',

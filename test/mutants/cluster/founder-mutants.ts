@@ -3,7 +3,7 @@ import type { Mutant } from '../mutant.ts';
 const node = { tests: ['test/node/membership/automatic-members.test.ts'] };
 const fleet = { tests: ['test/sim/fleet/fleet.test.ts'] };
 const two = { tests: ['test/sim/fleet/scenarios/two-clusters.test.ts'] };
-const returning = { tests: ['test/node/bootstrap/returning-cluster.test.ts'] };
+const returning = { tests: ['test/node/scenarios/returning-cluster.test.ts'] };
 const wait = { tests: ['test/node/bootstrap/return-wait.test.ts'] };
 const data = { tests: ['test/host/auto-join/own-data.test.ts'] };
 

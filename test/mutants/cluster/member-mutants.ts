@@ -1,7 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 
 const core = { tests: ['test/raft/voter-changes.test.ts'] };
-const node = { tests: ['test/node/membership/members.test.ts'] };
+const node = { tests: ['test/node/scenarios/members.test.ts'] };
 const repeats = { tests: ['test/node/membership/replacements.test.ts'] };
 const table = { tests: ['test/table/model/model.test.ts'] };
 

@@ -167,7 +167,7 @@ export const networkMutants: readonly Mutant[] = [
     in: 'OutboundBulk',
     find: '      rejectUnauthorized: true,\n',
     plant: '',
-    killer: { tests: ['test/security/tls.test.ts'] },
+    killer: { tests: ['test/security/scenarios/tls.test.ts'] },
   },
   {
     id: 'bulk-foreign-name',

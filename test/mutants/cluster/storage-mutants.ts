@@ -173,7 +173,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'compareWithMark',
     find: 'if (mark.chain !== undefined && at !== undefined && at.chain !== mark.chain) {',
     plant: 'if (mark.chain !== undefined && at !== undefined && at.chain < 0) {',
-    killer: { tests: ['test/storage/consistency/power-loss.test.ts'] },
+    killer: { tests: ['test/storage/scenarios/power-loss-images.test.ts'] },
   },
   {
     id: 'unsynced-write',
@@ -181,7 +181,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'LogDatabase',
     find: 'await batch.write({ sync: true });\n    this.#bounds = bounds;',
     plant: 'await batch.write({ sync: false });\n    this.#bounds = bounds;',
-    killer: { tests: ['test/storage/consistency/power-loss.test.ts'] },
+    killer: { tests: ['test/storage/synced.test.ts'] },
   },
   {
     id: 'table-behind-base',
@@ -189,7 +189,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'compareWithTable',
     find: 'if (position.index < base.index)',
     plant: 'if (position.index < base.index - 1_000_000)',
-    killer: { tests: ['test/storage/consistency/power-loss.test.ts'] },
+    killer: { tests: ['test/storage/scenarios/power-loss-images.test.ts'] },
   },
   {
     id: 'seal-ignored',
@@ -197,7 +197,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'unwrapRecord',
     find: 'if (record.readUInt32BE(1) !== tag || record.readUInt32BE(5) !== checksumOf(key, tag, body)) {',
     plant: 'if (record.readUInt32BE(1) + checksumOf(key, tag, body) < 0) {',
-    killer: { tests: ['test/storage/consistency/power-loss.test.ts'] },
+    killer: { tests: ['test/storage/scenarios/power-loss-images.test.ts'] },
   },
   {
     id: 'identity-believed',
@@ -213,7 +213,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'verifyEntries',
     find: 'if (before.index !== last.index) throw',
     plant: 'if (before.index > last.index) throw',
-    killer: { tests: ['test/storage/consistency/power-loss.test.ts'] },
+    killer: { tests: ['test/storage/scenarios/power-loss-images.test.ts'] },
   },
   {
     id: 'descriptor-taken-for-damage',
@@ -229,7 +229,7 @@ export const storageMutants: readonly Mutant[] = [
     in: 'claimInProcess',
     find: 'if (other === undefined) return claim;',
     plant: 'if (round > 0) return claim;',
-    killer: { tests: ['test/storage/directory/second-open.test.ts'] },
+    killer: { tests: ['test/storage/scenarios/second-open.test.ts'] },
   },
   {
     id: 'space-in-transfer-sizes',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { DamageResults } from './damage-results.ts';
-import { onPlaces } from './plan.ts';
-import { makeSampleDirectories } from './sample-directories.ts';
+import { DamageResults } from '../consistency/damage-results.ts';
+import { onPlaces } from '../consistency/plan.ts';
+import { makeSampleDirectories } from '../consistency/sample-directories.ts';
 
 /**
  * `HOLDFAST_TEST_PLACES=all` tests all files and records. Otherwise one in six is tested, a different part for each

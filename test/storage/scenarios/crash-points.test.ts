@@ -1,6 +1,4 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { LevelDbMachine } from '../leveldb-machine.ts';
-import { asked, entriesAfter, genesis, start } from '../samples.ts';
 import {
   changedPaths,
   copiesDuring,
@@ -8,10 +6,12 @@ import {
   expectedBetween,
   intervals,
   mixedImage,
-} from './directory-copies.ts';
-import { changed, type Image } from './image.ts';
-import { StoreRecorder } from './store-recorder.ts';
-import { checkDirectory, never, type Verdict } from './verdict.ts';
+} from '../consistency/directory-copies.ts';
+import { changed, type Image } from '../consistency/image.ts';
+import { StoreRecorder } from '../consistency/store-recorder.ts';
+import { checkDirectory, never, type Verdict } from '../consistency/verdict.ts';
+import { LevelDbMachine } from '../leveldb-machine.ts';
+import { asked, entriesAfter, genesis, start } from '../samples.ts';
 
 const termOne = { term: 1, votedFor: 'a/1' };
 

@@ -1,10 +1,10 @@
 import type { BrowserContext } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { serveUi, uiHandler } from '../../src/dashboard/index.ts';
-import type { LockHandle } from '../../src/index.ts';
-import type { TestCluster } from '../../src/testing/public.ts';
-import { browserPath, openBrowser, openPage } from './browser.ts';
-import { closeAll, serve, startCluster } from './site.ts';
+import { serveUi, uiHandler } from '../../../src/dashboard/index.ts';
+import type { LockHandle } from '../../../src/index.ts';
+import type { TestCluster } from '../../../src/testing/public.ts';
+import { browserPath, openBrowser, openPage } from '../browser.ts';
+import { closeAll, serve, startCluster } from '../site.ts';
 
 afterAll(closeAll);
 

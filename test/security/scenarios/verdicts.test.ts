@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server } from 'node:tls';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { Holdfast } from '../../src/index.ts';
-import { silentLogger, systemClock } from '../../src/platform/index.ts';
-import { checkClientOptions, checkNodeOptions, verifyTls } from '../../src/settings.ts';
-import { type CertificateStore, nodeTlsOf } from '../../src/transport/index.ts';
-import { freePorts, temporaryDirectory } from '../api/real-cluster.ts';
+import { Holdfast } from '../../../src/index.ts';
+import { silentLogger, systemClock } from '../../../src/platform/index.ts';
+import { checkClientOptions, checkNodeOptions, verifyTls } from '../../../src/settings.ts';
+import { type CertificateStore, nodeTlsOf } from '../../../src/transport/index.ts';
+import { freePorts, temporaryDirectory } from '../../api/real-cluster.ts';
 import {
   chained,
   type Files,
@@ -18,8 +18,8 @@ import {
   plain,
   root,
   working,
-} from './certificate-sets.ts';
-import { keyOn, ofAuthority, ofNodeA } from './issuer.ts';
+} from '../certificate-sets.ts';
+import { keyOn, ofAuthority, ofNodeA } from '../issuer.ts';
 
 afterAll(() => issuer.remove());
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { FleetConnection } from '../../../src/client/index.ts';
-import { ClusterSearch, JoiningProcess, StatusProbes } from '../../../src/host/auto-join/index.ts';
-import { silentLogger } from '../../../src/platform/index.ts';
-import { NodeClock } from '../../../src/testing/index.ts';
-import { FleetProcess } from '../../sim/fleet/fleet-process.ts';
-import { FleetSimulation } from '../../sim/fleet/fleet-simulation.ts';
+import { FleetConnection } from '../../../../src/client/index.ts';
+import { ClusterSearch, JoiningProcess, StatusProbes } from '../../../../src/host/auto-join/index.ts';
+import { silentLogger } from '../../../../src/platform/index.ts';
+import { NodeClock } from '../../../../src/testing/index.ts';
+import { FleetProcess } from '../../../sim/fleet/fleet-process.ts';
+import { FleetSimulation } from '../../../sim/fleet/fleet-simulation.ts';
 
 const founders = ['p0', 'p1', 'p2'];
 

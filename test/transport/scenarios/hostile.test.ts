@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { encodeValue } from '../../src/transport/codec/msgpack.ts';
-import { CertificateStore, sourcesIn } from '../../src/transport/index.ts';
-import { Authority } from '../security/authority.ts';
-import { heartbeat, linked, TestNode, type TestNodeOptions } from './node.ts';
-import { clientPath, helloTuple, peerPath, RawStream } from './raw-stream.ts';
+import { encodeValue } from '../../../src/transport/codec/msgpack.ts';
+import { CertificateStore, sourcesIn } from '../../../src/transport/index.ts';
+import { Authority } from '../../security/authority.ts';
+import { heartbeat, linked, TestNode, type TestNodeOptions } from '../node.ts';
+import { clientPath, helloTuple, peerPath, RawStream } from '../raw-stream.ts';
 
 const open: { close(): unknown }[] = [];
 const start = async (nodeId: string, options?: TestNodeOptions): Promise<TestNode> => {

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { mixedScenarios } from './commands.ts';
-import { checkHistory, describeVerdict } from './index.ts';
-import { noBug, type PlantedBug } from './planted-bugs.ts';
-import { RecordedSimulation } from './recorded-simulation.ts';
-import { runs } from './runs.ts';
+import { mixedScenarios } from '../commands.ts';
+import { checkHistory, describeVerdict } from '../index.ts';
+import { noBug, type PlantedBug } from '../planted-bugs.ts';
+import { RecordedSimulation } from '../recorded-simulation.ts';
+import { runs } from '../runs.ts';
 
 const usualRuns = 40;
 

@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, test } from 'vitest';
 import { entryKey, hardStateKey, headKey, rowsBegin, rowsEnd } from '../../../storage/format/keys.ts';
 import { directoryTagOf, encodeHardState, wrapRecord } from '../../../storage/format/record.ts';
+import { changedPaths, copiesDuring, expectedBetween, intervals, mixedImage } from '../consistency/directory-copies.ts';
+import { changed, type Image, imageOf, writeImage } from '../consistency/image.ts';
+import { StoreRecorder } from '../consistency/store-recorder.ts';
+import { checkDirectory, never } from '../consistency/verdict.ts';
 import { LevelDbMachine, openBare, reasonOf } from '../leveldb-machine.ts';
 import { asked, entriesAfter, genesis, lastOf, noWrite, start, write } from '../samples.ts';
-import { changedPaths, copiesDuring, expectedBetween, intervals, mixedImage } from './directory-copies.ts';
-import { changed, type Image, imageOf, writeImage } from './image.ts';
-import { StoreRecorder } from './store-recorder.ts';
-import { checkDirectory, never } from './verdict.ts';
 
 const termOne = { term: 1, votedFor: 'a/1' };
 
