@@ -13,8 +13,8 @@ export type ParsedAddress =
 
 /**
  * - `strict`: hosts that all nodes accept from each other.
- * - `lenient`: also what a person may type, such as `[127.0.0.1]` or a name that is not ASCII. Whoever uses the host
- *   judges it.
+ * - `lenient`: also what a person may type, such as `[127.0.0.1]` or a name that is not ASCII. The host is checked only
+ *   when it is used.
  */
 type HostRule = 'strict' | 'lenient';
 

@@ -6,9 +6,9 @@ import { exists, type Layout, layoutOf, readText, replaceFile, tableNumbers } fr
 const identityFormat = 1;
 /** The format of unreleased builds with another kind of segment files. It must not be reused. */
 const segmentFormat = 2;
-/** Has a level. Data of the first level keeps format 1, so that release 0.1.0 can open it. */
+/** Has a feature level. Data of feature level 1 keeps format 1, so that release 0.1.0 can open it. */
 const levelFormat = 3;
-/** Has a level, and names the log that is in force. */
+/** Has a feature level, and names the log that is in force. */
 const namedLogFormat = 4;
 
 /**

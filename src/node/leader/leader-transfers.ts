@@ -117,7 +117,7 @@ export class LeaderTransfers implements Duty {
     this.#nobodyAgrees(attempt);
   }
 
-  /** An attempt has succeeded if this node steps down, whoever is elected then. */
+  /** An attempt has succeeded if this node steps down, no matter which node is elected then. */
   close(end: LeadershipEnd): void {
     if (end === 'stepped-down') return this.#end({ kind: 'handed-on' });
     this.#end({ kind: 'failed', failure: { code: 'CONNECTION', text: 'this node has stopped: try again' } });
