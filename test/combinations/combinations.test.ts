@@ -6,9 +6,13 @@ import { reportOf } from './shrink.ts';
 
 describe('random combinations of features and faults', () => {
   it('violate no rule', async () => {
-    const { violations } = await search({ from: 1, goesOn: (seeds, found) => seeds < 15 && found.length === 0 });
+    const { violations } = await search({ from: 1, goesOn: (seeds) => seeds < 15 });
 
-    expect(await Promise.all(violations.slice(0, 1).map(({ seed, rule }) => reportOf(seed, rule)))).toEqual([]);
+    // Test files share a process, so a run can record the late warning of another file. Only its own violations repeat.
+    for (const { seed, rule } of violations) {
+      if ((await run(scenarioOf(seed))).violations.has(rule)) expect.fail(await reportOf(seed, rule));
+    }
+    expect(violations.filter(({ rule }) => rule !== 'exception')).toEqual([]);
   });
 
   it('run identically for the same seed', async () => {
