@@ -180,6 +180,22 @@ describe('a leader that avoids leadership', () => {
     expect([cluster.leader(), termOf(cluster)]).toEqual(['c', term + 1]);
   });
 
+  it('delays no grant for a voter that answers but lags behind the log, and hands on when that has caught up', () => {
+    const cluster = ledByAvoiding(three, ['b']);
+    const term = termOf(cluster);
+    // Heartbeats and questions still arrive at once, so only the log shows that the voter is slow.
+    cluster.linkMs = (_from, to, packet) =>
+      to === 'c' && packet?.kind === 'raft' && packet.message.kind === 'append' ? 3_000 : 1;
+    openOn(cluster, 'a', 1);
+    restart(cluster, 'c');
+
+    expect(slowestGrant(cluster, 20_000)).toBeLessThan(50);
+    expect([cluster.leader(), termOf(cluster)]).toEqual(['a', term]);
+    cluster.linkMs = () => 1;
+    cluster.time.advance(10_000);
+    expect([cluster.leader(), termOf(cluster)]).toEqual(['c', term + 1]);
+  });
+
   it('hands it to a voter of an earlier release, but not while the disk of that voter hangs', () => {
     const cluster = new SimulatedCluster(three);
     cluster.avoidingLeadership.add('a').add('b');
