@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { defaultNodeLimits } from '../../src/node/index.ts';
 import type { SimulatedCluster } from '../../src/testing/index.ts';
-import { grantedTo, openOn, readyCluster } from './client.ts';
+import { grantedTo, openOn, readyCluster, TestClient } from './client.ts';
 import { Holder } from './holder.ts';
 import { add, ask, clusterWith } from './member-cluster.ts';
 
@@ -52,6 +52,21 @@ describe('the start of a node that replaces a voter', () => {
 
     expect(former.isHeld).toBe(false);
     cluster.untilReady();
+  });
+
+  it('is awaited by a session of the new process, which the table would refuse before', () => {
+    const { cluster, followers } = readyCluster();
+    const [node] = followers;
+    // The start is recorded only when this lock has expired, long after the new process has found the leader.
+    new Holder(cluster, node).get('job');
+    cluster.kill(node);
+    beginReplacement(cluster, node);
+
+    const early = new TestClient(cluster.runtime(node), { nonce: 'e'.repeat(32) });
+    cluster.time.until(() => early.opening !== undefined, 20_000, 'the session is opened or refused');
+
+    expect(early.opening).toEqual({ ok: true, session: expect.any(Number) });
+    expect(grantedTo(cluster, early, 'job')).toBeGreaterThan(0);
   });
 });
 

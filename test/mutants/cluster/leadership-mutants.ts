@@ -68,7 +68,7 @@ export const leadershipMutants: readonly Mutant[] = [
     in: 'PendingRequests',
     find: '&& !this.#hasStarted) return',
     plant: '&& !this.#hasStarted && false) return',
-    killer: early,
+    killer: { tests: ['test/node/own-start.test.ts'] },
   },
   {
     id: 'calls-before-catching-up',
