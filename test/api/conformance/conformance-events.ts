@@ -90,17 +90,21 @@ export const watching = (pair: () => Pair): void => {
     expect(new Set(positionsOf(seen)).size).toBe(1_200);
   });
 
-  it('include sessions and members when no prefix is given', async () => {
+  it('include sessions, without their secrets, when no prefix is given', async () => {
     const { subject } = pair();
-    const kinds = new Set<string>();
+    const name = freshName();
+    await using _held = await subject.acquireLock(name);
+    const { holders } = await subject.inspect(name);
+    const seen: ClusterEvent[] = [];
 
     for await (const event of subject.events({ after: 0 })) {
-      kinds.add(event.kind);
-      expect(Object.keys(event)).not.toContain('nonce');
-      if (kinds.has('session-opened') && kinds.has('granted')) break;
+      seen.push(event);
+      if (event.kind === 'granted' && event.name === name) break;
     }
 
-    expect(kinds).toContain('session-opened');
+    const sessions = seen.filter((event) => event.kind === 'session-opened');
+    expect(sessions.map(({ session }) => session)).toContain(holders[0]?.session);
+    expect(seen.filter((event) => 'nonce' in event)).toEqual([]);
   });
 
   it('are awaited by a reader that has caught up, and end when it stops iterating', async () => {

@@ -9,6 +9,7 @@ import {
 import { SimulatedCluster } from '../../../src/testing/index.ts';
 import { grantedTo, openOn, readyCluster } from '../client.ts';
 import { fallBehind, laggingFollower, untilCaughtUp, upToDate } from '../forwarding/lagging-follower.ts';
+import { add, ask, clusterWith } from '../member-cluster.ts';
 
 const genesis: EventPosition = { index: 0, place: wholeEntry };
 
@@ -59,6 +60,17 @@ describe('the events of a cluster', () => {
     expect(lists[0]?.filter(({ kind }) => kind === 'released')).toHaveLength(3);
     expect(lists[1]).toEqual(lists[0]);
     expect(lists[2]).toEqual(lists[0]);
+  });
+
+  it('include a new member when no prefix is given, first without a vote and then with one', () => {
+    const cluster = clusterWith(['a'], ['b']);
+    ask(cluster, add('b'));
+
+    const changes = eventsOf(cluster, 'a').filter((event) => event.kind === 'membership');
+
+    const a = { id: 'a', address: 'a:7400', voter: true };
+    expect(changes[0]?.members).toEqual([a, { id: 'b', address: 'b:7400', voter: false }]);
+    expect(changes.at(-1)?.members).toEqual([a, { id: 'b', address: 'b:7400', voter: true }]);
   });
 
   it('are delivered as soon as they are applied', () => {
