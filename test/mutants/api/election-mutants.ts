@@ -50,7 +50,7 @@ const proclaiming: readonly Mutant[] = [
     in: 'fitsColumns',
     find: 'return names !== undefined && (',
     plant: 'return names === undefined || (',
-    killer: { tests: ['test/testing/conformance.test.ts'] },
+    killer: { tests: ['test/node/events/event-recorder.test.ts'] },
   },
   {
     id: 'proclaims-at-once',

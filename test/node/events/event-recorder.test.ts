@@ -77,6 +77,16 @@ describe('the event recorder', () => {
     ]);
   });
 
+  it('records a proclaimed value with its metadata', () => {
+    const table = new RecordedTable().open(1);
+    table.apply(acquire(1, 1));
+    const value = { name: 'x', session: 1, token: 1, metadata: 'new' };
+
+    const events = table.apply({ kind: 'proclaim', sequence: 2, mark: 0, ...value });
+
+    expect(events).toEqual([{ kind: 'proclaimed', index: 3, place: 0, time: 3_000, ...value }]);
+  });
+
   it('records a repeated request once', () => {
     const table = new RecordedTable().open(2);
 
