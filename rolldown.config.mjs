@@ -16,6 +16,7 @@ const entries = [
   'src/cli/main',
   'src/cli/watchdog/main',
   'src/cli/demo/node/main',
+  'src/host/thread/worker/main',
   'storage/table/row-thread/main',
 ];
 

@@ -1,8 +1,9 @@
 import {
-  connect,
+  connectDirectly,
+  type FleetHost,
   FleetProvider,
   type GraceOptions,
-  type HoldfastClient,
+  HoldfastClient,
   opening,
   Provider,
 } from './api/provider/index.ts';
@@ -11,9 +12,10 @@ import { leaveCluster, type NodeStatus } from './gateway/index.ts';
 import type { JoiningSettings } from './host/auto-join/index.ts';
 import type { NodeEnvironment } from './host/embedded/index.ts';
 import { measuredNode } from './host/embedded/measured-node.ts';
+import type { ThreadHostSettings } from './host/thread/index.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from './options.ts';
-import { messageOf, rethrow, systemClock, systemRandom } from './platform/index.ts';
-import { checkNodeOptions, type NodeSettings, verifyTls } from './settings.ts';
+import { type Clock, messageOf, rethrow, systemClock, systemRandom } from './platform/index.ts';
+import { checkClientOptions, checkNodeOptions, type NodeSettings, verifyTls } from './settings.ts';
 
 /** The settings that `HoldfastNode` uses itself. */
 type NodeProviderSettings = Pick<NodeSettings, 'nodeId' | 'sessionTtl' | 'closeTimeout' | 'logger'>;
@@ -44,7 +46,7 @@ export class HoldfastNode extends Provider {
     const { clock, random, runtime } = host;
     const { nodeId, sessionTtl, closeTimeout, logger } = settings;
     super({
-      gateway: runtime,
+      gateway: host.gateway,
       clock,
       random,
       logger,
@@ -53,11 +55,8 @@ export class HoldfastNode extends Provider {
       closeTimeoutMs: closeTimeout,
       isHome: true,
       outage: () => host.outage,
-      stoppedBy: () => {
-        const { role, reason } = runtime.status();
-        return role === 'failed' ? { code: 'BACKEND', text: reason ?? 'this node has failed' } : undefined;
-      },
-      measured: measuredNode(host, { name: nodeId, sessions: undefined }),
+      stoppedBy: () => host.stoppedBy,
+      measured: measuredNode(host, nodeId),
       catchingUp: catchingUpOf(runtime),
       shutDown: (leftMs) => this.#shutDown(leftMs),
     });
@@ -83,8 +82,8 @@ export class HoldfastNode extends Provider {
   }
 
   /**
-   * Resolves with the reason if the node stops by itself: its disk failed, an internal check failed, or a newer process
-   * of this node has started. From then on every call rejects with this reason. The process keeps running. The promise
+   * Resolves with the reason if the node stops by itself: its disk failed, an internal check failed, its thread
+   * ended, or a newer process of this node has started. From then on every call rejects with this reason. The process keeps running. The promise
    * stays pending otherwise, and never rejects.
    *
    * @example
@@ -134,7 +133,7 @@ export class HoldfastNode extends Provider {
 
   async #shutDown(leftMs: number): Promise<void> {
     const host = this.#host;
-    const { clock, runtime: gateway } = host;
+    const { clock, gateway } = host;
     const { nodeId, logger } = this.#settings;
     const until = clock.now() + leftMs;
     if (this.#isLeaving) {
@@ -169,6 +168,10 @@ const loadSharing = (): Promise<typeof import('./host/shared/index.ts')> =>
 const loadJoining = (): Promise<typeof import('./host/auto-join/index.ts')> =>
   import('./host/auto-join/index.ts').catch(notLoaded);
 
+/** For `thread: true`. It loads neither Raft nor gRPC, which only the thread needs. */
+const loadThread = (): Promise<typeof import('./host/thread/index.ts')> =>
+  import('./host/thread/index.ts').catch(notLoaded);
+
 const notLoaded = (cause: unknown): never => {
   throw new BackendError(`the store cannot be loaded: ${messageOf(cause)}`, { cause });
 };
@@ -190,30 +193,24 @@ async function open(
 
 async function openEmbedded(settings: NodeSettings): Promise<HoldfastNode> {
   await verifyTls(settings.tls?.certificates, settings.logger);
-  const { NodeHost } = await loadHost();
-  const host = await NodeHost.open(settings).catch(rethrow);
+  const { thread } = settings;
+  const host = await (thread === undefined
+    ? (await loadHost()).NodeHost.open(settings)
+    : (await loadThread()).ThreadHost.open('node', { ...settings, thread })
+  ).catch(rethrow);
   const node = new HoldfastNode(host, settings);
   host.metrics = (format) => node.metrics(format);
   return node;
 }
 
 async function openShared(settings: NodeSettings): Promise<FleetProvider> {
-  const { nodeId, sessionTtl, closeTimeout, logger } = settings;
-  await verifyTls(settings.tls?.certificates, logger);
+  const { thread } = settings;
+  if (thread !== undefined) return await openFleetInThread('shared', { ...settings, thread });
+  await verifyTls(settings.tls?.certificates, settings.logger);
   const { SharedNode } = await loadSharing();
   const shared = new SharedNode(settings);
   await shared.open().catch(rethrow);
-  return new FleetProvider({
-    connection: shared.connection,
-    clock: systemClock,
-    random: systemRandom,
-    logger,
-    label: nodeId,
-    sessionTtl,
-    closeTimeout,
-    shutDown: (leftMs) => shared.close(leftMs),
-    host: shared,
-  });
+  return fleetProviderOf(shared, settings);
 }
 
 /** Programs in JavaScript can pass anything. */
@@ -222,24 +219,53 @@ const isJoining = (
 ): options is JoiningOptions => options?.join === 'auto';
 
 async function openJoining(settings: JoiningSettings): Promise<FleetProvider> {
+  const { own, founders, discover, isFounded: founded } = settings;
+  if (own.thread !== undefined) {
+    const options = { ...own.thread.options, join: 'auto', members: undefined, founders: { ...founders }, founded };
+    return await openFleetInThread('joining', { ...own, discover, thread: { ...own.thread, options } });
+  }
   const { JoiningHost } = await loadJoining();
-  const { nodeId, sessionTtl, closeTimeout, logger } = settings.own;
-  await verifyTls(settings.own.tls?.certificates, logger);
+  await verifyTls(own.tls?.certificates, own.logger);
   const host = new JoiningHost(settings);
   await host.open();
-  const provider = new FleetProvider({
-    connection: host.connection,
-    clock: systemClock,
-    random: systemRandom,
-    logger,
-    label: nodeId,
-    sessionTtl,
-    closeTimeout,
-    shutDown: (leftMs) => host.close(leftMs),
-    host,
-  });
+  const provider = fleetProviderOf(host, own);
   host.metrics = (format) => provider.metrics(format);
   return provider;
+}
+
+async function openFleetInThread(
+  kind: 'shared' | 'joining',
+  settings: NodeSettings & ThreadHostSettings,
+): Promise<FleetProvider> {
+  const { ThreadHost, fleetHostOf } = await loadThread();
+  const host = await ThreadHost.open(kind, settings).catch(rethrow);
+  const provider = fleetProviderOf(fleetHostOf(host), settings, host.clock);
+  host.metrics = (format) => provider.metrics(format);
+  return provider;
+}
+
+function fleetProviderOf(
+  host: FleetHost,
+  { nodeId: label, sessionTtl, closeTimeout, logger }: NodeSettings,
+  clock: Clock = systemClock,
+): FleetProvider {
+  const { connection } = host;
+  const shutDown = (leftMs: number): Promise<void> => host.close(leftMs);
+  const random = systemRandom;
+  return new FleetProvider({ connection, clock, random, logger, label, sessionTtl, closeTimeout, shutDown, host });
+}
+
+async function connect(options: ConnectOptions): Promise<HoldfastClient> {
+  const settings = checkClientOptions(options);
+  const { thread, signal } = settings;
+  if (thread === undefined) return await connectDirectly(settings);
+  return await opening({ signal, what: 'connect' }, async () => {
+    const { ThreadHost, clientConnectionOf } = await loadThread();
+    const host = await ThreadHost.open('client', { ...settings, thread }).catch(rethrow);
+    const shutDown = (): Promise<void> => host.shutDown(0);
+    const { gateway, clock, random } = host;
+    return new HoldfastClient(gateway, { ...settings, connection: clientConnectionOf(host), clock, random, shutDown });
+  });
 }
 
 /**

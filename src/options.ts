@@ -47,6 +47,16 @@ export interface HoldfastOptions {
    */
   readonly sessionTtl?: number | undefined;
   /**
+   * Runs the node in a worker thread, so that it goes on while the application blocks its event loop. See docs/threads.md.
+   * Default false.
+   */
+  readonly thread?: boolean | undefined;
+  /**
+   * With `thread`: the locks of this process survive a block of its event loop for up to this long, 1 to 3,600,000. Those
+   * of a process that hangs are kept so long, too. Default: they survive as long as without a thread.
+   */
+  readonly maxEventLoopBlock?: number | undefined;
+  /**
    * Time between heartbeats of a busy leader, 10 to 60,000. Default 100. An idle leader waits a fifth of
    * `electionTimeout`.
    */
@@ -217,6 +227,13 @@ export interface ConnectOptions {
    * How long the cluster keeps the locks of this client without hearing from it, 1,000 to 3,600,000 ms. Default 10,000.
    */
   readonly sessionTtl?: number | undefined;
+  /** Runs the connection in a worker thread, which `maxEventLoopBlock` needs. See docs/threads.md. Default false. */
+  readonly thread?: boolean | undefined;
+  /**
+   * With `thread`: the locks of this client survive a block of its event loop for up to this long, 1 to 3,600,000 ms. Those
+   * of a process that hangs are kept so long, too. Default: they survive as long as without a thread.
+   */
+  readonly maxEventLoopBlock?: number | undefined;
   /** Name of the client in views and events, at most 128 bytes without control characters. Default `client`. */
   readonly label?: string | undefined;
   /** How long `connect` waits for a node that knows a leader, 1 to 3,600,000 ms. Default 30,000. */

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { AccessControl, type AccessRules } from './access/index.ts';
 import { type Founders, isNodeId, ttlMsMax, ttlMsMin, validateText } from './commands/index.ts';
 import { outOfRange, wrongType } from './errors.ts';
+import type { Histogram } from './metrics/index.ts';
 import type { Timings } from './node/index.ts';
 import type { ConnectOptions, HoldfastOptions, SharedNodeOptions } from './options.ts';
 import {
@@ -48,6 +49,26 @@ export interface NodeSettings {
   readonly journal: string | undefined;
   /** Those that were given. */
   readonly limits: NonNullable<HoldfastOptions['limits']>;
+  /** Set with `thread: true`. No node runs with such settings: the thread makes its own. */
+  readonly thread: ThreadSettings | undefined;
+  /** Set in that thread. */
+  readonly application?: Application | undefined;
+}
+
+/** What a thread needs. It reads the files of `tls` and `auth` itself, because a pipe can be read only once. */
+export interface ThreadSettings {
+  /** The option `maxEventLoopBlock`; 0 without it. */
+  readonly blockMsMax: number;
+  /** The options as plain data, without those that stay with the application. */
+  readonly options: object;
+}
+
+/** The application, as a node in a worker thread sees it. */
+export interface Application {
+  readonly blockMsMax: number;
+  readonly loop: { readonly blockedMs: number; readonly delays: Histogram };
+  /** One attempt to lock a data directory. The application owns the lock, so that it outlives the thread. */
+  readonly lockDirectory: (dataDir: string) => Promise<{ close(): Promise<void> }>;
 }
 
 interface NodeCheck {
@@ -70,6 +91,8 @@ export interface ClientSettings {
   readonly insecure: boolean;
   readonly tls: CertificateStore | undefined;
   readonly token: string | undefined;
+  /** As for a node. */
+  readonly thread: ThreadSettings | undefined;
 }
 
 const whole = (min: number, max: number) => z.int().min(min).max(max);
@@ -86,6 +109,8 @@ const logger = z
   .transform(guardedLogger);
 
 const signal = z.custom<AbortSignal>(isAbortSignal, 'must be an AbortSignal').optional();
+
+const threadOptions = { thread: z.boolean().default(false), maxEventLoopBlock: whole(1, 3_600_000).optional() };
 
 const limits = z.strictObject({
   openRequests: whole(1, 1_000_000).optional(),
@@ -127,6 +152,7 @@ const nodeOptions = z.strictObject({
   avoidLeadership: z.boolean().default(false),
   waitForLeader: z.boolean().default(true),
   sessionTtl: ttl,
+  ...threadOptions,
   heartbeatInterval: whole(10, 60_000).default(100),
   electionTimeout: whole(50, 600_000).default(1_000),
   readyTimeout: whole(1, 3_600_000).default(30_000),
@@ -153,6 +179,7 @@ const clientOptions = z.strictObject({
     .min(1, 'must name at least one node')
     .max(endpointsMax, `must name at most ${endpointsMax} nodes`),
   sessionTtl: ttl,
+  ...threadOptions,
   label: z.string().default('client'),
   readyTimeout: whole(1, 3_600_000).default(30_000),
   signal,
@@ -201,15 +228,17 @@ export const checkNodeOptions = (
   const host = advertise === undefined ? listen?.host : parsed(advertise, 'advertise').host;
   const isTlsOptional = given.insecure || listen === undefined;
   const self = { nodeId: given.nodeId, host: wildcards.has(host ?? '') ? undefined : host, isTlsOptional };
+  const thread = threadSettingsOf(given);
+  const { tls, auth } = thread === undefined ? given : withoutFiles(given);
   return {
     ...given,
+    thread,
     founders: undefined,
     timings,
     listen,
     members,
-    tls:
-      inForce?.tls ?? withOptionErrors('tls', () => (given.tls === undefined ? undefined : nodeTlsOf(given.tls, self))),
-    access: inForce?.access ?? withOptionErrors('auth', () => new AccessControl(given.auth)),
+    tls: inForce?.tls ?? withOptionErrors('tls', () => (tls === undefined ? undefined : nodeTlsOf(tls, self))),
+    access: inForce?.access ?? withOptionErrors('auth', () => new AccessControl(auth)),
     healthListen,
     journal: given.journal,
     advertise,
@@ -236,9 +265,26 @@ export const checkClientOptions = (options: ConnectOptions): ClientSettings => {
   if (token !== undefined && !/^[\x21-\x7e]{1,4096}$/.test(token)) {
     throw wrongType('token must be 1 to 4,096 visible ASCII characters without spaces');
   }
-  const store = tls === undefined ? undefined : withOptionErrors('tls', () => clientTlsOf(tls));
-  return { ...given, endpoints, clusterId, token, tls: store };
+  const thread = threadSettingsOf(given);
+  const store = tls === undefined || thread !== undefined ? undefined : withOptionErrors('tls', () => clientTlsOf(tls));
+  return { ...given, endpoints, clusterId, token, tls: store, thread };
 };
+
+function threadSettingsOf(
+  given: z.infer<typeof nodeOptions> | z.infer<typeof clientOptions>,
+): ThreadSettings | undefined {
+  const { thread, maxEventLoopBlock, logger: _logger, signal: _signal, ...rest } = given;
+  // Rules for `auth` are the caller's own object, which may be a proxy.
+  if (thread) return { blockMsMax: maxEventLoopBlock ?? 0, options: withOptionErrors('auth', () => plainCopy(rest)) };
+  if (maxEventLoopBlock === undefined) return undefined;
+  throw wrongType('maxEventLoopBlock needs a thread that sends heartbeats while the loop is blocked: set thread: true');
+}
+
+const plainCopy = (value: object): object => JSON.parse(JSON.stringify(value));
+
+const withoutFiles = ({ auth }: z.infer<typeof nodeOptions>): Pick<z.infer<typeof nodeOptions>, 'tls' | 'auth'> => ({
+  auth: typeof auth === 'string' ? undefined : auth,
+});
 
 /** The part of the check of the option `tls` that takes time. Rejects with a TypeError. */
 export async function verifyTls(certificates: CertificateStore | undefined, logger: Logger): Promise<void> {

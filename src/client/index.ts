@@ -9,6 +9,7 @@ export {
   FleetConnection,
   type FleetConnectionOptions,
   type FleetRole,
+  type FleetWatcher,
   type HostedNode,
 } from './fleet-connection.ts';
 export type { Dial } from './link.ts';

@@ -13,12 +13,15 @@ import type { EventsQuery } from './cluster-event.ts';
 import type { Failure } from './failure.ts';
 
 /**
- * Connects the sessions of a process with the cluster. Implemented by `Runtime` for a node in the same process, and by
- * `RemoteGateway` for a remote client. Locks, handles and sessions work with either.
+ * Connects the sessions of a process with the cluster. Implemented by `Runtime` for a node in the same process, by
+ * `RemoteGateway` for a remote client, and by `ThreadGateway` for one of these in a worker thread. Locks, handles and
+ * sessions work with each.
  *
- * Callbacks are called from the event loop, never within the call that registered them.
+ * Callbacks are called from the event loop or by `inbox`, never within the call that registered them.
  */
 export interface Gateway {
+  /** Present if messages can arrive while the event loop of the sessions is blocked. */
+  readonly inbox?: Inbox | undefined;
   /** The cluster that a client uses, which can change. Absent for a node. */
   readonly clusterId?: string | undefined;
   /** The longest session TTL in milliseconds, if the cluster has founders. Known before any heartbeat is acknowledged. */
@@ -68,6 +71,16 @@ export interface Gateway {
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void;
 }
 
+/** The messages that another thread has received for the sessions. */
+export interface Inbox {
+  /** Set by the owner of the sessions. The messages of one delivery are one change; see `StateChanges`. */
+  changes: { make(change: () => void): void; tell(call: () => void): void };
+  /** While a message is delivered: a time on the monotonic clock at which the other thread had it already. */
+  readonly arrivedAt: number | undefined;
+  /** Delivers all messages that wait, in order. Has no effect while one is delivered. */
+  deliver(): void;
+}
+
 export interface OpenRequest {
   /** 32 hex digits that nobody can guess; see `lapsingNonce`. */
   readonly nonce: string;
@@ -89,6 +102,8 @@ export interface SessionListener {
    * then.
    */
   beatAcknowledged(counter: number): void;
+  /** The same for a heartbeat that a thread has sent by itself, at this time of the monotonic clock or later. */
+  keptAlive?(sentAt: number): void;
   /**
    * A hold was released by force or taken over, and the session continues. Repeated whenever the session is attached to
    * a node, until the session releases the hold. May come before the answer that grants the hold.

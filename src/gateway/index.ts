@@ -38,6 +38,7 @@ export type {
   BeatHandler,
   Consistency,
   Gateway,
+  Inbox,
   OpenOutcome,
   OpenRequest,
   Query,

@@ -6,6 +6,12 @@ const bucketsMs: readonly number[] = [
 /** Upper limits of the buckets in seconds, without the last one, which has no limit. */
 export const bucketSeconds: readonly number[] = bucketsMs.map((ms) => ms / 1_000);
 
+/** The content of a histogram, for its copy in another thread. */
+export interface HistogramCounts {
+  readonly counts: Float64Array;
+  readonly sumMs: number;
+}
+
 /** Counts durations in fixed buckets. `observe` allocates nothing. */
 export class Histogram {
   readonly #counts = new Float64Array(bucketsMs.length + 1);
@@ -17,7 +23,21 @@ export class Histogram {
     while (ms > (bucketsMs[bucket] ?? Number.POSITIVE_INFINITY)) bucket += 1;
     this.#counts[bucket] = (this.#counts[bucket] ?? 0) + 1;
     this.#sumMs += ms;
-    if (this.#listeners.size > 0) for (const listener of this.#listeners) listener(ms);
+    if (this.#listeners.size > 0) this.announce(ms);
+  }
+
+  /** Calls the listeners, and does not count the duration. For a copy, which gets its counts as a whole. */
+  announce(ms: number): void {
+    for (const listener of this.#listeners) listener(ms);
+  }
+
+  get counts(): HistogramCounts {
+    return { counts: this.#counts.slice(), sumMs: this.#sumMs };
+  }
+
+  set counts({ counts, sumMs }: HistogramCounts) {
+    this.#counts.set(counts);
+    this.#sumMs = sumMs;
   }
 
   /** Calls `listener` for all later durations. The returned function ends that. */

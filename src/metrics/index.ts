@@ -10,9 +10,9 @@ export {
   type UseMessage,
   useChannel,
 } from './channels.ts';
-export { Histogram } from './histogram.ts';
+export { Histogram, type HistogramCounts } from './histogram.ts';
 export { addSource } from './live-sources.ts';
 export { type AcquiredKind, heldKinds } from './lock-kind.ts';
 export { type AcquireEnd, LockMetrics } from './lock-metrics.ts';
-export type { ClusterFigures, HeapFigures, MetricsSource, NodeFigures } from './source.ts';
+export type { ClusterFigures, HostFigures, MetricsSource, NodeFigures } from './source.ts';
 export { contentTypes, type MetricsFormat, metricsText } from './text.ts';

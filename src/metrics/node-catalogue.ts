@@ -54,6 +54,19 @@ export const nodeCatalogue: readonly Metric[] = [
     read: ({ node }) => single(node?.()?.loopDelays),
     listen: ({ node }, record) => node?.()?.loopDelays?.listen((ms) => record({}, ms)) ?? (() => undefined),
   },
+  {
+    name: 'holdfast_node_application_loop_delay_seconds',
+    help: 'How late the timers of the application fire. Only if the node has a thread, and so an event loop of its own.',
+    type: 'histogram',
+    read: ({ node }) => single(node?.()?.applicationLoop?.delays),
+    listen: ({ node }, record) => node?.()?.applicationLoop?.delays.listen((ms) => record({}, ms)) ?? (() => undefined),
+  },
+  number(
+    'gauge',
+    'application_loop_blocked_seconds',
+    'For how long the event loop of the application has been blocked. Only if the node has a thread.',
+    ({ applicationLoop }) => single(applicationLoop && applicationLoop.blockedMs / 1_000),
+  ),
   number('gauge', 'disk_free_bytes', 'Free space on the disk of the data directory.', ({ diskFreeBytes }) =>
     single(diskFreeBytes),
   ),

@@ -63,11 +63,13 @@ export interface NodeFigures {
 /** What only the process of a node knows. */
 export interface HostFigures {
   /** When the certificate of the node expires, in milliseconds since 1970. Undefined without TLS. */
-  readonly certificateExpiresAt: number | undefined;
+  readonly certificateExpiresAt?: number | undefined;
   /** Undefined in a test cluster. */
-  readonly heap: HeapFigures | undefined;
-  /** How late the timers of the process fire. Undefined if it is simulated. */
-  readonly loopDelays: Histogram | undefined;
+  readonly heap?: HeapFigures | undefined;
+  /** How late the timers of the node fire. Undefined if it is simulated. */
+  readonly loopDelays?: Histogram | undefined;
+  /** The same for the application, and for how many milliseconds it is blocked. Undefined unless the node has a thread. */
+  readonly applicationLoop?: { readonly delays: Histogram; readonly blockedMs: number } | undefined;
 }
 
 /** The heap of JavaScript, which also contains the lock table. Node.js ends a process whose heap is full. */

@@ -18,5 +18,5 @@ export type {
   ReleaseOutcome,
   WaitReport,
 } from './requests/reply-handler.ts';
-export { maxHoldMargin } from './session-lease.ts';
+export { heartbeatIntervalOf, marginOf, maxHoldMargin } from './session-lease.ts';
 export { SessionPool, type SessionPoolOptions } from './session-pool.ts';

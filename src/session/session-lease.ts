@@ -16,6 +16,9 @@ export const maxHoldMargin = (holdMsMax: number, ttlMs: number): number =>
 /** Heartbeats per TTL. */
 const beatsPerTtl = 5;
 
+/** The pause between two heartbeats, in milliseconds. */
+export const heartbeatIntervalOf = (ttlMs: number): number => ttlMs / beatsPerTtl;
+
 /**
  * Reading the uptime is a system call, and every grant checks the clocks. So the uptime is read at most once per
  * `uptimeEveryMs`, unless the wall clock has moved against the monotonic clock by more than `wallSlackMs` since the
@@ -67,7 +70,7 @@ export class SessionLease {
   constructor(clock: Clock, ttlMs: number, openedAt: number) {
     this.#clock = clock;
     this.#ttlMs = ttlMs;
-    this.intervalMs = ttlMs / beatsPerTtl;
+    this.intervalMs = heartbeatIntervalOf(ttlMs);
     this.marginMs = marginOf(ttlMs);
     this.#deadline = openedAt + ttlMs - this.marginMs;
     const now = clock.now();
@@ -95,14 +98,13 @@ export class SessionLease {
   }
 
   /**
-   * Whether a cluster with founders has acknowledged no heartbeat for so long that another one may have taken its place.
-   * `fleetTtlMs`: see `Gateway`. Call `observe` first.
+   * Whether a cluster with founders had acknowledged no heartbeat for so long that another one may have taken its place,
+   * at the time `at`. `fleetTtlMs`: see `Gateway`. Call `observe` first.
    */
-  hasLapsed(fleetTtlMs: number | undefined): boolean {
+  hasLapsed(fleetTtlMs: number | undefined, at: number = this.#observedAt): boolean {
     if (fleetTtlMs === undefined) return false;
     const limitMs = Math.max(fleetTtlMs, this.#ttlMs);
-    // Each grant asks this, and `observe` has just read the clock.
-    const silentMs = this.#observedAt - (this.#deadline - this.#ttlMs + this.marginMs) + this.#suspendedMs;
+    const silentMs = at - (this.#deadline - this.#ttlMs + this.marginMs) + this.#suspendedMs;
     return silentMs >= limitMs - marginOf(limitMs);
   }
 
@@ -144,6 +146,12 @@ export class SessionLease {
     this.#deadline = Math.max(this.#deadline, sentAt + this.#ttlMs - this.marginMs);
     if (counter > this.#doubtedUpTo) this.#inDoubt = false;
     if (!this.#inDoubt) this.#suspendedMs = 0;
+  }
+
+  /** Extends the deadline by a heartbeat that a thread has sent. It also answers those that were sent before. */
+  keptAlive(sentAt: number): void {
+    for (const [counter, at] of this.#sentAt) if (at < sentAt) this.acknowledge(counter);
+    this.#deadline = Math.max(this.#deadline, sentAt + this.#ttlMs - this.marginMs);
   }
 
   /**

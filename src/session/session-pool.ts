@@ -88,6 +88,7 @@ export class SessionPool implements OutageSource {
     const { clock, gateway, ttlMs, label, logger, outage, stoppedBy } = options;
     const metrics = new LockMetrics(clock);
     const changes = new StateChanges(clock);
+    if (gateway.inbox !== undefined) gateway.inbox.changes = changes;
     const releases = new PendingReleases(clock, ttlMs);
     this.metrics = metrics;
     const unreported = new UnreportedLosses();

@@ -71,7 +71,8 @@ export class Session implements AcquiringSession {
     const { changes } = this.deps;
     return {
       answered: (sequence, answer) => changes.make(() => this.#answered(sequence, answer)),
-      beatAcknowledged: (counter) => changes.make(() => this.#acknowledged(counter)),
+      beatAcknowledged: (counter) => changes.make(() => this.#acknowledged(() => this.#lease.acknowledge(counter))),
+      keptAlive: (sentAt) => changes.make(() => this.#acknowledged(() => this.#lease.keptAlive(sentAt))),
       holdRevoked: (revoked) => changes.make(() => void (this.isOpen && this.grants.revoke(revoked))),
       revokeRequested: ({ token, by: { actor, reason } }) =>
         changes.make(() =>
@@ -184,6 +185,8 @@ export class Session implements AcquiringSession {
   }
 
   check(uptimeAgeMsMax?: number): void {
+    const { inbox } = this.deps.gateway;
+    inbox?.deliver();
     if (!this.isOpen) return;
     if (this.#lease.observe(uptimeAgeMsMax)) {
       this.#beat();
@@ -192,8 +195,11 @@ export class Session implements AcquiringSession {
       for (const grant of this.grants.all) if (Number.isFinite(grant.remainingMs)) grant.end(jumped, 'holder');
     }
     const { areHeld } = this.grants;
-    const hasLapsed = this.#lease.hasLapsed(this.deps.gateway.fleetTtlMs);
-    if (!hasLapsed && !(areHeld && this.#lease.isPast)) return;
+    // A message that has waited is judged by the time of its arrival. So a chain of heartbeats carries the session through
+    // a block of the event loop, and a gap in the chain ends it.
+    const at = inbox?.arrivedAt ?? this.checkedAt;
+    const hasLapsed = this.#lease.hasLapsed(this.deps.gateway.fleetTtlMs, at);
+    if (!hasLapsed && !(areHeld && this.#lease.deadline <= at)) return;
     const text = withOutage('no heartbeat was acknowledged in time', this.deps.outage?.());
     const refuse = sessionExpiredError({ reason: 'deadline', text });
     this.#close({ reason: 'deadline', text, refuse, hasLapsed: hasLapsed && !areHeld });
@@ -235,11 +241,11 @@ export class Session implements AcquiringSession {
     handler.answered(answer);
   }
 
-  #acknowledged(counter: number): void {
+  #acknowledged(extend: () => void): void {
     // Notice a clock jump first: a heartbeat sent before the jump must not count after it.
     this.check();
     if (!this.isOpen) return;
-    this.#lease.acknowledge(counter);
+    extend();
     if (!this.isSure) return;
     this.#armDeadline();
     this.#setJeopardy(false);

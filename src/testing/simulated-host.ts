@@ -1,5 +1,5 @@
-import type { Failure } from '../gateway/index.ts';
-import { leaderlessness, type NodeEnvironment } from '../host/embedded/index.ts';
+import type { Failure, Gateway } from '../gateway/index.ts';
+import { failureIn, leaderlessness, type NodeEnvironment } from '../host/embedded/index.ts';
 import type { Runtime } from '../node/index.ts';
 import type { Clock, Random } from '../platform/index.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
@@ -20,6 +20,16 @@ export class SimulatedHost implements NodeEnvironment {
     this.runtime = cluster.start(nodeId);
     this.clock = cluster.clock(nodeId);
     this.random = cluster.random;
+  }
+
+  get gateway(): Gateway {
+    return this.runtime;
+  }
+
+  readonly figures: NodeEnvironment['figures'] = () => this.runtime.figures();
+
+  get stoppedBy(): Failure | undefined {
+    return failureIn(this.runtime.status());
   }
 
   get outage(): Failure | undefined {

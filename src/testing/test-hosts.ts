@@ -75,6 +75,7 @@ export class TestHosts {
     const { sessionTtl, logger } = this.#settings;
     const { gateway, clock } = this.#cluster.connect(name);
     const provider = new HoldfastClient(gateway, {
+      connection: gateway,
       label: name,
       sessionTtl,
       logger,

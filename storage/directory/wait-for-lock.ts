@@ -18,17 +18,20 @@ export interface LockOptions {
   readonly waits?: ((reason: string) => void) | undefined;
   /** Ends the wait early. */
   readonly signal?: { readonly aborted: boolean } | undefined;
+  /** Makes one attempt, for a lock that another thread is to own. Default: this thread locks the directory. */
+  readonly attempt?: ((dataDir: string) => Promise<DirectoryLock>) | undefined;
 }
 
 /**
  * Locks a data directory for this process, and creates it if necessary. Pass the lock to the store, which closes it.
  * Rejects with `DATA_DIR_IN_USE`, and who uses it, if that does not end in time.
  */
-export async function lockDataDir(dataDir: string, { waitMs, waits, signal }: LockOptions): Promise<DirectoryLock> {
+export async function lockDataDir(dataDir: string, options: LockOptions): Promise<DirectoryLock> {
+  const { waitMs, waits, signal, attempt = lockHere } = options;
   const startedAt = performance.now();
   for (let attempts = 1; ; attempts += 1) {
     try {
-      return await attempt(dataDir);
+      return onceClosed(await attempt(dataDir));
     } catch (error) {
       if (!(error instanceof StorageError) || error.code !== 'DATA_DIR_IN_USE') throw error;
       const leftMs = startedAt + waitMs - performance.now();
@@ -43,7 +46,7 @@ export async function lockDataDir(dataDir: string, { waitMs, waits, signal }: Lo
 const afterWait = ({ message, cause }: StorageError, waitMs: number): StorageError =>
   new StorageError('DATA_DIR_IN_USE', `${message} (waited ${waitMs} ms for it)`, cause);
 
-async function attempt(dataDir: string): Promise<DirectoryLock> {
+async function lockHere(dataDir: string): Promise<DirectoryLock> {
   const layout = layoutOf(dataDir);
   let isLate = false;
   const locked = prepareDirectory(layout).then(() => lockDirectory(layout));
@@ -57,7 +60,7 @@ async function attempt(dataDir: string): Promise<DirectoryLock> {
       (lock) => {
         watch.stop();
         if (isLate) void lock.close();
-        else resolve(onceClosed(lock));
+        else resolve(lock);
       },
       (error: unknown) => {
         watch.stop();

@@ -71,6 +71,7 @@ export const folders: readonly Folder[] = [
   folder('options.ts', { types: 'platform access' }),
   folder('protocol', { values: 'commands gateway transport', types: 'platform' }),
   folder('session', { values: 'errors.ts commands platform gateway metrics' }),
+  folder('thread', { values: 'errors.ts commands platform gateway metrics session' }),
   folder('node', {
     values: 'raft commands table platform gateway metrics',
     types: 'storage transport',
@@ -80,6 +81,7 @@ export const folders: readonly Folder[] = [
   folder('server', { values: 'commands platform gateway protocol access', types: 'transport node' }),
   folder('settings.ts', {
     values: 'errors.ts commands platform access transport node options.ts',
+    types: 'metrics',
     packages: ['zod'],
   }),
   folder('api/arguments.ts', { values: 'errors.ts commands platform' }),
@@ -89,6 +91,8 @@ export const folders: readonly Folder[] = [
   folder('api/election', { values: `${api} session api/queries api/locks` }),
   folder('api/provider', {
     values: `${api} backup transport metrics session client options.ts settings.ts api/event-source.ts api/queries api/locks api/election`,
+    // The second file loads gRPC.
+    entries: ['index', 'open-client'],
   }),
   folder('host/embedded', {
     values: 'raft commands storage errors.ts platform transport gateway metrics node server settings.ts',
@@ -102,8 +106,13 @@ export const folders: readonly Folder[] = [
   folder('host/auto-join', {
     values: 'errors.ts commands platform gateway metrics client transport node options.ts settings.ts host/embedded',
   }),
+  folder('host/thread', {
+    values:
+      'storage errors.ts commands platform gateway metrics thread settings.ts api/provider host/embedded host/shared host/auto-join',
+    types: 'client options.ts',
+  }),
   folder('holdfast.ts', {
-    values: `${api} transport metrics session client options.ts settings.ts api/event-source.ts api/queries api/provider host/embedded host/shared host/auto-join`,
+    values: `${api} transport metrics session client options.ts settings.ts api/event-source.ts api/queries api/provider host/embedded host/shared host/auto-join host/thread`,
   }),
   folder('facades', { values: `${api} api/locks api/provider`, entries: ['web-locks', 'mutex'] }),
   folder('index.ts', {
@@ -117,7 +126,7 @@ export const folders: readonly Folder[] = [
     entries: ['nestjs/index', 'fastify', 'node-cron', 'croner'],
   }),
   folder('testing', {
-    values: `raft storage ${api} transport node client server settings.ts api/locks api/provider host/embedded holdfast.ts`,
+    values: `raft storage ${api} transport node client server thread settings.ts api/locks api/provider host/embedded holdfast.ts`,
     packages: ['zod'],
     entries: ['public', 'index'],
   }),

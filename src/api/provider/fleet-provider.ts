@@ -1,6 +1,6 @@
-import type { FleetConnection, FleetRole } from '../../client/index.ts';
+import type { FleetConnection, FleetRole, HostedNode } from '../../client/index.ts';
 import type { LockError } from '../../errors.ts';
-import type { NodeStatus } from '../../gateway/index.ts';
+import type { Gateway, NodeStatus } from '../../gateway/index.ts';
 import type { Clock, Logger, Random } from '../../platform/index.ts';
 import type { SignalOptions } from '../arguments.ts';
 import type { ProviderEvents } from './holdfast-provider.ts';
@@ -15,15 +15,24 @@ export type FleetListener<E extends keyof FleetEvents> = (...args: FleetEvents[E
 
 /** Starts and stops the nodes of a process, and has its files and health checks. */
 export interface FleetHost {
+  readonly connection: ProviderConnection;
   reload(): Promise<void>;
   drain(): void;
   /** The process has begun to close. */
   retire?(): void;
+  close(leftMs: number): Promise<void>;
+}
+
+/** A `FleetConnection`, or a thread that has one. */
+interface ProviderConnection extends Pick<FleetConnection, 'role' | 'outage' | 'watcher'> {
+  readonly gateway: Gateway;
+  /** A node in a thread can be gone a moment before the role changes. It has no status then. */
+  readonly node: (Pick<HostedNode, 'figures'> & { status(): NodeStatus | undefined }) | undefined;
 }
 
 /** What `FleetProvider` needs in addition to its connection. */
 export interface FleetProviderParts {
-  readonly connection: FleetConnection;
+  readonly connection: ProviderConnection;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -48,7 +57,7 @@ export interface FleetProviderParts {
  * ```
  */
 export class FleetProvider extends Provider {
-  readonly #connection: FleetConnection;
+  readonly #connection: ProviderConnection;
   readonly #label: string;
   readonly #host: FleetHost | undefined;
 

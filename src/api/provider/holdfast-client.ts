@@ -1,15 +1,23 @@
 import type { RemoteGateway } from '../../client/index.ts';
-import { errorFor, type NodeStatus } from '../../gateway/index.ts';
+import { errorFor, type Failure, type Gateway, type NodeStatus } from '../../gateway/index.ts';
 import type { Clock, Random } from '../../platform/index.ts';
 import type { ClientSettings } from '../../settings.ts';
 import type { SignalOptions } from '../arguments.ts';
 import { Provider } from './provider.ts';
 
+/** What a client knows of its connection: a `RemoteGateway`, or a thread that has one. */
+export interface ClientConnection
+  extends Pick<RemoteGateway, 'server' | 'failure' | 'delay' | 'dismissal' | 'whenServed'> {
+  /** Called if the thread ends by itself. */
+  onFailed?: (failure: Failure) => void;
+}
+
 /** What `HoldfastClient` needs in addition to its gateway. */
 interface ClientParts extends Pick<ClientSettings, 'label' | 'sessionTtl' | 'closeTimeout' | 'logger'> {
+  readonly connection: ClientConnection;
   readonly clock: Clock;
   readonly random: Random;
-  readonly shutDown: () => void;
+  readonly shutDown: () => Promise<void> | void;
 }
 
 /**
@@ -25,11 +33,11 @@ interface ClientParts extends Pick<ClientSettings, 'label' | 'sessionTtl' | 'clo
  */
 export class HoldfastClient extends Provider {
   readonly #label: string;
-  readonly #gateway: RemoteGateway;
+  readonly #connection: ClientConnection;
 
   /** Internal: use `Holdfast.connect`. */
-  constructor(gateway: RemoteGateway, parts: ClientParts) {
-    const { sessionTtl, label, closeTimeout, logger, clock, random, shutDown } = parts;
+  constructor(gateway: Gateway, parts: ClientParts) {
+    const { connection, sessionTtl, label, closeTimeout, logger, clock, random, shutDown } = parts;
     super({
       gateway,
       clock,
@@ -39,14 +47,15 @@ export class HoldfastClient extends Provider {
       sessionTtlMs: sessionTtl,
       closeTimeoutMs: closeTimeout,
       isHome: false,
-      outage: () => gateway.delay,
-      stoppedBy: () => gateway.dismissal,
+      outage: () => connection.delay,
+      stoppedBy: () => connection.dismissal,
       measured: { type: 'client', clusterId: () => gateway.clusterId, node: undefined },
       shutDown,
     });
     this.#label = label;
-    this.#gateway = gateway;
-    this.#watchConnection(gateway);
+    this.#connection = connection;
+    this.#watchConnection(connection);
+    connection.onFailed = (failure) => this.fail(failure);
   }
 
   /**
@@ -58,18 +67,18 @@ export class HoldfastClient extends Provider {
 
   /** @internal */
   protected override get shown(): Readonly<Record<string, unknown>> {
-    const { nodeId, endpoint } = this.#gateway.server ?? {};
+    const { nodeId, endpoint } = this.#connection.server ?? {};
     const state = this.isClosed ? 'closed' : nodeId === undefined ? 'disconnected' : 'connected';
     return { label: this.#label, state, ...(nodeId === undefined ? {} : { nodeId, endpoint }) };
   }
 
-  #watchConnection(gateway: RemoteGateway): void {
-    let former = gateway.server;
+  #watchConnection(connection: ClientConnection): void {
+    let former = connection.server;
     let isConnected = former !== undefined;
-    gateway.whenServed = (server) => {
+    connection.whenServed = (server) => {
       if (server === undefined) {
         isConnected = false;
-        this.emit('disconnected', errorFor(gateway.failure));
+        this.emit('disconnected', errorFor(connection.failure));
         return;
       }
       const last = former;

@@ -279,7 +279,7 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
 
 /**
  * The events of nodes and clients themselves, with the arguments of their listeners. A node emits only `failed`, and a
- * client only the others. For the events of locks and sessions, see `LockProvider.events`.
+ * client that only if its thread ends. For the events of locks and sessions, see `LockProvider.events`.
  */
 export interface ProviderEvents {
   /**
@@ -293,6 +293,6 @@ export interface ProviderEvents {
   readonly nodeChanged: readonly [node: ServingNode, former: ServingNode];
   /** This process hosts the node from now on (`host`), or uses the node of another process (`client`). */
   readonly role: readonly [role: FleetRole];
-  /** The node has stopped by itself. `HoldfastNode.whenFailed` resolves with the same reason. */
+  /** The node has stopped by itself, or the thread has ended. `HoldfastNode.whenFailed` resolves with the same reason. */
   readonly failed: readonly [reason: LockError | RangeError];
 }

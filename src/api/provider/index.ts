@@ -14,9 +14,15 @@ export {
   type RemoveMemberOptions,
 } from './administration.ts';
 export type { BackupOptions, RestoreOptions } from './backups.ts';
-export { type FleetEvents, type FleetListener, FleetProvider } from './fleet-provider.ts';
-export { HoldfastClient } from './holdfast-client.ts';
+export {
+  type FleetEvents,
+  type FleetHost,
+  type FleetListener,
+  FleetProvider,
+  type FleetProviderParts,
+} from './fleet-provider.ts';
+export { type ClientConnection, HoldfastClient } from './holdfast-client.ts';
 export type { HoldfastProvider, ProviderEvents } from './holdfast-provider.ts';
 export type { GraceOptions, LockProvider } from './lock-provider.ts';
-export { connect, opening } from './opening.ts';
+export { connect, connectDirectly, opening } from './opening.ts';
 export { Provider } from './provider.ts';

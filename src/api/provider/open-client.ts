@@ -1,4 +1,5 @@
 import { RemoteGateway } from '../../client/index.ts';
+import { invariant } from '../../commands/index.ts';
 import { errorFor } from '../../gateway/index.ts';
 import { keepProcessAlive, limitOpening, rethrow, systemClock, systemRandom } from '../../platform/index.ts';
 import type { ClientSettings } from '../../settings.ts';
@@ -6,8 +7,18 @@ import { connectClient } from '../../transport/index.ts';
 import { HoldfastClient } from './holdfast-client.ts';
 
 /** Connects with these settings. See `Holdfast.connect`. */
-export const openClient = (settings: ClientSettings): Promise<HoldfastClient> =>
-  new Promise<HoldfastClient>((resolve, reject) => {
+export async function openClient(settings: ClientSettings): Promise<HoldfastClient> {
+  const { gateway, shutDown } = await openGateway(settings).catch(rethrow);
+  const [clock, random] = [systemClock, systemRandom];
+  return new HoldfastClient(gateway, { ...settings, connection: gateway, clock, random, shutDown });
+}
+
+/** Resolves when a node serves the gateway. `shutDown` closes it. */
+export const openGateway = (
+  settings: ClientSettings,
+): Promise<{ readonly gateway: RemoteGateway; readonly shutDown: () => void }> =>
+  new Promise((resolve, reject) => {
+    invariant(settings.thread === undefined, 'a client connects with settings whose files were read');
     const { endpoints, readyTimeout, sessionTtl, label, insecure, clusterId, requireLeader, logger, tls, token } =
       settings;
     const gateway = new RemoteGateway({
@@ -46,6 +57,6 @@ export const openClient = (settings: ClientSettings): Promise<HoldfastClient> =>
     const timer = limitOpening({ clock: systemClock, logger, readyTimeout, signal, label, reason }, giveUp);
     gateway.start(() => {
       timer.cancel();
-      resolve(new HoldfastClient(gateway, { ...settings, clock: systemClock, random: systemRandom, shutDown }));
+      resolve({ gateway, shutDown });
     });
-  }).catch(rethrow);
+  });

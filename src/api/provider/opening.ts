@@ -1,6 +1,6 @@
 import type { ConnectOptions } from '../../options.ts';
 import { outsideCallers } from '../../platform/index.ts';
-import { checkClientOptions, verifyTls } from '../../settings.ts';
+import { type ClientSettings, checkClientOptions, verifyTls } from '../../settings.ts';
 import { cancelledError } from '../arguments.ts';
 import type { HoldfastClient } from './holdfast-client.ts';
 
@@ -25,12 +25,15 @@ export async function opening<P extends { close(): Promise<void> }>(
   throw cancelledError({ signal, what, outcome: 'not-applied' });
 }
 
-/** See `Holdfast.connect`. Only a program that connects loads gRPC, which takes longer than the rest of the package. */
-export const connect = async (options: ConnectOptions): Promise<HoldfastClient> => {
-  const settings = checkClientOptions(options);
+/** `Holdfast.connect` without a thread. Only a program that connects loads gRPC, which takes longer than the rest. */
+export async function connectDirectly(settings: ClientSettings): Promise<HoldfastClient> {
   const { openClient } = await import('./open-client.ts');
   return await opening({ signal: settings.signal, what: 'connect' }, async () => {
     await verifyTls(settings.tls, settings.logger);
     return await openClient(settings);
   });
-};
+}
+
+/** The same from options, for the command line, which has no thread. */
+export const connect = async (options: Omit<ConnectOptions, 'thread' | 'maxEventLoopBlock'>): Promise<HoldfastClient> =>
+  await connectDirectly(checkClientOptions(options));

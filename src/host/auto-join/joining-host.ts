@@ -1,7 +1,6 @@
 import { FleetConnection } from '../../client/index.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
 import { errorFor, type Failure } from '../../gateway/index.ts';
-import type { MetricsFormat } from '../../metrics/index.ts';
 import { asError, failureOf } from '../../node/index.ts';
 import {
   systemClock as clock,
@@ -12,8 +11,8 @@ import {
   type Timer,
 } from '../../platform/index.ts';
 import { connectClient } from '../../transport/index.ts';
-import type { CheckedNode, Health } from '../embedded/index.ts';
-import { healthOf, lockFor, measuredNode, memberDataIn, NodeHost, resetDataDir } from '../embedded/index.ts';
+import type { CheckedNode, Health, MetricsPage } from '../embedded/index.ts';
+import { healthOf, lockFor, memberDataIn, NodeHost, resetDataDir } from '../embedded/index.ts';
 import { ClusterSearch } from './cluster-search.ts';
 import { discovererOf } from './discovery.ts';
 import { foundingIsForbidden, JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';
@@ -35,7 +34,7 @@ export class JoiningHost {
   readonly #health: Health | undefined;
   #closing: Promise<void> | undefined;
   /** Makes the text of `/metrics`. */
-  metrics: (format: MetricsFormat) => string = () => '';
+  metrics: MetricsPage = () => '';
 
   constructor(settings: JoiningSettings) {
     const { own, founders } = settings;
@@ -191,7 +190,7 @@ const starterOf =
       const forNode = { ...settings.node({ founds, members }), healthListen: undefined };
       const host = await NodeHost.start(forNode, await lockFor(forNode));
       host.onFailed = failed;
-      return localNode(host, settings.own.nodeId);
+      return localNode(host);
     };
     start().then(
       (node) => done({ ok: true, node }),
@@ -199,8 +198,7 @@ const starterOf =
     );
   };
 
-function localNode(host: NodeHost, name: string): LocalNode {
-  const { node } = measuredNode(host, { name, sessions: undefined });
+function localNode(host: NodeHost): LocalNode {
   return {
     service: host.service,
     runtime: host.runtime,
@@ -208,7 +206,7 @@ function localNode(host: NodeHost, name: string): LocalNode {
       return host.outage;
     },
     status: () => host.runtime.status(),
-    figures: () => node?.(),
+    figures: host.figures,
     stop: (leftMs, done) => void host.shutDown(leftMs).then(done),
   };
 }

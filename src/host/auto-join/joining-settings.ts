@@ -3,7 +3,7 @@ import { type Founders, fleetTtlMsMax, foundersMax, isNodeId } from '../../comma
 import { outOfRange, wrongType } from '../../errors.ts';
 import type { JoiningOptions } from '../../options.ts';
 import { bindContext, formatAddress, isAddress, messageOf, parseAddress } from '../../platform/index.ts';
-import { checkNodeOptions, type NodeSettings } from '../../settings.ts';
+import { type Application, checkNodeOptions, type NodeSettings } from '../../settings.ts';
 
 /**
  * With fewer, a process that was told only of itself could found a cluster beside that of its fleet.
@@ -31,7 +31,7 @@ export interface JoiningSettings {
 }
 
 /** Throws a TypeError or RangeError that names the option, the expected value and the next step. */
-export function checkJoiningOptions(options: JoiningOptions): JoiningSettings {
+export function checkJoiningOptions(options: JoiningOptions, application?: Application): JoiningSettings {
   const {
     founders: given,
     discover,
@@ -81,7 +81,7 @@ export function checkJoiningOptions(options: JoiningOptions): JoiningSettings {
     const check = { mayChoosePort: !isFounder, inForce };
     const checked = checkNodeOptions({ ...options_, join: !founds, members: known }, check);
     const recorded: Founders = { nodeIds: Object.keys(founders).sort(), ttlMax: fleetTtlMsMax };
-    return { ...checked, founders: recorded };
+    return { ...checked, founders: recorded, application };
   };
   const own = withOptionErrors(() => settings({ founds: isFounder, members: founders }));
   const source = typeof discover === 'function' ? bindContext(discover) : discover;

@@ -2,13 +2,13 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { NodeStatus } from '../../gateway/index.ts';
 import { contentTypes, formatFor, type MetricsFormat } from '../../metrics/index.ts';
 import { type Address, type Clock, limitConnections, systemClock } from '../../platform/index.ts';
-import type { NodeSettings } from '../../settings.ts';
+import type { Application, NodeSettings } from '../../settings.ts';
 
 /** The health checks of a process, however it hosts its node. Undefined without the option `healthListen`. */
 export function healthOf(
-  { healthListen, timings, tls }: NodeSettings,
+  { healthListen, timings, tls, application }: NodeSettings,
   node: () => CheckedNode,
-  metrics: (format: MetricsFormat) => string,
+  metrics: MetricsPage,
 ): Health | undefined {
   if (healthListen === undefined) return undefined;
   return new Health({
@@ -16,10 +16,14 @@ export function healthOf(
     clock: systemClock,
     node,
     metrics,
+    application,
     diskStallTimeoutMs: timings.diskStallTimeoutMs,
     certificateExpiresAt: () => tls?.certificates.current.expiresAt,
   });
 }
+
+/** Makes the text of `/metrics`. A promise must not reject. */
+export type MetricsPage = (format: MetricsFormat) => string | Promise<string>;
 
 /** What the checks look at: a node, or a process that uses the nodes of others. */
 export interface CheckedNode {
@@ -43,7 +47,9 @@ interface HealthOptions {
   /** When the certificate of the node expires, in milliseconds since 1970. Undefined without TLS. */
   readonly certificateExpiresAt: () => number | undefined;
   /** The text for `/metrics`. Absent: there is no such page. */
-  readonly metrics?: ((format: MetricsFormat) => string) | undefined;
+  readonly metrics?: MetricsPage | undefined;
+  /** Absent: the application shares the event loop of these checks. */
+  readonly application?: Pick<Application, 'loop' | 'blockMsMax'> | undefined;
 }
 
 /** `client`: the process has no node at the moment, and uses those of others. */
@@ -126,7 +132,8 @@ export class Health {
     if (request.method !== 'GET' && request.method !== 'HEAD') return reply(response, 405, { error: 'GET or HEAD' });
     if (path === '/metrics' && metrics !== undefined) {
       const format = formatFor(request.headers.accept);
-      return send(response, 200, { type: contentTypes[format], body: metrics(format) });
+      const type = contentTypes[format];
+      return void Promise.resolve(metrics(format)).then((body) => send(response, 200, { type, body }));
     }
     const node = this.#options.node();
     const status = node.status();
@@ -146,8 +153,10 @@ export class Health {
 
   #liveness(node: CheckedNode, status: HealthStatus): readonly Check[] {
     const lagMs = Math.max(0, this.#options.clock.now() - this.#sampledAt - lagSampleMs);
+    const { application } = this.#options;
     return [
       check('event-loop', lagMs <= lagMsMax, `${Math.round(lagMs)} ms behind`),
+      ...(application === undefined ? [] : [turning(application)]),
       writing(node, writeMsMax),
       check('storage', status.role !== 'failed' && status.role !== 'stopped', status.reason),
     ];
@@ -184,6 +193,9 @@ export class Health {
 
 const check = (name: string, ok: boolean, text: string | undefined): Check =>
   ok || text === undefined ? { name, ok } : { name, ok, text };
+
+const turning = ({ loop: { blockedMs }, blockMsMax }: Pick<Application, 'loop' | 'blockMsMax'>): Check =>
+  check('application-loop', blockedMs <= Math.max(lagMsMax, blockMsMax), `blocked for ${Math.round(blockedMs)} ms`);
 
 const writing = ({ writeMs }: CheckedNode, limitMs: number): Check =>
   check('disk-writes', writeMs <= limitMs, `a write has been under way for ${Math.round(writeMs)} ms`);

@@ -1,9 +1,10 @@
 /** Runs a node in this process: opens its store, ports and trace file, and closes them again. */
 
 export { type MemberData, memberDataIn } from '../../../storage/index.ts';
-export { type CheckedNode, type Health, healthOf } from './health.ts';
+export { type CheckedNode, type Health, healthOf, type MetricsPage } from './health.ts';
 export { type HostRecord, readHostRecord, removeHostRecord, writeHostRecord } from './host-record.ts';
 export { lockFor, sharingAdvice } from './lock-for.ts';
 export { measuredNode } from './measured-node.ts';
-export { leaderlessness, type NodeEnvironment, NodeHost } from './node-host.ts';
+export type { NodeEnvironment } from './node-environment.ts';
+export { failureIn, leaderlessness, NodeHost } from './node-host.ts';
 export { backupOfStoppedNode, resetDataDir } from './stopped-node.ts';

@@ -4,7 +4,10 @@ import { asError, failureOf } from '../../node/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { removeHostRecord } from './host-record.ts';
 
-type DirectorySettings = Pick<NodeSettings, 'dataDir' | 'dataDirTimeout' | 'allowNetworkFileSystem' | 'logger'>;
+type DirectorySettings = Pick<
+  NodeSettings,
+  'dataDir' | 'dataDirTimeout' | 'allowNetworkFileSystem' | 'logger' | 'application'
+>;
 
 /** Locks the data directory of a node, and waits for it while it is in use, until `signal` aborts. Rejects with a `LockError`. */
 export async function lockFor(settings: DirectorySettings, signal?: AbortSignal): Promise<DirectoryLock> {
@@ -16,7 +19,8 @@ export async function lockFor(settings: DirectorySettings, signal?: AbortSignal)
   }
   try {
     const waits = (reason: string): void => logger.info({ reason }, `waits up to ${dataDirTimeout} ms for ${dataDir}`);
-    const lock = await lockDataDir(dataDir, { waitMs: dataDirTimeout, waits, signal });
+    const attempt = settings.application?.lockDirectory;
+    const lock = await lockDataDir(dataDir, { waitMs: dataDirTimeout, waits, signal, attempt });
     // Processes that share a node must see that this one does not.
     await removeHostRecord(dataDir).catch(() => undefined);
     return lock;

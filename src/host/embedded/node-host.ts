@@ -1,9 +1,10 @@
 import { createServer } from 'node:net';
+import { getHeapStatistics } from 'node:v8';
 import { chainOf, type DirectoryLock, LevelDbStore } from '../../../storage/index.ts';
-import { knownLevels } from '../../commands/index.ts';
+import { invariant, knownLevels } from '../../commands/index.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
-import { errorFor, type Failure, type NodeStatus, withOutage } from '../../gateway/index.ts';
-import { type HeapFigures, type Histogram, type MetricsFormat, metricsText } from '../../metrics/index.ts';
+import { errorFor, type Failure, type Gateway, type NodeStatus, withOutage } from '../../gateway/index.ts';
+import { metricsText } from '../../metrics/index.ts';
 import { type ApplyTrace, defaultNodeLimits, type NodeLimits, Runtime, type StartOutcome } from '../../node/index.ts';
 import {
   type Address,
@@ -20,9 +21,10 @@ import {
 import { LockService } from '../../server/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { type ClientAcceptor, GrpcTransport, TransportError } from '../../transport/index.ts';
-import { type Health, healthOf } from './health.ts';
+import { type Health, healthOf, type MetricsPage } from './health.ts';
 import { lockFor } from './lock-for.ts';
-import { currentHeap, type MeasuredHost, measuredNode } from './measured-node.ts';
+import { measuredNode } from './measured-node.ts';
+import type { NodeEnvironment } from './node-environment.ts';
 import { PeerFailures } from './peer-failures.ts';
 import { ProcessWatch } from './process-watch.ts';
 import { openTrace } from './trace-file.ts';
@@ -35,24 +37,6 @@ const nowhere = '127.0.0.1:0';
  * remain.
  */
 const storeCloseMs = 500;
-
-/** The environment of an embedded node: real disks and sockets, or simulated ones. */
-export interface NodeEnvironment extends MeasuredHost {
-  readonly clock: Clock;
-  readonly random: Random;
-  /** Why this node cannot reach the cluster at the moment; undefined if it can. */
-  readonly outage: Failure | undefined;
-  /** Called when the node has stopped by itself. It does not start again. */
-  set onFailed(listener: (failure: Failure) => void);
-  /** Lets health checks report that the node is about to close. Clients stay. */
-  drain(): void;
-  /** Announces that the node is about to close. */
-  retire(): void;
-  /** Reads the files of certificates and permissions again. Never rejects. */
-  reload(): Promise<void>;
-  /** Hands over leadership and closes everything, shortly after `leftMs` at the latest. Never rejects. */
-  shutDown(leftMs: number): Promise<void>;
-}
 
 interface Port {
   close(): Promise<void>;
@@ -88,7 +72,7 @@ export class NodeHost implements NodeEnvironment {
   #listening: Promise<unknown> = Promise.resolve();
   #onFailed: (failure: Failure) => void = () => undefined;
   /** Makes the text of `/metrics`. The owner of the node replaces it, to add the metrics of its locks. */
-  metrics: (format: MetricsFormat) => string;
+  metrics: MetricsPage;
 
   /** Where others reach this node. */
   get #address(): string {
@@ -100,6 +84,7 @@ export class NodeHost implements NodeEnvironment {
     const { clock } = this;
     const { listen, journal } = parts;
     const { nodeId, dataDir, members, join, timings, logger } = settings;
+    invariant(settings.thread === undefined, 'a node runs with settings whose files were read');
     this.#settings = settings;
     this.#listen = listen;
     this.#trace = journal;
@@ -136,7 +121,7 @@ export class NodeHost implements NodeEnvironment {
       onFailed: (failure) => this.#onFailed(failure),
       observer: journal,
     });
-    const measured = measuredNode(this, { name: nodeId, sessions: undefined });
+    const measured = measuredNode(this, nodeId);
     this.metrics = (format) => metricsText(measured, format);
     this.#health = healthOf(
       settings,
@@ -195,17 +180,25 @@ export class NodeHost implements NodeEnvironment {
     return leaderlessness(this.runtime.status(), this.#peerOutage);
   }
 
-  get loopDelays(): Histogram {
-    return this.#watch.delays;
+  get gateway(): Gateway {
+    return this.runtime;
   }
 
-  get certificateExpiresAt(): number | undefined {
-    return this.#settings.tls?.certificates.current.expiresAt;
+  get stoppedBy(): Failure | undefined {
+    return failureIn(this.runtime.status());
   }
 
-  get heap(): HeapFigures {
-    return currentHeap();
-  }
+  readonly figures: NodeEnvironment['figures'] = () => {
+    const { tls, application } = this.#settings;
+    const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
+    return {
+      ...this.runtime.figures(),
+      certificateExpiresAt: tls?.certificates.current.expiresAt,
+      heap: { usedBytes, limitBytes },
+      loopDelays: this.#watch.delays,
+      applicationLoop: application?.loop,
+    };
+  };
 
   /** Called when the node has stopped by itself. It does not start again. */
   set onFailed(listener: (failure: Failure) => void) {
@@ -354,6 +347,10 @@ export const leaderlessness = (
   leader === undefined
     ? { code: 'NOT_READY', text: withOutage(`node ${nodeId} is ${role} and knows no leader`, peers) }
     : undefined;
+
+/** Why a node has stopped by itself; undefined if it has not. */
+export const failureIn = ({ role, reason }: NodeStatus): Failure | undefined =>
+  role === 'failed' ? { code: 'BACKEND', text: reason ?? 'this node has failed' } : undefined;
 
 const shown = (address: Address | undefined): string | undefined => address && formatAddress(address);
 

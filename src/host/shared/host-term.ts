@@ -4,14 +4,7 @@ import type { Failure, NodeStatus } from '../../gateway/index.ts';
 import { LockService } from '../../server/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { LocalServer } from '../../transport/index.ts';
-import {
-  type HostRecord,
-  measuredNode,
-  NodeHost,
-  readHostRecord,
-  removeHostRecord,
-  writeHostRecord,
-} from '../embedded/index.ts';
+import { type HostRecord, NodeHost, readHostRecord, removeHostRecord, writeHostRecord } from '../embedded/index.ts';
 import { newSocketPath, removeOldSockets } from './socket-path.ts';
 
 /**
@@ -71,8 +64,7 @@ export class HostTerm implements HostedNode {
     return this.#host.runtime.status();
   }
 
-  readonly figures: HostedNode['figures'] = () =>
-    measuredNode(this.#host, { name: this.#settings.nodeId, sessions: undefined }).node?.();
+  readonly figures: HostedNode['figures'] = () => this.#host.figures();
 
   /** Called when the node has stopped by itself. */
   set onFailed(listener: (failure: Failure) => void) {

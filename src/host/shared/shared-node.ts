@@ -167,7 +167,7 @@ export class SharedNode {
 
   /** Returns how long to wait before the next attempt. */
   async #attempt(): Promise<number> {
-    const { dataDir } = this.#settings;
+    const { dataDir, application } = this.#settings;
     const sinceMs = this.#clock.now() - this.#triedAt;
     const host = sinceMs < trustMs ? await readHostRecord(dataDir) : undefined;
     // After a restart of a container, this process often has the id of the former host.
@@ -177,7 +177,8 @@ export class SharedNode {
       return sinceMs < pauseMs.max ? pause() / 4 : pause();
     }
     this.#triedAt = this.#clock.now();
-    const lock = await lockDataDir(dataDir, { waitMs: 0 }).catch((error: unknown) => {
+    const attempt = application?.lockDirectory;
+    const lock = await lockDataDir(dataDir, { waitMs: 0, attempt }).catch((error: unknown) => {
       if (error instanceof StorageError && error.code === 'DATA_DIR_IN_USE') return error;
       throw error;
     });

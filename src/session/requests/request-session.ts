@@ -41,8 +41,8 @@ export interface RequestSession {
   /** Milliseconds until its holds count as lost; negative after that. */
   readonly remainingMs: number;
   /**
-   * Compares the clocks, and ends the session if its deadline has passed. So it is called only at the start of a change
-   * of state. `uptimeAgeMsMax`: see `SessionLease.observe`.
+   * Reads the messages that wait in a thread, compares the clocks, and ends the session if its deadline has passed. So it
+   * is called only at the start of a change of state. `uptimeAgeMsMax`: see `SessionLease.observe`.
    */
   check(uptimeAgeMsMax?: number): void;
   /** Sends a request and returns its sequence number. After the end of the session, the request fails at once. */

@@ -28,6 +28,7 @@ class EarlyCluster implements Disposable {
     const { gateway, clock } = this.nodes.connect('client');
     const { random } = this.nodes;
     return new HoldfastClient(gateway, {
+      connection: gateway,
       ...settings,
       label: 'client',
       clock,

@@ -1,0 +1,39 @@
+import { type DirectoryLock, lockDataDir } from '../../../storage/index.ts';
+
+/**
+ * The locks of data directories that the application holds for its thread. If the thread held them, this could happen:
+ *
+ *   1. The thread runs out of memory while the application computes under a lock, and sees no event.
+ *   2. Another process gets the directory and starts the node again, which ends the sessions of the former run at once.
+ *   3. The lock is granted to someone else, while the first holder still trusts its deadline.
+ */
+export class DirectoryLocks {
+  readonly #locks = new Map<number, Promise<DirectoryLock>>();
+  #lastId = 0;
+
+  /** Makes one attempt. Resolves to a number for `unlock`. */
+  async lock(dataDir: string): Promise<number> {
+    this.#lastId += 1;
+    const id = this.#lastId;
+    const locking = lockDataDir(dataDir, { waitMs: 0 });
+    this.#locks.set(id, locking);
+    await locking.catch((error: unknown) => {
+      this.#locks.delete(id);
+      throw error;
+    });
+    return id;
+  }
+
+  async unlock(id: number): Promise<void> {
+    try {
+      await (await this.#locks.get(id))?.close();
+    } finally {
+      this.#locks.delete(id);
+    }
+  }
+
+  /** Call it when the thread can write no more, and all handles are lost. Never rejects. */
+  async unlockAll(): Promise<void> {
+    await Promise.allSettled([...this.#locks.keys()].map((id) => this.unlock(id)));
+  }
+}

@@ -1,0 +1,7 @@
+/**
+ * The option `thread`: starts a worker thread that runs a node or connection, and stands for that in the thread of the
+ * application. `worker` is the program of the thread, and `link` has what both sides use.
+ */
+
+export { clientConnectionOf, fleetHostOf } from './connections.ts';
+export { ThreadHost, type ThreadHostSettings } from './thread-host.ts';

@@ -1,0 +1,77 @@
+import type { MessagePort } from 'node:worker_threads';
+import type { FleetRole, ServingNode } from '../../../client/index.ts';
+import type { Failure, NodeStatus } from '../../../gateway/index.ts';
+import type { MetricsFormat, RoleMessage } from '../../../metrics/index.ts';
+import type { Logger } from '../../../platform/index.ts';
+import type { HistogramName, PackedFigures } from './packed-figures.ts';
+
+/**
+ * Raise it with each change to the messages between the two threads. After an upgrade in place, or in a bundle, the
+ * program of the thread can be of another version than the application's side.
+ */
+export const contractVersion = 1;
+
+/** What runs in the thread: `Holdfast.open` in one of its three forms, or `Holdfast.connect`. */
+export type ThreadKind = 'node' | 'shared' | 'joining' | 'client';
+
+/** The `workerData` of the thread. */
+export interface ThreadTask {
+  readonly version: number;
+  readonly kind: ThreadKind;
+  /** See `ThreadSettings`. */
+  readonly options: object;
+  readonly blockMsMax: number;
+  readonly ttlMs: number;
+  readonly hasLogger: boolean;
+  /** The option `discover`, or `true` for a function, which stays with the application. */
+  readonly discover: string | true | undefined;
+  /** For the calls and replies of the gateway. */
+  readonly gatewayPort: MessagePort;
+  /** For the answers to `view`. */
+  readonly viewPort: MessagePort;
+  /** In shared memory: the number of those answers so far. */
+  readonly viewCount: Int32Array;
+}
+
+/** The node in the thread at one moment. The fields are undefined if there is none, or if they were not asked for. */
+export interface NodeView {
+  readonly status: NodeStatus | undefined;
+  readonly figures: PackedFigures | undefined;
+}
+
+/** What the application asks of the thread. Only `open` can reject. */
+export interface ThreadCalls {
+  open(): Promise<void>;
+  /** Lets `open` give up. */
+  abort(): void;
+  /** Answers through `viewPort`, because the application waits without a turn of its event loop. */
+  view(withFigures: boolean): void;
+  drain(): void;
+  retire(): void;
+  reload(): Promise<void>;
+  /** Closes everything. The thread then ends. */
+  shutDown(leftMs: number): void;
+}
+
+/** What the thread asks of the application, or tells it. */
+export interface ApplicationCalls {
+  /** The program of the thread has begun. */
+  started(): void;
+  log(logLevel: keyof Logger, context: object, text: string): void;
+  warn(warning: Error & { readonly detail?: string }): void;
+  publishRole(message: RoleMessage): void;
+  /** The present status, and the durations that the histograms have counted since the last call. */
+  report(status: NodeStatus | undefined, durations: readonly (readonly [HistogramName, number])[]): void;
+  /** One attempt. Resolves to a number for `unlock`. */
+  lock(dataDir: string): Promise<number>;
+  unlock(lock: number): Promise<void>;
+  discover(): Promise<unknown>;
+  /** Undefined while there is no provider. */
+  metrics(format: MetricsFormat): string | undefined;
+  /** The node can serve for the first time, or has ended before. */
+  caughtUp(): void;
+  failed(failure: Failure): void;
+  roleChanged(role: FleetRole): void;
+  /** Another node serves the client, or none. `failure` has the reason for the latter. */
+  served(server: ServingNode | undefined, failure: Failure): void;
+}

@@ -1,0 +1,250 @@
+import { MessageChannel, type Worker } from 'node:worker_threads';
+import type { FleetRole, FleetWatcher, ServingNode } from '../../client/index.ts';
+import { invariant } from '../../commands/index.ts';
+import { errorFor, type Failure, type NodeStatus } from '../../gateway/index.ts';
+import { type MetricsFormat, roleChannel } from '../../metrics/index.ts';
+import type { JoiningOptions } from '../../options.ts';
+import {
+  type Clock,
+  keepProcessAlive,
+  type Logger,
+  messageOf,
+  type Random,
+  silentLogger,
+  systemClock,
+  systemRandom,
+  whenAborted,
+} from '../../platform/index.ts';
+import type { ThreadSettings } from '../../settings.ts';
+import { ThreadGateway } from '../../thread/index.ts';
+import type { NodeEnvironment } from '../embedded/index.ts';
+import { DirectoryLocks } from './directory-locks.ts';
+import { type ApplicationCalls, contractVersion, type ThreadCalls, type ThreadKind } from './link/contract.ts';
+import { portOf } from './link/port.ts';
+import { RemoteCalls } from './link/remote-calls.ts';
+import { NodeViews } from './node-views.ts';
+import { notStarted, startWorker } from './start-worker.ts';
+
+/** The settings that the application's side uses. */
+export interface ThreadHostSettings {
+  readonly thread: ThreadSettings;
+  readonly sessionTtl: number;
+  readonly logger: Logger;
+  readonly signal?: AbortSignal | undefined;
+  readonly discover?: JoiningOptions['discover'];
+}
+
+/** How much longer than the node the thread may take to end, before it is terminated. Milliseconds. */
+const exitMs = 1_500;
+
+const closed: Failure = { code: 'SHUTTING_DOWN', text: 'this node or client is closed' };
+
+/** A node or connection in a worker thread, as the application's thread sees it. */
+export class ThreadHost implements NodeEnvironment {
+  readonly gateway: ThreadGateway;
+  readonly clock: Clock;
+  readonly random: Random = systemRandom;
+  readonly views: NodeViews;
+  /** Makes the text of `/metrics`, which the thread serves. */
+  metrics: ((format: MetricsFormat) => string) | undefined;
+  /** For a fleet. */
+  role: FleetRole = 'client';
+  onRole: FleetWatcher['changed'] = () => undefined;
+  /** For a client: the node that serves it, or why none does. */
+  service: { readonly server: ServingNode | undefined; readonly failure: Failure } = {
+    server: undefined,
+    failure: closed,
+  };
+  onServed: ((server: ServingNode | undefined) => void) | undefined;
+  readonly #worker: Worker;
+  readonly #calls: RemoteCalls<ApplicationCalls, ThreadCalls>;
+  readonly #logger: Logger;
+  readonly #locks = new DirectoryLocks();
+  readonly #release: () => void;
+  /** Resolves when the thread has ended, and its directories are unlocked. */
+  readonly #ended: Promise<void>;
+  /** Undefined once the node has caught up or ended. */
+  #readyWaiters: (() => void)[] | undefined = [];
+  #onFailed: (failure: Failure) => void = () => undefined;
+  #failure: Failure | undefined;
+  #hasStarted = false;
+  #closing: Promise<void> | undefined;
+
+  private constructor(kind: ThreadKind, settings: ThreadHostSettings) {
+    const { thread, sessionTtl: ttlMs, logger, discover } = settings;
+    const [forGateway, forViews] = [new MessageChannel(), new MessageChannel()];
+    const viewCount = new Int32Array(new SharedArrayBuffer(4));
+    this.#worker = startWorker({
+      ...thread,
+      version: contractVersion,
+      kind,
+      ttlMs,
+      hasLogger: logger !== silentLogger,
+      discover: typeof discover === 'function' || discover,
+      gatewayPort: forGateway.port2,
+      viewPort: forViews.port2,
+      viewCount,
+    });
+    const { blockMsMax } = thread;
+    const gateway = new ThreadGateway({ port: portOf(forGateway.port1), clock: systemClock, ttlMs, blockMsMax });
+    // Only `#release` keeps the process running, so that a thread on a hung disk does not after `close`.
+    forGateway.port1.unref();
+    this.#release = keepProcessAlive();
+    this.#logger = logger;
+    this.gateway = gateway;
+    this.clock = gateway.clock;
+    const ask = (withFigures: boolean): void => this.#calls.tell('view', withFigures);
+    this.views = new NodeViews({ port: forViews.port1, count: viewCount, ask });
+    this.#calls = new RemoteCalls({
+      port: this.#worker,
+      own: this.#applicationCalls(settings),
+      gateway: { flush: () => gateway.flush(), catchUp: () => gateway.inbox.deliver() },
+    });
+    this.#worker.on('error', (error) => this.#lose(error));
+    this.#ended = new Promise<number>((resolve) => this.#worker.once('exit', resolve)).then(async (code) => {
+      this.#lose(new Error(`it exited with the code ${code}`));
+      for (const { port1 } of [forGateway, forViews]) port1.close();
+      await this.#locks.unlockAll();
+    });
+  }
+
+  /** Starts the thread, and resolves when it has opened its node or connection. After a failure it has ended again. */
+  static async open(kind: ThreadKind, settings: ThreadHostSettings): Promise<ThreadHost> {
+    const host = new ThreadHost(kind, settings);
+    const { signal } = settings;
+    const abort = (): void => host.#calls.tell('abort');
+    const forget = signal?.aborted === true ? abort() : signal && whenAborted(signal, abort);
+    try {
+      await host.#calls.ask('open');
+      return host;
+    } catch (error) {
+      await host.shutDown(0);
+      throw error;
+    } finally {
+      forget?.();
+    }
+  }
+
+  readonly runtime: NodeEnvironment['runtime'] = {
+    status: () => nodeStatusIn(this.views),
+    whenReady: (done) => {
+      const ready = (): void =>
+        done(this.#failure === undefined ? { ok: true } : { ok: false, failure: this.#failure });
+      if (this.#readyWaiters === undefined) ready();
+      else this.#readyWaiters.push(ready);
+    },
+  };
+
+  readonly figures: NodeEnvironment['figures'] = () => this.views.figures();
+
+  get outage(): Failure | undefined {
+    return this.gateway.outage;
+  }
+
+  get stoppedBy(): Failure | undefined {
+    return this.gateway.stoppedBy;
+  }
+
+  set onFailed(listener: (failure: Failure) => void) {
+    const failure = this.#failure;
+    this.#onFailed = listener;
+    if (failure !== undefined) this.clock.soon(() => listener(failure));
+  }
+
+  drain(): void {
+    this.#calls.tell('drain');
+  }
+
+  retire(): void {
+    this.#calls.tell('retire');
+  }
+
+  reload(): Promise<void> {
+    return this.#calls.ask('reload').catch(() => undefined);
+  }
+
+  shutDown(leftMs: number): Promise<void> {
+    this.#closing ??= this.#shutDown(leftMs);
+    return this.#closing;
+  }
+
+  async #shutDown(leftMs: number): Promise<void> {
+    this.#calls.tell('shutDown', leftMs);
+    await new Promise<void>((resolve) => {
+      const timer = systemClock.after(leftMs + exitMs, () => {
+        this.#disconnect(undefined);
+        this.#worker.unref();
+        // A write that hangs delays the end of the thread, and so the release of the directory.
+        void this.#worker.terminate();
+        resolve();
+      });
+      void this.#ended.then(() => resolve(timer.cancel()));
+    });
+    this.#release();
+  }
+
+  #applicationCalls({ logger, discover }: ThreadHostSettings): ApplicationCalls {
+    return {
+      started: () => {
+        this.#hasStarted = true;
+      },
+      log: (logLevel, context, text) => logger[logLevel](context, text),
+      warn: ({ message, name, detail }) => process.emitWarning(message, { type: name, ...(detail ? { detail } : {}) }),
+      publishRole: (message) => roleChannel.publish(message),
+      report: (status, durations) => this.views.report(status, durations),
+      lock: (dataDir) => this.#locks.lock(dataDir),
+      unlock: (lock) => this.#locks.unlock(lock),
+      discover: async () => (typeof discover === 'function' ? await discover() : []),
+      metrics: (format) => this.metrics?.(format),
+      caughtUp: () => this.#caughtUp(),
+      failed: (failure) => this.#fail(failure),
+      roleChanged: (role) => {
+        this.role = role;
+        this.onRole(role);
+      },
+      served: (server, failure) => {
+        this.service = { server, failure };
+        this.onServed?.(server);
+      },
+    };
+  }
+
+  #caughtUp(): void {
+    const waiters = this.#readyWaiters ?? [];
+    this.#readyWaiters = undefined;
+    for (const ready of waiters) ready();
+  }
+
+  /** The thread has thrown, run out of memory or exited. After `shutDown` that is its normal end. */
+  #lose(cause: Error): void {
+    if (this.#closing !== undefined || this.#failure !== undefined) return this.#disconnect(undefined);
+    const text = this.#hasStarted
+      ? `the thread of this node or client has ended (${messageOf(cause)}): close it, and open a new one`
+      : notStarted(cause).message;
+    const failure: Failure = { code: 'BACKEND', text, cause };
+    this.#logger.error({ code: failure.code, err: cause }, text);
+    this.views.close(failure);
+    this.#fail(failure);
+    this.#disconnect(failure);
+  }
+
+  #fail(failure: Failure): void {
+    if (this.#failure !== undefined) return;
+    this.#failure = failure;
+    this.#onFailed(failure);
+  }
+
+  #disconnect(failure: Failure | undefined): void {
+    const reason = failure ?? this.#failure ?? closed;
+    this.views.close(this.#failure);
+    this.gateway.close(reason);
+    this.#calls.close(errorFor(reason));
+    this.#caughtUp();
+  }
+}
+
+function nodeStatusIn(views: NodeViews): NodeStatus {
+  const status = views.status();
+  invariant(status !== undefined, 'the thread of a node reports its status before it is open');
+  return status;
+}

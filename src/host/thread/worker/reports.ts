@@ -1,0 +1,59 @@
+import { type Histogram, type RoleMessage, roleChannel } from '../../../metrics/index.ts';
+import type { Logger } from '../../../platform/index.ts';
+import type { ApplicationCalls, ThreadCalls } from '../link/contract.ts';
+import { type HistogramName, histogramNames, histogramsIn } from '../link/packed-figures.ts';
+import type { RemoteCalls } from '../link/remote-calls.ts';
+import type { Hosted } from './hosted.ts';
+
+/** The most lines and messages, and the most durations, that wait for a blocked application. Further ones are dropped. */
+const waitingMax = 10_000;
+
+/** Passes on what people and exporters observe: log lines, process warnings, roles, and the durations of histograms. */
+export class Reports {
+  readonly logger: Logger;
+  readonly #calls: Pick<RemoteCalls<ThreadCalls, ApplicationCalls>, 'tell'>;
+  readonly #watched = new WeakSet<Histogram>();
+  #durations: (readonly [HistogramName, number])[] = [];
+  /** Lines and messages since the event loop of the application has last turned. */
+  #count = 0;
+
+  constructor(calls: Pick<RemoteCalls<ThreadCalls, ApplicationCalls>, 'tell'>) {
+    this.#calls = calls;
+    const log =
+      (logLevel: keyof Logger) =>
+      (context: object, text: string): void =>
+        void (this.#hasRoom() && calls.tell('log', logLevel, context, text));
+    this.logger = { debug: log('debug'), info: log('info'), warn: log('warn'), error: log('error') };
+    // The listener of Node.js would print each warning a second time.
+    process.removeAllListeners('warning');
+    process.on('warning', (warning) => void (this.#hasRoom() && calls.tell('warn', warning)));
+    roleChannel.subscribe((message) => void (this.#hasRoom() && calls.tell('publishRole', message as RoleMessage)));
+  }
+
+  /** Call it when the event loop of the application has turned, and at the end. */
+  send(node: ReturnType<Hosted['node']>): void {
+    const dropped = this.#count - waitingMax;
+    this.#count = 0;
+    if (dropped > 0) this.logger.warn({ dropped }, 'lines of this log were dropped while the application was blocked');
+    if (node === undefined) return;
+    this.#calls.tell('report', node.status(), this.#durations);
+    this.#durations = [];
+    const figures = node.figures();
+    if (figures !== undefined) this.#watch(histogramsIn(figures));
+  }
+
+  #hasRoom(): boolean {
+    this.#count += 1;
+    return this.#count <= waitingMax;
+  }
+
+  /** A node has some histograms only as a member, and a process of a fleet can start one node after another. */
+  #watch(histograms: ReturnType<typeof histogramsIn>): void {
+    for (const name of histogramNames) {
+      const histogram = histograms[name];
+      if (histogram === undefined || this.#watched.has(histogram)) continue;
+      this.#watched.add(histogram);
+      histogram.listen((ms) => void (this.#durations.length < waitingMax && this.#durations.push([name, ms])));
+    }
+  }
+}

@@ -1,0 +1,116 @@
+import type { MessagePort } from 'node:worker_threads';
+import { type DirectoryLock, StorageError, type StorageErrorCode } from '../../../../storage/index.ts';
+import type { MetricsFormat } from '../../../metrics/index.ts';
+import { systemClock as clock, codeOf, messageOf } from '../../../platform/index.ts';
+import { GatewayRelay } from '../../../thread/index.ts';
+import type { ApplicationCalls, NodeView, ThreadCalls, ThreadTask } from '../link/contract.ts';
+import { packFigures } from '../link/packed-figures.ts';
+import { portOf } from '../link/port.ts';
+import { RemoteCalls } from '../link/remote-calls.ts';
+import { type Hosted, type HostedDeps, openHosted } from './hosted.ts';
+import { Reports } from './reports.ts';
+
+/** How long `/metrics` waits for the application, in milliseconds. After that the page has only the metrics of the node. */
+const metricsMs = 1_000;
+
+/** The worker thread, from its start to its end. It connects its node or connection with the application. */
+export class ThreadProgram {
+  readonly #task: ThreadTask;
+  readonly #parent: MessagePort;
+  readonly #relay: GatewayRelay;
+  readonly #calls: RemoteCalls<ThreadCalls, ApplicationCalls>;
+  readonly #reports: Reports;
+  readonly #opening = new AbortController();
+  /** Undefined until it is open. */
+  #hosted: Hosted | undefined;
+
+  constructor(task: ThreadTask, parent: MessagePort) {
+    const { gatewayPort, ttlMs, blockMsMax } = task;
+    this.#task = task;
+    this.#parent = parent;
+    this.#relay = new GatewayRelay({ port: portOf(gatewayPort), clock, ttlMs, blockMsMax });
+    const own: ThreadCalls = {
+      open: () => this.#open(),
+      abort: () => this.#opening.abort(),
+      view: (withFigures) => this.#view(withFigures),
+      drain: () => this.#hosted?.drain?.(),
+      retire: () => this.#hosted?.retire?.(),
+      reload: async () => await this.#hosted?.reload?.(),
+      shutDown: (leftMs) => void this.#shutDown(leftMs),
+    };
+    this.#calls = new RemoteCalls({ port: parent, own, gateway: this.#relay });
+    this.#reports = new Reports(this.#calls);
+  }
+
+  start(): void {
+    this.#relay.application.onPulse = () => this.#report();
+    this.#calls.tell('started');
+  }
+
+  async #open(): Promise<void> {
+    const { kind, options, hasLogger, discover, blockMsMax } = this.#task;
+    const own = {
+      signal: this.#opening.signal,
+      ...(hasLogger ? { logger: this.#reports.logger } : {}),
+      ...(discover === undefined ? {} : { discover: discover === true ? () => this.#calls.ask('discover') : discover }),
+    };
+    this.#hosted = await openHosted[kind]({
+      options: { ...options, ...own },
+      application: { blockMsMax, loop: this.#relay.application, lockDirectory: (dataDir) => this.#lock(dataDir) },
+      events: this.#events(),
+      metrics: (format) => this.#metrics(format),
+    });
+    this.#relay.serve(this.#hosted);
+    this.#report();
+  }
+
+  #events(): HostedDeps['events'] {
+    const calls = this.#calls;
+    return {
+      caughtUp: () => calls.tell('caughtUp'),
+      roleChanged: (role) => calls.tell('roleChanged', role),
+      served: (server, failure) => calls.tell('served', server, failure),
+      failed: (failure) => {
+        this.#relay.endHeartbeats();
+        calls.tell('failed', failure);
+      },
+    };
+  }
+
+  #report(): void {
+    this.#reports.send(this.#hosted?.node());
+  }
+
+  #view(withFigures: boolean): void {
+    const { viewPort, viewCount } = this.#task;
+    const node = this.#hosted?.node();
+    const figures = withFigures ? node?.figures() : undefined;
+    viewPort.postMessage({ status: node?.status(), figures: figures && packFigures(figures) } satisfies NodeView);
+    Atomics.add(viewCount, 0, 1);
+    Atomics.notify(viewCount, 0);
+  }
+
+  async #lock(dataDir: string): Promise<DirectoryLock> {
+    const lock = await this.#calls.ask('lock', dataDir).catch((error: Error) => {
+      if (error.name !== 'StorageError') throw error;
+      throw new StorageError(codeOf(error) as StorageErrorCode, messageOf(error), error.cause);
+    });
+    return { close: () => this.#calls.ask('unlock', lock) };
+  }
+
+  #metrics(format: MetricsFormat): Promise<string | undefined> {
+    if (this.#relay.application.blockedMs > metricsMs) return Promise.resolve(undefined);
+    return new Promise((resolve) => {
+      clock.after(metricsMs, () => resolve(undefined));
+      this.#calls.ask('metrics', format).then(resolve, () => resolve(undefined));
+    });
+  }
+
+  /** With its ports closed, the thread ends by itself when the store has finished its last write. */
+  async #shutDown(leftMs: number): Promise<void> {
+    await this.#hosted?.shutDown(leftMs);
+    this.#report();
+    this.#relay.flush();
+    for (const port of [this.#task.gatewayPort, this.#task.viewPort, this.#parent]) port.close();
+  }
+}

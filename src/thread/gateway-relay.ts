@@ -1,0 +1,203 @@
+import type { SessionId } from '../commands/index.ts';
+import type { Failure, Gateway, OpenRequest, SessionListener } from '../gateway/index.ts';
+import type { Clock } from '../platform/index.ts';
+import { heartbeatIntervalOf } from '../session/index.ts';
+import { ApplicationWatch } from './application-watch.ts';
+import { Heartbeats } from './heartbeats.ts';
+import {
+  type Call,
+  type CallBatch,
+  type GatewayFacts,
+  type Port,
+  pulseMsFor,
+  type Reply,
+  type ReplyBatch,
+  type Slot,
+} from './messages.ts';
+import { Outbox } from './outbox.ts';
+import { packed } from './values.ts';
+
+export interface GatewayRelayDeps {
+  readonly port: Port<ReplyBatch, CallBatch>;
+  readonly clock: Clock;
+  readonly ttlMs: number;
+  /** The option `maxEventLoopBlock`; 0 without it. */
+  readonly blockMsMax: number;
+}
+
+/** The node or connection in the thread. For the two functions, see `SessionDeps`. */
+export interface RelayedGateway {
+  readonly gateway: Gateway;
+  readonly outage: () => Failure | undefined;
+  readonly stoppedBy: () => Failure | undefined;
+}
+
+interface RelayedSession {
+  readonly id: SessionId;
+  readonly heartbeats: Heartbeats;
+}
+
+/** It takes too long to look for an outage in each turn, and it only adds to the text of errors. Milliseconds. */
+const outageEveryMs = 50;
+
+/**
+ * The thread's side of the boundary. It makes the calls of a `ThreadGateway` at the real gateway, and sends back what
+ * that says, in the same order.
+ */
+export class GatewayRelay {
+  readonly application: ApplicationWatch;
+  readonly #deps: GatewayRelayDeps;
+  readonly #outbox: Outbox<Reply>;
+  readonly #sessions = new Map<Slot, RelayedSession>();
+  #relayed: RelayedGateway | undefined;
+  /** What the application was told last. */
+  #facts: GatewayFacts | undefined;
+  #outageAt = Number.NEGATIVE_INFINITY;
+
+  constructor(deps: GatewayRelayDeps) {
+    this.#deps = deps;
+    this.application = new ApplicationWatch(deps.clock, pulseMsFor(heartbeatIntervalOf(deps.ttlMs)));
+    this.#outbox = new Outbox(deps.clock, (replies) => this.#send(replies));
+    deps.port.listen((batch) => this.#receive(batch));
+  }
+
+  /** Until this is called, the application sends only pulses. */
+  serve(relayed: RelayedGateway): void {
+    this.#relayed = relayed;
+    this.flush();
+  }
+
+  /** Makes the calls that have arrived, without a turn of the event loop. */
+  catchUp(): void {
+    const { port } = this.#deps;
+    for (let batch = port.take(); batch !== undefined; batch = port.take()) this.#receive(batch);
+  }
+
+  /** Sends the replies and facts so far, ahead of a message that takes another way. */
+  flush(): void {
+    this.#outbox.flush();
+  }
+
+  /** The provider has failed, so its sessions must expire even if the application is too busy to end them. */
+  endHeartbeats(): void {
+    for (const { heartbeats } of this.#sessions.values()) heartbeats.end();
+  }
+
+  #receive({ sentAt, calls }: CallBatch): void {
+    this.application.received(sentAt);
+    for (const call of calls) {
+      if (call.kind === 'pulse') this.application.pulsed(sentAt, call.lateMs);
+      else if (this.#relayed !== undefined) this.#make(this.#relayed.gateway, call);
+    }
+    if (this.#isOutageDue) this.#outbox.flushSoon();
+  }
+
+  #make(gateway: Gateway, call: Exclude<Call, { readonly kind: 'pulse' }>): void {
+    const { slot } = call;
+    if (call.kind === 'open') return this.#open(gateway, slot, call.request);
+    if (call.kind === 'query') return gateway.query(call.query, this.#whenDone(slot));
+    if (call.kind === 'administer') return gateway.administer(call.request, this.#whenDone(slot));
+    const session = this.#sessions.get(slot);
+    if (session === undefined) return;
+    switch (call.kind) {
+      case 'submit':
+        return gateway.submit(call.request);
+      case 'forget':
+        return gateway.forget(session.id, call.sequence);
+      case 'beat':
+        return session.heartbeats.pass(call.counter);
+      case 'end':
+        session.heartbeats.end();
+        return gateway.end(session.id, call.isLost);
+      case 'watchHold':
+      case 'unwatchHold':
+        return gateway[call.kind](session.id, call.hold);
+      default:
+        call satisfies never;
+    }
+  }
+
+  #whenDone(slot: Slot): (outcome: { readonly ok: boolean }) => void {
+    return (outcome) => {
+      const { ok } = outcome;
+      this.#outbox.add({ kind: 'done', slot, ok, outcome: ok ? outcome : packed(outcome) });
+    };
+  }
+
+  #open(gateway: Gateway, slot: Slot, request: OpenRequest): void {
+    const { clock, blockMsMax } = this.#deps;
+    const { application } = this;
+    const catchUp = (): void => this.catchUp();
+    const heartbeats = new Heartbeats({ clock, application, ttlMs: request.ttlMs, blockMsMax, catchUp });
+    gateway.open(request, this.#listenerOf(slot, heartbeats), (outcome) => {
+      if (!outcome.ok) return this.#whenDone(slot)(outcome);
+      const id = outcome.session;
+      this.#sessions.set(slot, { id, heartbeats });
+      heartbeats.begin((counter) => gateway.beat(id, counter));
+      this.#outbox.add({ kind: 'opened', slot, session: id });
+    });
+  }
+
+  #listenerOf(slot: Slot, heartbeats: Heartbeats): SessionListener {
+    const outbox = this.#outbox;
+    return {
+      answered: (sequence, answer) => outbox.add({ kind: 'answered', slot, sequence, answer }),
+      beatAcknowledged: (number) => {
+        const { sentAt, counter } = heartbeats.acknowledged(number) ?? {};
+        if (counter !== undefined) outbox.add({ kind: 'beatAcknowledged', slot, counter });
+        else if (sentAt !== undefined) outbox.add({ kind: 'keptAlive', slot, sentAt });
+      },
+      holdRevoked: (hold) => outbox.add({ kind: 'holdRevoked', slot, hold }),
+      revokeRequested: (hold) => outbox.add({ kind: 'revokeRequested', slot, hold }),
+      contended: (hold) => outbox.add({ kind: 'contended', slot, hold }),
+      ended: (end, by) => {
+        heartbeats.end();
+        this.#sessions.delete(slot);
+        outbox.add({ kind: 'ended', slot, end, by });
+      },
+    };
+  }
+
+  #send(replies: readonly Reply[]): void {
+    const { port, clock } = this.#deps;
+    const facts = this.#changedFacts();
+    if (replies.length > 0 || facts !== undefined) port.send({ sentAt: clock.now(), facts: packed(facts), replies });
+  }
+
+  get #isOutageDue(): boolean {
+    return this.#deps.clock.now() - this.#outageAt >= outageEveryMs;
+  }
+
+  #changedFacts(): GatewayFacts | undefined {
+    if (this.#relayed === undefined) return undefined;
+    const { gateway, stoppedBy } = this.#relayed;
+    const { clusterId, fleetTtlMs, isSealed, level } = gateway;
+    const former = this.#facts;
+    let outage = former?.outage;
+    if (this.#isOutageDue) {
+      this.#outageAt = this.#deps.clock.now();
+      outage = this.#relayed.outage();
+    }
+    const facts = {
+      clusterId,
+      fleetTtlMs,
+      isSealed,
+      level,
+      refusal: gateway.refusal(),
+      stoppedBy: stoppedBy(),
+      outage,
+    };
+    if (former !== undefined && areSame(former, facts)) return undefined;
+    this.#facts = facts;
+    return facts;
+  }
+}
+
+const areSame = (one: GatewayFacts, other: GatewayFacts): boolean =>
+  one.clusterId === other.clusterId &&
+  one.fleetTtlMs === other.fleetTtlMs &&
+  one.isSealed === other.isSealed &&
+  one.level === other.level &&
+  one.refusal?.text === other.refusal?.text &&
+  one.stoppedBy?.text === other.stoppedBy?.text &&
+  one.outage?.text === other.outage?.text;

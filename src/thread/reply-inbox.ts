@@ -1,0 +1,68 @@
+import type { Inbox } from '../gateway/index.ts';
+import type { Clock, Timer } from '../platform/index.ts';
+import type { Port, ReplyBatch } from './messages.ts';
+
+/**
+ * The replies that wait in the port for the application. They are always delivered in order, and all of them in one change
+ * of state. So no holder sees an acknowledged heartbeat without the revocation before it, and no caller gets a grant
+ * whose session has ended in a later reply.
+ */
+export class ReplyInbox implements Inbox {
+  changes: Inbox['changes'] = { make: (change) => change(), tell: (call) => call() };
+  /** Like the given clock, but its timers deliver first. After a long block, an answer then precedes its timeout. */
+  readonly clock: Clock;
+  readonly #port: Port<never, ReplyBatch>;
+  readonly #receive: (batch: ReplyBatch) => void;
+  #arrivedAt: number | undefined;
+  /** By how much this clock is ahead of the thread's at most, in milliseconds. See `ApplicationWatch`. */
+  #leadMs = Number.POSITIVE_INFINITY;
+
+  constructor(port: Port<never, ReplyBatch>, clock: Clock, receive: (batch: ReplyBatch) => void) {
+    this.#port = port;
+    this.#receive = receive;
+    this.clock = {
+      now: () => clock.now(),
+      wall: () => clock.wall(),
+      uptime: () => clock.uptime(),
+      soon: (run) => clock.soon(run),
+      after: (ms, fire) => this.#after(clock, ms, fire),
+    };
+    port.listen((batch) => this.#deliverFrom(batch));
+  }
+
+  get arrivedAt(): number | undefined {
+    return this.#arrivedAt;
+  }
+
+  deliver(): void {
+    const first = this.#arrivedAt === undefined ? this.#port.take() : undefined;
+    if (first !== undefined) this.#deliverFrom(first);
+  }
+
+  #deliverFrom(first: ReplyBatch): void {
+    this.changes.make(() => {
+      try {
+        for (let batch: ReplyBatch | undefined = first; batch !== undefined; batch = this.#port.take()) {
+          this.#leadMs = Math.min(this.#leadMs, this.clock.now() - batch.sentAt);
+          this.#arrivedAt = batch.sentAt + this.#leadMs;
+          this.#receive(batch);
+        }
+      } finally {
+        this.#arrivedAt = undefined;
+      }
+    });
+  }
+
+  #after(clock: Clock, ms: number, fire: () => void): Timer {
+    let isCancelled = false;
+    const timer = clock.after(ms, () => {
+      this.deliver();
+      if (!isCancelled) fire();
+    });
+    const cancel = (): void => {
+      isCancelled = true;
+      timer.cancel();
+    };
+    return { cancel };
+  }
+}
