@@ -3,17 +3,9 @@ import type { Failure, Gateway, OpenRequest, SessionListener } from '../gateway/
 import type { Clock } from '../platform/index.ts';
 import { heartbeatIntervalOf } from '../session/index.ts';
 import { ApplicationWatch } from './application-watch.ts';
+import { type CallBatch, decodeCalls, encodeReplies, type ReplyBatch } from './batches.ts';
 import { Heartbeats } from './heartbeats.ts';
-import {
-  type Call,
-  type CallBatch,
-  type GatewayFacts,
-  type Port,
-  pulseMsFor,
-  type Reply,
-  type ReplyBatch,
-  type Slot,
-} from './messages.ts';
+import { type Call, type GatewayFacts, type Port, pulseMsFor, type Reply, type Slot } from './messages.ts';
 import { Outbox } from './outbox.ts';
 import { packed } from './values.ts';
 
@@ -83,7 +75,8 @@ export class GatewayRelay {
     for (const { heartbeats } of this.#sessions.values()) heartbeats.end();
   }
 
-  #receive({ sentAt, calls }: CallBatch): void {
+  #receive(batch: CallBatch): void {
+    const { sentAt, calls } = decodeCalls(batch);
     this.application.received(sentAt);
     for (const call of calls) {
       if (call.kind === 'pulse') this.application.pulsed(sentAt, call.lateMs);
@@ -161,7 +154,8 @@ export class GatewayRelay {
   #send(replies: readonly Reply[]): void {
     const { port, clock } = this.#deps;
     const facts = this.#changedFacts();
-    if (replies.length > 0 || facts !== undefined) port.send({ sentAt: clock.now(), facts: packed(facts), replies });
+    if (replies.length === 0 && facts === undefined) return;
+    port.send(encodeReplies({ sentAt: clock.now(), facts: packed(facts), replies }));
   }
 
   get #isOutageDue(): boolean {

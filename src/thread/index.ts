@@ -4,7 +4,8 @@
  */
 
 export type { ApplicationWatch } from './application-watch.ts';
+export type { CallBatch, ReplyBatch } from './batches.ts';
 export { GatewayRelay, type RelayedGateway } from './gateway-relay.ts';
-export type { CallBatch, Port, ReplyBatch } from './messages.ts';
+export type { Port } from './messages.ts';
 export { ThreadGateway } from './thread-gateway.ts';
 export { packed, unpacked } from './values.ts';

@@ -60,14 +60,14 @@ export interface GatewayFacts {
 }
 
 /** The calls of one turn of the application. */
-export interface CallBatch {
+export interface Calls {
   /** By the clock of the application. */
   readonly sentAt: number;
   readonly calls: readonly Call[];
 }
 
 /** The replies of one turn of the thread. */
-export interface ReplyBatch {
+export interface Replies {
   /** By the clock of the thread. */
   readonly sentAt: number;
   /** `GatewayFacts`, packed. Undefined unless they have changed. They apply before the replies. */

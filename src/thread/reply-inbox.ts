@@ -1,6 +1,7 @@
 import type { Inbox } from '../gateway/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
-import type { Port, ReplyBatch } from './messages.ts';
+import { decodeReplies, type ReplyBatch } from './batches.ts';
+import type { Port, Replies } from './messages.ts';
 
 /**
  * The replies that wait in the port for the application. They are always delivered in order, and all of them in one change
@@ -12,12 +13,12 @@ export class ReplyInbox implements Inbox {
   /** Like the given clock, but its timers deliver first. After a long block, an answer then precedes its timeout. */
   readonly clock: Clock;
   readonly #port: Port<never, ReplyBatch>;
-  readonly #receive: (batch: ReplyBatch) => void;
+  readonly #receive: (replies: Replies) => void;
   #arrivedAt: number | undefined;
   /** By how much this clock is ahead of the thread's at most, in milliseconds. See `ApplicationWatch`. */
   #leadMs = Number.POSITIVE_INFINITY;
 
-  constructor(port: Port<never, ReplyBatch>, clock: Clock, receive: (batch: ReplyBatch) => void) {
+  constructor(port: Port<never, ReplyBatch>, clock: Clock, receive: (replies: Replies) => void) {
     this.#port = port;
     this.#receive = receive;
     this.clock = {
@@ -43,9 +44,10 @@ export class ReplyInbox implements Inbox {
     this.changes.make(() => {
       try {
         for (let batch: ReplyBatch | undefined = first; batch !== undefined; batch = this.#port.take()) {
-          this.#leadMs = Math.min(this.#leadMs, this.clock.now() - batch.sentAt);
-          this.#arrivedAt = batch.sentAt + this.#leadMs;
-          this.#receive(batch);
+          const replies = decodeReplies(batch);
+          this.#leadMs = Math.min(this.#leadMs, this.clock.now() - replies.sentAt);
+          this.#arrivedAt = replies.sentAt + this.#leadMs;
+          this.#receive(replies);
         }
       } finally {
         this.#arrivedAt = undefined;

@@ -13,14 +13,14 @@ import type {
 } from '../gateway/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import { heartbeatIntervalOf } from '../session/index.ts';
+import { type CallBatch, encodeCalls, type ReplyBatch } from './batches.ts';
 import {
   type Call,
-  type CallBatch,
   type GatewayFacts,
   type Port,
   pulseMsFor,
+  type Replies,
   type Reply,
-  type ReplyBatch,
   type Slot,
 } from './messages.ts';
 import { Outbox } from './outbox.ts';
@@ -80,12 +80,12 @@ export class ThreadGateway implements Gateway {
 
   constructor(deps: ThreadGatewayDeps) {
     const { port, clock } = deps;
-    const inbox = new ReplyInbox(port, clock, (batch) => this.#receive(batch));
+    const inbox = new ReplyInbox(port, clock, (replies) => this.#receive(replies));
     this.#deps = deps;
     this.inbox = inbox;
     this.clock = inbox.clock;
     this.#outbox = new Outbox(clock, (calls) => {
-      if (calls.length > 0 && this.#closedBy === undefined) port.send({ sentAt: clock.now(), calls });
+      if (calls.length > 0 && this.#closedBy === undefined) port.send(encodeCalls({ sentAt: clock.now(), calls }));
     });
     this.#pulse(0);
   }
@@ -212,7 +212,7 @@ export class ThreadGateway implements Gateway {
     this.#pulseTimer = clock.after(pulseMs, () => this.#pulse(Math.max(0, Math.round(clock.now() - dueAt))));
   }
 
-  #receive({ facts, replies }: ReplyBatch): void {
+  #receive({ facts, replies }: Replies): void {
     if (facts !== undefined) this.#facts = unpacked(facts);
     for (const reply of replies) this.#handle(reply);
   }
