@@ -168,8 +168,8 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'deadline-from-answer',
     guard: "a holder's deadline counts from when the heartbeat was sent",
     in: 'SessionLease',
-    find: 'this.#deadline = Math.max(this.#deadline, sentAt + this.#ttlMs - this.marginMs);',
-    plant: 'this.#deadline = Math.max(this.#deadline, 0 * sentAt + this.#clock.now() + this.#ttlMs - this.marginMs);',
+    find: 'const sentAt = this.#sentAt.get(counter);',
+    plant: 'const sentAt = this.#sentAt.has(counter) ? this.#clock.now() : undefined;',
     killer: sessions,
   },
   {
