@@ -18,6 +18,7 @@ const programs = [
   'bench/scaling/main',
   'bench/chart/main',
   'bench/link/main',
+  'bench/thread/main',
   'bench/floor/main',
   'bench/floor/follower',
 ];

@@ -18,8 +18,8 @@ export async function openHoldfastNode(settings: HoldfastNodeSettings): Promise<
     acquire: (name, timeoutMs) => node.acquireLock(name, timeoutMs === undefined ? undefined : { timeout: timeoutMs }),
     acquireLocally: (name) => node.acquireLock(name, { localHandOff: true }),
     status: async () => {
-      const { role, leader, commitIndex, appliedIndex } = node.status();
-      return { isLeader: role === 'leader', leader, commitIndex, appliedIndex };
+      const { role, leader, term, commitIndex, appliedIndex } = node.status();
+      return { isLeader: role === 'leader', leader, term, commitIndex, appliedIndex };
     },
     close: () => node.close(),
   };

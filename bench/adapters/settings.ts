@@ -9,6 +9,8 @@ export type AdapterSettings =
   | RedlockSettings
   | PostgresSettings;
 
+type ThreadOption = 'thread' | 'maxEventLoopBlock';
+
 /** An embedded node of Holdfast. */
 export interface HoldfastNodeSettings {
   readonly kind: 'holdfast-node';
@@ -20,7 +22,9 @@ export interface HoldfastNodeSettings {
   /** For measuring how a node catches up; the defaults otherwise. */
   readonly limits?: { readonly checkpointEntries: number; readonly keptEntries: number } | undefined;
   /** Further options of `Holdfast.open`. */
-  readonly options?: Pick<HoldfastOptions, 'tls' | 'auth' | 'healthListen'> | undefined;
+  readonly options?:
+    | Pick<HoldfastOptions, 'tls' | 'auth' | 'healthListen' | 'waitForLeader' | 'sessionTtl' | ThreadOption>
+    | undefined;
 }
 
 /** Clients of Holdfast without a node. */
@@ -32,7 +36,7 @@ export interface HoldfastClientSettings {
   /** So many sessions, used in turn: one session may hold 10,000 locks. */
   readonly sessions: number;
   /** Further options of `Holdfast.connect`. */
-  readonly options?: Pick<ConnectOptions, 'tls' | 'token'> | undefined;
+  readonly options?: Pick<ConnectOptions, 'tls' | 'token' | ThreadOption> | undefined;
 }
 
 interface PeerSettings {

@@ -10,7 +10,7 @@ import { figureText, textTable } from '../text-table.ts';
 import { warmUp } from '../warm-up.ts';
 import { share } from '../workloads/contended.ts';
 import { cpuPerPair, grantsPerSlot, pairMedian, ratioOf, type SlotFigure } from './ratio.ts';
-import type { SlotReport } from './slots.ts';
+import { type SlotReport, shortSlotMs } from './slots.ts';
 
 /** What to alternate, and under which load. */
 export interface Alternation {
@@ -24,15 +24,21 @@ export interface Alternation {
   readonly say: (line: string) => void;
 }
 
-interface Side {
+/** A cluster, and the slots in which it gets the load. */
+export interface Side {
   readonly deployment: Deployment;
   readonly serves: Commands['alternate']['serves'];
 }
 
-interface Point {
+/** The load of one measurement. */
+export interface AlternatingLoad {
   readonly name: string;
   readonly naming: Commands['load']['naming'];
   readonly workersOf: (deployment: Deployment) => Promise<ReadonlyMap<LoadProcess, number>>;
+  readonly slotMs?: number;
+}
+
+interface Point extends AlternatingLoad {
   readonly figures: Readonly<Record<string, SlotFigure>>;
 }
 
@@ -52,7 +58,7 @@ export async function alternate(alternation: Alternation): Promise<string> {
     }
     for (const point of pointsOf(alternation)) {
       say(`measuring ${point.name}`);
-      const slots = await measure(point, sides, settings);
+      const slots = await measureSlots(point, sides, settings);
       for (const [name, figure] of Object.entries(point.figures))
         rows.push(row(`${point.name}: ${name}`, slots, figure));
     }
@@ -86,10 +92,11 @@ function pointsOf({ loads, places, settings }: Alternation): readonly Point[] {
   return [...(loads.includes('pairs') ? pairs : []), ...(loads.includes('contended') ? contended : [])];
 }
 
-async function measure(
-  { workersOf, naming, name }: Point,
+/** Runs the load for one window. Returns the slots of all processes, and rejects if a request has failed. */
+export async function measureSlots(
+  { workersOf, naming, name, slotMs = shortSlotMs }: AlternatingLoad,
   sides: readonly Side[],
-  { warmMs, windowMs }: BenchSettings,
+  { warmMs, windowMs }: Pick<BenchSettings, 'warmMs' | 'windowMs'>,
 ): Promise<readonly SlotReport[]> {
   const loads = await Promise.all(sides.map(async (side) => ({ ...side, workers: await workersOf(side.deployment) })));
   const fromMs = nowMs() + warmMs;
@@ -97,7 +104,7 @@ async function measure(
   const reports = await Promise.all(
     loads.flatMap(({ deployment, serves, workers }) =>
       deployment.generators.map((generator) =>
-        generator.ask('alternate', { ...window, serves, workers: workers.get(generator) ?? 0 }),
+        generator.ask('alternate', { ...window, slotMs, serves, workers: workers.get(generator) ?? 0 }),
       ),
     ),
   );

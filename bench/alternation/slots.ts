@@ -1,8 +1,8 @@
-/** How long a change stays on or off, in milliseconds. */
-export const slotMs = 100;
+/** How long a change usually stays on or off, in milliseconds. */
+export const shortSlotMs = 100;
 
 /** The slot of a time on the host's monotonic clock, which is the same in all processes of one machine. */
-export const slotAt = (atMs: number): number => Math.floor(atMs / slotMs);
+export const slotAt = (atMs: number, slotMs: number): number => Math.floor(atMs / slotMs);
 
 /**
  * Whether the change is on in a slot. This is the Thue-Morse sequence: on and off are equally frequent in every four
@@ -19,6 +19,8 @@ export interface SlotReport {
   readonly slot: number;
   /** Processor time of the process, in microseconds. */
   readonly cpuUs: number;
+  /** The part of it on the application's thread. Only on Linux, and only of a process that generates load. */
+  readonly applicationUs?: number | undefined;
   readonly grants: number;
   /** Milliseconds for each pair that began and ended in the slot. */
   readonly pairs: readonly number[];

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { isOnIn, type SlotReport, slotAt, slotMs } from '../alternation/slots.ts';
+import { isOnIn, type SlotReport, slotAt } from '../alternation/slots.ts';
 import { nowMs, sleepUntil } from '../clock.ts';
+import { threadCpuUs } from '../processes/cost.ts';
 import { FailureCounter } from './failure-counter.ts';
 import type { LockClient } from './lock-client.ts';
 import type { AlternationReport, Commands } from './messages.ts';
@@ -41,10 +42,11 @@ class AlternatingLoop {
 
   /** Begins each slot on time, and counts the processor time of the last one. */
   async turn(): Promise<void> {
-    const { fromMs, untilMs, serves } = this.#command;
+    const { fromMs, untilMs, serves, slotMs, workers } = this.#command;
     let before = process.cpuUsage();
+    let threadBefore = threadCpuUs();
     while (nowMs() < untilMs) {
-      const slot = slotAt(nowMs());
+      const slot = slotAt(nowMs(), slotMs);
       this.#slot = slot;
       this.#pairs = [];
       this.#grants = 0;
@@ -53,17 +55,20 @@ class AlternatingLoop {
       const now = process.cpuUsage();
       const cpuUs = now.user + now.system - before.user - before.system;
       before = now;
+      const threadNow = workers > 0 ? threadCpuUs() : undefined;
+      const applicationUs = threadNow === undefined ? undefined : threadNow - (threadBefore ?? 0);
+      threadBefore = threadNow;
       const isWhole = slot * slotMs >= fromMs && (slot + 1) * slotMs <= untilMs;
       if (isWhole && isServed(serves, slot))
-        this.#slots.push({ slot, cpuUs, grants: this.#grants, pairs: this.#pairs });
+        this.#slots.push({ slot, cpuUs, applicationUs, grants: this.#grants, pairs: this.#pairs });
     }
     globalThis.experiment = false;
   }
 
   async work(name: string): Promise<void> {
-    const { untilMs, serves } = this.#command;
+    const { untilMs, serves, slotMs } = this.#command;
     while (nowMs() < untilMs) {
-      const slot = slotAt(nowMs());
+      const slot = slotAt(nowMs(), slotMs);
       if (!isServed(serves, slot)) await sleepUntil((slot + 1) * slotMs);
       else await this.#pair(name);
     }

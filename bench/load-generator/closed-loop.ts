@@ -1,18 +1,15 @@
-import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { nowMs, sleepUntil } from '../clock.ts';
 import { latencyOf } from '../statistics.ts';
 import { FailureCounter } from './failure-counter.ts';
 import type { Held, LockClient } from './lock-client.ts';
+import { LoopDelay } from './loop-delay.ts';
 import type { Commands, LoadReport, Window } from './messages.ts';
 
 /** So that a service that is away is not asked as fast as the processor allows. */
 const failurePauseMs = 20;
 
-/**
- * How often the monitor looks at the event loop. What it counts contains this gap, so it is taken off again. A shorter
- * one would itself show in the processor time of a pair.
- */
+/** How often the event loop is looked at. A shorter gap would itself show in the processor time of a pair. */
 const watchGapMs = 10;
 
 /** Workers that acquire and release until the window ends; what lies within the window counts. */
@@ -49,12 +46,10 @@ async function work(
 }
 
 async function loopDelay({ fromMs, untilMs }: Window): Promise<number> {
-  const monitor = monitorEventLoopDelay({ resolution: watchGapMs });
   await sleepUntil(fromMs);
-  monitor.enable();
+  const delay = new LoopDelay(watchGapMs);
   await sleepUntil(untilMs);
-  monitor.disable();
-  return monitor.count === 0 ? 0 : Math.max(0, monitor.percentile(99) / 1e6 - watchGapMs);
+  return delay.stop().p99Ms;
 }
 
 /** Counts what lies within the window. */

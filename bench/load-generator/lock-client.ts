@@ -1,5 +1,7 @@
 /** A lock that is held. */
 export interface Held {
+  /** Absent if the service does not tell. */
+  readonly isHeld?: boolean;
   /** Resolves when the service has confirmed it. */
   release(): Promise<unknown>;
 }
@@ -8,6 +10,7 @@ export interface Held {
 export interface ClientStatus {
   readonly isLeader: boolean;
   readonly leader?: string | undefined;
+  readonly term?: number | undefined;
   readonly commitIndex?: number | undefined;
   readonly appliedIndex?: number | undefined;
 }

@@ -1,9 +1,11 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { openClient } from '../adapters/open.ts';
-import { nowMs } from '../clock.ts';
+import { nowMs, sleepUntil } from '../clock.ts';
 import { alternatingLoop } from './alternating-loop.ts';
+import { blockHalf, blockUntil } from './blocks.ts';
 import { closedLoop } from './closed-loop.ts';
 import type { Held } from './lock-client.ts';
+import { LoopDelay } from './loop-delay.ts';
 import type { Answers, CommandKind, Commands, LoadProcessSettings, Message, Reply } from './messages.ts';
 import { openLoop } from './open-loop.ts';
 import { Profiler } from './profiler.ts';
@@ -30,6 +32,11 @@ const client = await openClient(settings.adapter);
 const taken = new Map<string, Held>();
 const kept: Held[] = [];
 let watch: Watch | undefined;
+let loopDelay: LoopDelay | undefined;
+
+const countLost = (): Answers['lost'] => ({
+  lost: [...kept, ...taken.values()].filter(({ isHeld }) => isHeld === false).length,
+});
 
 type Handlers = { readonly [K in CommandKind]: (command: Commands[K]) => Promise<Answers[K]> };
 
@@ -48,6 +55,18 @@ const handlers: Handlers = {
     taken.delete(name);
     return {};
   },
+  lost: async () => countLost(),
+  block: async ({ fromMs, untilMs }) => {
+    await sleepUntil(fromMs);
+    blockUntil(untilMs);
+    return countLost();
+  },
+  blockHalf,
+  watchLoop: async () => {
+    loopDelay = new LoopDelay(1);
+    return {};
+  },
+  unwatchLoop: async () => loopDelay?.stop() ?? { p99Ms: 0, maxMs: 0 },
   watch: async (command) => {
     watch = new Watch(client, command);
     return {};

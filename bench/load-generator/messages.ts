@@ -31,7 +31,7 @@ export interface Commands {
   /** Acquires and releases so many pairs, which let V8 and the service's runtime compile the code. */
   readonly warm: { readonly pairs: number; readonly workers: number; readonly name: string };
   /** The same load as `load`, while a change is turned on and off. A process can serve only one of the two. */
-  readonly alternate: Commands['load'] & { readonly serves: 'both' | 'on' | 'off' };
+  readonly alternate: Commands['load'] & { readonly serves: 'both' | 'on' | 'off'; readonly slotMs: number };
   /** Pairs that begin when they are due, whatever became of the earlier ones. */
   readonly open: Window & { readonly ratePerS: number; readonly name: string };
   /** Acquires so many locks below `name` and keeps them. */
@@ -40,6 +40,15 @@ export interface Commands {
   readonly take: { readonly name: string };
   /** Releases one that was taken. */
   readonly drop: { readonly name: string };
+  /** Counts the locks of `hold` and `take` that are lost. */
+  readonly lost: Record<never, never>;
+  /** Blocks the event loop for the whole window. `lost` is counted before the loop turns again. */
+  readonly block: Window;
+  /** Blocks the event loop for half of the window, in blocks of this length and at a random phase. */
+  readonly blockHalf: Window & { readonly blockMs: number };
+  /** Measures the delay of the event loop, until `unwatchLoop`. */
+  readonly watchLoop: Record<never, never>;
+  readonly unwatchLoop: Record<never, never>;
   /** Workers that acquire, release and never give up, until `unwatch`. */
   readonly watch: { readonly workers: number; readonly name: string };
   /** When the first of their acquires that was asked for since `atMs` was granted. */
@@ -66,6 +75,11 @@ export interface Answers {
   readonly hold: { readonly seconds: number };
   readonly take: { readonly grantedAtMs: number };
   readonly drop: Record<never, never>;
+  readonly lost: { readonly lost: number };
+  readonly block: { readonly lost: number };
+  readonly blockHalf: { readonly blockedMs: number };
+  readonly watchLoop: Record<never, never>;
+  readonly unwatchLoop: { readonly p99Ms: number; readonly maxMs: number };
   readonly watch: Record<never, never>;
   readonly since: { readonly grantedAtMs: number | undefined };
   readonly unwatch: { readonly grants: number; readonly failures: number };

@@ -31,6 +31,16 @@ export const costBetween = (before: Cost, after: Cost): Cost => ({
   stealUs: difference(before.stealUs, after.stealUs),
 });
 
+/** Processor time of the calling thread alone, in microseconds. Undefined unless this is Linux. */
+export function threadCpuUs(): number | undefined {
+  const nanoseconds = textOf('/proc/thread-self/schedstat')?.split(' ')[0];
+  return nanoseconds === undefined ? undefined : Number(nanoseconds) / 1_000;
+}
+
+/** The resident memory of a process as it is, without a garbage collection. NaN unless this is Linux. */
+export const residentMiBOf = (pid: number): number =>
+  Number(/^VmRSS:\s+(\d+) kB/m.exec(textOf(`/proc/${pid}/status`) ?? '')?.[1]) / 1_024;
+
 /** Reads the first line of `/proc/stat`. */
 export function machineTimes(stat: string | undefined): Pick<Cost, 'machineUs' | 'stealUs'> {
   const ticks = /^cpu +([\d ]+)/

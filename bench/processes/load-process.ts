@@ -56,10 +56,10 @@ export class LoadProcess {
     return this.#ready;
   }
 
-  /** Rejects when the load generator ends, fails, or does not answer. */
-  async ask<K extends CommandKind>(kind: K, command: Commands[K]): Promise<Answers[K]> {
+  /** Rejects when the load generator ends, fails, or does not answer. `waitMs` is for a command that waits for others. */
+  async ask<K extends CommandKind>(kind: K, command: Commands[K], waitMs = 0): Promise<Answers[K]> {
     const id = ++this.#lastId;
-    const lastMs = 'untilMs' in command ? Math.max(0, command.untilMs - nowMs()) : 0;
+    const lastMs = 'untilMs' in command ? Math.max(0, command.untilMs - nowMs()) : waitMs;
     return await new Promise<Answers[K]>((resolve, reject) => {
       const late = setTimeout(() => settle({ kind: 'failed', id, text: `no answer to ${kind}` }), lastMs + timeoutMs);
       const settle = (reply: Reply): void => {

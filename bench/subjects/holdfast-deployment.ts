@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { HoldfastNodeSettings } from '../adapters/settings.ts';
+import type { HoldfastClientSettings, HoldfastNodeSettings } from '../adapters/settings.ts';
 import { nowMs, until } from '../clock.ts';
 import { freePorts } from '../processes/free-ports.ts';
 import { LoadProcess } from '../processes/load-process.ts';
@@ -12,7 +12,7 @@ const nodeIds = ['a', 'b', 'c'] as const;
 const lagMax = 1_000;
 
 /** A snapshot of a million locks takes its time. */
-const catchUpPatienceMs = 180_000;
+export const catchUpPatienceMs = 180_000;
 
 /** What differs from the defaults. */
 export interface HoldfastChoice {
@@ -20,6 +20,19 @@ export interface HoldfastChoice {
   /** Sessions of the remote client; one may hold 10,000 locks. */
   readonly remoteSessions?: number;
   readonly feature?: Feature | undefined;
+  /** Further options of all nodes. */
+  readonly options?: HoldfastNodeSettings['options'];
+}
+
+/** What differs for one start of a node. */
+interface NodeChoice {
+  readonly isProfiled?: boolean;
+  readonly options?: HoldfastNodeSettings['options'];
+}
+
+interface ClientChoice {
+  readonly ttlMs: number;
+  readonly options?: HoldfastClientSettings['options'];
 }
 
 export class HoldfastDeployment implements Deployment {
@@ -92,8 +105,8 @@ export class HoldfastDeployment implements Deployment {
     });
   }
 
-  async holder(): Promise<LoadProcess> {
-    const holder = this.#client('holder', { ttlMs: holderTtlMs, sessions: 1 });
+  async holder(choice: ClientChoice = { ttlMs: holderTtlMs }): Promise<LoadProcess> {
+    const holder = this.#client('holder', { ...choice, sessions: 1 });
     this.#holders.push(holder);
     await holder.ready();
     return holder;
@@ -115,7 +128,7 @@ export class HoldfastDeployment implements Deployment {
   }
 
   /** Starts a node, again if it was there before. */
-  startNode(id: string, { isProfiled = false }: { readonly isProfiled?: boolean } = {}): LoadProcess {
+  startNode(id: string, { isProfiled = false, options }: NodeChoice = {}): LoadProcess {
     const settings: HoldfastNodeSettings = {
       kind: 'holdfast-node',
       root: this.#root,
@@ -123,7 +136,7 @@ export class HoldfastDeployment implements Deployment {
       members: this.#members,
       dataDir: this.dataDirOf(id),
       limits: this.#choice.limits,
-      options: this.#feature.nodes[id],
+      options: { ...this.#feature.nodes[id], ...this.#choice.options, ...options },
     };
     const generator = new LoadProcess(id, settings, isProfiled);
     this.#nodes.set(id, generator);
@@ -168,11 +181,10 @@ export class HoldfastDeployment implements Deployment {
     await Promise.all(this.three.map((generator) => generator.stop()));
   }
 
-  #client(name: string, { ttlMs, sessions }: { readonly ttlMs: number; readonly sessions: number }): LoadProcess {
+  #client(name: string, { ttlMs, sessions, options }: ClientChoice & { readonly sessions: number }): LoadProcess {
     const endpoints = Object.values(this.#members);
-    const options = this.#feature.client;
     const settings = { kind: 'holdfast-client', root: this.#root, endpoints, sessionTtlMs: ttlMs, sessions } as const;
-    return new LoadProcess(name, { ...settings, options });
+    return new LoadProcess(name, { ...settings, options: { ...this.#feature.client, ...options } });
   }
 }
 
