@@ -107,6 +107,16 @@ describe('a handle with a maximum hold', () => {
     expect(seen).toEqual([false, false, false, false]);
   });
 
+  it('aborts the signals of all re-entries at the deadline, although nobody asks whether they are held', async () => {
+    const { clock, acquired } = setUp();
+    const first = await acquired({ owner: 'ann', maxHold });
+    const signals = [first.signal, (await acquired({ owner: 'ann', reentrant: true })).signal];
+
+    clock.pass(maxHold - marginMs - 10);
+
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true, true]);
+  });
+
   it('is not entered after a jump of the clocks, by a request from before its release', async () => {
     const { clock, lock, acquired } = setUp();
     const first = await acquired({ owner: 'ann', maxHold });
