@@ -44,11 +44,11 @@ function boundsOf({ range }: Row): readonly [min: number, max: number] | undefin
 function withNodeOption(option: string, value: number): unknown {
   const [group, limit] = option.split('.');
   const set = limit === undefined ? { [option]: value } : { [group ?? '']: { [limit]: value } };
-  return checkNodeOptions({ dataDir: 'data', heartbeatInterval: 10, electionTimeout: 600_000, ...set });
+  return checkNodeOptions({ dataDir: 'data', thread: true, heartbeatInterval: 10, electionTimeout: 600_000, ...set });
 }
 
 const withClientOption = (option: string, value: number): unknown =>
-  checkClientOptions({ endpoints: ['127.0.0.1:7400'], [option]: value });
+  checkClientOptions({ endpoints: ['127.0.0.1:7400'], thread: true, [option]: value });
 
 const numeric = (rows: readonly Row[], set: (option: string, value: number) => unknown) =>
   rows.flatMap((row) => {

@@ -38,6 +38,8 @@ describe('the metrics text', () => {
     // its own.
     const absent = [
       'event_loop_delay_seconds',
+      'application_loop_delay_seconds',
+      'application_loop_blocked_seconds',
       'disk_free_bytes',
       'heap_used_bytes',
       'heap_limit_bytes',
