@@ -15,7 +15,7 @@ export interface Sizes {
 
 export const fullSizes: Sizes = {
   warmPairs: 5_000,
-  pairs: { rounds: 3, warmMs: 1_000, windowMs: 7_000 },
+  pairs: { rounds: 3, warmMs: 1_000, windowMs: 6_000 },
   blocked: [
     { blockMs: 20, windowMs: 400, windows: 12 },
     { blockMs: 200, windowMs: 800, windows: 8 },

@@ -1,10 +1,13 @@
-import { nowMs } from '../clock.ts';
+import { nowMs, until } from '../clock.ts';
 import { median } from '../statistics.ts';
 import { catchUpPatienceMs, type HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
 import { figureText } from '../text-table.ts';
 import { choiceForHolding, committed, holdLocks, leaveBehind, tablesAfterSnapshot } from '../workloads/full-table.ts';
 import { type Bounds, type Line, medianLine } from './lines.ts';
 import { type Part, withCluster } from './part.ts';
+
+/** While a thread is busy, `status()` returns an earlier status. */
+const statusMs = 2_000;
 
 /** The delay of the application's loop during one installation, and how long that took. */
 interface Installation {
@@ -48,7 +51,7 @@ async function install(deployment: HoldfastDeployment, thread: boolean): Promise
   const name = `bench/installed/${node.pid}`;
   const { grantedAtMs } = await node.ask('take', { name }, catchUpPatienceMs);
   const delay = await node.ask('unwatchLoop', {});
-  if (!(await hasCaughtUp())) throw new Error('the measurement ended before the node had installed the snapshot');
+  await until('the status to show the snapshot that the grant has implied', hasCaughtUp, statusMs);
   await node.ask('drop', { name });
   await tablesAfterSnapshot(victim);
   return { ...delay, tookMs: grantedAtMs - startedAt };
