@@ -1,14 +1,20 @@
-import { Worker, type WorkerOptions } from 'node:worker_threads';
+import { getDefaultResultOrder } from 'node:dns';
+import { pathToFileURL } from 'node:url';
+import { Worker } from 'node:worker_threads';
 import { BackendError } from '../../errors.ts';
 import { codeOf, messageOf, packageFile } from '../../platform/index.ts';
 import type { ThreadTask } from './link/contract.ts';
 
 /** Starts the program of the thread. Throws a `BackendError` that says what to do. */
 export function startWorker(task: ThreadTask): Worker {
-  const transferList = [task.gatewayPort, task.viewPort];
+  const refusal = refusalOf(process.versions);
+  if (refusal !== undefined) throw new BackendError(`the thread cannot start: ${refusal}`);
+  const options = { name: 'holdfast', workerData: task, transferList: [task.gatewayPort, task.viewPort] };
   try {
-    const options = { ...withoutPreloads(), name: 'holdfast', workerData: task, transferList };
-    return new Worker(packageFile('dist/src/host/thread/worker/main.js'), options);
+    const program = packageFile('dist/src/host/thread/worker/main.js');
+    return needsAllFlags()
+      ? new Worker(importOf(program), options)
+      : new Worker(program, { ...options, ...withoutPreloads() });
   } catch (cause) {
     throw notStarted(cause);
   }
@@ -18,18 +24,46 @@ export function startWorker(task: ThreadTask): Worker {
 export function notStarted(cause: unknown): BackendError {
   const remedy =
     codeOf(cause) === 'ERR_ACCESS_DENIED'
-      ? 'start Node.js with --allow-worker'
+      ? 'start Node.js with --allow-worker, and with --allow-fs-read for the package holdfast and its dependencies'
       : 'install the package holdfast beside the application, and mark it as external in a bundler';
   const [reason] = messageOf(cause).split('\n');
   return new BackendError(`the thread cannot start (${reason}): ${remedy}, or leave out the option thread`, { cause });
 }
 
 /**
- * Modules that the application preloads, such as agents for tracing, must not run a second time. But Yarn Plug'n'Play
- * finds packages only through its own.
+ * Why a thread is not safe on this runtime, if it is not. The runtime must have two properties:
+ *
+ *   - `exit` of a worker comes after its last write, because the data directory is unlocked then.
+ *   - `receiveMessageOnPort` returns the oldest message that no listener has got, so that `isHeld` misses no revocation.
+ *
+ * Deno 2.9 has neither, and Bun 1.3 lacks the first.
  */
-function withoutPreloads(): Pick<WorkerOptions, 'execArgv' | 'env'> {
-  if (process.versions['pnp'] !== undefined) return {};
-  const { NODE_OPTIONS: _, ...env } = process.env;
-  return { execArgv: [], env };
+function refusalOf({ deno, bun }: NodeJS.ProcessVersions): string | undefined {
+  if (deno !== undefined) {
+    return 'Deno can reorder the messages of a thread, so a lost lock could look held: leave out the option thread';
+  }
+  if (bun !== undefined && /^(0|1\.[0-4])\./.test(bun)) {
+    return `on Bun ${bun} a thread may still write after its end: use Bun 1.5 or newer, or leave out the option thread`;
+  }
+  return undefined;
+}
+
+/**
+ * A thread with flags or variables of its own would not be bound by the permission model of Node.js. And Yarn Plug'n'Play
+ * finds packages only through the modules that it preloads.
+ */
+const needsAllFlags = (): boolean => process.permission !== undefined || process.versions['pnp'] !== undefined;
+
+/** A module that only imports this file. Node.js refuses to start a file itself if it has the flag `--input-type`. */
+const importOf = (path: string): URL =>
+  new URL(`data:text/javascript,${encodeURIComponent(`import ${JSON.stringify(pathToFileURL(path))}`)}`);
+
+/**
+ * Modules that the application preloads, such as agents for tracing, must not run a second time. The thread keeps what
+ * decides which address a name stands for, and a ban on native modules.
+ */
+function withoutPreloads(): { readonly execArgv: string[]; readonly env: NodeJS.ProcessEnv } {
+  const { NODE_OPTIONS: moreFlags = '', ...env } = process.env;
+  const bans = [...process.execArgv, ...moreFlags.split(' ')].filter((flag) => flag === '--no-addons');
+  return { execArgv: [`--dns-result-order=${getDefaultResultOrder()}`, ...bans], env };
 }

@@ -34,8 +34,10 @@ export async function readRowsInThread(task: RowThreadTask, take: RowConsumer): 
   let worker: Worker | undefined;
   let hasStarted = false;
   try {
-    // Without flags and variables, because modules that the application preloads must not run again.
-    worker = new Worker(programFile(), { workerData: task, execArgv: [], env: {} });
+    // Without flags and variables, because modules that the application preloads must not run again. But the permission
+    // model of Node.js binds only a thread that inherits them.
+    const flags = process.permission === undefined ? { execArgv: [], env: {} } : {};
+    worker = new Worker(programFile(), { workerData: task, ...flags });
     for await (const event of on(worker, 'message', { close: ['exit'] })) {
       const message: RowThreadMessage = event[0];
       hasStarted = true;
