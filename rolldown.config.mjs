@@ -25,7 +25,7 @@ const entries = [
  * first, so programs that need only those stay small.
  */
 const groups = [
-  { name: 'errors', test: /src\/errors\.ts/, priority: 1 },
+  { name: 'errors', test: /(src|storage)\/errors\.ts/, priority: 1 },
   { name: 'token', test: /src\/fencing\/token\.ts/, priority: 1 },
   // The command line needs these before it knows its command, and `--help` must not load the library.
   { name: 'basics', test: /src\/platform\/(address|own-package|thrown)\.ts/, priority: 1 },
@@ -38,11 +38,14 @@ const groups = [
         'src/(access|commands|gateway|platform|session)/',
         'src/metrics/(?!index|prometheus|opentelemetry)',
         'src/api/(?!provider/open-client)',
+        'src/host/(embedded/measured-node|auto-join/joining-settings)',
         'src/settings.ts',
         'src/transport/(tls/(?!security)|errors)',
       ].join('|'),
     ),
   },
+  // The parts of the store that run without a node: beside the thread of a node, and in the thread that reads the table.
+  { name: 'database', test: /storage\/(directory\/wait-for-lock|format\/chunk|table\/verified-rows)\.ts/ },
 ];
 
 /** Packages that are bundled, with the files of their licences. */

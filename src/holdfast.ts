@@ -4,17 +4,18 @@ import {
   FleetProvider,
   type GraceOptions,
   HoldfastClient,
+  notLoaded,
   opening,
   Provider,
 } from './api/provider/index.ts';
-import { BackendError, type LockError } from './errors.ts';
+import type { LockError } from './errors.ts';
 import { leaveCluster, type NodeStatus } from './gateway/index.ts';
-import type { JoiningSettings } from './host/auto-join/index.ts';
+import { checkJoiningOptions, type JoiningSettings } from './host/auto-join/joining-settings.ts';
 import type { NodeEnvironment } from './host/embedded/index.ts';
 import { measuredNode } from './host/embedded/measured-node.ts';
 import type { ThreadHostSettings } from './host/thread/index.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from './options.ts';
-import { type Clock, messageOf, rethrow, systemClock, systemRandom } from './platform/index.ts';
+import { type Clock, rethrow, systemClock, systemRandom } from './platform/index.ts';
 import { checkClientOptions, checkNodeOptions, type NodeSettings, verifyTls } from './settings.ts';
 
 /** The settings that `HoldfastNode` uses itself. */
@@ -172,17 +173,13 @@ const loadJoining = (): Promise<typeof import('./host/auto-join/index.ts')> =>
 const loadThread = (): Promise<typeof import('./host/thread/index.ts')> =>
   import('./host/thread/index.ts').catch(notLoaded);
 
-const notLoaded = (cause: unknown): never => {
-  throw new BackendError(`the store cannot be loaded: ${messageOf(cause)}`, { cause });
-};
-
 function open(options: SharedNodeOptions | JoiningOptions): Promise<FleetProvider>;
 function open(options: HoldfastOptions): Promise<HoldfastNode>;
 async function open(
   options: HoldfastOptions | SharedNodeOptions | JoiningOptions,
 ): Promise<HoldfastNode | FleetProvider> {
   if (isJoining(options)) {
-    const joining = (await loadJoining()).checkJoiningOptions(options);
+    const joining = checkJoiningOptions(options);
     return await opening({ signal: joining.own.signal, what: 'open' }, () => openJoining(joining));
   }
   const settings = checkNodeOptions(options);

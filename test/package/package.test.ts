@@ -11,6 +11,7 @@ import type ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { temporaryDirectory } from '../api/real-cluster.ts';
 import { document, linksOf, resolved } from '../docs/markdown.ts';
+import { closingServer } from '../runtimes/closing-server.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const run = promisify(execFile);
@@ -194,9 +195,10 @@ describe('the package', () => {
   });
 
   it('can be bundled with a program that connects, as for a serverless function', async () => {
+    await using server = await closingServer();
     const program = `
       import { Holdfast } from 'holdfast';
-      Holdfast.connect({ endpoints: ['127.0.0.1:1'], readyTimeout: 200 }).catch(({ code }) => console.log(code));`;
+      Holdfast.connect({ endpoints: ['${server.address}'], readyTimeout: 200 }).catch(({ code }) => console.log(code));`;
     await writeFile(join(project, 'function.mjs'), program);
     const bundle = await rolldown({ input: join(project, 'function.mjs'), platform: 'node' });
     await bundle.write({ dir: join(project, 'bundled'), format: 'cjs', codeSplitting: false });
@@ -302,5 +304,102 @@ describe('the package', () => {
 
     expect(declarations.sort()).toEqual([...new Set([...entries, ...referred])].sort());
     expect(declarations.flatMap(sourcesOf).filter((source) => !files.has(source))).toEqual([]);
+  });
+});
+
+/** Opens a node with a thread, and prints whether it grants a lock, or why it does not open. */
+const withThread = (dataDir: string): string => `
+  import { Holdfast } from 'holdfast';
+  Holdfast.open({ dataDir: ${JSON.stringify(dataDir)}, thread: true }).then(
+    async (node) => {
+      console.log((await node.acquireLock('x')).isHeld);
+      await node.close();
+    },
+    ({ name, message }) => console.log(name + ': ' + message),
+  );`;
+
+/** A project with a copy of the built package, so that a test can change it. Returns the folder `dist` of that copy. */
+async function copyInto(folder: string): Promise<string> {
+  const copy = join(folder, 'node_modules', 'holdfast');
+  const filter = (path: string): boolean => !/\.(map|ts|cjs)$/.test(path);
+  for (const part of ['package.json', 'dist']) {
+    await cp(join(project, 'package', part), join(copy, part), { recursive: true, filter });
+  }
+  await symlink(join(root, 'node_modules'), join(copy, 'node_modules'));
+  await writeFile(join(folder, 'main.mjs'), withThread(join(folder, 'data')));
+  return join(copy, 'dist');
+}
+
+describe('the option thread', () => {
+  const remedy = 'install the package holdfast beside the application, and mark it as external in a bundler';
+
+  it('works with --input-type, and runs no preloaded module a second time', async () => {
+    await writeFile(join(project, 'required.cjs'), "require('node:fs').writeSync(1, 'required ');");
+    await writeFile(join(project, 'imported.mjs'), "(await import('node:fs')).writeSync(1, 'imported ');");
+    const args = ['--import', './imported.mjs', '--input-type=module', '-e', withThread(join(project, 'preloaded'))];
+    const env = { ...process.env, NODE_OPTIONS: '--require ./required.cjs --max-old-space-size=500' };
+
+    const { stdout } = await run(process.execPath, args, { cwd: project, env });
+
+    expect(stdout).toBe('required imported true\n');
+  });
+
+  it('gives the thread the order of addresses and the ban on native modules that the process has', async () => {
+    await using server = await closingServer();
+    await using folder = await temporaryDirectory();
+    const program = `
+      import { getDefaultResultOrder } from 'node:dns';
+      try { process.dlopen({}, 'none'); } catch ({ code }) { throw new Error(getDefaultResultOrder() + ' ' + code); }`;
+    await writeFile(join(await copyInto(folder.path), 'src/host/thread/worker/main.js'), program);
+    const script = `
+      import { Holdfast } from 'holdfast';
+      await Holdfast.connect({ endpoints: ['${server.address}'], thread: true }).catch(({ message }) => console.log(message));`;
+    await writeFile(join(folder.path, 'main.mjs'), script);
+
+    const printed = await node('--dns-result-order', 'ipv4first', '--no-addons', join(folder.path, 'main.mjs'));
+
+    expect(printed).toContain('(ipv4first ERR_DLOPEN_DISABLED)');
+  });
+
+  it('works in a bundle beside the installed package, and says what to do without that', async () => {
+    await using folder = await temporaryDirectory();
+    await writeFile(join(project, 'threaded.mjs'), withThread(join(folder.path, 'data')));
+    const bundle = await rolldown({ input: join(project, 'threaded.mjs'), platform: 'node', external: ['level'] });
+    await bundle.write({ dir: folder.path, format: 'cjs' });
+
+    const alone = await node(join(folder.path, 'threaded.js'));
+    await mkdir(join(folder.path, 'node_modules'));
+    await symlink(join(project, 'package'), join(folder.path, 'node_modules', 'holdfast'));
+    await symlink(join(root, 'node_modules', 'level'), join(folder.path, 'node_modules', 'level'));
+
+    expect(alone).toMatch(new RegExp(`^BackendError: the thread cannot start \\(Cannot find module .*${remedy}`));
+    expect(await node(join(folder.path, 'threaded.js'))).toBe('true');
+  });
+
+  it.for([
+    ['the program of the thread', 'src/host/thread/worker/main.js', `the thread cannot start .*${remedy}`],
+    ['a module that only the thread loads', 'chunks/embedded.js', 'the store cannot be loaded: .*embedded'],
+    ['the module that locks the directory', 'chunks/store-lock.js', 'the store cannot be loaded: .*store-lock'],
+  ] as const)('rejects with a BackendError, and lets the process end, if %s is missing', async ([, file, text]) => {
+    await using folder = await temporaryDirectory();
+    await rm(join(await copyInto(folder.path), file));
+
+    expect(await node(join(folder.path, 'main.mjs'))).toMatch(new RegExp(`^BackendError: ${text}`));
+  });
+
+  it('loads no gRPC in the thread of the application, and no LevelDB there for a client', async () => {
+    await using server = await closingServer();
+    const script = `
+      import { createRequire } from 'node:module';
+      import { Holdfast } from 'holdfast';
+      const { cache } = createRequire(import.meta.url);
+      const loaded = () => ['grpc-js', 'msgpackr', 'classic-level'].filter((name) => Object.keys(cache).join().includes(name));
+      await Holdfast.open({ join: 'auto', thread: true }).catch(() => undefined);
+      await Holdfast.connect({ endpoints: ['${server.address}'], readyTimeout: 1, thread: true }).catch(() => undefined);
+      console.log('client:', ...loaded());
+      await (await Holdfast.open({ dataDir: 'light', listen: '127.0.0.1:0', thread: true })).close();
+      console.log('node:', ...loaded());`;
+
+    expect(await node('--input-type=module', '-e', script)).toBe('client:\nnode: classic-level');
   });
 });

@@ -105,6 +105,8 @@ export const folders: readonly Folder[] = [
   }),
   folder('host/auto-join', {
     values: 'errors.ts commands platform gateway metrics client transport node options.ts settings.ts host/embedded',
+    // With a thread, the application only checks the options.
+    entries: ['index', 'joining-settings'],
   }),
   folder('host/thread', {
     values:

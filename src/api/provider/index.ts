@@ -24,5 +24,5 @@ export {
 export { type ClientConnection, HoldfastClient } from './holdfast-client.ts';
 export type { HoldfastProvider, ProviderEvents } from './holdfast-provider.ts';
 export type { GraceOptions, LockProvider } from './lock-provider.ts';
-export { connect, connectDirectly, opening } from './opening.ts';
+export { connect, connectDirectly, notLoaded, opening } from './opening.ts';
 export { Provider } from './provider.ts';

@@ -1,5 +1,6 @@
+import { BackendError } from '../../errors.ts';
 import type { ConnectOptions } from '../../options.ts';
-import { outsideCallers } from '../../platform/index.ts';
+import { messageOf, outsideCallers } from '../../platform/index.ts';
 import { type ClientSettings, checkClientOptions, verifyTls } from '../../settings.ts';
 import { cancelledError } from '../arguments.ts';
 import type { HoldfastClient } from './holdfast-client.ts';
@@ -24,6 +25,11 @@ export async function opening<P extends { close(): Promise<void> }>(
   }
   throw cancelledError({ signal, what, outcome: 'not-applied' });
 }
+
+/** For a failed `import()` of the modules of a node. The usual cause is the native module of LevelDB. */
+export const notLoaded = (cause: unknown): never => {
+  throw new BackendError(`the store cannot be loaded: ${messageOf(cause)}`, { cause });
+};
 
 /** `Holdfast.connect` without a thread. Only a program that connects loads gRPC, which takes longer than the rest. */
 export async function connectDirectly(settings: ClientSettings): Promise<HoldfastClient> {

@@ -1,4 +1,5 @@
-import { type DirectoryLock, lockDataDir } from '../../../storage/index.ts';
+import type { DirectoryLock } from '../../../storage/index.ts';
+import { notLoaded } from '../../api/provider/index.ts';
 
 /**
  * The locks of data directories that the application holds for its thread. If the thread held them, this could happen:
@@ -11,11 +12,16 @@ export class DirectoryLocks {
   readonly #locks = new Map<number, Promise<DirectoryLock>>();
   #lastId = 0;
 
+  /** Loads LevelDB ahead of `lock`, while the thread loads its own program. `lock` reports a failure. */
+  prepare(): void {
+    loadLock().catch(() => undefined);
+  }
+
   /** Makes one attempt. Resolves to a number for `unlock`. */
   async lock(dataDir: string): Promise<number> {
     this.#lastId += 1;
     const id = this.#lastId;
-    const locking = lockDataDir(dataDir, { waitMs: 0 });
+    const locking = loadLock().then(({ lockDataDir }) => lockDataDir(dataDir, { waitMs: 0 }));
     this.#locks.set(id, locking);
     await locking.catch((error: unknown) => {
       this.#locks.delete(id);
@@ -37,3 +43,6 @@ export class DirectoryLocks {
     await Promise.allSettled([...this.#locks.keys()].map((id) => this.unlock(id)));
   }
 }
+
+/** The lock needs the native module of LevelDB, which a client does not load. */
+const loadLock = (): Promise<typeof import('./store-lock.ts')> => import('./store-lock.ts').catch(notLoaded);

@@ -111,6 +111,7 @@ export class ThreadHost implements NodeEnvironment {
   /** Starts the thread, and resolves when it has opened its node or connection. After a failure it has ended again. */
   static async open(kind: ThreadKind, settings: ThreadHostSettings): Promise<ThreadHost> {
     const host = new ThreadHost(kind, settings);
+    if (kind !== 'client') host.#locks.prepare();
     const { signal } = settings;
     const abort = (): void => host.#calls.tell('abort');
     const forget = signal?.aborted === true ? abort() : signal && whenAborted(signal, abort);

@@ -1,4 +1,4 @@
-import type { FleetHost } from '../../../api/provider/index.ts';
+import { type FleetHost, notLoaded } from '../../../api/provider/index.ts';
 import type { FleetConnection, HostedNode } from '../../../client/index.ts';
 import type { Failure } from '../../../gateway/index.ts';
 import { type MetricsFormat, type MetricsSource, metricsText } from '../../../metrics/index.ts';
@@ -31,7 +31,7 @@ export const openHosted: Readonly<Record<ThreadKind, (deps: HostedDeps) => Promi
   async node({ options, application, events, metrics }) {
     const settings = { ...checkNodeOptions(options as HoldfastOptions), application };
     await verifyTls(settings.tls?.certificates, settings.logger);
-    const { NodeHost } = await import('../../embedded/index.ts');
+    const { NodeHost } = await import('../../embedded/index.ts').catch(notLoaded);
     const host = await NodeHost.open(settings);
     const ofNode = host.metrics;
     host.metrics = async (format) => (await metrics(format)) ?? (await ofNode(format));
@@ -57,14 +57,14 @@ export const openHosted: Readonly<Record<ThreadKind, (deps: HostedDeps) => Promi
   async shared({ options, application, events }) {
     const settings = { ...checkNodeOptions(options as HoldfastOptions), application };
     await verifyTls(settings.tls?.certificates, settings.logger);
-    const { SharedNode } = await import('../../shared/index.ts');
+    const { SharedNode } = await import('../../shared/index.ts').catch(notLoaded);
     const shared = new SharedNode(settings);
     await shared.open();
     return hostedFleet(shared, events);
   },
 
   async joining({ options, application, events, metrics }) {
-    const { checkJoiningOptions, JoiningHost } = await import('../../auto-join/index.ts');
+    const { checkJoiningOptions, JoiningHost } = await import('../../auto-join/index.ts').catch(notLoaded);
     const settings = checkJoiningOptions(options as JoiningOptions, application);
     await verifyTls(settings.own.tls?.certificates, settings.own.logger);
     const host = new JoiningHost(settings);
