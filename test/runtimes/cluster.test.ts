@@ -7,32 +7,9 @@ import { freePorts } from '../../src/cli/demo/free-ports.ts';
 import { temporaryDirectory } from '../api/real-cluster.ts';
 import { until } from '../e2e/waiting.ts';
 import { project } from './install.ts';
-
-interface Runtime {
-  readonly name: string;
-  /** The package with the program, as `project/package.json` names it. */
-  readonly source: string;
-  readonly program: string;
-  readonly flags: readonly string[];
-}
-
-const { arch } = process;
-
-const runtimes: readonly Runtime[] = [
-  { name: 'the newest LTS of Node.js', source: `node-linux-${arch}`, program: 'bin/node', flags: [] },
-  {
-    name: 'Bun',
-    source: `@oven/bun-linux-${arch === 'arm64' ? 'aarch64' : arch}`,
-    program: 'bin/bun',
-    flags: ['--no-install'],
-  },
-  { name: 'Deno', source: `@deno/linux-${arch}-glibc`, program: 'deno', flags: ['run', '--allow-all', '--no-lock'] },
-];
+import { bun, deno, newestLts, offline, programOf, type Runtime } from './runtimes.ts';
 
 const pinned = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')).optionalDependencies;
-
-/** Without these, Deno looks for updates, and Bun reports its crashes. */
-const offline = { DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' };
 
 /** A run of `project/process.mjs`. It is killed at the end of the test. */
 class Process {
@@ -41,10 +18,10 @@ class Process {
   readonly #ended: Promise<number | null>;
   #stderr = '';
 
-  constructor({ source, program, flags }: Runtime, method: 'open' | 'connect', options: object) {
-    const args = [...flags, 'process.mjs', method, JSON.stringify(options)];
+  constructor(runtime: Runtime, method: 'open' | 'connect', options: object) {
+    const args = [...runtime.flags, 'process.mjs', method, JSON.stringify(options)];
     const env = { ...process.env, ...offline };
-    this.#child = spawn(join(project, 'node_modules', source, program), args, { cwd: project, env });
+    this.#child = spawn(programOf(runtime), args, { cwd: project, env });
     const note = (problem: unknown): void => {
       this.#stderr += String(problem);
     };
@@ -81,7 +58,7 @@ const leaderOf = (nodes: readonly Process[]): Promise<Process> =>
     return nodes[roles.indexOf('leader')];
   });
 
-it.for(runtimes)(
+it.for([newestLts, bun, deno])(
   'on $name, locks survive a killed leader and a restart from disk, and all processes exit',
   async (runtime) => {
     const directory = await temporaryDirectory();

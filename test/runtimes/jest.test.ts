@@ -18,5 +18,5 @@ it('the tests of a NestJS project pass under Jest, with its default configuratio
   });
 
   expect(status, stderr).toBe(0);
-  expect(JSON.parse(readFileSync(report, 'utf8'))).toMatchObject({ numPassedTests: 5, numTotalTests: 5 });
+  expect(JSON.parse(readFileSync(report, 'utf8'))).toMatchObject({ numPassedTests: 6, numTotalTests: 6 });
 });

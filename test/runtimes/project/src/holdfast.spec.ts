@@ -1,9 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Worker } from 'node:worker_threads';
 import { Injectable } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
-import { Holdfast, LockLostError, TimeoutError } from 'holdfast';
+import { BackendError, DataDirInUseError, Holdfast, LockLostError, TimeoutError } from 'holdfast';
 import { currentLock, HOLDFAST, HoldfastModule, WithLock } from 'holdfast/nestjs';
 import { createTestCluster } from 'holdfast/testing';
 
@@ -39,6 +40,34 @@ it('opens a node, connects a client to it, and opens the node again', async () =
 
   expect((await reopened.acquireLock('x')).fencingToken).toBeGreaterThan(first.fencingToken);
   await reopened.close();
+});
+
+it('keeps locks through a block with threads, and loses them when a thread ends, also with fake timers', async () => {
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'performance'] });
+  const sent = jest.spyOn(Worker.prototype, 'postMessage');
+  const inThread = { thread: true, sessionTtl: 5_000, maxEventLoopBlock: 60_000 };
+  const options = { dataDir: join(folder, 'thread'), listen: '127.0.0.1:0' };
+  const node = await Holdfast.open({ ...options, ...inThread });
+  const client = await Holdfast.connect({ endpoints: [node.status().members[0].address], ...inThread });
+  const [own, remote] = [await node.acquireLock('x'), await client.acquireLock('y')];
+
+  const until = performance.now() + 1.1 * inThread.sessionTtl;
+  while (performance.now() < until) {
+    expect([own.isHeld, remote.isHeld]).toEqual([true, true]);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+  }
+  expect(node.metrics()).toMatch(/^holdfast_cluster_holds\b.* 2$/m);
+  await expect(client.acquireLock('x', { timeout: 50 })).rejects.toBeInstanceOf(TimeoutError);
+  await expect(Holdfast.open({ ...options, ...inThread })).rejects.toBeInstanceOf(DataDirInUseError);
+  await client.close();
+  await (sent.mock.contexts[0] as Worker).terminate();
+
+  expect(await node.whenFailed()).toBeInstanceOf(BackendError);
+  expect(own.isHeld).toBe(false);
+  await node.close();
+  await (await Holdfast.open(options)).close();
+  sent.mockRestore();
+  jest.useRealTimers();
 });
 
 it('loses a lock in a test cluster, also with fake timers', async () => {
