@@ -103,8 +103,8 @@ export class SessionPool implements OutageSource {
       outage: () => this.outage,
       stoppedBy,
     };
-    const again = (acquisition: Acquisition): void => {
-      this.#askedIn.set(acquisition, gateway.clusterId);
+    const again = (acquisition: Acquisition, clusterId: string | undefined): void => {
+      this.#askedIn.set(acquisition, clusterId);
       this.#admit(acquisition);
     };
     this.#acquiring = { clock, gateway, changes, metrics, left: this.#left, again };

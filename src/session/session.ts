@@ -51,6 +51,7 @@ export class Session implements AcquiringSession {
   readonly #parked = new Set<ParkedRequest>();
   /** 0 until the cluster has opened the session. */
   #id: SessionId = 0;
+  #clusterId: string | undefined;
   #termination: SessionTermination | undefined;
   #isInJeopardy = false;
   #isRetired = false;
@@ -129,6 +130,7 @@ export class Session implements AcquiringSession {
   begin(id: SessionId): void {
     if (this.#termination !== undefined) return;
     this.#id = id;
+    this.#clusterId = this.deps.gateway.clusterId;
     this.#scheduleBeat(Math.max(0, this.#lease.intervalMs - this.heartbeatAgeMs));
     this.#armDeadline();
   }
@@ -202,7 +204,7 @@ export class Session implements AcquiringSession {
     if (!hasLapsed && !(areHeld && this.#lease.deadline <= at)) return;
     const text = withOutage('no heartbeat was acknowledged in time', this.deps.outage?.());
     const refuse = sessionExpiredError({ reason: 'deadline', text });
-    this.#close({ reason: 'deadline', text, refuse, hasLapsed: hasLapsed && !areHeld });
+    this.#close({ reason: 'deadline', text, refuse, hasLapsed: hasLapsed && !areHeld, clusterId: this.#clusterId });
   }
 
   /**
@@ -253,6 +255,8 @@ export class Session implements AcquiringSession {
   }
 
   #ended(end: SessionEnd, by: OperatorAction | undefined): void {
+    // Without a thread, the timer of a deadline that has passed would have fired before this message.
+    if (this.deps.gateway.inbox?.arrivedAt !== undefined) this.check();
     if (this.#termination === undefined) {
       const failure = end === 'unknown' ? this.deps.stoppedBy?.() : undefined;
       const cause =

@@ -36,8 +36,8 @@ export interface AcquisitionDeps extends Pick<SessionDeps, 'clock' | 'gateway' |
   readonly metrics: LockMetrics | undefined;
   /** The request waits for a session no longer. */
   readonly left: (acquisition: Acquisition) => void;
-  /** The request needs another session. */
-  readonly again: (acquisition: Acquisition) => void;
+  /** The request needs another session. It was sent in this cluster. */
+  readonly again: (acquisition: Acquisition, clusterId: string | undefined) => void;
 }
 
 /** What the cluster has granted for one lock of the request. See `Grant`. */
@@ -94,7 +94,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   }
 
   override over(over: SessionTermination): void {
-    if (over.hasLapsed && isRepeatable(this.request) && this.restart()) this.#deps.again(this);
+    if (over.hasLapsed && isRepeatable(this.request) && this.restart()) this.#deps.again(this, over.clusterId);
     else super.over(over);
   }
 

@@ -117,8 +117,10 @@ export class LocalQueue implements TurnQueue {
 
   /** Gives the turn to the first caller that still waits. Without one, the hold goes back to the cluster. */
   #grant(hold: HoldView): void {
+    // First, because it can run listeners, and one of them can cancel a waiter.
+    const { isHeld } = hold;
     const [next] = this.#waiters;
-    if (next === undefined || !hold.isHeld) return hold.release(() => undefined);
+    if (next === undefined || !isHeld) return hold.release(() => undefined);
     this.#waiters.delete(next);
     next.settle({ kind: 'granted', hold, others: [] });
   }

@@ -109,6 +109,8 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   }
 
   get isHeld(): boolean {
+    // The listeners of waiting messages can take long, so they run before the clock is read.
+    this.#deps.gateway.inbox?.deliver();
     this.#deps.changes.make(() => this.#check());
     return !this.isGone && this.grant.session.isSure;
   }

@@ -14,6 +14,8 @@ export interface TerminationCause {
 export interface SessionTermination extends TerminationCause {
   /** It has ended only because a fleet was silent for long, and held nothing. Its waits can go on in another session. */
   readonly hasLapsed: boolean;
+  /** After a lapse: the cluster of the session. The gateway may use another one by now. */
+  readonly clusterId?: string | undefined;
   refuse(outcome: LockOutcome): LockError | RangeError;
 }
 

@@ -66,7 +66,7 @@ export const handOffMutants: readonly Mutant[] = [
     id: 'hand-off-of-a-lost-hold',
     guard: 'nobody gets a hold that was lost between two turns',
     in: 'LocalQueue',
-    find: 'next === undefined || !hold.isHeld',
+    find: 'next === undefined || !isHeld',
     plant: 'next === undefined',
     killer: queues,
   },
