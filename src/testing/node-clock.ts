@@ -1,54 +1,66 @@
 import type { Clock, Timer } from '../platform/index.ts';
+import { MachineTime } from './machine-time.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
 /**
- * The clock of one simulated machine. While the machine is paused, its timers and messages wait. On resume, the timers
- * fire first and then the messages arrive.
+ * The clock and event loop of one thread on a simulated machine, usually its only one. While the thread or the machine is
+ * stopped, its timers and messages wait. On resume, the timers fire first and then the messages arrive.
  */
 export class NodeClock implements Clock {
   readonly #time: VirtualTime;
-  /** Milliseconds that this clock counts in one millisecond of virtual time. */
-  readonly #rate: number;
-  #reads = 0;
+  #machine: MachineTime;
+  /** All threads of the machine. */
+  #threads: NodeClock[] = [this];
+  /** How far its monotonic clock is ahead of that of the first thread, in milliseconds. */
+  #leadMs = 0;
   #isAlive = true;
-  #missed: { readonly timers: (() => void)[]; readonly messages: (() => void)[] } | undefined;
-  #asleepSince: number | undefined;
-  #sleptMs = 0;
-  #wallStepMs = 0;
-  #frozenAt: number | undefined;
-  #frozenMs = 0;
-  /** Past freezes of all clocks: the value of the monotonic clock, and the duration. */
-  readonly #standstills: { readonly atMs: number; readonly ms: number }[] = [];
+  #isPaused = false;
+  readonly #missedTimers: (() => void)[] = [];
+  readonly #missedMessages: (() => void)[] = [];
 
+  /** `rate`: milliseconds that this clock counts in one millisecond of virtual time. */
   constructor(time: VirtualTime, rate = 1) {
     this.#time = time;
-    this.#rate = rate;
+    this.#machine = new MachineTime(time, rate);
+  }
+
+  /**
+   * Another thread on the same machine, whose monotonic clock is `leadMs` ahead of this one. Suspends, freezes and steps
+   * of the wall clock apply to both. Each is paused and killed by itself.
+   */
+  otherThread(leadMs: number): NodeClock {
+    const other = new NodeClock(this.#time);
+    other.#machine = this.#machine;
+    other.#threads = this.#threads;
+    other.#leadMs = this.#leadMs + leadMs;
+    this.#threads.push(other);
+    return other;
   }
 
   /** Advances slightly with each call, as a real clock does. */
   now(): number {
-    this.#reads += 1;
-    return this.#awakeMs + this.#reads / 1e9;
+    return this.#machine.now() + this.#leadMs;
   }
 
   wall(): number {
-    return this.#time.wallAtStart + this.now() + this.#timeAsleep * this.#rate + this.#wallStepMs;
+    return this.#machine.wall();
   }
 
   uptime(): number {
-    return (this.now() + this.#timeAsleep * this.#rate) / 1000;
+    return this.#machine.uptime();
   }
 
   after(ms: number, fire: () => void): Timer {
-    const due = this.#awakeMs + ms;
+    const machine = this.#machine;
+    const due = machine.awakeMs + ms;
     let isCancelled = false;
     const ring = (): void => {
-      const leftMs = due - this.#awakeMs;
+      const leftMs = due - machine.awakeMs;
       // The machine slept in the meantime, so the timer is not due yet. The tolerance covers rounding errors.
-      if (leftMs > 1e-6) this.#time.at(leftMs / this.#rate, () => this.#run(ring));
+      if (leftMs > 1e-6) this.#time.at(leftMs / machine.rate, () => this.#run(ring));
       else if (!isCancelled) fire();
     };
-    const timer = this.#time.at(ms / this.#rate, () => this.#run(ring));
+    const timer = this.#time.at(ms / machine.rate, () => this.#run(ring));
     return {
       cancel: () => {
         isCancelled = true;
@@ -61,20 +73,25 @@ export class NodeClock implements Clock {
     this.#time.at(0, () => this.#run(run));
   }
 
-  /** The process has ended. None of its timers or messages run after this. */
+  /** The thread has ended. None of its timers or messages run after this. */
   kill(): void {
     this.#isAlive = false;
   }
 
-  /** The process is stopped, or its event loop is blocked. */
+  /** The thread is stopped, or its event loop is blocked. */
   pause(): void {
-    this.#missed ??= { timers: [], messages: [] };
+    this.#isPaused = true;
+  }
+
+  /** Ends a pause, but not a suspend or freeze. */
+  unpause(): void {
+    this.#isPaused = false;
+    this.#catchUp();
   }
 
   /** The machine is suspended: the monotonic clock stops, while wall clock and uptime continue. */
   suspend(): void {
-    this.pause();
-    if (this.#frozenAt === undefined) this.#asleepSince ??= this.#time.now;
+    this.#machine.suspend();
   }
 
   /**
@@ -82,73 +99,56 @@ export class NodeClock implements Clock {
    * none of them shows the interruption. `stepWall` can correct the wall clock later.
    */
   freeze(): void {
-    this.pause();
-    if (this.#asleepSince === undefined) this.#frozenAt ??= this.#time.now;
+    this.#machine.freeze();
   }
 
   /** Total time in virtual milliseconds for which all clocks were frozen since the monotonic clock showed `ms`. */
   frozenSince(ms: number): number {
-    const past = this.#standstills.filter(({ atMs }) => atMs >= ms);
-    return past.reduce((sum, standstill) => sum + standstill.ms, this.#standstillMs);
+    return this.#machine.frozenSince(ms - this.#leadMs);
   }
 
-  /** Whether the machine is paused, suspended or frozen. Nothing runs until `resume`. */
+  /** Whether the thread is paused, or the machine suspended or frozen. Nothing runs until `resume`. */
   get isStopped(): boolean {
-    return this.#missed !== undefined;
+    return this.#isPaused || this.#machine.isStopped;
   }
 
   get isAsleep(): boolean {
-    return this.#asleepSince !== undefined;
+    return this.#machine.isAsleep;
   }
 
   /** Total time of all suspends, in virtual milliseconds. */
   get sleptMs(): number {
-    return this.#timeAsleep;
+    return this.#machine.sleptMs;
   }
 
+  /** Ends a pause of this thread, and a suspend or freeze of the machine. */
   resume(): void {
-    const { timers, messages } = this.#missed ?? { timers: [], messages: [] };
-    if (this.#frozenAt !== undefined) {
-      const standstill = { atMs: this.#awakeMs, ms: this.#standstillMs };
-      this.#frozenAt = undefined;
-      this.#standstills.push(standstill);
-      this.#frozenMs += standstill.ms;
-    }
-    this.#sleptMs = this.#timeAsleep;
-    this.#asleepSince = undefined;
-    this.#missed = undefined;
-    for (const run of timers) this.#time.at(0, () => this.#run(run));
-    for (const run of messages) this.#time.at(0, () => this.deliver(run));
+    this.#isPaused = false;
+    this.#machine.wake();
+    for (const thread of this.#threads) thread.#catchUp();
   }
 
   /** Sets the wall clock forward or back. */
   stepWall(ms: number): void {
-    this.#wallStepMs += ms;
+    this.#machine.stepWall(ms);
   }
 
-  /** Delivers an external event, such as a message. It waits while the machine is stopped. */
+  /** Delivers an external event, such as a message. It waits while the thread is stopped. */
   deliver(run: () => void): void {
     if (!this.#isAlive) return;
-    if (this.#missed !== undefined) this.#missed.messages.push(run);
+    if (this.isStopped) this.#missedMessages.push(run);
     else run();
   }
 
-  /** Total time of all suspends including the current one, in virtual milliseconds. */
-  get #timeAsleep(): number {
-    return this.#sleptMs + (this.#asleepSince === undefined ? 0 : this.#time.now - this.#asleepSince);
-  }
-
-  get #standstillMs(): number {
-    return this.#frozenAt === undefined ? 0 : this.#time.now - this.#frozenAt;
-  }
-
-  get #awakeMs(): number {
-    return (this.#time.now - this.#timeAsleep - this.#frozenMs - this.#standstillMs) * this.#rate;
+  #catchUp(): void {
+    if (this.isStopped) return;
+    for (const run of this.#missedTimers.splice(0)) this.soon(run);
+    for (const run of this.#missedMessages.splice(0)) this.#time.at(0, () => this.deliver(run));
   }
 
   #run(run: () => void): void {
     if (!this.#isAlive) return;
-    if (this.#missed !== undefined) this.#missed.timers.push(run);
+    if (this.isStopped) this.#missedTimers.push(run);
     else run();
   }
 }
