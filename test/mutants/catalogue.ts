@@ -14,6 +14,7 @@ import { optionMutants } from './api/option-mutants.ts';
 import { sessionMutants } from './api/session-mutants.ts';
 import { sharingMutants } from './api/sharing-mutants.ts';
 import { sideMutants } from './api/side-mutants.ts';
+import { threadMutants } from './api/thread-mutants.ts';
 import { tickMutants } from './api/tick-mutants.ts';
 import { addressMutants } from './cluster/address-mutants.ts';
 import { admissionMutants } from './cluster/admission-mutants.ts';
@@ -78,4 +79,5 @@ export const catalogue: readonly Mutant[] = [
   ...sharingMutants,
   ...tickMutants,
   ...adapterMutants,
+  ...threadMutants,
 ];

@@ -1,0 +1,193 @@
+import { describe, expect, it } from 'vitest';
+import type { SessionListener } from '../../src/gateway/index.ts';
+import { Boundary, ttlMs } from './boundary.ts';
+
+const ignore = (): void => undefined;
+
+/** Opens a session without a pool. */
+function openWith({ thread, time }: Boundary, listener: Partial<SessionListener>): void {
+  const silent = { answered: ignore, beatAcknowledged: ignore, holdRevoked: ignore, revokeRequested: ignore };
+  const request = { nonce: '', ttlMs, label: 'p', isHome: false };
+  thread.gateway.open(request, { ...silent, contended: ignore, ended: ignore, ...listener }, ignore);
+  time.advance(0);
+}
+
+describe('the replies of a thread', () => {
+  it('keep their order, also if a listener asks for a delivery in the middle of one', () => {
+    const boundary = new Boundary();
+    const { thread, inner, time } = boundary;
+    const seen: string[] = [];
+    openWith(boundary, {
+      holdRevoked: ({ name }) => {
+        seen.push(`${name} is revoked`);
+        thread.gateway.inbox.deliver();
+      },
+      beatAcknowledged: () => seen.push('acknowledged'),
+    });
+    boundary.block();
+    inner.revoke({ name: 'x', token: 1 });
+    inner.revoke({ name: 'y', token: 2 });
+    time.advance(1);
+    thread.gateway.beat(1, 1);
+    time.advance(1);
+
+    thread.gateway.inbox.deliver();
+
+    expect(seen).toEqual(['x is revoked', 'y is revoked', 'acknowledged']);
+  });
+
+  it('show a forced release to isHeld, without a turn of the event loop', () => {
+    const boundary = new Boundary();
+    const hold = boundary.hold();
+    boundary.block(3_000);
+    boundary.inner.revoke(hold);
+    boundary.time.advance(0);
+
+    expect(hold.isHeld).toBe(false);
+    expect(hold.loss?.reason).toBe('forced');
+  });
+
+  it('are one change, so the listener of a loss sees a later one', () => {
+    const boundary = new Boundary();
+    const [x, y] = [boundary.hold('x'), boundary.hold('y')];
+    const seen: boolean[] = [];
+    x.listen({ jeopardy: ignore, recovered: ignore, lost: () => seen.push(y.isHeld) });
+    boundary.block();
+    for (const hold of [x, y]) {
+      boundary.inner.revoke(hold);
+      boundary.time.advance(1);
+    }
+
+    boundary.unblock();
+
+    expect(seen).toEqual([false]);
+  });
+
+  it('hand over no grant whose session has ended in a later reply', () => {
+    const boundary = new Boundary();
+    const outcomes = boundary.acquire();
+    boundary.block();
+    boundary.inner.grant(1);
+    boundary.time.advance(1);
+    boundary.inner.listener.ended('expired');
+    boundary.time.advance(1);
+
+    boundary.unblock();
+
+    expect(outcomes).toMatchObject([{ kind: 'failed', error: { code: 'SESSION_EXPIRED' } }]);
+  });
+
+  it('come before a timeout that is due after a block', () => {
+    const boundary = new Boundary();
+    const outcomes = boundary.acquire({ limitMs: 1_000 });
+    boundary.block(500);
+    boundary.inner.grant(1);
+    boundary.time.advance(1_000);
+
+    boundary.unblock();
+
+    expect(outcomes).toMatchObject([{ kind: 'granted' }]);
+  });
+
+  it('can cancel the timer that has delivered them', () => {
+    const boundary = new Boundary();
+    const seen: string[] = [];
+    const timer = boundary.thread.gateway.clock.after(100, () => seen.push('timer'));
+    openWith(boundary, { ended: () => seen.push('ended') && timer.cancel() });
+    boundary.block();
+    boundary.inner.listener.ended('expired');
+    boundary.time.advance(200);
+
+    boundary.unblock();
+
+    expect(seen).toEqual(['ended']);
+  });
+});
+
+describe.each([5_000, -5_000])('with the clock of the application %i ms ahead of the thread', (leadMs) => {
+  it('a chain of heartbeats carries a hold through a block, also if nothing looks at it meanwhile', () => {
+    const boundary = new Boundary({ leadMs });
+    const hold = boundary.hold();
+    boundary.block(50_000);
+
+    boundary.unblock();
+
+    expect(hold.isHeld).toBe(true);
+  });
+
+  it('a gap in the chain ends the hold, although later heartbeats were acknowledged', () => {
+    const boundary = new Boundary({ leadMs });
+    const hold = boundary.hold();
+    const acknowledge = boundary.inner.withhold();
+    boundary.block(9_001);
+    acknowledge();
+    boundary.time.advance(1);
+
+    expect(hold.isHeld).toBe(false);
+    expect(hold.loss?.reason).toBe('deadline');
+  });
+
+  it('the deadline counts from when the thread has sent its heartbeat, also after calls that it read late', () => {
+    const boundary = new Boundary({ leadMs });
+    const { thread, inner, time } = boundary;
+    const hold = boundary.hold();
+    thread.clock.pause();
+    time.advance(600);
+    boundary.block(300);
+    thread.clock.unpause();
+    const acknowledge = inner.withhold();
+    time.advance(2_000);
+    acknowledge();
+    time.advance(0);
+
+    expect(inner.beats).toEqual([2_500]);
+    expect(hold.remainingMs).toBeCloseTo(2_500 + 9_000 - time.now, 2);
+    expect(hold.remainingMs).toBeLessThanOrEqual(2_500 + 9_000 - time.now);
+  });
+});
+
+describe('a session without holds in a fleet', () => {
+  it('does not lapse in a block with a chain of heartbeats', () => {
+    const boundary = new Boundary({ fleetTtlMs: ttlMs });
+    boundary.acquire();
+    boundary.block(50_000);
+
+    boundary.unblock();
+
+    expect(boundary.inner.ended).toEqual([]);
+  });
+
+  it('lapses at a gap in the chain, so its caller does not get a grant from after the gap', () => {
+    const boundary = new Boundary({ fleetTtlMs: ttlMs });
+    const outcomes = boundary.acquire();
+    const acknowledge = boundary.inner.withhold();
+    boundary.block(9_001);
+    acknowledge();
+    boundary.inner.grant(1);
+    boundary.time.advance(1);
+
+    boundary.unblock();
+
+    expect(boundary.inner.ended).toEqual([1]);
+    expect(outcomes).toEqual([]);
+  });
+});
+
+describe('a suspend during a block', () => {
+  it('puts a hold in doubt until a heartbeat from after it is acknowledged', () => {
+    const boundary = new Boundary();
+    const { thread, inner, time } = boundary;
+    const hold = boundary.hold();
+    boundary.block(5_000);
+    thread.clock.suspend();
+    time.advance(3_000);
+    thread.clock.resume();
+    const acknowledge = inner.withhold();
+
+    expect(hold.isHeld).toBe(false);
+    time.advance(1);
+    acknowledge();
+    time.advance(1);
+    expect(hold.isHeld).toBe(true);
+  });
+});
