@@ -1,9 +1,12 @@
 import { z } from 'zod';
+import type { ClientConnection } from '../api/provider/index.ts';
 import { ttlMsMax, ttlMsMin } from '../commands/index.ts';
 import { outOfRange, wrongType } from '../errors.ts';
-import { guardedLogger, type Logger, testLogger } from '../platform/index.ts';
+import type { Gateway } from '../gateway/index.ts';
+import type { NodeEnvironment } from '../host/embedded/index.ts';
+import { type Clock, guardedLogger, type Logger, testLogger } from '../platform/index.ts';
 import { readOptions } from '../settings.ts';
-import type { SimulatedCluster } from './simulated-cluster.ts';
+import type { SimulatedClient, SimulatedCluster } from './simulated-cluster.ts';
 
 /** Options of a test cluster. Unknown options are a TypeError. */
 export interface TestClusterOptions {
@@ -43,6 +46,32 @@ export interface TestClusterSettings {
    * @internal
    */
   readonly prepare?: (simulation: SimulatedCluster) => void;
+  /**
+   * With it, tests of this repository put nodes and connections into simulated threads.
+   * @internal
+   */
+  readonly wrappers?: HostWrappers;
+}
+
+/**
+ * Each method is called when a process starts, and returns what its provider runs on.
+ * @internal
+ */
+export interface HostWrappers {
+  node(simulation: SimulatedCluster, nodeId: string, host: NodeEnvironment): NodeEnvironment;
+  /** Undefined: the provider uses the connection itself. */
+  client(simulation: SimulatedCluster, name: string, client: SimulatedClient): ClientEnvironment | undefined;
+}
+
+/**
+ * What a `HoldfastClient` runs on.
+ * @internal
+ */
+export interface ClientEnvironment {
+  readonly gateway: Gateway;
+  readonly connection: ClientConnection;
+  readonly clock: Clock;
+  readonly shutDown: () => Promise<void> | void;
 }
 
 const nodesMax = 9;

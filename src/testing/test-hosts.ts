@@ -51,9 +51,10 @@ export class TestHosts {
   }
 
   start(nodeId: string): HoldfastNode {
-    const { sessionTtl, logger } = this.#settings;
+    const { sessionTtl, logger, wrappers } = this.#settings;
     const host = new SimulatedHost(this.#cluster, nodeId);
-    const provider = new HoldfastNode(host, { nodeId, sessionTtl, logger, closeTimeout: closeTimeoutMs });
+    const environment = wrappers?.node(this.#cluster, nodeId, host) ?? host;
+    const provider = new HoldfastNode(environment, { nodeId, sessionTtl, logger, closeTimeout: closeTimeoutMs });
     this.#nodes.set(nodeId, { provider, host });
     return provider;
   }
@@ -72,17 +73,17 @@ export class TestHosts {
   client(asked: string | undefined): HoldfastClient {
     const name = asked === undefined ? `client-${this.#clients.size + 1}` : checkHostName(asked, 'client(name): name');
     if (this.names.includes(name)) throw wrongType(`client(name): there is a ${name} already`);
-    const { sessionTtl, logger } = this.#settings;
+    const { sessionTtl, logger, wrappers } = this.#settings;
     const { gateway, clock } = this.#cluster.connect(name);
-    const provider = new HoldfastClient(gateway, {
-      connection: gateway,
+    const direct = { gateway, connection: gateway, clock, shutDown: () => gateway.close() };
+    const environment = wrappers?.client(this.#cluster, name, { gateway, clock }) ?? direct;
+    const provider = new HoldfastClient(environment.gateway, {
+      ...environment,
       label: name,
       sessionTtl,
       logger,
-      clock,
       closeTimeout: closeTimeoutMs,
       random: this.#cluster.random,
-      shutDown: () => gateway.close(),
     });
     this.#clients.set(name, { provider, clock });
     return provider;

@@ -132,7 +132,7 @@ function steal(world: World, process: Process, name: string): void {
 
 function closeSession(world: World, process: Process, victim: Process): void {
   const { provider } = process;
-  world.wasDisturbed = true;
+  world.hadFaults = true;
   makeCall(world, process, {
     kind: 'query',
     names: [],

@@ -102,7 +102,7 @@ function hasReason(world: World, call: Call, code: string, isTimeUp: boolean): b
     case 'SHUTTING_DOWN':
       return call.process.closingSince !== undefined && !needsLoss;
     case 'SESSION_EXPIRED':
-      return world.wasDisturbed && !needsLoss;
+      return world.mayLoseSession(call.process) && !needsLoss;
     case 'CONNECTION':
     case 'NOT_READY':
     case 'UPGRADE_PENDING':

@@ -10,7 +10,7 @@ export function close(world: World, process: Process, gracePeriod: number): void
   if (process.closingSince !== undefined && gracePeriod > 0) return;
   const own = () => world.calls.filter((call) => call.process === process && call.kind !== 'close');
   // The cluster may lose its leader or its majority.
-  if (process.isNode) world.wasDisturbed = true;
+  if (process.isNode) world.hadFaults = true;
   world.journal.count(gracePeriod > 0 ? 'close with a grace period' : 'close at once');
   process.closingSince ??= process.runMs;
   for (const call of own()) expectRefusal(world, call);

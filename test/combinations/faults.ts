@@ -1,3 +1,4 @@
+import type { Process, Stop } from './process.ts';
 import type { Delivery, Fault, Host } from './steps.ts';
 import type { World } from './world.ts';
 
@@ -7,22 +8,27 @@ import type { World } from './world.ts';
  */
 const suspendMsMin = 450;
 
+const needThreads: readonly Fault['kind'][] = ['block', 'block at grant', 'pause thread', 'end thread'];
+
 /** Causes or ends a fault. Returns a promise only if time passes, so that the next step follows in the same turn. */
 export function disturb(world: World, step: Fault): Promise<void> | undefined {
   const { cluster, journal } = world;
   switch (step.kind) {
     case 'deliver':
-      return void deliver(world, step.what);
+      deliver(world, step.what);
+      return step.endsBlocks && void resume(world, ['block']);
     case 'heal':
       return void heal(world);
     case 'resume':
       return void resume(world);
+    case 'resume threads':
+      return void resume(world, ['pause thread', 'suspend']);
     case 'restart':
       return recover(world);
     case 'split nodes':
       journal.step('the nodes are cut off from each other');
       journal.count('fault: split nodes');
-      world.wasDisturbed = true;
+      world.hadFaults = true;
       heal(world);
       cluster.partition(...cluster.nodeIds.map((id) => [id]));
       world.isPartitioned = true;
@@ -33,11 +39,13 @@ export function disturb(world: World, step: Fault): Promise<void> | undefined {
 }
 
 /** Ends all faults, and replaces the processes that have ended. */
-export function recover(world: World): Promise<void> {
+export async function recover(world: World): Promise<void> {
   heal(world);
   resume(world);
   deliver(world, 'all');
-  return world.replaceEnded();
+  // A node can start again only when its application has noticed the end of the thread.
+  if (world.processes.some(({ thread, end }) => thread?.hasEnded && end === undefined)) await world.cluster.advance(0);
+  await world.replaceEnded();
 }
 
 function disturbHost(world: World, step: Extract<Fault, { readonly host: Host }>): Promise<void> | undefined {
@@ -45,11 +53,17 @@ function disturbHost(world: World, step: Extract<Fault, { readonly host: Host }>
   const process = world.processAt(step.host);
   const { host, name } = process;
   if (process.end !== undefined || (step.kind === 'kill' && !process.isNode)) return undefined;
+  if (needThreads.includes(step.kind) && process.thread?.hasEnded !== false) return undefined;
   const detail = 'direction' in step ? ` messages ${step.direction}` : 'ms' in step ? ` by ${step.ms} ms at` : '';
   journal.step(`${step.kind}${detail} ${name}`);
   journal.count(`fault: ${step.kind}`);
-  world.wasDisturbed = true;
+  if (step.kind === 'block' || step.kind === 'block at grant') world.hadBlocks = true;
+  else world.hadFaults = true;
   switch (step.kind) {
+    case 'block at grant':
+      return void blockAtGrant(world, process);
+    case 'end thread':
+      return void endThread(world, process);
     case 'hold back':
       return void world.messages.holdBack(host, step.direction);
     case 'jump clock':
@@ -62,11 +76,36 @@ function disturbHost(world: World, step: Extract<Fault, { readonly host: Host }>
     case 'kill':
       process.resume();
       process.end = 'killed';
+      process.thread?.application.kill();
       return void cluster.kill(host);
     default:
+      if (step.kind === 'suspend' && process.isBlocked) journal.count('suspend in a block');
       process.stop(step.kind);
       return step.kind === 'suspend' ? cluster.advance(suspendMsMin) : undefined;
   }
+}
+
+function blockAtGrant({ journal }: World, process: Process): void {
+  const { thread } = process;
+  if (thread === undefined) return;
+  thread.onSubmitted = ({ kind }) => {
+    if (kind !== 'begun') return;
+    thread.onSubmitted = () => undefined;
+    journal.step(`block ${process.name}`);
+    process.stop('block');
+  };
+}
+
+function endThread({ journal, holds }: World, process: Process): void {
+  if (process.isBlocked) journal.count('thread ends in a block');
+  const noticed = (): void => {
+    process.end ??= 'killed';
+  };
+  process.thread?.crash(noticed, () => {
+    const kept = holds.find((hold) => hold.process === process && hold.isInUse);
+    if (kept !== undefined) journal.violate('hidden-loss', `${kept.name} is not lost with its thread`);
+    void process.provider.close();
+  });
 }
 
 function deliver({ journal, messages }: World, what: Delivery): void {
@@ -84,9 +123,9 @@ function heal(world: World): void {
   world.cluster.heal();
 }
 
-function resume({ journal, processes }: World): void {
-  for (const process of processes.filter(({ isStopped }) => isStopped)) {
-    journal.step(`resume ${process.name}`);
-    process.resume();
+function resume({ journal, processes }: World, stops?: readonly Stop[]): void {
+  for (const process of processes) {
+    if (stops === undefined && process.thread !== undefined) process.thread.onSubmitted = () => undefined;
+    if (process.resume(stops)) journal.step(`resume ${process.name}${stops ? ` after ${stops.join(' or ')}` : ''}`);
   }
 }

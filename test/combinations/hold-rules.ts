@@ -32,14 +32,20 @@ export function checkGrant(world: World, hold: Hold, call: Call): void {
   if (hold.mode === 'permits') checkPermits(world);
 }
 
-/** Reads `isHeld`, and checks that it may be true. A stopped process is not asked: its code cannot run. */
+/** Reads `isHeld`, and checks that it may be true. A stopped process is not asked, unless only its application is blocked. */
 export function poll(world: World, hold: Hold): boolean {
   const { journal, cluster } = world;
-  if (hold.process.isStopped || hold.handle === undefined) return false;
+  const { process } = hold;
+  if ((process.isStopped && !(process.isBlocked && process.canAct)) || hold.handle === undefined) return false;
   if (!hold.handle.isHeld) {
     if (hold.isInUse) journal.count('hold in doubt');
+    if (hold.isInUse && process.isBlocked && !world.mayLoseSession(process))
+      journal.violate('needless-loss', `${hold.name} is in doubt, although its process was only blocked`);
     return false;
   }
+  if (process.blockedMs > world.ttlMs) journal.count('held in a block beyond the TTL');
+  if (process.thread?.revoked.has(hold.token) === true)
+    journal.violate('revocation-unseen', `${hold.name} says that it is held, but its thread knows better`);
   const superseded = supersededAt(world, hold);
   if (hold.isReleased || hold.signal.aborted) journal.violate('held-after-end', `${hold.name} says that it is held`);
   if (superseded !== undefined && !mayBeForced(world, hold)) {
@@ -79,8 +85,8 @@ export function checkLoss(world: World, hold: Hold): void {
   const { journal, calls } = world;
   const reason = hold.lossReason;
   const reasons: Readonly<Record<string, boolean>> = {
-    deadline: world.wasDisturbed,
-    session: world.wasDisturbed || mayBeForced(world, hold),
+    deadline: world.mayLoseSession(hold.process),
+    session: world.mayLoseSession(hold.process) || mayBeForced(world, hold),
     overdue: calls.some(({ names, terms }) => names.includes(hold.lock) && terms.maxHold !== undefined),
     forced: mayBeForced(world, hold),
     'handed-over': mayBeForced(world, hold),

@@ -116,6 +116,7 @@ function receive(world: World, call: Call, given: Given, onLost: LossReaction | 
     journal.violate('grant-while-closing', `${call.name} is granted after the call of close`);
   }
   journal.count('grant');
+  if (call.process.thread !== undefined) journal.count('grant through a thread');
   journal.count(`grant: ${call.kind}`);
   for (const option of Object.keys(call.terms)) journal.count(`grant with ${option}`);
   if (given instanceof CompositeHandle) journal.count('grant of several locks');
@@ -155,6 +156,7 @@ function lost(world: World, hold: Hold): void {
   journal.observe(`${hold.name} is lost: ${hold.lossReason}`);
   journal.count('loss');
   journal.count(`loss: ${hold.lossReason}`);
+  if (hold.process.isBlocked) journal.count(`loss in a block: ${hold.lossReason}`);
   hold.lostAtMs = cluster.now;
   hold.over ??= journal.moment();
   // A process that runs notices these two before the cluster ends the hold.

@@ -1,4 +1,5 @@
 import { act } from './actions.ts';
+import { checkBlocked } from './block-rules.ts';
 import { end } from './ending.ts';
 import { disturb } from './faults.ts';
 import type { Journal } from './journal.ts';
@@ -28,6 +29,7 @@ export async function run(scenario: Scenario): Promise<Journal> {
     thrown(error);
   }
   journal.close();
+  for (const each of world.processes) each.resume();
   await cluster.close().catch(thrown);
   forget();
   return journal;
@@ -36,6 +38,7 @@ export async function run(scenario: Scenario): Promise<Journal> {
 /** Returns a promise only if time passes. */
 function take(world: World, step: Step): Promise<void> | undefined {
   if ('role' in step) return void act(world, step);
+  if (step.kind === 'check blocked') return checkBlocked(world);
   if (step.kind === 'wait' || step.kind === 'wait for' || step.kind === 'approach deadline') return wait(world, step);
   return disturb(world, step);
 }

@@ -4,12 +4,13 @@ import { oneOf } from './arbitraries.ts';
 import { stepsOf } from './episodes.ts';
 import type { Place, Scenario } from './steps.ts';
 import { mixedThemes } from './themes.ts';
+import { withThreads } from './thread-steps.ts';
 
 /** The scenario of a seed. */
 export function scenarioOf(seed: number): Scenario {
   const [scenario] = fc.sample(scenarios, { seed, numRuns: 1, unbiased: true });
   if (scenario === undefined) throw new Error(`seed ${seed} has no scenario`);
-  return { ...scenario, seed };
+  return withThreads({ ...scenario, seed });
 }
 
 /** A new cluster, the last level at which a hold cannot be given up as lost, and the highest one. */

@@ -13,6 +13,8 @@ export interface Scenario {
   readonly places: readonly [Place, Place, Place];
   /** Whether `isHeld` is read after each wait. Reading it can end a hold, which hides what happens otherwise. */
   readonly polls: boolean;
+  /** If it is set, most processes have a thread, and most of those this option. 0: none has the option. */
+  readonly maxEventLoopBlock?: number;
   readonly steps: readonly Step[];
 }
 
@@ -75,16 +77,23 @@ export type Delivery = 'one' | 'all' | 'all but entries' | 'lose';
 
 export type Fault =
   | { readonly kind: 'hold back'; readonly host: Host; readonly direction: Direction }
-  | { readonly kind: 'deliver'; readonly what: Delivery }
+  | { readonly kind: 'deliver'; readonly what: Delivery; readonly endsBlocks?: true }
   | { readonly kind: 'isolate' | 'pause' | 'suspend' | 'kill'; readonly host: Host }
+  /**
+   * These hit one side of a process with a thread. `block at grant` blocks the application in the turn in which it next
+   * gets a lock with `maxHold`.
+   */
+  | { readonly kind: 'block' | 'block at grant' | 'pause thread' | 'end thread'; readonly host: Host }
   | { readonly kind: 'jump clock'; readonly host: Host; readonly ms: number }
-  /** `restart` ends all faults, and replaces the processes that have ended. */
-  | { readonly kind: 'split nodes' | 'heal' | 'resume' | 'restart' };
+  /** `restart` ends all faults, and replaces the processes that have ended. `resume threads` ends no block. */
+  | { readonly kind: 'split nodes' | 'heal' | 'resume' | 'resume threads' | 'restart' };
 
 /** Steps without a wait between them happen in one turn of the event loop. */
 export type Wait =
   | { readonly kind: 'wait'; readonly ms: number }
   | { readonly kind: 'wait for'; readonly event: 'grant' | 'loss' | 'answer' }
+  /** See `checkBlocked`. */
+  | { readonly kind: 'check blocked' }
   /** Until `ms` before the newest hold of the first process would be lost. */
   | { readonly kind: 'approach deadline'; readonly ms: number };
 

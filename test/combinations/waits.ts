@@ -5,7 +5,7 @@ import type { Wait } from './steps.ts';
 import type { World } from './world.ts';
 
 /** Lets time pass, and checks the rules that depend on it. */
-export async function wait(world: World, step: Wait): Promise<void> {
+export async function wait(world: World, step: Exclude<Wait, { readonly kind: 'check blocked' }>): Promise<void> {
   const { cluster, journal } = world;
   if (step.kind === 'wait') await cluster.advance(step.ms);
   else if (step.kind === 'wait for') {

@@ -9,6 +9,7 @@ import type { Grant, Hold } from './hold.ts';
 import { Journal } from './journal.ts';
 import { Process } from './process.ts';
 import type { Host, Place, Scenario } from './steps.ts';
+import { Threads } from './threads.ts';
 
 /** The ticket of a transferable request, which is known before the request is sent. */
 export interface Ticket extends HoldTicket {
@@ -34,20 +35,24 @@ export class World {
   /** By job and slot: how often the work has begun, and whether a call has reported it as done. */
   readonly slots = new Map<string, { runs: number; isDone: boolean }>();
   isPartitioned = false;
-  /** Whether any fault so far can explain a lost session or a missing answer. */
-  wasDisturbed = false;
+  /** Whether there was any fault so far, except for blocks of applications that have a thread. */
+  hadFaults = false;
+  hadBlocks = false;
   /** After the last step, all work ends as soon as it begins. */
   isEnding = false;
   /** The newest process of each host. */
   readonly #processes = new Map<string, Process>();
   readonly #hostsOfRoles: string[];
+  readonly #threads: Threads;
   #started = 0;
 
   static async start(scenario: Scenario): Promise<World> {
     const { seed, sessionTtl, networkDelay, level } = scenario;
     const messages = new HeldMessages();
+    const threads = new Threads(scenario);
     const cluster = await TestCluster.start({
       ...checkTestClusterOptions({ seed, sessionTtl, networkDelay }),
+      wrappers: threads,
       prepare: (simulation) => {
         failIfStuck(simulation.time);
         simulation.arriving = (from, to, packet, deliver) => messages.arrive({ from, to, packet, deliver });
@@ -56,14 +61,15 @@ export class World {
       },
     });
     if (level > 1) await cluster.settle(cluster.node('a').raiseLevel());
-    return new World(scenario, cluster, messages);
+    return new World(scenario, cluster, messages, threads);
   }
 
-  private constructor(scenario: Scenario, cluster: TestCluster, messages: HeldMessages) {
+  private constructor(scenario: Scenario, cluster: TestCluster, messages: HeldMessages, threads: Threads) {
     const startedAt = cluster.now;
     this.scenario = scenario;
     this.cluster = cluster;
     this.messages = messages;
+    this.#threads = threads;
     this.journal = new Journal(() => cluster.now - startedAt);
     for (const id of cluster.nodeIds) this.#add(id, id);
     const free = this.#nodesByPart();
@@ -77,6 +83,16 @@ export class World {
 
   get ttlMs(): number {
     return this.scenario.sessionTtl;
+  }
+
+  /** Whether any fault so far can explain a missing answer. */
+  get wasDisturbed(): boolean {
+    return this.hadFaults || this.hadBlocks;
+  }
+
+  /** Whether any fault so far can explain a lost session of this process. Half a TTL is harmless even without a limit. */
+  mayLoseSession({ longestBlockMs, thread }: Process): boolean {
+    return this.hadFaults || longestBlockMs > Math.max(thread?.blockMsMax ?? 0, this.ttlMs / 2) + 1e-3;
   }
 
   get processes(): readonly Process[] {
@@ -121,7 +137,12 @@ export class World {
   }
 
   #add(host: string, name: string): string {
-    const process = new Process(this.cluster, host, name);
+    const process = new Process(this.cluster, host, name, this.#threads);
+    const { thread } = process;
+    if (thread !== undefined) {
+      this.journal.step(`${name} has a thread, and maxEventLoopBlock ${thread.blockMsMax}`);
+      thread.onKeptAlive = () => this.journal.count('heartbeat of a thread');
+    }
     this.#processes.set(host, process);
     process.provider.on('failed', ({ message }) => {
       if (process.end === undefined) this.journal.violate('exception', `${name} has stopped: ${message}`);

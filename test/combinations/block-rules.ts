@@ -1,0 +1,34 @@
+import type { Hold } from './hold.ts';
+import { poll } from './hold-rules.ts';
+import { sweepMs } from './thread-steps.ts';
+import type { World } from './world.ts';
+
+/** Blocked applications read `isHeld`, and another process asks whether the cluster has ended their holds in time. */
+export async function checkBlocked(world: World): Promise<void> {
+  const { journal, cluster } = world;
+  const holds = world.holds.filter(({ process, isEnding }) => process.isBlocked && process.canAct && !isEnding);
+  const overdue = world.hadFaults ? [] : holds.flatMap((hold) => overdueOf(world, hold) ?? []);
+  const reader = world.processes.find((each) => !each.isStopped && each.canAct && each.closingSince === undefined);
+  const answers = overdue.map(async ({ hold, rule }) => {
+    const isCurrent = await reader?.provider.verify({ name: hold.lock, token: hold.token }).catch(() => undefined);
+    if (isCurrent === true) journal.violate(rule, `the cluster still has ${hold.name}`);
+    if (isCurrent === false)
+      journal.count(rule === 'hung-holder' ? 'hung holder loses its lock' : 'maxHold in a block');
+  });
+  await cluster.settle(Promise.all(answers));
+  for (const hold of holds) poll(world, hold);
+}
+
+/** The rule by which the cluster must have ended this hold of a blocked application by now, if there is one. */
+function overdueOf(
+  { cluster, ttlMs }: World,
+  hold: Hold,
+): { readonly hold: Hold; readonly rule: 'hung-holder' | 'unreported-start' } | undefined {
+  const { process, call, grantedAtMs } = hold;
+  const { maxHold = Number.POSITIVE_INFINITY, reentrant, localHandOff, transfer } = call.terms;
+  if (transfer !== undefined) return undefined;
+  const isOwn = reentrant === undefined && localHandOff === undefined;
+  if (isOwn && cluster.now >= grantedAtMs + maxHold + sweepMs) return { hold, rule: 'unreported-start' };
+  const limitMs = Math.max(process.thread?.blockMsMax ?? 0, sweepMs);
+  return process.blockedMs >= limitMs + ttlMs - 1e-3 ? { hold, rule: 'hung-holder' } : undefined;
+}
