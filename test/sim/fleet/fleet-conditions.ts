@@ -35,7 +35,10 @@ export type Fault = keyof typeof faultShares;
 const faults = Object.keys(faultShares).filter((name): name is Fault => name in faultShares);
 
 /** All that `--without` can switch off. */
-export const fleetFaults: readonly string[] = [...operations, ...faults];
+export const fleetFaults: readonly string[] = [...operations, ...faults, 'threads'];
+
+/** Seeds up to this one have no threads, because tests and mutants rely on their exact runs. */
+const pinnedSeedsMax = 40;
 
 /**
  * What a platform waits for before it goes on. `readyz`: the health check. The others also wait until a voter says that it
@@ -47,6 +50,8 @@ export type Gate = 'readyz' | 'role' | 'status';
 export interface FleetConditions {
   readonly fleet: FleetOptions;
   readonly clients: number;
+  /** Whether the connections of the clients are in threads. Either side is then paused during the faults. */
+  readonly hasThreads: boolean;
   /** In their order. They come before all faults. */
   readonly operations: readonly Operation[];
   readonly gate: Gate;
@@ -78,6 +83,7 @@ export function conditionsOf(seed: number, without: readonly string[]): FleetCon
   return {
     fleet,
     clients: stream.pick([1, 2, 2, 3]),
+    hasThreads: seed > pinnedSeedsMax && !without.includes('threads') && new RandomStream(seed, 'threads').chance(0.4),
     operations: drawnOperations.filter((operation) => !without.includes(operation)),
     gate: stream.pick<Gate>(['readyz', 'readyz', 'role', 'status']),
     probeMs: stream.pick([5, 20, 100, 1_000]),

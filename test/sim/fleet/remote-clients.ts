@@ -3,6 +3,7 @@ import type { Failure } from '../../../src/gateway/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
 import { SessionPool } from '../../../src/session/session-pool.ts';
 import { NodeClock, RandomStream } from '../../../src/testing/index.ts';
+import { SimulatedThread } from '../../thread/simulated-thread.ts';
 import { Violation } from '../violation.ts';
 import { dialOf } from './fleet-dial.ts';
 import type { FleetSimulation } from './fleet-simulation.ts';
@@ -17,15 +18,17 @@ export class RemoteClient implements LockUser {
   readonly clock: NodeClock;
   readonly pool: SessionPool;
   readonly gateway: RemoteGateway;
+  /** If there is one, `gateway` is in it, and `clock` is that of the application. */
+  readonly thread: SimulatedThread | undefined;
   isAlive = true;
   /** No node has served it in time, so `connect` has rejected. */
   hasFailedToConnect = false;
 
-  constructor({ cluster, founders }: FleetSimulation, name: string, ttlMs: number) {
-    const { random } = cluster;
-    const clock = new NodeClock(cluster.time);
+  /** `blockMsMax`: the option `maxEventLoopBlock`, or 0 for a thread without it. Undefined: no thread. */
+  constructor({ cluster, founders, journal }: FleetSimulation, name: string, ttlMs: number, blockMsMax?: number) {
+    const { random, time } = cluster;
+    const clock = new NodeClock(time);
     this.name = name;
-    this.clock = clock;
     this.gateway = new RemoteGateway({
       endpoints: Object.values(founders),
       clock,
@@ -40,7 +43,18 @@ export class RemoteClient implements LockUser {
     });
     const { gateway } = this;
     const stoppedBy = (): Failure | undefined => gateway.dismissal;
-    this.pool = new SessionPool({ gateway, clock, random, ttlMs, label: name, isHome: false, stoppedBy });
+    const direct = { gateway, clock, stoppedBy };
+    const thread =
+      blockMsMax === undefined ? undefined : new SimulatedThread({ ...direct, time, ttlMs, blockMsMax, leadMs: 700 });
+    if (thread !== undefined) thread.onKeptAlive = () => journal.count('heartbeats of threads');
+    const relayed = thread && {
+      gateway: thread.gateway,
+      clock: thread.gateway.clock,
+      stoppedBy: () => thread.gateway.stoppedBy,
+    };
+    this.thread = thread;
+    this.clock = thread?.application ?? clock;
+    this.pool = new SessionPool({ ...(relayed ?? direct), random, ttlMs, label: name, isHome: false });
     const timer = clock.after(readyTimeoutMs, () => {
       this.hasFailedToConnect = true;
     });
@@ -48,13 +62,14 @@ export class RemoteClient implements LockUser {
   }
 
   get clusterId(): string | undefined {
-    return this.gateway.clusterId;
+    return (this.thread ?? this).gateway.clusterId;
   }
 
   kill(): void {
     this.isAlive = false;
     this.gateway.close();
     this.clock.kill();
+    this.thread?.clock.kill();
   }
 }
 
@@ -68,11 +83,14 @@ export class RemoteClients {
   readonly #fleet: FleetSimulation;
   readonly #stream: RandomStream;
   readonly #running = new Map<string, Running>();
+  /** Undefined if the clients have no threads. */
+  readonly #threads: RandomStream | undefined;
   #started = 0;
 
-  constructor(fleet: FleetSimulation) {
+  constructor(fleet: FleetSimulation, hasThreads: boolean) {
     this.#fleet = fleet;
     this.#stream = new RandomStream(fleet.options.seed, 'remote clients of a fleet');
+    this.#threads = hasThreads ? new RandomStream(fleet.options.seed, 'threads of clients') : undefined;
     fleet.watch(() => this.#restartRefused());
   }
 
@@ -99,11 +117,36 @@ export class RemoteClients {
     this.#start(`c${this.#started}`);
   }
 
+  /** Blocks applications or pauses their threads, one at a time, until the returned function is called. */
+  pauseSides(): () => void {
+    const { cluster, journal, options } = this.#fleet;
+    const stream = this.#threads;
+    if (stream === undefined) return () => undefined;
+    let paused: NodeClock | undefined;
+    const pause = (): void => {
+      const { name, thread } = stream.pick([...this.#running.values()]).client;
+      const isBlock = stream.chance(0.75);
+      const ms = options.ttlMs * stream.logUniform(0.2, 8);
+      journal.count(isBlock ? 'blocked applications' : 'paused threads', `${name} for ${(ms / 1_000).toFixed(1)} s`);
+      paused = isBlock ? thread?.application : thread?.clock;
+      paused?.pause();
+      timer = cluster.time.at(ms, () => {
+        paused?.unpause();
+        timer = cluster.time.at(stream.exponential(3_000), pause);
+      });
+    };
+    let timer = cluster.time.at(stream.exponential(3_000), pause);
+    return () => {
+      timer.cancel();
+      paused?.unpause();
+    };
+  }
+
   #start(name: string): void {
     const fleet = this.#fleet;
     const stream = this.#stream;
     const { ttlMs, locks } = fleet.options;
-    const client = new RemoteClient(fleet, name, ttlMs);
+    const client = new RemoteClient(fleet, name, ttlMs, this.#threads?.pick([0, 2 * ttlMs, 6 * ttlMs]));
     const habits: Habits = {
       lock: () => `lock ${stream.int(1, locks)}`,
       thinkMs: () => stream.exponential(3_000),

@@ -23,7 +23,7 @@ export function simulateFleet(seed: number, options: SeedOptions): SeedResult {
   const drawn = conditionsOf(seed, options.without);
   const conditions = { ...drawn, faultsMs: options.safetyMs ?? drawn.faultsMs };
   const fleet = new FleetSimulation(conditions.fleet);
-  const clients = new RemoteClients(fleet);
+  const clients = new RemoteClients(fleet, conditions.hasThreads);
   let failure: SeedResult['failure'];
   try {
     runPhases(fleet, clients, conditions);
@@ -54,7 +54,9 @@ function runPhases(fleet: FleetSimulation, clients: RemoteClients, conditions: F
     platform.end();
   }
   const faults = new FleetFaults(fleet, conditions, () => clients.names);
+  const endPauses = clients.pauseSides();
   fleet.run(conditions.faultsMs, undefined, 1_000);
+  endPauses();
   faults.end();
   if (conditions.faults.includes('bare-majority')) serveWithBareMajority(fleet);
   recover(fleet, clients);

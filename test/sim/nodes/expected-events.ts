@@ -61,6 +61,8 @@ export const expectedEvents: readonly CountedEvent[] = [
   'avoided leaderships',
   'leaderships that nobody takes',
   'grants asked before readiness',
+  'heartbeats of threads',
+  'blocked applications',
 ];
 
 /** Events that must occur at least once in a search of 1,000 seeds. */
@@ -88,4 +90,6 @@ export const rareEvents: readonly CountedEvent[] = [
   'lost packets',
   'repeated packets',
   'broken streams',
+  'paused threads',
+  'revocations behind a blocked loop',
 ];

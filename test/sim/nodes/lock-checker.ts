@@ -19,6 +19,8 @@ export interface HolderProcess {
   /** The total time for which the machine was suspended, in milliseconds. */
   readonly sleptMs: number;
   readonly clock: Pick<NodeClock, 'now' | 'frozenSince'>;
+  /** `revoked`: the tokens whose revocations its thread has sent to it. */
+  readonly thread?: { readonly revoked: ReadonlySet<number> } | undefined;
 }
 
 /** A hold that a process has received. */
@@ -262,11 +264,23 @@ export class LockChecker implements HoldEvents {
     }
   }
 
-  /** Checks O1 and O10 for one lock or for all. */
+  /** O15: a holder knows of each revocation that its thread has sent, even if its event loop is blocked. */
+  #checkRevocationSeen({ hold, by, knowsLoss }: Claim): void {
+    if (knowsLoss || !by.isAlive || by.isAsleep || by.thread?.revoked.has(hold.token) !== true) return;
+    if (by.isStopped) this.#checker.count('revocations behind a blocked loop');
+    this.#checker.assert(
+      !hold.isHeld,
+      'O15',
+      () => `${by.name} holds ${hold.name} (${hold.token}) after its revocation`,
+    );
+  }
+
+  /** Checks O1, O10 and O15 for one lock or for all. */
   check(only?: string): void {
     if (!this.#isBounded) return;
     for (const [name, claims] of this.#claims) {
       if (only !== undefined && only !== name) continue;
+      for (const claim of claims) this.#checkRevocationSeen(claim);
       for (const { hold, by, knowsLoss } of claims) {
         const isOver = !knowsLoss || !hold.isHeld;
         this.#checker.assert(

@@ -8,6 +8,7 @@ import { requestChange } from './member-requests.ts';
 import type { Recurring } from './node-conditions.ts';
 import { injected, type NodeSimulation } from './node-simulation.ts';
 import { readmit } from './readmission.ts';
+import { pauseSides } from './threads.ts';
 
 const flapsMax = 5;
 
@@ -66,6 +67,7 @@ export class NodeNemesis {
     cutConnections(this.#simulation, () => this.#isOver);
     blockDialling(this.#simulation, () => this.#isOver);
     freezeMachines(this.#simulation, () => this.#isOver);
+    pauseSides(this.#simulation, () => this.#isOver);
     this.#endMoves = moveClients(this.#simulation);
   }
 
@@ -90,7 +92,10 @@ export class NodeNemesis {
     stallUntil.clear();
     for (const disk of cluster.disks.values()) disk.mend();
     for (const process of cluster.processes.values()) if (process.isAlive) process.clock.resume();
-    for (const worker of this.#simulation.workers.values()) worker.clock.resume();
+    for (const { clock, thread } of this.#simulation.workers.values()) {
+      clock.resume();
+      thread?.clock.resume();
+    }
   }
 
   /** After the faults, restarts a node that is down, is stopping, has stopped by itself, or runs an earlier version. */

@@ -24,6 +24,7 @@ import { NodeObserver } from './node-observer.ts';
 import { OldCopies } from './old-copies.ts';
 import { throughCodec } from './packets.ts';
 import { TableChecker } from './table-checker.ts';
+import { mayUseThread } from './threads.ts';
 import type { Ticket } from './transfer-worker.ts';
 import { VersionChanges } from './version-changes.ts';
 import { WatchedStore } from './watched-store.ts';
@@ -202,13 +203,14 @@ export class NodeSimulation {
     const process = cluster.processes.get(nodeId);
     this.trace(nodeId, 'starts');
     this.#observeHeartbeats(nodeId, runtime);
-    const connection = {
+    const connection = mayUseThread(this, {
       name: nodeId,
       gateway: runtime,
       clock: cluster.clock(nodeId),
       isHome: true,
       isAlive: () => process?.isAlive === true && process.failures.length === 0,
-    };
+    });
+    this.workers.get(nodeId)?.thread?.application.kill();
     const worker = new Worker(this, connection);
     this.workers.set(nodeId, worker);
     worker.start();
@@ -231,7 +233,9 @@ export class NodeSimulation {
 
   forgetWorker(nodeId: string): void {
     const worker = this.workers.get(nodeId);
-    if (worker !== undefined) this.lockChecker.died(worker);
+    if (worker === undefined) return;
+    worker.thread?.application.kill();
+    this.lockChecker.died(worker);
   }
 
   count(event: CountedEvent): void {
@@ -320,7 +324,7 @@ export class NodeSimulation {
     const { gateway, clock } = this.cluster.connect(name, rate, route);
     this.gateways.push(gateway);
     if (route.endpoints === undefined) this.directGateways.push(gateway);
-    const worker = new Worker(this, { name, gateway, clock, isHome: false, isAlive: () => true });
+    const worker = new Worker(this, mayUseThread(this, { name, gateway, clock, isHome: false, isAlive: () => true }));
     this.workers.set(name, worker);
     worker.start();
   }

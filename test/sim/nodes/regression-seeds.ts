@@ -7,7 +7,7 @@ export interface NodeRegression extends NodeOverrides {
   readonly found: string;
 }
 
-/** These seeds were found without the faults in `memberFaults`, so they run without them. */
+/** These seeds were found without threads and the faults in `memberFaults`, so they run without them. */
 export const nodeRegressions: readonly NodeRegression[] = [
   {
     seed: 20235,

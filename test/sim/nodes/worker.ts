@@ -7,6 +7,7 @@ import type { AskPosition } from '../../../src/session/requests/reply-handler.ts
 import { SessionPool } from '../../../src/session/session-pool.ts';
 import { type NodeClock, RandomStream } from '../../../src/testing/index.ts';
 import { type AcquireSpec, acquireParams } from '../../acquire-params.ts';
+import type { SimulatedThread } from '../../thread/simulated-thread.ts';
 import { ElectionWorker } from './election-worker.ts';
 import type { Claim, HolderProcess } from './lock-checker.ts';
 import type { NodeSimulation } from './node-simulation.ts';
@@ -23,6 +24,8 @@ export interface WorkerConnection {
   /** Whether the worker runs in the process of a node. */
   readonly isHome: boolean;
   readonly isAlive: () => boolean;
+  /** If there is one, `gateway` and `clock` are those of the application. */
+  readonly thread?: SimulatedThread;
 }
 
 /** Time between attempts after the faults. */
@@ -65,7 +68,7 @@ export class Worker implements HolderProcess {
     this.#generator = new RequestGenerator(simulation.conditions.kinds, streams);
     this.#pool = new SessionPool({
       gateway: connection.gateway,
-      clock: connection.clock,
+      clock: connection.thread?.gateway.clock ?? connection.clock,
       random: simulation.cluster.random,
       ttlMs: ttl,
       label: connection.name,
@@ -93,6 +96,10 @@ export class Worker implements HolderProcess {
 
   get clock(): NodeClock {
     return this.#connection.clock;
+  }
+
+  get thread(): SimulatedThread | undefined {
+    return this.#connection.thread;
   }
 
   /** Whether the worker is a remote client. */

@@ -9,7 +9,8 @@ it.each(nodeRegressions)(
   'seed $seed of whole nodes passes; it once found $found',
   { timeout: 3_600_000 },
   ({ seed, found: _, ...overrides }) => {
-    const outcome = simulateNodes(seed, { ...overrides, without: [...(overrides.without ?? []), ...memberFaults] });
+    const without = [...(overrides.without ?? []), ...memberFaults, 'threads' as const];
+    const outcome = simulateNodes(seed, { ...overrides, without });
 
     expectSound(seed, outcome, { shrinks: true });
     expect(outcome.steps).toBeGreaterThan(0);
