@@ -9,6 +9,7 @@ import {
   keepProcessAlive,
   limitOpening,
   messageOf,
+  repeat,
   systemClock,
   systemRandom,
 } from '../../platform/index.ts';
@@ -167,7 +168,7 @@ export class SharedNode {
 
   /** Returns how long to wait before the next attempt. */
   async #attempt(): Promise<number> {
-    const { dataDir, application } = this.#settings;
+    const { dataDir } = this.#settings;
     const sinceMs = this.#clock.now() - this.#triedAt;
     const host = sinceMs < trustMs ? await readHostRecord(dataDir) : undefined;
     // After a restart of a container, this process often has the id of the former host.
@@ -177,8 +178,7 @@ export class SharedNode {
       return sinceMs < pauseMs.max ? pause() / 4 : pause();
     }
     this.#triedAt = this.#clock.now();
-    const attempt = application?.lockDirectory;
-    const lock = await lockDataDir(dataDir, { waitMs: 0, attempt }).catch((error: unknown) => {
+    const lock = await this.#lock().catch((error: unknown) => {
       if (error instanceof StorageError && error.code === 'DATA_DIR_IN_USE') return error;
       throw error;
     });
@@ -191,6 +191,27 @@ export class SharedNode {
     if (this.#isOver) await lock.close();
     else await this.#host(lock);
     return 0;
+  }
+
+  /**
+   * Makes one attempt. A thread asks its application, which may be blocked. If another process takes over meanwhile, the
+   * heartbeats of this one must reach it.
+   */
+  async #lock(): Promise<DirectoryLock> {
+    const { dataDir, application } = this.#settings;
+    let isWaiting = true;
+    const followOther = async (): Promise<void> => {
+      const host = await readHostRecord(dataDir);
+      if (host !== undefined && isWaiting && !this.#isOver && this.#refuse === undefined) this.#follow(host);
+    };
+    // The next attempt meets the same error, and reports it.
+    const looking = application && repeat(this.#clock, pauseMs.max, () => followOther().catch(() => undefined));
+    try {
+      return await lockDataDir(dataDir, { waitMs: 0, attempt: application?.lockDirectory });
+    } finally {
+      isWaiting = false;
+      looking?.cancel();
+    }
   }
 
   async #host(lock: DirectoryLock): Promise<void> {
