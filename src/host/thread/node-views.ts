@@ -32,8 +32,10 @@ export class NodeViews {
   };
   #status: NodeStatus | undefined;
   #figures: (NodeFigures & HostFigures) | undefined;
-  #asked = 0;
-  #answered = 0;
+  /** The thread sends its first view without a question. */
+  #isAnswerDue = true;
+  #received = 0;
+  #isLastReceived = false;
   /** The latest answer, until it is outdated. */
   #fresh: { readonly withFigures: boolean; readonly until: number } | undefined;
   #isClosed = false;
@@ -55,13 +57,16 @@ export class NodeViews {
 
   /** See `ApplicationCalls`. */
   readonly report: ApplicationCalls['report'] = (status, durations) => {
-    this.#status = status;
+    if (this.#isClosed) return;
+    this.#collect();
+    if (!this.#isLastReceived) this.#status = status;
     for (const [name, ms] of durations) this.#histograms[name].announce(ms);
   };
 
   /** The thread is gone, so the values stay as they are. `failure`: why, unless the node was closed. */
   close(failure: Failure | undefined): void {
     if (this.#isClosed) return;
+    this.#collect();
     this.#isClosed = true;
     const role = failure !== undefined || this.#status?.role === 'failed' ? 'failed' : 'stopped';
     this.#status &&= { ...this.#status, role, leader: undefined, reason: failure?.text ?? this.#status.reason };
@@ -72,12 +77,12 @@ export class NodeViews {
     const fresh = this.#fresh;
     if (fresh !== undefined && (fresh.withFigures || !withFigures) && systemClock.now() < fresh.until) return;
     // A thread that still owes an answer is not waited for again.
-    if (this.#isClosed || !this.#collect()) return;
-    this.#asked += 1;
+    if (this.#isClosed || !this.#collect() || this.#isLastReceived) return;
+    this.#isAnswerDue = true;
     this.#deps.ask(withFigures);
     const until = systemClock.now() + waitMsMax;
     while (!this.#collect() && systemClock.now() < until) {
-      Atomics.wait(this.#deps.count, 0, this.#answered | 0, until - systemClock.now());
+      Atomics.wait(this.#deps.count, 0, this.#received | 0, until - systemClock.now());
     }
     this.#fresh = { withFigures, until: systemClock.now() + freshMs };
     void Promise.resolve().then(() => {
@@ -85,16 +90,18 @@ export class NodeViews {
     });
   }
 
-  /** Reads the open answer if it has come. Returns whether none is open. */
+  /** Reads the views that have come. Returns whether no answer is due. */
   #collect(): boolean {
-    const view: NodeView | undefined = receiveMessageOnPort(this.#deps.port)?.message;
-    if (view !== undefined) {
-      const { status, figures } = view;
-      this.#answered += 1;
+    const { port } = this.#deps;
+    for (let next = receiveMessageOnPort(port); next !== undefined; next = receiveMessageOnPort(port)) {
+      const { isLast, status, figures }: NodeView = next.message;
+      this.#received += 1;
+      this.#isAnswerDue = false;
+      this.#isLastReceived = isLast;
       this.#status = status;
       if (figures !== undefined || status === undefined)
         this.#figures = figures && unpackFigures(figures, this.#histograms);
     }
-    return this.#answered === this.#asked;
+    return !this.#isAnswerDue;
   }
 }

@@ -35,7 +35,10 @@ export interface ThreadHostSettings {
 }
 
 /** How much longer than the node the thread may take to end, before it is terminated. Milliseconds. */
-const exitMs = 1_500;
+const exitMs = 1_000;
+
+/** How long `close` then waits for its end, so that the directory is free afterwards. Milliseconds. */
+const terminationMs = 1_000;
 
 const closed: Failure = { code: 'SHUTTING_DOWN', text: 'this node or client is closed' };
 
@@ -171,17 +174,23 @@ export class ThreadHost implements NodeEnvironment {
 
   async #shutDown(leftMs: number): Promise<void> {
     this.#calls.tell('shutDown', leftMs);
-    await new Promise<void>((resolve) => {
-      const timer = systemClock.after(leftMs + exitMs, () => {
-        this.#disconnect(undefined);
-        this.#worker.unref();
-        // A write that hangs delays the end of the thread, and so the release of the directory.
-        void this.#worker.terminate();
-        resolve();
-      });
-      void this.#ended.then(() => resolve(timer.cancel()));
-    });
+    if (!(await this.#endsWithin(leftMs + exitMs))) {
+      this.#disconnect(undefined);
+      void this.#worker.terminate();
+      // A write that hangs delays the end of the thread, and so the release of the directory.
+      if (!(await this.#endsWithin(terminationMs))) this.#worker.unref();
+    }
     this.#release();
+  }
+
+  #endsWithin(ms: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      const timer = systemClock.after(ms, () => resolve(false));
+      void this.#ended.then(() => {
+        timer.cancel();
+        resolve(true);
+      });
+    });
   }
 
   #applicationCalls({ logger, discover }: ThreadHostSettings): ApplicationCalls {
@@ -190,7 +199,7 @@ export class ThreadHost implements NodeEnvironment {
         this.#hasStarted = true;
       },
       log: (logLevel, context, text) => logger[logLevel](context, text),
-      warn: ({ message, name, detail }) => process.emitWarning(message, { type: name, ...(detail ? { detail } : {}) }),
+      warn: ({ message, name, code, detail }) => process.emitWarning(message, { type: name, code, detail }),
       publishRole: (message) => roleChannel.publish(message),
       report: (status, durations) => this.views.report(status, durations),
       lock: (dataDir) => this.#locks.lock(dataDir),

@@ -33,8 +33,13 @@ export interface ThreadTask {
   readonly viewCount: Int32Array;
 }
 
-/** The node in the thread at one moment. The fields are undefined if there is none, or if they were not asked for. */
+/**
+ * The node in the thread at one moment. Its fields are undefined if there is none, or if they were not asked for. The thread
+ * also sends one without a question when it has opened, and when it has closed.
+ */
 export interface NodeView {
+  /** The thread answers no more questions. */
+  readonly isLast: boolean;
   readonly status: NodeStatus | undefined;
   readonly figures: PackedFigures | undefined;
 }
@@ -58,7 +63,7 @@ export interface ApplicationCalls {
   /** The program of the thread has begun. */
   started(): void;
   log(logLevel: keyof Logger, context: object, text: string): void;
-  warn(warning: Error & { readonly detail?: string }): void;
+  warn(warning: Error & { readonly code?: string; readonly detail?: string }): void;
   publishRole(message: RoleMessage): void;
   /** The present status, and the durations that the histograms have counted since the last call. */
   report(status: NodeStatus | undefined, durations: readonly (readonly [HistogramName, number])[]): void;

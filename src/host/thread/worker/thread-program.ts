@@ -32,7 +32,7 @@ export class ThreadProgram {
     const own: ThreadCalls = {
       open: () => this.#open(),
       abort: () => this.#opening.abort(),
-      view: (withFigures) => this.#view(withFigures),
+      view: (withFigures) => this.#view({ withFigures, isLast: false }),
       drain: () => this.#hosted?.drain?.(),
       retire: () => this.#hosted?.retire?.(),
       reload: async () => await this.#hosted?.reload?.(),
@@ -61,6 +61,7 @@ export class ThreadProgram {
       metrics: (format) => this.#metrics(format),
     });
     this.#relay.serve(this.#hosted);
+    this.#view({ withFigures: true, isLast: false });
     this.#report();
   }
 
@@ -81,11 +82,12 @@ export class ThreadProgram {
     this.#reports.send(this.#hosted?.node());
   }
 
-  #view(withFigures: boolean): void {
+  #view({ withFigures, isLast }: { readonly withFigures: boolean; readonly isLast: boolean }): void {
     const { viewPort, viewCount } = this.#task;
     const node = this.#hosted?.node();
     const figures = withFigures ? node?.figures() : undefined;
-    viewPort.postMessage({ status: node?.status(), figures: figures && packFigures(figures) } satisfies NodeView);
+    const view: NodeView = { isLast, status: node?.status(), figures: figures && packFigures(figures) };
+    viewPort.postMessage(view);
     Atomics.add(viewCount, 0, 1);
     Atomics.notify(viewCount, 0);
   }
@@ -109,6 +111,7 @@ export class ThreadProgram {
   /** With its ports closed, the thread ends by itself when the store has finished its last write. */
   async #shutDown(leftMs: number): Promise<void> {
     await this.#hosted?.shutDown(leftMs);
+    this.#view({ withFigures: true, isLast: true });
     this.#report();
     this.#relay.flush();
     for (const port of [this.#task.gatewayPort, this.#task.viewPort, this.#parent]) port.close();
