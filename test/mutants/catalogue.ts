@@ -14,6 +14,7 @@ import { optionMutants } from './api/option-mutants.ts';
 import { sessionMutants } from './api/session-mutants.ts';
 import { sharingMutants } from './api/sharing-mutants.ts';
 import { sideMutants } from './api/side-mutants.ts';
+import { threadHostMutants } from './api/thread-host-mutants.ts';
 import { threadMutants } from './api/thread-mutants.ts';
 import { tickMutants } from './api/tick-mutants.ts';
 import { addressMutants } from './cluster/address-mutants.ts';
@@ -77,6 +78,7 @@ export const catalogue: readonly Mutant[] = [
   ...dashboardMutants,
   ...backupMutants,
   ...sharingMutants,
+  ...threadHostMutants,
   ...tickMutants,
   ...adapterMutants,
   ...threadMutants,

@@ -40,10 +40,10 @@ const root = new URL('../../..', import.meta.url).pathname;
 
 const lastKillers = new LastKillers(root);
 
-/** Whether a test starts processes, which run the built package or its modules. */
+/** Whether a test starts processes or threads, which run the built package or its modules. */
 const runsBuiltFiles = (path: string): boolean =>
   path.startsWith('test/e2e/') ||
-  (path.endsWith('.ts') && readFileSync(join(root, path), 'utf8').includes('dist/unbundled'));
+  (path.endsWith('.ts') && /dist\/unbundled|\.\/threads\.ts/.test(readFileSync(join(root, path), 'utf8')));
 
 const needsBuild = ({ killer }: Mutant): boolean => killer.tests.some(runsBuiltFiles);
 

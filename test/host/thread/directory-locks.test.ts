@@ -1,0 +1,52 @@
+import { execFileSync } from 'node:child_process';
+import { closeSync, openSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { Holdfast } from '../../../src/index.ts';
+import { closedAfterTest, freeAddress, freshDirectory, openNode, whileBlocked, withFaults } from './threads.ts';
+
+/** Waits until the port of the node is closed, and then for its directory. */
+const openAfterItsEnd = `
+  const isListening = () => fetch('http://' + given.healthListen + '/livez').then(() => true, () => false);
+  while (await isListening()) await new Promise((resolve) => setTimeout(resolve, 25));
+  const node = await Holdfast.open({ dataDir: given.dataDir, dataDirTimeout: 500 }).catch((error) => error);
+  console.log(node.code ?? 'opened');
+  process.exit(0);`;
+
+describe('the data directory of a thread that has died', () => {
+  it.each([
+    ['node', (options: { readonly dataDir: string }) => Holdfast.open(options)],
+    ['shared node', (options: { readonly dataDir: string }) => Holdfast.open({ ...options, shared: true })],
+  ])('stays locked while the application of a %s is blocked, and is free afterwards', async (_kind, open) => {
+    const options = { dataDir: await freshDirectory(), healthListen: await freeAddress(), thread: true };
+    const { provider, inject } = await withFaults(() =>
+      closedAfterTest<Awaited<ReturnType<typeof open>>>(open(options)),
+    );
+    const handle = await provider.acquireLock('job');
+
+    inject('throw');
+
+    expect(whileBlocked(openAfterItsEnd, options)).toBe('DATA_DIR_IN_USE');
+    // Nobody has closed the provider.
+    await openNode({ dataDir: options.dataDir, dataDirTimeout: 20_000, thread: false });
+    expect(handle.isHeld).toBe(false);
+  });
+
+  it('stays locked as long as an access to the disk is under way, also after close', async () => {
+    const folder = await freshDirectory();
+    const [dataDir, pipe] = [join(folder, 'data'), join(folder, 'pipe')];
+    execFileSync('mkfifo', [pipe]);
+    const { provider: node, inject } = await withFaults(() => openNode({ dataDir, closeTimeout: 0 }));
+    inject('wait for the disk', pipe);
+    inject('throw');
+    await node.whenFailed();
+    await node.close();
+
+    const early = await openNode({ dataDir, thread: false }).catch((error: unknown) => error);
+    const otherEnd = openSync(pipe, 'r+');
+    onTestFinished(() => closeSync(otherEnd));
+
+    expect(early).toMatchObject({ code: 'DATA_DIR_IN_USE', message: expect.stringContaining('this process already') });
+    await openNode({ dataDir, dataDirTimeout: 20_000, thread: false });
+  });
+});

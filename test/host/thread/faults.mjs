@@ -1,0 +1,22 @@
+// Runs first in a thread, and lets it fail when the test says so.
+import { open } from 'node:fs';
+import { BroadcastChannel } from 'node:worker_threads';
+
+const faults = {
+  throw() {
+    throw new Error('a bug in the thread');
+  },
+  exit: () => process.exit(7),
+  spin() {
+    for (;;);
+  },
+  'fill the heap'() {
+    for (let list; ; ) list = [list, new Array(1_000).fill(0)];
+  },
+  /** Opening a named pipe hangs like a write to a broken disk, until someone opens its other end. */
+  'wait for the disk': (pipe) => open(pipe, 'r', () => undefined),
+};
+
+const orders = new BroadcastChannel('faults');
+orders.onmessage = ({ data: [fault, argument] }) => faults[fault](argument);
+orders.unref();

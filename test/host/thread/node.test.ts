@@ -1,0 +1,135 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  AggregationTemporality,
+  InMemoryMetricExporter,
+  MeterProvider,
+  PeriodicExportingMetricReader,
+} from '@opentelemetry/sdk-metrics';
+import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { Holdfast, type HoldfastNode } from '../../../src/index.ts';
+import { instrument } from '../../../src/metrics/opentelemetry.ts';
+import { quick, temporaryDirectory } from '../../api/real-cluster.ts';
+import { until } from '../../e2e/waiting.ts';
+import { blockUntil, freeAddress, freshDirectory, metricIn, openNode, recordingLogger } from './threads.ts';
+
+describe('a node in a thread', () => {
+  const { logger, lines } = recordingLogger();
+  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+  let healthListen: string;
+  let node: HoldfastNode;
+  beforeAll(async () => {
+    directory = await temporaryDirectory();
+    healthListen = await freeAddress();
+    const files = { dataDir: join(directory.path, 'data'), journal: join(directory.path, 'journal') };
+    node = await Holdfast.open({ ...quick, ...files, healthListen, logger, thread: true, maxEventLoopBlock: 60_000 });
+  });
+  afterAll(async () => {
+    await node.close();
+    await directory[Symbol.asyncDispose]();
+  });
+
+  it('has a synchronous status and metrics that advance without a turn of the event loop', async () => {
+    await node.createLock('first').use(() => undefined);
+    const { appliedIndex } = await node.inspect('first');
+
+    const acquiring = node.acquireLock('second');
+    blockUntil(() => node.status().appliedIndex > appliedIndex);
+    blockUntil(() => Number(metricIn(node.metrics(), 'holdfast_node_log_applied_index')) > appliedIndex);
+
+    expect(node.status().role).toBe('leader');
+    await (await acquiring).release();
+  });
+
+  it('writes to the logger of the application, with the context of each line', () => {
+    const context = expect.objectContaining({ dataDir: join(directory.path, 'data'), pid: process.pid });
+
+    expect(lines).toContainEqual({ logLevel: 'info', text: 'node node starts', context });
+  });
+
+  it('writes its journal', async () => {
+    await until('a line', () => readFileSync(join(directory.path, 'journal'), 'utf8').startsWith('{"ev":"'));
+  });
+
+  it('serves the metrics of the node and of the locks of the application together', async () => {
+    await using _held = await node.acquireLock('measured');
+
+    await until('all metrics', async () => {
+      const page = await (await fetch(`http://${healthListen}/metrics`)).text();
+      return page.includes('holdfast_acquire_duration_seconds_count') && page.includes('holdfast_node_is_leader');
+    });
+  });
+
+  it('gives spans and the durations of its histograms to OpenTelemetry', async () => {
+    const [spans, metrics] = [
+      new InMemorySpanExporter(),
+      new InMemoryMetricExporter(AggregationTemporality.CUMULATIVE),
+    ];
+    const reader = new PeriodicExportingMetricReader({ exporter: metrics, exportIntervalMillis: 3_600_000 });
+    const meter = new MeterProvider({ readers: [reader] }).getMeter('test');
+    const tracer = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(spans)] }).getTracer('test');
+    onTestFinished(instrument(node, { meter, tracer }));
+    const wanted = ['disk_write_duration', 'event_loop_delay', 'application_loop_delay'];
+
+    await node.createLock('traced').use(() => undefined);
+
+    expect(spans.getFinishedSpans()).toHaveLength(2);
+    await until('a duration in each histogram', async () => {
+      await reader.forceFlush();
+      const all = metrics.getMetrics().flatMap(({ scopeMetrics }) => scopeMetrics.flatMap((scope) => scope.metrics));
+      const names = all.filter(({ dataPoints }) => dataPoints.length > 0).map(({ descriptor }) => descriptor.name);
+      return wanted.every((name) => names.includes(`holdfast.node.${name}`));
+    });
+  });
+
+  it('is not ready after drain, and still serves', async () => {
+    const readiness = async (): Promise<number> => (await fetch(`http://${healthListen}/readyz`)).status;
+    await until('200', async () => (await readiness()) === 200);
+
+    node.drain();
+
+    await until('503', async () => (await readiness()) === 503);
+    expect(await node.createLock('drained').use(() => 'served')).toBe('served');
+  });
+});
+
+it('a node in a thread publishes its roles, and close ends the thread and frees the directory', async () => {
+  const roles: unknown[] = [];
+  const record = (message: unknown): void => void roles.push(message);
+  subscribe('holdfast:role', record);
+  onTestFinished(() => void unsubscribe('holdfast:role', record));
+  const options = { dataDir: await freshDirectory(), nodeId: 'published', closeTimeout: 30_000 };
+  const [[worker], node] = await Promise.all([once(process, 'worker'), openNode(options)]);
+  const exited = once(worker, 'exit');
+
+  await node.close();
+
+  expect(await exited).toEqual([0]);
+  expect(roles).toContainEqual({ node: 'published', role: 'leader', term: expect.any(Number), leader: 'published' });
+  expect(roles.at(-1)).toMatchObject({ node: 'published', role: 'stopped' });
+  expect(node.status().role).toBe('stopped');
+  expect(metricIn(node.metrics(), 'holdfast_node_is_leader')).toBe(0);
+  await openNode({ ...options, thread: false });
+});
+
+describe.each([
+  ['open', (options: object) => Holdfast.open({ dataDir: '/nowhere', ...options })],
+  ['connect', (options: object) => Holdfast.connect({ endpoints: ['127.0.0.1:1'], ...options })],
+])('%s refuses', (_call, call) => {
+  it.each([
+    [{ thread: 'yes' }, TypeError, 'thread'],
+    [{ maxEventLoopBlock: 1_000 }, TypeError, 'set thread: true'],
+    [{ thread: false, maxEventLoopBlock: 1_000 }, TypeError, 'set thread: true'],
+    [{ thread: true, maxEventLoopBlock: '1s' }, TypeError, 'maxEventLoopBlock'],
+    [{ thread: true, maxEventLoopBlock: 0 }, RangeError, 'maxEventLoopBlock'],
+    [{ thread: true, maxEventLoopBlock: 3_600_001 }, RangeError, 'maxEventLoopBlock'],
+  ])('%j', async (options, kind, words) => {
+    const error = await call(options).catch((thrown: unknown) => thrown);
+
+    expect(error).toBeInstanceOf(kind);
+    expect(error).toMatchObject({ code: 'INVALID_ARGUMENT', message: expect.stringContaining(words) });
+  });
+});
