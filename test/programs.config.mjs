@@ -11,6 +11,7 @@ const programs = [
   'test/chaos/main',
   'test/chaos/scenario',
   'test/chaos/child/main',
+  'test/chaos/child/thread/main',
   'bench/main',
   'bench/load-generator/main',
   'bench/guard/main',

@@ -26,6 +26,7 @@ describe('the chaos program', () => {
     ['a number of nodes that proves little', ['--nodes', '2'], '--nodes takes 3 or 5'],
     ['a count without faults', ['--faults', 'none', '--count', '3'], '--count needs faults'],
     ['a part of a fault', ['--count', '1.5'], '--count takes a whole number'],
+    ['an unknown use of threads', ['--threads', 'two'], '--threads takes none, some, all'],
     ['an unknown mutant', ['--mutant', 'nonsense'], 'no mutant nonsense'],
   ])('refuses %s', async (_what, args, words) => {
     const { code, stderr } = await chaos(args);

@@ -1,7 +1,15 @@
 import type { RunResult } from './run-result.ts';
 
 /** The minimum for each minute of a run. */
-const perMinute = { acquires: 1_000, contended: 200, handOvers: 100, faults: 6, entries: 1_000, states: 10 } as const;
+const perMinute = {
+  acquires: 1_000,
+  contended: 200,
+  handOvers: 100,
+  faults: 6,
+  entries: 1_000,
+  states: 10,
+  blocks: 3,
+} as const;
 
 /** A shorter run need not have all kinds of faults. */
 const allKindsFrom = 0.5;
@@ -31,6 +39,7 @@ export function missedGates({
   kinds,
   journals,
   nodes,
+  threads,
   minutes,
   count,
   verdict,
@@ -44,6 +53,7 @@ export function missedGates({
     { what: 'hand-overs', came: tally.handOvers, least: wanted(perMinute.handOvers) },
     { what: 'entries that two nodes applied', came: journals.entries, least: wanted(perMinute.entries) },
     { what: 'states of the table that two nodes had', came: journals.states, least: wanted(perMinute.states) },
+    { what: 'blocks of an event loop', came: tally.blocks, least: threads === 0 ? 0 : wanted(perMinute.blocks) },
     {
       what: 'faults with an effect',
       came: faults.acted,

@@ -48,6 +48,10 @@ export class Host {
     return this.#isReady && !this.#hasFailed ? this.#process : undefined;
   }
 
+  get hasThread(): boolean {
+    return this.#launch.settings.threadOptions.thread;
+  }
+
   /** The node has stopped by itself, but its process still runs. */
   get hasFailed(): boolean {
     return this.#hasFailed;

@@ -7,6 +7,13 @@ export interface HostSettings {
   /** Allows connections without TLS to other hosts. */
   readonly insecure: boolean;
   readonly role: HostRole;
+  readonly threadOptions: ThreadOptions;
+}
+
+/** For the node, or for each connection. */
+export interface ThreadOptions {
+  readonly thread: boolean;
+  readonly maxEventLoopBlock?: number;
 }
 
 /** A process with an embedded node, or a client. */
@@ -61,6 +68,8 @@ export type Question =
   | { readonly kind: 'release'; readonly hold: number; readonly part?: number | undefined }
   /** Returns `isHeld` of the handle. */
   | { readonly kind: 'check'; readonly hold: number; readonly part?: number | undefined }
+  /** Blocks the event loop until the file exists, and then returns `isHeld` without a turn of the loop. */
+  | { readonly kind: 'block'; readonly hold: number; readonly untilFile: string }
   | { readonly kind: 'inspect'; readonly seat: number; readonly name: string }
   | { readonly kind: 'clock' }
   | { readonly kind: 'raise-level' }

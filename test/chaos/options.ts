@@ -2,10 +2,11 @@ import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type FaultKind, faultKinds } from './faults/fault.ts';
 import { type NetworkKind, networkKinds } from './network.ts';
+import { type ThreadMode, threadModes } from './threads.ts';
 
 export const usage = `npm run chaos -- [--minutes M] [--count N] [--faults ${faultKinds.join(',')}]
                 [--nodes 3|5] [--seed N] [--network ${networkKinds.join('|')}] [--history FILE] [--json] [--gates X]
-                [--keep] [--allow-missing]
+                [--threads ${threadModes.join('|')}] [--keep] [--allow-missing]
 npm run chaos -- --mutant ID[,ID] [--rounds N]
 npm run chaos -- --mutants [--rounds N]
 
@@ -20,6 +21,7 @@ is 0 only if the history is linearizable, there was no other problem, and the mi
 --nodes          number of nodes (default 3)
 --network        proxy: a proxy between each two processes (default); namespaces: a network namespace for each process,
                  without delays; needs root, ip and nft
+--threads        which processes use the option thread, and block their event loop at times (default: some)
 --seed           selects the faults and operations, but not their timing (default: random)
 --history        path of the history (default: in the folder of the run, which is removed if the run passes)
 --json           prints the summary as JSON
@@ -40,6 +42,7 @@ export interface ChaosOptions {
   readonly kinds: readonly FaultKind[] | undefined;
   readonly nodes: number;
   readonly network: NetworkKind;
+  readonly threads: ThreadMode;
   readonly seed: number;
   readonly history: string | undefined;
   readonly gates: number;
@@ -65,6 +68,7 @@ export function parseOptions(args: readonly string[]): ChaosOptions {
       faults: { type: 'string' },
       nodes: { type: 'string', default: '3' },
       network: { type: 'string', default: 'proxy' },
+      threads: { type: 'string', default: 'some' },
       seed: { type: 'string' },
       history: { type: 'string' },
       gates: { type: 'string', default: '1' },
@@ -89,6 +93,7 @@ export function parseOptions(args: readonly string[]): ChaosOptions {
     kinds: values.faults === undefined ? undefined : kindsOf(values.faults),
     nodes: nodesOf(values.nodes),
     network: networkOf(values.network),
+    threads: threadsOf(values.threads),
     seed:
       values.seed === undefined ? Math.floor(Math.random() * seedMax) : bounded('--seed', values.seed, [0, 2 ** 32]),
     history: values.history === undefined ? undefined : resolve(values.history),
@@ -120,6 +125,12 @@ function networkOf(text: string): NetworkKind {
   const network = networkKinds.find((kind) => kind === text);
   if (network !== undefined) return network;
   throw new TypeError(`--network takes ${networkKinds.join(' or ')}, not ${JSON.stringify(text)}`);
+}
+
+function threadsOf(text: string): ThreadMode {
+  const mode = threadModes.find((each) => each === text);
+  if (mode !== undefined) return mode;
+  throw new TypeError(`--threads takes ${threadModes.join(', ')}, not ${JSON.stringify(text)}`);
 }
 
 function kindsOf(text: string): readonly FaultKind[] {

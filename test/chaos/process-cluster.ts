@@ -11,6 +11,7 @@ import { DiskImage } from './power/disk-image.ts';
 import type { Problems } from './problems.ts';
 import { ProxyNetwork } from './proxy-network.ts';
 import type { Shim } from './shim.ts';
+import { type ThreadMode, threadOptionsOf } from './threads.ts';
 
 /** The parts of a cluster. */
 export interface ClusterParts {
@@ -19,6 +20,7 @@ export interface ClusterParts {
   readonly root: string;
   readonly nodes: number;
   readonly network: NetworkKind;
+  readonly threads: ThreadMode;
   readonly shim: Shim | undefined;
   /** Gives each node a disk image, and each client a connection for a witness. */
   readonly losesPower: boolean;
@@ -112,7 +114,7 @@ const networks: Readonly<Record<NetworkKind, (nodeIds: readonly string[]) => Pro
 type Build = (name: string, role: HostRole, disk?: DiskImage) => Host;
 
 function hostBuilder(parts: ClusterParts, network: Network): Build {
-  const { folder, root, shim, problems } = parts;
+  const { folder, root, shim, threads, problems } = parts;
   const library = pathToFileURL(join(root, 'dist/src/index.js')).href;
   return (name, role, disk) => {
     const { commandPrefix, proxyPorts, insecure } = network.accessOf(name);
@@ -128,7 +130,13 @@ function hostBuilder(parts: ClusterParts, network: Network): Build {
         disk,
         isNode,
         commandPrefix,
-        settings: { library, proxyPorts, insecure, role },
+        settings: {
+          library,
+          proxyPorts,
+          insecure,
+          role,
+          threadOptions: threadOptionsOf(name, threads, ttls[role.kind]),
+        },
         environment: orders?.environment ?? {},
         outputPath: join(folder, `${name}.log`),
       },

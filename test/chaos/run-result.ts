@@ -3,6 +3,7 @@ import type { NetworkKind } from './network.ts';
 import type { JournalCounts } from './node-journals.ts';
 import type { Problem } from './problems.ts';
 import type { Tally } from './tally.ts';
+import type { ThreadMode } from './threads.ts';
 
 /** How often a fault was injected, and how often it had an effect. */
 export interface FaultCount {
@@ -47,6 +48,7 @@ export interface RunOptions {
   readonly kinds: readonly FaultKind[];
   readonly nodes: number;
   readonly network: NetworkKind;
+  readonly threads: ThreadMode;
   readonly seed: number;
   /** The path of the history. By default it is in the folder of the run. */
   readonly history: string | undefined;
@@ -68,6 +70,8 @@ export interface RunOptions {
 export interface RunResult {
   readonly seed: number;
   readonly nodes: number;
+  /** The number of processes with the option `thread`. */
+  readonly threads: number;
   /** The duration of the faults. */
   readonly minutes: number;
   /** As in the options. */

@@ -12,6 +12,7 @@ import { HistoryWriter } from './history-writer.ts';
 import { LockKindNames } from './lock-kind-names.ts';
 import { LockKindsWorker } from './lock-kinds-worker.ts';
 import { LockNames } from './lock-names.ts';
+import { LoopBlocks } from './loop-blocks.ts';
 import { Nemesis } from './nemesis.ts';
 import { compareJournals } from './node-journals.ts';
 import { Problems } from './problems.ts';
@@ -48,9 +49,18 @@ export async function run(options: RunOptions): Promise<RunResult> {
   const startedAt = performance.now();
   const { root, nodes, network } = options;
   const losesPower = kinds.includes('power');
-  const cluster = await ProcessCluster.of({ folder, root, nodes, network, shim, losesPower, problems });
+  const cluster = await ProcessCluster.of({
+    folder,
+    root,
+    nodes,
+    network,
+    threads: options.threads,
+    shim,
+    losesPower,
+    problems,
+  });
   const history = new HistoryWriter(options.history ?? join(folder, 'history.jsonl'), ttls.node);
-  const phases = new RunPhases({ ...options, kinds }, { cluster, history, problems });
+  const phases = new RunPhases({ ...options, kinds }, { cluster, history, problems, folder });
   try {
     await phases.run();
   } finally {
@@ -67,7 +77,8 @@ export async function run(options: RunOptions): Promise<RunResult> {
   const { tally, faults, locks, minutes } = phases;
   const { seed, count, gates } = options;
   const found = { ...checked, problems: problems.list, historyPath: history.path, folder: keeps ? folder : undefined };
-  return { seed, nodes, minutes, count, gates, seconds, tally, faults, kinds, locks, journals, ...found };
+  const threads = cluster.hosts.filter(({ hasThread }) => hasThread).length;
+  return { seed, nodes, threads, minutes, count, gates, seconds, tally, faults, kinds, locks, journals, ...found };
 }
 
 const needsShim = (kind: FaultKind): boolean => kind === 'disk' || kind === 'clock';
@@ -104,6 +115,7 @@ interface RunParts {
   readonly cluster: ProcessCluster;
   readonly history: HistoryWriter;
   readonly problems: Problems;
+  readonly folder: string;
 }
 
 /** The phases of a run. */
@@ -115,6 +127,7 @@ class RunPhases {
   readonly #options: RunOptions;
   readonly #parts: RunParts;
   readonly #names: LockNames = new LockNames(locksAtOnce);
+  readonly #blocks: LoopBlocks;
   readonly #context: WorkerContext;
   readonly #workers: readonly Worker[];
   readonly #stopping: AbortController = new AbortController();
@@ -126,7 +139,9 @@ class RunPhases {
     this.#parts = parts;
     const { history, cluster } = parts;
     const { tally } = this;
+    this.#blocks = new LoopBlocks(parts.folder, new RandomStream(options.seed, 'blocks'));
     this.#context = {
+      blocks: this.#blocks,
       history,
       names: this.#names,
       resource: new FencedResource(),
@@ -208,10 +223,12 @@ class RunPhases {
         if (this.faults.acted === count) end.abort();
       },
     });
+    this.#blocks.allowFor(minutes * 60_000);
     await nemesis.run(stopping);
     // Without any kinds of faults, the nemesis returns at once.
     if (!stopping.aborted) await new Promise((resolve) => stopping.addEventListener('abort', resolve, { once: true }));
     clearTimeout(timer);
+    this.#blocks.allowFor(0);
     if (count !== undefined) this.minutes = Math.min(minutes, (performance.now() - startedAt) / 60_000);
   }
 

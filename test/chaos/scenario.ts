@@ -64,6 +64,7 @@ export async function runScenario(scenario: Scenario): Promise<ScenarioResult> {
     root: repository,
     nodes: 3,
     network: 'proxy',
+    threads: 'none',
     shim: undefined,
     losesPower: false,
     problems,

@@ -9,6 +9,7 @@ export interface Summary {
   readonly verdict: string;
   readonly seed: number;
   readonly nodes: number;
+  readonly threads: number;
   readonly seconds: number;
   readonly operations: number;
   readonly acquires: number;
@@ -20,6 +21,9 @@ export interface Summary {
   readonly losses: number;
   readonly staleWrites: number;
   readonly survivors: number;
+  readonly blocks: number;
+  readonly longBlocks: number;
+  readonly keptThroughLongBlocks: number;
   readonly locks: number;
   /** How often each outcome occurred, for example `upgrade granted`. */
   readonly outcomes: Readonly<Record<string, number>>;
@@ -35,7 +39,7 @@ export interface Summary {
 }
 
 export function summaryOf(result: RunResult): Summary {
-  const { tally, faults, seed, nodes, locks, journals, verdict, outcomes, folder } = result;
+  const { tally, faults, seed, nodes, threads, locks, journals, verdict, outcomes, folder } = result;
   const missed = missedGates(result);
   const problems = result.problems.map(({ kind, text }) => `${kind}: ${text}`);
   return {
@@ -43,6 +47,7 @@ export function summaryOf(result: RunResult): Summary {
     verdict,
     seed,
     nodes,
+    threads,
     locks,
     outcomes,
     journals,
@@ -67,6 +72,7 @@ export function summaryText(summary: Summary): string {
     ['hand-overs', `${summary.handOvers} to another process`],
     ['unknown', `${summary.unknown} outcomes; ${summary.failed} calls certainly had no effect`],
     ['losses', `${summary.losses} holds lost; ${summary.staleWrites} writes rejected because of an old token`],
+    ...threadsOf(summary),
     ...survivorsOf(summary),
     ...kindsOf(summary.outcomes),
     [
@@ -90,6 +96,12 @@ export function summaryText(summary: Summary): string {
     ...kept.map((line) => `  ${line}`),
     summary.ok ? 'passed' : 'failed',
   ].join('\n');
+}
+
+function threadsOf(summary: Summary): readonly (readonly [string, string])[] {
+  const { threads, blocks, longBlocks, keptThroughLongBlocks: kept } = summary;
+  const text = `${threads} processes; ${blocks} blocks under a lock, ${longBlocks} beyond the TTL, ${kept} of these kept it`;
+  return threads === 0 ? [] : [['threads', text]];
 }
 
 const survivorsOf = ({ survivors }: Summary): readonly (readonly [string, string])[] =>

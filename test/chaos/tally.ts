@@ -19,4 +19,10 @@ export class Tally {
   survivors = 0;
   /** Holds that their holders reported as lost. */
   losses = 0;
+  /** Blocks of the event loop by a holder, in a process with a thread. */
+  blocks = 0;
+  /** Those that were longer than the session TTL. */
+  longBlocks = 0;
+  /** Those of them at whose end the lock was still held. */
+  keptThroughLongBlocks = 0;
 }

@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { RandomStream } from '../../src/testing/index.ts';
 import type { ContentionTracker } from './contention-tracker.ts';
@@ -8,7 +9,9 @@ import type { HostProcess } from './host-process.ts';
 import type { LockKindNames } from './lock-kind-names.ts';
 import { LockKindsWorker } from './lock-kinds-worker.ts';
 import type { LockNames } from './lock-names.ts';
+import type { LoopBlock, LoopBlocks } from './loop-blocks.ts';
 import type { Answer } from './messages.ts';
+import { ttls } from './process-cluster.ts';
 import type { Tally } from './tally.ts';
 
 /** The objects that all workers share. */
@@ -19,6 +22,8 @@ export interface WorkerContext {
   readonly contention: ContentionTracker;
   readonly tally: Tally;
   readonly kindNames: LockKindNames;
+  /** Absent: no worker blocks the event loop of its process. */
+  readonly blocks?: LoopBlocks;
 }
 
 interface Held {
@@ -28,6 +33,8 @@ interface Held {
   readonly hold: number;
   readonly process: HostProcess;
 }
+
+type AskIfHeld = () => Promise<Answer | undefined>;
 
 /** A request for an exclusive lock. */
 export type AcquireCall =
@@ -123,11 +130,32 @@ export class Worker {
 
   /** Uses the lock for a short time, as long as `isHeld` is true. */
   async #criticalSection(held: Held): Promise<void> {
-    let isHeld = true;
+    const ttlMs = this.#host.isNode ? ttls.node : ttls.client;
+    const block = this.#host.hasThread ? this.#context.blocks?.take(ttlMs) : undefined;
+    let isHeld = block === undefined || (await this.#block(held, block));
     for (let steps = this.#random.int(1, 3); steps > 0 && isHeld; steps -= 1) {
       await pause(this.#random.chance(0.04) ? this.#random.int(50, holdMsMax) : this.#random.between(0, 3));
       isHeld = this.#random.chance(0.5) ? await this.#guard(held) : await this.#validate(held);
     }
+  }
+
+  /**
+   * Blocks the event loop of the process, and validates the hold in the last moment of the block. The call is recorded only
+   * then, because a hold that has ended during a longer call would count as valid.
+   */
+  async #block(held: Held, { ms, outlastsTtl, untilFile }: LoopBlock): Promise<boolean> {
+    const { tally } = this.#context;
+    this.activity = `blocking under ${held.name} (token ${held.token})`;
+    const answer = held.process.ask({ kind: 'block', hold: held.hold, untilFile });
+    await pause(ms);
+    const isHeld = await this.#validate(held, () => {
+      writeFileSync(untilFile, '');
+      return answer;
+    });
+    tally.blocks += 1;
+    if (outlastsTtl) tally.longBlocks += 1;
+    if (outlastsTtl && isHeld) tally.keptThroughLongBlocks += 1;
+    return isHeld;
   }
 
   async #acquire(call: AcquireCall): Promise<Held | undefined> {
@@ -199,13 +227,13 @@ export class Worker {
    * If `isHeld` is true, the hold must exist at some moment of the call. If it is false, that says nothing about the
    * table.
    */
-  async #validate(held: Held): Promise<boolean> {
+  async #validate(held: Held, ask?: AskIfHeld): Promise<boolean> {
     const { history } = this.#context;
     const { name, token } = held;
     const actor = this.#actor;
     this.activity = `validate ${name} (token ${token})`;
     history.invoke(actor, { f: 'validate', name, client: actor.client, token });
-    const isHeld = await this.#check(held);
+    const isHeld = await this.#check(held, ask);
     if (isHeld) history.ok(actor, { held: true });
     else history.fail(actor, 'not held, says the holder');
     return isHeld;
@@ -228,9 +256,12 @@ export class Worker {
     return isHeld;
   }
 
-  async #check({ name, hold, process }: Held): Promise<boolean> {
+  async #check(
+    { name, hold, process }: Held,
+    ask: AskIfHeld = () => process.ask({ kind: 'check', hold }),
+  ): Promise<boolean> {
     this.#context.names.operated(name);
-    const answer = await process.ask({ kind: 'check', hold });
+    const answer = await ask();
     this.#context.tally.operations += 1;
     return answer?.kind === 'checked' && answer.isHeld;
   }

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import type { DeadlockError, HoldfastClient, HoldfastNode, LockHandle, ReaderWriterHandle } from 'holdfast';
 import type { Answer, Question, Report } from '../messages.ts';
 import { acquireParts } from './acquire-parts.ts';
@@ -10,6 +11,8 @@ interface KeptHandle {
   /** A time of `performance.now`. The true deadline is never earlier. */
   heldUntil: number;
 }
+
+const neverChanged = new Int32Array(new SharedArrayBuffer(4));
 
 /** Carries out the requests of the harness. */
 export class Executor {
@@ -59,6 +62,8 @@ export class Executor {
         return await this.#release(keyOf(question));
       case 'check':
         return { kind: 'checked', isHeld: this.#check(keyOf(question)) };
+      case 'block':
+        return { kind: 'checked', isHeld: this.#block(question) };
       case 'inspect': {
         const { holders } = await this.#at(question.seat).inspect(question.name);
         return { kind: 'holders', holders: holders.map(({ token, label, node }) => ({ token, home: node ?? label })) };
@@ -119,6 +124,16 @@ export class Executor {
     if (kept?.handle.isHeld !== true) return false;
     kept.heldUntil = Math.max(kept.heldUntil, performance.now() + kept.handle.remaining());
     return true;
+  }
+
+  #block({ hold, untilFile }: Extract<Question, { readonly kind: 'block' }>): boolean {
+    const harness = process.ppid;
+    // A blocked process does not notice that its harness has disconnected.
+    while (!existsSync(untilFile) && process.ppid === harness) {
+      this.#check(keyOf({ hold }));
+      Atomics.wait(neverChanged, 0, 0, 25);
+    }
+    return this.#check(keyOf({ hold }));
   }
 
   async #release(hold: string): Promise<Answer> {

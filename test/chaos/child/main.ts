@@ -1,4 +1,6 @@
+import { setEnvironmentData } from 'node:worker_threads';
 import type * as Library from 'holdfast';
+import { preloadInThreads } from '../../host/thread/preload.ts';
 import type { HostSettings, Order, Report } from '../messages.ts';
 import { Executor } from './executor.ts';
 import { redirectConnections } from './redirect-connections.ts';
@@ -29,6 +31,8 @@ const toStderr: Library.Logger = {
 process.once('disconnect', () => process.exit(1));
 // This must happen before the library opens a connection.
 redirectConnections(settings.proxyPorts);
+setEnvironmentData('proxyPorts', settings.proxyPorts);
+preloadInThreads(new URL('./thread/main.js', import.meta.url));
 const library: typeof Library = await import(settings.library);
 
 try {
@@ -61,18 +65,18 @@ async function run(): Promise<void> {
 }
 
 async function open(): Promise<readonly (Library.HoldfastNode | Library.HoldfastClient)[]> {
-  const { role, insecure } = settings;
+  const { role, insecure, threadOptions } = settings;
   if (role.kind === 'client') {
     const { endpoints, connections } = role;
     return await Promise.all(
       connections.map(({ label, sessionTtl }) =>
-        library.Holdfast.connect({ endpoints, label, insecure, sessionTtl, readyTimeout }),
+        library.Holdfast.connect({ endpoints, label, insecure, sessionTtl, readyTimeout, ...threadOptions }),
       ),
     );
   }
   const { kind: _, ...options } = role;
   const listen = role.members[role.nodeId];
-  const common = { insecure, readyTimeout, logger: toStderr };
+  const common = { insecure, readyTimeout, logger: toStderr, ...threadOptions };
   const node = await library.Holdfast.open({ ...options, ...common, listen });
   void node.whenFailed().then(tellFailure);
   return [node];

@@ -6,7 +6,7 @@ interface Target {
 }
 
 /**
- * Redirects all connections of this process to the given addresses to local proxy ports. The library still sees the
+ * Redirects all connections of this thread to the given addresses to local proxy ports. The library still sees the
  * original addresses.
  */
 export function redirectConnections(ports: Readonly<Record<string, number>>): void {
