@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { freePorts } from '../../../src/cli/demo/free-ports.ts';
 import { type FleetProvider, Holdfast } from '../../../src/index.ts';
-import { conformance } from '../conformance/conformance.ts';
+import { conformance, gatewayConformance } from '../conformance/conformance.ts';
 import { quick, temporaryDirectory } from '../real-cluster.ts';
 
-/** Runs all tests for the first of these providers. */
+/** Runs all tests for the first of these providers, and those of the connection for the second, which has a thread. */
 function describeFleet(title: string, open: (folder: string) => Promise<readonly FleetProvider[]>): void {
   describe('in a fleet', () => {
     let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
@@ -21,24 +21,27 @@ function describeFleet(title: string, open: (folder: string) => Promise<readonly
       await directory[Symbol.asyncDispose]();
     });
 
-    conformance(title, async () => {
-      const [subject, other] = providers;
-      if (subject === undefined || other === undefined) throw new Error('two providers are needed');
+    const pairWith = (at: number) => async () => {
+      const [subject, other] = [providers[at], providers[2]];
+      if (subject === undefined || other === undefined) throw new Error('three providers are needed');
       return { subject, other };
-    });
+    };
+    conformance(title, pairWith(0));
+    gatewayConformance(`${title}, with a thread`, pairWith(1));
   });
 }
 
 describeFleet('a client of a shared node', async (folder) => {
   const options = { ...quick, dataDir: join(folder, 'data'), shared: true } as const;
   const host = await Holdfast.open(options);
-  return [await Holdfast.open(options), host];
+  return [await Holdfast.open(options), await Holdfast.open({ ...options, thread: true }), host];
 });
 
 describeFleet('a process that has joined by itself', async (folder) => {
   const founders = Object.fromEntries((await freePorts(3)).map((port, at) => [`p${at}`, `127.0.0.1:${port}`]));
-  const opening = Object.entries(founders).map(([nodeId, listen]) =>
-    Holdfast.open({ ...quick, join: 'auto', founders, nodeId, listen, dataDir: join(folder, nodeId) }),
-  );
+  const opening = Object.entries(founders).map(([nodeId, listen], at) => {
+    const own = { nodeId, listen, dataDir: join(folder, nodeId), thread: at === 1 };
+    return Holdfast.open({ ...quick, join: 'auto', founders, ...own });
+  });
   return Promise.all(opening);
 });

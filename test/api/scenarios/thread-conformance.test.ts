@@ -1,0 +1,40 @@
+import { afterAll, beforeAll, describe } from 'vitest';
+import { type FleetProvider, Holdfast } from '../../../src/index.ts';
+import { conformance, gatewayConformance } from '../conformance/conformance.ts';
+import { quick, RealCluster, temporaryDirectory } from '../real-cluster.ts';
+
+const thread = true;
+
+describe('in a cluster of three nodes with threads', () => {
+  let cluster: RealCluster;
+  beforeAll(async () => {
+    cluster = await RealCluster.start({ thread });
+  });
+  afterAll(() => cluster.stop());
+
+  conformance('a follower', async () => ({ subject: cluster.follower, other: cluster.leader }));
+  // With this option each call leaves at once, and not at the end of its turn.
+  gatewayConformance('a remote client with maxEventLoopBlock', async () => ({
+    subject: await cluster.connect(cluster.endpoints, { thread, maxEventLoopBlock: 10_000 }),
+    other: cluster.follower,
+  }));
+});
+
+describe('with a shared node in a thread', () => {
+  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+  let host: FleetProvider;
+  let client: FleetProvider;
+  beforeAll(async () => {
+    directory = await temporaryDirectory();
+    const options = { ...quick, dataDir: directory.path, shared: true } as const;
+    host = await Holdfast.open({ ...options, thread });
+    client = await Holdfast.open(options);
+  });
+  afterAll(async () => {
+    await client.close();
+    await host.close();
+    await directory[Symbol.asyncDispose]();
+  });
+
+  gatewayConformance('its host', async () => ({ subject: host, other: client }));
+});
