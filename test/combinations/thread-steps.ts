@@ -13,11 +13,9 @@ export function withThreads(scenario: Scenario): Scenario {
   const steps = scenario.steps.map((step) => forOneSide(step, stream));
   const firstFault = steps.findIndex((step) => 'host' in step || step.kind === 'split nodes');
   const episode = stream.pick(episodesOf(stream, ttlMs, limitMs));
-  return {
-    ...scenario,
-    maxEventLoopBlock: limitMs,
-    steps: steps.toSpliced(firstFault < 0 ? steps.length : firstFault, 0, ...episode, { kind: 'resume' }),
-  };
+  const withEpisode = steps.toSpliced(firstFault < 0 ? steps.length : firstFault, 0, ...episode, resume);
+  const opening = stream.chance(0.1) ? cancelledTurn : [];
+  return { ...scenario, maxEventLoopBlock: limitMs, steps: [...opening, ...withEpisode] };
 }
 
 function forOneSide(step: Step, stream: RandomStream): Step {
@@ -63,4 +61,13 @@ const request = (role: Role, extras: Extras = {}): Step => ({
 const wait = (ms: number): Step => ({ kind: 'wait', ms });
 const block: Step = { kind: 'block', host: 0 };
 const blockAtGrant: Step = { kind: 'block at grant', host: 0 };
+const resume: Step = { kind: 'resume' };
 const forceRelease: Step = { kind: 'force release', role: 2, target: 'y' };
+
+const turn: Step = { kind: 'request', role: 0, way: 'acquire', target: 'x', localHandOff: true };
+
+/** A hold is passed on within the process. Before the next caller gets it, a reply waits that cancels that caller. */
+const cancelledTurn: readonly Step[] = [
+  ...[turn, wait(30), request(0), wait(20), { ...turn, endsWithHold: true } as const],
+  ...[{ kind: 'release', role: 0, pick: 1 } as const, block, forceRelease, wait(30), resume, wait(20)],
+];

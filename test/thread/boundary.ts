@@ -15,6 +15,7 @@ export const ttlMs = 10_000;
 export class ScriptedGateway implements Gateway {
   readonly level: number = firstLevel;
   fleetTtlMs: number | undefined;
+  clusterId = 'first';
   readonly listeners: SessionListener[] = [];
   readonly submitted: SessionRequest[] = [];
   readonly ended: SessionId[] = [];

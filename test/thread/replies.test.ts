@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { SessionListener } from '../../src/gateway/index.ts';
+import type { AcquireOutcome } from '../../src/session/index.ts';
+import { acquireParams } from '../acquire-params.ts';
 import { Boundary, ttlMs } from './boundary.ts';
 
 const ignore = (): void => undefined;
@@ -47,6 +49,16 @@ describe('the replies of a thread', () => {
     expect(hold.loss?.reason).toBe('forced');
   });
 
+  it('are read by a release, which is then no loss although the block was longer than the TTL', () => {
+    const boundary = new Boundary();
+    const hold = boundary.hold();
+    boundary.block(2 * ttlMs);
+
+    hold.release(ignore);
+
+    expect(hold.loss).toBeUndefined();
+  });
+
   it('are one change, so the listener of a loss sees a later one', () => {
     const boundary = new Boundary();
     const [x, y] = [boundary.hold('x'), boundary.hold('y')];
@@ -75,6 +87,52 @@ describe('the replies of a thread', () => {
     boundary.unblock();
 
     expect(outcomes).toMatchObject([{ kind: 'failed', error: { code: 'SESSION_EXPIRED' } }]);
+  });
+
+  it('give the reason deadline if the end of the session has arrived after the deadline', () => {
+    const boundary = new Boundary({ blockMsMax: 0 });
+    const hold = boundary.hold();
+    boundary.block(ttlMs);
+    boundary.inner.listener.ended('expired');
+    boundary.time.advance(0);
+
+    expect(hold.isHeld).toBe(false);
+    expect(hold.loss?.reason).toBe('deadline');
+  });
+
+  it('have had their listeners called before isHeld reads the clock', () => {
+    const boundary = new Boundary({ blockMsMax: 0 });
+    const [x, y] = [boundary.hold('x'), boundary.hold('y')];
+    x.listen({ jeopardy: ignore, recovered: ignore, lost: () => boundary.block(ttlMs) });
+    boundary.block();
+    boundary.inner.revoke(x);
+    boundary.time.advance(0);
+
+    expect(y.isHeld).toBe(false);
+  });
+
+  it('leave no lock without a holder if they cancel the caller whose turn it is', () => {
+    const boundary = new Boundary();
+    const { pool, inner, time } = boundary;
+    const outcomes: AcquireOutcome[] = [];
+    const share = () =>
+      pool.acquireShared(acquireParams({ name: 'y', waits: true, limitMs: undefined }), (each) => outcomes.push(each));
+    const x = boundary.hold('x');
+    share();
+    const second = share();
+    x.listen({ jeopardy: ignore, recovered: ignore, lost: (reason) => second.giveUp({ kind: 'abort', reason }) });
+    time.advance(0);
+    inner.grant(2);
+    time.advance(0);
+    for (const first of [...outcomes]) if (first.kind === 'granted') first.hold.release(ignore);
+    boundary.block();
+    inner.revoke(x);
+    time.advance(0);
+
+    boundary.unblock();
+
+    expect(outcomes.map(({ kind }) => kind)).toEqual(['granted', 'given-up']);
+    expect(inner.submitted.at(-1)).toMatchObject({ kind: 'release', name: 'y' });
   });
 
   it('come before a timeout that is due after a block', () => {
@@ -170,6 +228,36 @@ describe('a session without holds in a fleet', () => {
 
     expect(boundary.inner.ended).toEqual([1]);
     expect(outcomes).toEqual([]);
+  });
+
+  it('passes its wait on to a new session if it has expired in a block, as without a thread', () => {
+    const boundary = new Boundary({ fleetTtlMs: ttlMs, blockMsMax: 0 });
+    const outcomes = boundary.acquire();
+    boundary.block(ttlMs);
+    boundary.inner.listener.ended('expired');
+    boundary.time.advance(0);
+
+    boundary.unblock();
+
+    expect(outcomes).toEqual([]);
+    expect(boundary.inner.submitted.map(({ kind }) => kind)).toEqual(['acquire', 'acquire']);
+  });
+
+  it('does not pass its wait on to a cluster that has replaced its own during the block', () => {
+    const boundary = new Boundary({ fleetTtlMs: ttlMs });
+    const { thread, inner, time } = boundary;
+    const outcomes = boundary.acquire();
+    boundary.block(3_000);
+    thread.clock.suspend();
+    time.advance(60_000);
+    thread.clock.resume();
+    inner.clusterId = 'second';
+    inner.listener.ended('unknown');
+    time.advance(1);
+
+    boundary.unblock();
+
+    expect(outcomes).toMatchObject([{ kind: 'failed', error: { code: 'SESSION_EXPIRED', outcome: 'unknown' } }]);
   });
 });
 

@@ -19,7 +19,7 @@ export function mayUseThread(simulation: NodeSimulation, connection: WorkerConne
   });
   thread.onKeptAlive = () => simulation.count('heartbeats of threads');
   thread.onRevoked = () => {
-    if (simulation.isOver || thread.application.isStopped || stream.chance(0.5)) return;
+    if (simulation.isOver || thread.application.isStopped || stream.chance(0.2)) return;
     simulation.trace(connection.name, 'is blocked just before a revocation');
     thread.application.pause();
     time.at(ttlMs * stream.between(0.2, 1), () => thread.application.unpause());
