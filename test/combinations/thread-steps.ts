@@ -14,8 +14,10 @@ export function withThreads(scenario: Scenario): Scenario {
   const firstFault = steps.findIndex((step) => 'host' in step || step.kind === 'split nodes');
   const episode = stream.pick(episodesOf(stream, ttlMs, limitMs));
   const withEpisode = steps.toSpliced(firstFault < 0 ? steps.length : firstFault, 0, ...episode, resume);
-  const opening = stream.chance(0.1) ? cancelledTurn : [];
-  return { ...scenario, maxEventLoopBlock: limitMs, steps: [...opening, ...withEpisode] };
+  const threaded = { ...scenario, maxEventLoopBlock: limitMs };
+  // Reading `isHeld` would deliver the reply too early, and a later loss of the session would hide a hold that is left.
+  if (stream.chance(0.05)) return { ...threaded, polls: false, steps: cancelledTurn };
+  return { ...threaded, steps: withEpisode };
 }
 
 function forOneSide(step: Step, stream: RandomStream): Step {
