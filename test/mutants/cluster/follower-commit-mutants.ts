@@ -92,7 +92,7 @@ export const followerCommitMutants: readonly Mutant[] = [
     in: 'Replication',
     find: 'this.#withheldUntil > commit',
     plant: 'this.#withheldUntil < 0',
-    killer: { ...nodes, seeds: 150 },
+    killer: { ...nodes, seeds: 500 },
   },
   {
     id: 'acknowledgement-before-revocation',
