@@ -70,6 +70,15 @@ const turn: Step = { kind: 'request', role: 0, way: 'acquire', target: 'x', loca
 
 /** A hold is passed on within the process. Before the next caller gets it, a reply waits that cancels that caller. */
 const cancelledTurn: readonly Step[] = [
-  ...[turn, wait(30), request(0), wait(20), { ...turn, endsWithHold: true } as const],
-  ...[{ kind: 'release', role: 0, pick: 1 } as const, block, forceRelease, wait(30), resume, wait(20)],
+  turn,
+  wait(30),
+  request(0),
+  wait(20),
+  { ...turn, endsWithHold: true },
+  { kind: 'release', role: 0, pick: 1 },
+  block,
+  forceRelease,
+  wait(30),
+  resume,
+  wait(20),
 ];
