@@ -44,6 +44,7 @@ export class GatewayRelay {
   #relayed: RelayedGateway | undefined;
   /** What the application was told last. */
   #facts: GatewayFacts | undefined;
+  #hasFailed = false;
   #outageAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: GatewayRelayDeps) {
@@ -72,6 +73,7 @@ export class GatewayRelay {
 
   /** The provider has failed, so its sessions must expire even if the application is too busy to end them. */
   endHeartbeats(): void {
+    this.#hasFailed = true;
     for (const { heartbeats } of this.#sessions.values()) heartbeats.end();
   }
 
@@ -126,7 +128,7 @@ export class GatewayRelay {
       if (!outcome.ok) return this.#whenDone(slot)(outcome);
       const id = outcome.session;
       this.#sessions.set(slot, { id, heartbeats });
-      heartbeats.begin((counter) => gateway.beat(id, counter));
+      if (!this.#hasFailed) heartbeats.begin((counter) => gateway.beat(id, counter));
       this.#outbox.add({ kind: 'opened', slot, session: id });
     });
   }

@@ -65,7 +65,9 @@ export class Heartbeats {
   acknowledged(counter: number): SentHeartbeat | undefined {
     const sent = this.#sent.get(counter);
     this.#sent.delete(counter);
-    if (sent !== undefined) this.#confirmedAt = Math.max(this.#confirmedAt, sent.sentAt);
+    // An application without holds goes on after a late answer, and may acquire a lock before its next heartbeat.
+    const counts = sent !== undefined && (sent.counter !== undefined || this.#isInTime);
+    if (counts) this.#confirmedAt = Math.max(this.#confirmedAt, sent.sentAt);
     return sent;
   }
 
@@ -101,8 +103,13 @@ export class Heartbeats {
 
   /** The last heartbeat is a little before the limit, so that the locks are free one TTL after the limit at the latest. */
   get #mayStandIn(): boolean {
-    const { application, ttlMs, blockMsMax } = this.#deps;
-    const isInTime = application.now < this.#confirmedAt + ttlMs - marginOf(ttlMs);
-    return isInTime && application.silentMs < blockMsMax - this.#intervalMs / 2;
+    const { application, blockMsMax } = this.#deps;
+    return this.#isInTime && application.silentMs < blockMsMax - this.#intervalMs / 2;
+  }
+
+  /** Whether the deadline of the holders has not passed. */
+  get #isInTime(): boolean {
+    const { application, ttlMs } = this.#deps;
+    return application.now < this.#confirmedAt + ttlMs - marginOf(ttlMs);
   }
 }

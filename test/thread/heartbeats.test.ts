@@ -76,6 +76,31 @@ describe('a thread sends no heartbeat of its own', () => {
     expect(boundary.inner.beats.at(-1)).toBe(8_500);
   });
 
+  it('after the answer to one has come just too late for the holder', () => {
+    const boundary = new Boundary();
+    boundary.hold();
+    const acknowledge = boundary.inner.withhold();
+    boundary.block(9_200);
+
+    acknowledge();
+    boundary.time.advance(20_000);
+
+    expect(boundary.inner.beats.at(-1)).toBe(8_500);
+  });
+
+  it('for a session that opens after its node has failed', () => {
+    const boundary = new Boundary();
+    const open = boundary.inner.withhold();
+    boundary.acquire();
+    boundary.block();
+    boundary.thread.relay.endHeartbeats();
+
+    open();
+    boundary.time.advance(20_000);
+
+    expect(boundary.inner.beats).toEqual([]);
+  });
+
   it('after the limit, but the hold lasts until then', () => {
     const boundary = new Boundary({ blockMsMax: 30_000 });
     const hold = boundary.hold();

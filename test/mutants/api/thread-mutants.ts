@@ -218,7 +218,7 @@ export const threadMutants: readonly Mutant[] = [
     id: 'thread-beats-after-deadline',
     guard: 'a thread does not keep a session alive that its application will give up',
     in: 'Heartbeats',
-    find: 'return isInTime && ',
+    find: 'return this.#isInTime && ',
     plant: 'return ',
     killer: heartbeats,
   },
