@@ -155,7 +155,8 @@ export class ThreadGateway implements Gateway {
     const slot = this.#slotFor(done);
     if (slot === undefined) return;
     this.#waiting.set(slot, done);
-    this.#send({ kind: 'query', slot, query });
+    // Events without a position begin when the query arrives, so those until the end of the turn would be missed.
+    this.#send({ kind: 'query', slot, query }, query.kind === 'events' && query.after === undefined);
   }
 
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {

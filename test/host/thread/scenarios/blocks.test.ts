@@ -95,3 +95,17 @@ describe('a holder that blocks its event loop', () => {
     expect(holder.role).toBe('client');
   });
 });
+
+it('events begin at the call, although the application blocks its event loop right after it', async () => {
+  const listen = await freeAddress();
+  const node = await openNode({ listen });
+
+  const events = node.events({ prefix: 'job' });
+  whileBlocked("await (await Holdfast.connect(given)).acquireLock('job/during'); process.exit(0);", {
+    endpoints: [listen],
+  });
+  await node.acquireLock('job/after');
+
+  expect((await events.next()).value).toMatchObject({ kind: 'granted', name: 'job/during' });
+  await events.return?.();
+});
