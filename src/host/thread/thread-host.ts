@@ -246,6 +246,7 @@ export class ThreadHost implements NodeEnvironment {
 
   #disconnect(failure: Failure | undefined): void {
     const reason = failure ?? this.#failure ?? closed;
+    this.service = { server: undefined, failure: reason };
     this.views.close(this.#failure);
     this.gateway.close(reason);
     this.#calls.close(errorFor(reason));

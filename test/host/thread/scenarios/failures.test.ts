@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { Holdfast, type HoldfastNode } from '../../../../src/index.ts';
 import { until } from '../../../e2e/waiting.ts';
@@ -68,6 +69,7 @@ it('a client whose thread ends emits failed, and its locks are free after the TT
 
   expect(await failed).toMatchObject({ code: 'BACKEND' });
   expect(handle.signal.reason).toMatchObject({ reason: 'failed' });
+  expect(inspect(client)).toContain('disconnected');
   await expect(client.status()).rejects.toMatchObject({ code: 'BACKEND' });
   expect((await node.acquireLock('job')).fencingToken).toBeGreaterThan(handle.fencingToken);
 });
