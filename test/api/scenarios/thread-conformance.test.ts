@@ -1,22 +1,26 @@
 import { afterAll, beforeAll, describe } from 'vitest';
-import { type FleetProvider, Holdfast } from '../../../src/index.ts';
+import { type FleetProvider, Holdfast, type HoldfastNode } from '../../../src/index.ts';
 import { conformance, gatewayConformance } from '../conformance/conformance.ts';
 import { quick, RealCluster, temporaryDirectory } from '../real-cluster.ts';
 
 const thread = true;
 
-describe('in a cluster of three nodes with threads', () => {
+describe('in a cluster of three, with a thread', () => {
   let cluster: RealCluster;
+  let follower: HoldfastNode;
+  let other: HoldfastNode;
   beforeAll(async () => {
-    cluster = await RealCluster.start({ thread });
+    cluster = await RealCluster.prepare();
+    const opening = cluster.open('c', { thread, avoidLeadership: true });
+    [follower, other] = await Promise.all([opening, cluster.open('a'), cluster.open('b')]);
   });
   afterAll(() => cluster.stop());
 
-  conformance('a follower', async () => ({ subject: cluster.follower, other: cluster.leader }));
+  conformance('a follower', async () => ({ subject: follower, other }));
   // With this option each call leaves at once, and not at the end of its turn.
   gatewayConformance('a remote client with maxEventLoopBlock', async () => ({
     subject: await cluster.connect(cluster.endpoints, { thread, maxEventLoopBlock: 10_000 }),
-    other: cluster.follower,
+    other,
   }));
 });
 
