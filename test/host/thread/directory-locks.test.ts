@@ -1,16 +1,25 @@
-import { execFileSync } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
+import { execFileSync, spawn } from 'node:child_process';
+import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast } from '../../../src/index.ts';
-import { closedAfterTest, freeAddress, freshDirectory, openNode, whileBlocked, withFaults } from './threads.ts';
+import {
+  blockUntil,
+  closedAfterTest,
+  freeAddress,
+  freshDirectory,
+  openNode,
+  programOf,
+  withFaults,
+} from './threads.ts';
 
-/** Waits until the port of the node is closed, and then for its directory. */
+/** Waits for the file `go`, then until the port of the node is closed, and then for its directory. */
 const openAfterItsEnd = `
+  const { existsSync, writeFileSync } = await import('node:fs');
   const isListening = () => fetch('http://' + given.healthListen + '/livez').then(() => true, () => false);
-  while (await isListening()) await new Promise((resolve) => setTimeout(resolve, 25));
+  while (!existsSync(given.go) || (await isListening())) await new Promise((resolve) => setTimeout(resolve, 25));
   const node = await Holdfast.open({ dataDir: given.dataDir, dataDirTimeout: 500 }).catch((error) => error);
-  console.log(node.code ?? 'opened');
+  writeFileSync(given.result, node.message ?? 'opened');
   process.exit(0);`;
 
 describe('the data directory of a thread that has died', () => {
@@ -18,15 +27,22 @@ describe('the data directory of a thread that has died', () => {
     ['node', (options: { readonly dataDir: string }) => Holdfast.open(options)],
     ['shared node', (options: { readonly dataDir: string }) => Holdfast.open({ ...options, shared: true })],
   ])('stays locked while the application of a %s is blocked, and is free afterwards', async (_kind, open) => {
-    const options = { dataDir: await freshDirectory(), healthListen: await freeAddress(), thread: true };
+    const folder = await freshDirectory();
+    const [go, result] = [join(folder, 'go'), join(folder, 'result')];
+    const options = { dataDir: join(folder, 'data'), healthListen: await freeAddress(), thread: true };
+    // A process that starts later would inherit the descriptor of the lock.
+    const other = spawn(process.execPath, programOf(openAfterItsEnd, { ...options, go, result }), { stdio: 'ignore' });
+    onTestFinished(() => void other.kill('SIGKILL'));
     const { provider, inject } = await withFaults(() =>
       closedAfterTest<Awaited<ReturnType<typeof open>>>(open(options)),
     );
     const handle = await provider.acquireLock('job');
 
     inject('throw');
+    writeFileSync(go, '');
+    blockUntil(() => existsSync(result) && readFileSync(result, 'utf8') !== '');
 
-    expect(whileBlocked(openAfterItsEnd, options)).toBe('DATA_DIR_IN_USE');
+    expect(readFileSync(result, 'utf8')).toContain('is in use by another process');
     // Nobody has closed the provider.
     await openNode({ dataDir: options.dataDir, dataDirTimeout: 20_000, thread: false });
     expect(handle.isHeld).toBe(false);
