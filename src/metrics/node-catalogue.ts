@@ -73,10 +73,10 @@ export const nodeCatalogue: readonly Metric[] = [
   number('gauge', 'disk_reserve_bytes', 'With less free space, no new locks are accepted.', ({ diskReserveBytes }) =>
     single(diskReserveBytes),
   ),
-  number('gauge', 'heap_used_bytes', 'Used heap of the process, garbage included.', ({ heap }) =>
+  number('gauge', 'heap_used_bytes', "Used heap of the node's process or thread, garbage included.", ({ heap }) =>
     single(heap?.usedBytes),
   ),
-  number('gauge', 'heap_limit_bytes', 'With a larger heap, Node.js ends the process.', ({ heap }) =>
+  number('gauge', 'heap_limit_bytes', 'With a larger heap, Node.js ends that process or thread.', ({ heap }) =>
     single(heap?.limitBytes),
   ),
   number(

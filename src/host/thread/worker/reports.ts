@@ -8,6 +8,9 @@ import type { Hosted } from './hosted.ts';
 /** The most lines and messages, and the most durations, that wait for a blocked application. Further ones are dropped. */
 const waitingMax = 10_000;
 
+/** So many more warnings and errors can wait, so that debug lines do not keep out the one that explains a failure. */
+const reserve = 1_000;
+
 /** Passes on what people and exporters observe: log lines, process warnings, roles, and the durations of histograms. */
 export class Reports {
   readonly logger: Logger;
@@ -15,25 +18,37 @@ export class Reports {
   readonly #watched = new WeakSet<Histogram>();
   #durations: (readonly [HistogramName, number])[] = [];
   /** Lines and messages since the event loop of the application has last turned. */
-  #count = 0;
+  #waiting = 0;
+  #dropped = 0;
 
   constructor(calls: Pick<RemoteCalls<ThreadCalls, ApplicationCalls>, 'tell'>) {
     this.#calls = calls;
     const log =
-      (logLevel: keyof Logger) =>
+      (logLevel: keyof Logger, limit: number) =>
       (context: object, text: string): void =>
-        void (this.#hasRoom() && calls.tell('log', logLevel, context, text));
-    this.logger = { debug: log('debug'), info: log('info'), warn: log('warn'), error: log('error') };
+        void (this.#hasRoom(limit) && calls.tell('log', logLevel, context, text));
+    this.logger = {
+      debug: log('debug', waitingMax),
+      info: log('info', waitingMax),
+      warn: log('warn', waitingMax + reserve),
+      error: log('error', waitingMax + reserve),
+    };
+  }
+
+  /** Passes on the warnings and roles of this thread from now on. */
+  listen(): void {
+    const calls = this.#calls;
     // The listener of Node.js would print each warning a second time.
     process.removeAllListeners('warning');
-    process.on('warning', (warning) => void (this.#hasRoom() && calls.tell('warn', warning)));
-    roleChannel.subscribe((message) => void (this.#hasRoom() && calls.tell('publishRole', message as RoleMessage)));
+    process.on('warning', (warning) => void (this.#hasRoom(waitingMax + reserve) && calls.tell('warn', warning)));
+    roleChannel.subscribe((role) => void (this.#hasRoom(waitingMax) && calls.tell('publishRole', role as RoleMessage)));
   }
 
   /** Call it when the event loop of the application has turned, and at the end. */
   send(node: ReturnType<Hosted['node']>): void {
-    const dropped = this.#count - waitingMax;
-    this.#count = 0;
+    const dropped = this.#dropped;
+    this.#waiting = 0;
+    this.#dropped = 0;
     if (dropped > 0) this.logger.warn({ dropped }, 'lines of this log were dropped while the application was blocked');
     if (node === undefined) return;
     this.#calls.tell('report', node.status(), this.#durations);
@@ -42,9 +57,11 @@ export class Reports {
     if (figures !== undefined) this.#watch(histogramsIn(figures));
   }
 
-  #hasRoom(): boolean {
-    this.#count += 1;
-    return this.#count <= waitingMax;
+  #hasRoom(limit: number): boolean {
+    const hasRoom = this.#waiting < limit;
+    if (hasRoom) this.#waiting += 1;
+    else this.#dropped += 1;
+    return hasRoom;
   }
 
   /** A node has some histograms only as a member, and a process of a fleet can start one node after another. */

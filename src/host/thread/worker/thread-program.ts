@@ -43,6 +43,7 @@ export class ThreadProgram {
   }
 
   start(): void {
+    this.#reports.listen();
     this.#relay.application.onPulse = () => this.#report();
     this.#calls.tell('started');
   }
