@@ -1,7 +1,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import { type DirectoryLock, StorageError, type StorageErrorCode } from '../../../../storage/index.ts';
 import type { MetricsFormat } from '../../../metrics/index.ts';
-import { systemClock as clock, codeOf, messageOf } from '../../../platform/index.ts';
+import { type Clock, systemClock as clock, codeOf, messageOf } from '../../../platform/index.ts';
 import { GatewayRelay } from '../../../thread/index.ts';
 import type { ApplicationCalls, NodeView, ThreadCalls, ThreadTask } from '../link/contract.ts';
 import { packFigures } from '../link/packed-figures.ts';
@@ -12,6 +12,9 @@ import { Reports } from './reports.ts';
 
 /** How long `/metrics` waits for the application, in milliseconds. After that the page has only the metrics of the node. */
 const metricsMs = 1_000;
+
+/** Replies leave directly after the turn of the node that has made them, and do not wait for other events. */
+const relayClock: Clock = { ...clock, soon: (run) => queueMicrotask(run) };
 
 /** The worker thread, from its start to its end. It connects its node or connection with the application. */
 export class ThreadProgram {
@@ -28,7 +31,7 @@ export class ThreadProgram {
     const { gatewayPort, ttlMs, blockMsMax } = task;
     this.#task = task;
     this.#parent = parent;
-    this.#relay = new GatewayRelay({ port: portOf(gatewayPort), clock, ttlMs, blockMsMax });
+    this.#relay = new GatewayRelay({ port: portOf(gatewayPort), clock: relayClock, ttlMs, blockMsMax });
     const own: ThreadCalls = {
       open: () => this.#open(),
       abort: () => this.#opening.abort(),
