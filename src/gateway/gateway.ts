@@ -77,6 +77,8 @@ export interface Inbox {
   changes: { make(change: () => void): void; tell(call: () => void): void };
   /** While a message is delivered: a time on the monotonic clock at which the other thread had it already. */
   readonly arrivedAt: number | undefined;
+  /** How often messages were delivered so far. */
+  readonly deliveries: number;
   /** Delivers all messages that wait, in order. Has no effect while one is delivered. */
   deliver(): void;
 }

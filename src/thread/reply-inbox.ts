@@ -10,6 +10,7 @@ import type { Port, Replies } from './messages.ts';
  */
 export class ReplyInbox implements Inbox {
   changes: Inbox['changes'] = { make: (change) => change(), tell: (call) => call() };
+  deliveries = 0;
   /** Like the given clock, but its timers deliver first. After a long block, an answer then precedes its timeout. */
   readonly clock: Clock;
   readonly #port: Port<never, ReplyBatch>;
@@ -41,6 +42,7 @@ export class ReplyInbox implements Inbox {
   }
 
   #deliverFrom(first: ReplyBatch): void {
+    this.deliveries += 1;
     this.changes.make(() => {
       try {
         for (let batch: ReplyBatch | undefined = first; batch !== undefined; batch = this.#port.take()) {

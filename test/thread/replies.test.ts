@@ -111,6 +111,21 @@ describe('the replies of a thread', () => {
     expect(y.isHeld).toBe(false);
   });
 
+  it('that arrive while a listener runs have had theirs called, too, before isHeld reads the clock', () => {
+    const boundary = new Boundary({ blockMsMax: 0 });
+    const [x, y, z] = [boundary.hold('x'), boundary.hold('y'), boundary.hold('z')];
+    const revoke = (hold: typeof x) => {
+      boundary.inner.revoke(hold);
+      boundary.time.advance(0);
+    };
+    x.listen({ jeopardy: ignore, recovered: ignore, lost: () => revoke(z) });
+    z.listen({ jeopardy: ignore, recovered: ignore, lost: () => boundary.block(ttlMs) });
+    boundary.block();
+    revoke(x);
+
+    expect(y.isHeld).toBe(false);
+  });
+
   it('leave no lock without a holder if they cancel the caller whose turn it is', () => {
     const boundary = new Boundary();
     const { pool, inner, time } = boundary;

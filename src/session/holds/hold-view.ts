@@ -109,9 +109,13 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   }
 
   get isHeld(): boolean {
-    // The listeners of waiting messages can take long, so they run before the clock is read.
-    this.#deps.gateway.inbox?.deliver();
-    this.#deps.changes.make(() => this.#check());
+    const { changes, gateway } = this.#deps;
+    let deliveries: number | undefined;
+    // The listeners of messages that a check delivers run after it has read the clock, and can take long.
+    do {
+      deliveries = gateway.inbox?.deliveries;
+      changes.make(() => this.#check());
+    } while (gateway.inbox?.deliveries !== deliveries);
     return !this.isGone && this.grant.session.isSure;
   }
 

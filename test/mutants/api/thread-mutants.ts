@@ -154,8 +154,8 @@ export const threadMutants: readonly Mutant[] = [
     id: 'thread-clock-before-listeners',
     guard: 'isHeld reads the clock after the listeners of the waiting replies',
     in: 'HoldView',
-    find: '    this.#deps.gateway.inbox?.deliver();\n',
-    plant: '',
+    find: 'while (gateway.inbox?.deliveries !== deliveries)',
+    plant: 'while (deliveries === -1)',
     killer: replies,
   },
   {
