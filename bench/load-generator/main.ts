@@ -34,8 +34,11 @@ const kept: Held[] = [];
 let watch: Watch | undefined;
 let loopDelay: LoopDelay | undefined;
 
+/** To ask a million handles would block the event loop for so long that it could lose them. */
+const sampleOf = (all: readonly Held[]): readonly Held[] => all.filter((_, at) => at < 10_000 || at % 101 === 0);
+
 const countLost = (): Answers['lost'] => ({
-  lost: [...kept, ...taken.values()].filter(({ isHeld }) => isHeld === false).length,
+  lost: [...sampleOf(kept), ...taken.values()].filter(({ isHeld }) => isHeld === false).length,
 });
 
 type Handlers = { readonly [K in CommandKind]: (command: Commands[K]) => Promise<Answers[K]> };

@@ -40,7 +40,7 @@ export interface Commands {
   readonly take: { readonly name: string };
   /** Releases one that was taken. */
   readonly drop: { readonly name: string };
-  /** Counts the locks of `hold` and `take` that are lost. */
+  /** Counts the locks of `hold` and `take` that are lost. Beyond the first 10,000, only a sample is asked. */
   readonly lost: Record<never, never>;
   /** Blocks the event loop for the whole window. `lost` is counted before the loop turns again. */
   readonly block: Window;
