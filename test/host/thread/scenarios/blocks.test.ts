@@ -39,7 +39,7 @@ describe('a holder that blocks its event loop', () => {
     await Promise.all(handles.slice(0, 2).map((handle) => handle.release()));
   });
 
-  it('loses its lock after the limit, before another process gets it, and then fails /livez', async () => {
+  it('loses its lock after the limit, lets another process get it, and then fails /livez', async () => {
     const [listen, healthListen] = [await freeAddress(), await freeAddress()];
     const maxEventLoopBlock = 4_000;
     const node = await openNode({ listen, healthListen, sessionTtl, maxEventLoopBlock });

@@ -57,7 +57,7 @@ it('close terminates a thread that hangs, and the directory opens again', async 
   await openNode({ dataDir, dataDirTimeout: 20_000, thread: false });
 });
 
-it('a client whose thread ends emits failed, and its locks are free after the TTL', async () => {
+it('a client whose thread ends emits failed, and others get its locks', async () => {
   const listen = await freeAddress();
   const node = await openNode({ listen, thread: false });
   const options = { endpoints: [listen], sessionTtl: 3_000, thread: true, maxEventLoopBlock: 3_600_000 };
