@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { CompositeHandle } from '../../src/api/locks/composite.ts';
 import type { SessionListener } from '../../src/gateway/index.ts';
+import { silentLogger } from '../../src/platform/index.ts';
 import type { AcquireOutcome } from '../../src/session/index.ts';
 import { acquireParams } from '../acquire-params.ts';
 import { Boundary, ttlMs } from './boundary.ts';
@@ -89,6 +91,52 @@ describe('the replies of a thread', () => {
     expect(outcomes).toMatchObject([{ kind: 'failed', error: { code: 'SESSION_EXPIRED' } }]);
   });
 
+  it('hand over no grant that isHeld has read in a block that then outlasts the session', () => {
+    const boundary = new Boundary({ blockMsMax: 0 });
+    const hold = boundary.hold('x');
+    const outcomes = boundary.acquire({ name: 'y' });
+    boundary.block();
+    boundary.inner.grant(2);
+    boundary.time.advance(1);
+    expect(hold.isHeld).toBe(true);
+
+    boundary.block(ttlMs);
+    boundary.unblock();
+
+    expect(outcomes).toMatchObject([{ kind: 'failed', error: { code: 'SESSION_EXPIRED' } }]);
+  });
+
+  it('hand over no grant after the caller of an earlier one has blocked beyond the deadline', () => {
+    const boundary = new Boundary({ blockMsMax: 0 });
+    const { inner, time } = boundary;
+    boundary.acquire({ name: 'x' }, () => boundary.block(ttlMs));
+    const outcomes = boundary.acquire({ name: 'y' });
+    for (const { sequence } of inner.submitted)
+      inner.listener.answered(sequence, { kind: 'granted', token: sequence, grantedAt: 0 });
+    time.advance(0);
+
+    boundary.unblock();
+
+    expect(outcomes).toMatchObject([{ kind: 'failed', error: { code: 'SESSION_EXPIRED' } }]);
+  });
+
+  it('show a handle of several locks the loss of one that arrives while it checks the others', () => {
+    const boundary = new Boundary();
+    const [x, y] = [boundary.hold('x'), boundary.hold('y')];
+    const first = {
+      holds: [x],
+      get isHeld() {
+        const { isHeld } = x;
+        if (isHeld) boundary.inner.revoke(x);
+        boundary.time.advance(0);
+        return isHeld;
+      },
+    };
+    boundary.block();
+
+    expect(new CompositeHandle([first, y] as never, silentLogger).isHeld).toBe(false);
+  });
+
   it('give the reason deadline if the end of the session has arrived after the deadline', () => {
     const boundary = new Boundary({ blockMsMax: 0 });
     const hold = boundary.hold();
@@ -152,14 +200,15 @@ describe('the replies of a thread', () => {
 
   it('come before a timeout that is due after a block', () => {
     const boundary = new Boundary();
-    const outcomes = boundary.acquire({ limitMs: 1_000 });
-    boundary.block(500);
-    boundary.inner.grant(1);
-    boundary.time.advance(1_000);
+    const outcomes: unknown[] = [];
+    boundary.hold().release((outcome) => outcomes.push(outcome));
+    boundary.block();
+    boundary.inner.listener.answered(2, { kind: 'released' });
+    boundary.time.advance(2 * ttlMs);
 
     boundary.unblock();
 
-    expect(outcomes).toMatchObject([{ kind: 'granted' }]);
+    expect(outcomes).toEqual([{ kind: 'released' }]);
   });
 
   it('can cancel the timer that has delivered them', () => {

@@ -42,7 +42,7 @@ export class CompositeHandle implements AsyncDisposable {
 
   /** @internal */
   get loss(): LockLostError | undefined {
-    return this.parts.find(({ loss }) => loss !== undefined)?.loss;
+    return this.#ofAll(() => this.parts.find(({ loss }) => loss !== undefined)?.loss);
   }
 
   /** The names of all locks, separated by commas, for messages. */
@@ -72,19 +72,21 @@ export class CompositeHandle implements AsyncDisposable {
 
   /** Whether all locks are held. Compares clocks at the call, so it is right even after the event loop was blocked. */
   get isHeld(): boolean {
-    return this.parts.every((part) => part.isHeld);
+    return this.#ofAll(() => this.parts.every((part) => part.isHeld));
   }
 
   /** Throws a `LockLostError` if one of the locks is not held. */
   assertHeld(): void {
-    for (const part of this.parts) part.assertHeld();
+    this.#ofAll(() => {
+      for (const part of this.parts) part.assertHeld();
+    });
   }
 
   /**
    * Milliseconds for which all locks are certainly held if no heartbeat is acknowledged any more; 0 if one is not held.
    */
   remaining(): number {
-    return Math.min(...this.parts.map((part) => part.remaining()));
+    return this.#ofAll(() => Math.min(...this.parts.map((part) => part.remaining())));
   }
 
   /** Like {@link LockHandle.verify}: whether all holds are current. */
@@ -120,6 +122,12 @@ export class CompositeHandle implements AsyncDisposable {
     const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
     const first: unknown = errors.find((error) => error instanceof LockLostError) ?? errors[0];
     if (errors.length > 0) throw first;
+  }
+
+  /** With a thread, the check of one part can deliver the loss of a part that was checked before. */
+  #ofAll<T>(read: () => T): T {
+    const hold = this.parts[0]?.holds[0];
+    return hold === undefined ? read() : hold.afterDeliveries(read);
   }
 }
 

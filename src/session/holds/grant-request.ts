@@ -1,6 +1,7 @@
 import type { Answer, RequestBody, Sequence } from '../../commands/index.ts';
 import type { LockError, LockOutcome } from '../../errors.ts';
 import type { Timer } from '../../platform/index.ts';
+import { afterDeliveries } from '../requests/after-deliveries.ts';
 import type {
   AbandonReason,
   NotGranted,
@@ -11,6 +12,7 @@ import type {
   WaitReport,
 } from '../requests/reply-handler.ts';
 import type { RequestSession } from '../requests/request-session.ts';
+import { uptimeEveryMsAtGrant } from '../session-lease.ts';
 import type { StateChanges } from '../state-changes.ts';
 
 /** How long a call that was given up waits to learn the outcome of its request, in milliseconds. */
@@ -144,16 +146,35 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   /** Listeners that are told earlier can still withdraw the request: the grant is claimed only when it is its turn. */
   resume(isHeartbeat: boolean): void {
     if (this.#stage.kind === 'retrying' && !isHeartbeat) return;
-    this.#changes.tell(() => {
-      const stage = this.#stage;
-      if ((stage.kind !== 'granted' && stage.kind !== 'retrying') || !stage.session.isSure) return;
-      const claimed = stage.kind === 'granted' ? this.claim(stage.session) : 'ask';
-      if (claimed === 'wait') return;
-      stage.session.unpark(this);
-      if (claimed === 'ask') this.#askAgain(stage.session);
-      else if (claimed === 'retry') this.#retry(stage.session);
-      else if (this.#end(settled)) this.report(claimed);
+    const stage = this.#stage;
+    if (stage.kind === 'granted' && stage.session.deps.gateway.inbox !== undefined) this.#proceedSoon(stage.session);
+    else this.#changes.tell(() => this.#proceed());
+  }
+
+  /**
+   * A grant from a thread is claimed in a callback of its own, directly before its caller runs. Otherwise:
+   *
+   *   1. A holder computes, and its `isHeld` delivers the grant of another caller, whose promise resolves.
+   *   2. The computation goes on, the session ends, and another process gets the lock.
+   *   3. The caller begins its work.
+   */
+  #proceedSoon(session: Session): void {
+    const { clock, gateway } = session.deps;
+    clock.soon(() => {
+      afterDeliveries(gateway, () => this.#changes.make(() => session.check(uptimeEveryMsAtGrant)));
+      if (this.#stage.kind === 'granted') this.#changes.tell(() => this.#proceed());
     });
+  }
+
+  #proceed(): void {
+    const stage = this.#stage;
+    if ((stage.kind !== 'granted' && stage.kind !== 'retrying') || !stage.session.isSure) return;
+    const claimed = stage.kind === 'granted' ? this.claim(stage.session) : 'ask';
+    if (claimed === 'wait') return;
+    stage.session.unpark(this);
+    if (claimed === 'ask') this.#askAgain(stage.session);
+    else if (claimed === 'retry') this.#retry(stage.session);
+    else if (this.#end(settled)) this.report(claimed);
   }
 
   over(over: SessionTermination): void {

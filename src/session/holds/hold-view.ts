@@ -1,6 +1,7 @@
 import type { Answer, HoldOptions, Mode } from '../../commands/index.ts';
 import { type ForcedBy, LockLostError } from '../../errors.ts';
 import type { PendingRelease } from '../pending-releases.ts';
+import { afterDeliveries } from '../requests/after-deliveries.ts';
 import { shownHold } from '../requests/answer-errors.ts';
 import type { PendingCall, ReleaseOutcome, ReplyHandler, TerminationCause } from '../requests/reply-handler.ts';
 import type { SessionDeps } from '../requests/request-session.ts';
@@ -109,18 +110,16 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   }
 
   get isHeld(): boolean {
-    const { changes, gateway } = this.#deps;
-    let deliveries: number | undefined;
-    // The listeners of messages that a check delivers run after it has read the clock, and can take long.
-    do {
-      deliveries = gateway.inbox?.deliveries;
-      changes.make(() => this.#check());
-    } while (gateway.inbox?.deliveries !== deliveries);
+    this.afterDeliveries(() => this.#deps.changes.make(() => this.#check()));
     return !this.isGone && this.grant.session.isSure;
   }
 
   get remainingMs(): number {
     return this.isHeld ? Math.max(0, Math.min(this.grant.session.remainingMs, this.grant.remainingMs)) : 0;
+  }
+
+  afterDeliveries<T>(read: () => T): T {
+    return afterDeliveries(this.#deps.gateway, read);
   }
 
   listen(listener: HoldListener): void {

@@ -47,6 +47,8 @@ export interface Hold {
   readonly isHeld: boolean;
   /** Milliseconds for which `isHeld` stays true if no heartbeat is acknowledged any more; 0 if it is false. */
   readonly remainingMs: number;
+  /** For a `read` of several holds of this process: repeats it until the check of one cannot have ended another. */
+  afterDeliveries<T>(read: () => T): T;
   /** Sets the listener. There is at most one: the handle. */
   listen(listener: HoldListener): void;
   /** Starts to report `contended`. If a request waits already, that is reported soon. */
