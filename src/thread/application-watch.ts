@@ -31,7 +31,12 @@ export class ApplicationWatch {
 
   /** Milliseconds since the event loop of the application is last known to have turned. */
   get silentMs(): number {
-    return this.#pulseAt === undefined ? 0 : this.now - this.#pulseAt;
+    return this.silentMsAt(this.now);
+  }
+
+  /** The same at this time of the application's clock. */
+  silentMsAt(time: number): number {
+    return this.#pulseAt === undefined ? 0 : time - this.#pulseAt;
   }
 
   /** For how many milliseconds that loop has been blocked at least. */

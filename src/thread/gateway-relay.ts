@@ -24,6 +24,8 @@ export interface RelayedGateway {
   readonly stoppedBy: () => Failure | undefined;
 }
 
+type GatewayCall = Exclude<Call, { readonly kind: 'pulse' }>;
+
 interface RelayedSession {
   readonly id: SessionId;
   readonly heartbeats: Heartbeats;
@@ -41,6 +43,8 @@ export class GatewayRelay {
   readonly #deps: GatewayRelayDeps;
   readonly #outbox: Outbox<Reply>;
   readonly #sessions = new Map<Slot, RelayedSession>();
+  /** See `#mustWait`. */
+  readonly #withheld: GatewayCall[] = [];
   #relayed: RelayedGateway | undefined;
   /** What the application was told last. */
   #facts: GatewayFacts | undefined;
@@ -81,13 +85,32 @@ export class GatewayRelay {
     const { sentAt, calls } = decodeCalls(batch);
     this.application.received(sentAt);
     for (const call of calls) {
-      if (call.kind === 'pulse') this.application.pulsed(sentAt, call.lateMs);
-      else if (this.#relayed !== undefined) this.#make(this.#relayed.gateway, call);
+      if (call.kind === 'pulse') this.#pulsed(sentAt, call.lateMs);
+      else if (this.#mustWait(call, sentAt)) this.#withheld.push(call);
+      else this.#make(call);
     }
     if (this.#isOutageDue) this.#outbox.flushSoon();
   }
 
-  #make(gateway: Gateway, call: Exclude<Call, { readonly kind: 'pulse' }>): void {
+  #pulsed(sentAt: number, lateMs: number): void {
+    for (const call of this.#withheld.splice(0)) this.#make(call);
+    this.application.pulsed(sentAt, lateMs);
+  }
+
+  /**
+   * A request that reaches the leader just before the expiry of its session renews the session. So the calls of an
+   * application that hangs wait until its loop turns, or an endless loop of them could keep its locks. An end does not
+   * wait, and neither does `begun`, which an endless loop cannot repeat.
+   */
+  #mustWait(call: GatewayCall, sentAt: number): boolean {
+    const { blockMsMax, ttlMs } = this.#deps;
+    if (this.application.silentMsAt(sentAt) < Math.max(blockMsMax, ttlMs / 2)) return false;
+    return call.kind !== 'end' && !(call.kind === 'submit' && call.request.kind === 'begun');
+  }
+
+  #make(call: GatewayCall): void {
+    const gateway = this.#relayed?.gateway;
+    if (gateway === undefined) return;
     const { slot } = call;
     if (call.kind === 'open') return this.#open(gateway, slot, call.request);
     if (call.kind === 'query') return gateway.query(call.query, this.#whenDone(slot));

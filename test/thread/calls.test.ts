@@ -46,6 +46,20 @@ describe('although the application blocks in the same turn, the thread gets', ()
   });
 });
 
+describe('calls of an application that is blocked beyond its limit', () => {
+  it('reach the cluster only when its loop has turned, because they could renew its session', () => {
+    const boundary = new Boundary({ blockMsMax: 6_000 });
+    boundary.hold();
+    boundary.block(7_000);
+
+    boundary.acquire({ name: 'y' });
+    expect(kindsAt(boundary)).toEqual(['acquire']);
+    boundary.unblock();
+
+    expect(kindsAt(boundary)).toEqual(['acquire', 'acquire']);
+  });
+});
+
 describe('calls for a session that has ended', () => {
   it('do not reach a later session with the same id', () => {
     const boundary = new Boundary();

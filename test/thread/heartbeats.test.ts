@@ -122,7 +122,7 @@ describe('a thread sends no heartbeat of its own', () => {
       boundary.acquire({ name: `lock ${second}` });
     }
 
-    expect(boundary.inner.submitted.length).toBeGreaterThan(30);
+    expect(boundary.inner.submitted.length).toBeGreaterThanOrEqual(30);
     expect(boundary.inner.beats.at(-1)).toBe(28_500);
   });
 });
