@@ -76,9 +76,7 @@ export class Session implements AcquiringSession {
       keptAlive: (sentAt) => changes.make(() => this.#acknowledged(() => this.#lease.keptAlive(sentAt))),
       holdRevoked: (revoked) => changes.make(() => void (this.isOpen && this.grants.revoke(revoked))),
       revokeRequested: ({ token, by: { actor, reason } }) =>
-        changes.make(() =>
-          this.grants.get(token)?.views.forEach((view) => void view.revokeRequested({ actor, reason })),
-        ),
+        changes.make(() => this.grants.get(token)?.revokeRequested({ actor, reason })),
       contended: ({ token }) => changes.make(() => this.grants.get(token)?.contended()),
       ended: (end, by) => changes.make(() => this.#ended(end, by)),
     };

@@ -44,7 +44,7 @@ export class GatewayRelay {
   readonly #outbox: Outbox<Reply>;
   readonly #sessions = new Map<Slot, RelayedSession>();
   /** See `#mustWait`. */
-  readonly #withheld: GatewayCall[] = [];
+  #withheld: GatewayCall[] = [];
   #relayed: RelayedGateway | undefined;
   /** What the application was told last. */
   #facts: GatewayFacts | undefined;
@@ -93,19 +93,25 @@ export class GatewayRelay {
   }
 
   #pulsed(sentAt: number, lateMs: number): void {
-    for (const call of this.#withheld.splice(0)) this.#make(call);
+    this.#makeWithheld(() => true);
     this.application.pulsed(sentAt, lateMs);
   }
 
   /**
-   * A request that reaches the leader just before the expiry of its session renews the session. So the calls of an
-   * application that hangs wait until its loop turns, or an endless loop of them could keep its locks. An end does not
-   * wait, and neither does `begun`, which an endless loop cannot repeat.
+   * A request that reaches the leader just before the expiry of its session renews the session. So the requests of an
+   * application that hangs wait until its loop turns or it ends the session, or an endless loop of them could keep its
+   * locks. `begun` does not wait, because an endless loop cannot repeat it.
    */
   #mustWait(call: GatewayCall, sentAt: number): boolean {
     const { blockMsMax, ttlMs } = this.#deps;
     if (this.application.silentMsAt(sentAt) < Math.max(blockMsMax, ttlMs / 2)) return false;
-    return call.kind !== 'end' && !(call.kind === 'submit' && call.request.kind === 'begun');
+    return call.kind === 'forget' || (call.kind === 'submit' && call.request.kind !== 'begun');
+  }
+
+  #makeWithheld(isDue: (call: GatewayCall) => boolean): void {
+    const withheld = this.#withheld;
+    this.#withheld = withheld.filter((call) => !isDue(call));
+    for (const call of withheld.filter(isDue)) this.#make(call);
   }
 
   #make(call: GatewayCall): void {
@@ -126,6 +132,7 @@ export class GatewayRelay {
         return session.heartbeats.pass(call.counter);
       case 'end':
         session.heartbeats.end();
+        this.#makeWithheld((each) => each.slot === slot);
         return gateway.end(session.id, call.isLost);
       case 'watchHold':
       case 'unwatchHold':

@@ -11,7 +11,7 @@ import type { Port, Replies } from './messages.ts';
 export class ReplyInbox implements Inbox {
   changes: Inbox['changes'] = { make: (change) => change(), tell: (call) => call() };
   deliveries = 0;
-  /** Like the given clock, but its timers deliver first. After a long block, an answer then precedes its timeout. */
+  /** Like the given clock, but its timers deliver first. So a long block makes no confirmed release time out. */
   readonly clock: Clock;
   readonly #port: Port<never, ReplyBatch>;
   readonly #receive: (replies: Replies) => void;

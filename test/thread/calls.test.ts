@@ -58,6 +58,19 @@ describe('calls of an application that is blocked beyond its limit', () => {
 
     expect(kindsAt(boundary)).toEqual(['acquire', 'acquire']);
   });
+
+  it('reach it before the end of their session, so that a release counts', () => {
+    const boundary = new Boundary({ blockMsMax: 0 });
+    const hold = boundary.hold();
+    boundary.block(6_000);
+
+    hold.release(() => undefined);
+    boundary.pool.close(() => undefined);
+    boundary.time.advance(0);
+
+    expect(kindsAt(boundary)).toEqual(['acquire', 'release']);
+    expect(boundary.inner.ended).toEqual([1]);
+  });
 });
 
 describe('calls for a session that has ended', () => {

@@ -120,6 +120,45 @@ describe('the replies of a thread', () => {
     expect(outcomes).toMatchObject([{ kind: 'failed', error: { code: 'SESSION_EXPIRED' } }]);
   });
 
+  it('hand over a grant only after the callers of answers that its own check has read', () => {
+    const boundary = new Boundary();
+    const { inner, thread, time } = boundary;
+    const order: string[] = [];
+    // Stands for the continuation of a promise, which runs when the callback has returned.
+    boundary.hold('x').release(() => thread.application.soon(() => order.push('released')));
+    boundary.acquire({ name: 'y' }, () => order.push('granted'));
+    boundary.block();
+    inner.grant(2);
+    time.advance(0);
+    thread.gateway.inbox.deliver();
+    inner.listener.answered(2, { kind: 'released' });
+    time.advance(0);
+
+    boundary.unblock();
+
+    expect(order).toEqual(['released', 'granted']);
+  });
+
+  it('keep a request to release for a caller that gets its grant after a block', () => {
+    const boundary = new Boundary();
+    const outcomes = boundary.acquire();
+    const heard: string[] = [];
+    boundary.block();
+    boundary.inner.grant(1);
+    boundary.inner.listener.revokeRequested({ name: 'x', token: 1, by: { actor: 'ann', reason: '', session: 2 } });
+    boundary.time.advance(0);
+    boundary.unblock();
+
+    const listener = { jeopardy: ignore, recovered: ignore, lost: ignore };
+    for (const outcome of outcomes) {
+      if (outcome.kind === 'granted')
+        outcome.hold.listen({ ...listener, revokeRequested: (by) => heard.push(by.actor) });
+    }
+    boundary.time.advance(0);
+
+    expect(heard).toEqual(['ann']);
+  });
+
   it('show a handle of several locks the loss of one that arrives while it checks the others', () => {
     const boundary = new Boundary();
     const [x, y] = [boundary.hold('x'), boundary.hold('y')];

@@ -18,6 +18,9 @@ import type { StateChanges } from '../state-changes.ts';
 /** How long a call that was given up waits to learn the outcome of its request, in milliseconds. */
 const answerMs = 10;
 
+/** A grant is handed over at this attempt even if other answers keep arriving. */
+const attemptsMax = 4;
+
 type Stage<Session> =
   | { readonly kind: 'unsent' | 'settled' }
   /** `removals`: see `UnreportedLosses`. */
@@ -157,12 +160,17 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
    *   1. A holder computes, and its `isHeld` delivers the grant of another caller, whose promise resolves.
    *   2. The computation goes on, the session ends, and another process gets the lock.
    *   3. The caller begins its work.
+   *
+   * If the check in that callback delivers answers, their callers come first, and can compute too. So it begins anew.
    */
-  #proceedSoon(session: Session): void {
+  #proceedSoon(session: Session, attempt = 1): void {
     const { clock, gateway } = session.deps;
     clock.soon(() => {
+      const deliveries = gateway.inbox?.deliveries;
       afterDeliveries(gateway, () => this.#changes.make(() => session.check(uptimeEveryMsAtGrant)));
-      if (this.#stage.kind === 'granted') this.#changes.tell(() => this.#proceed());
+      if (this.#stage.kind !== 'granted' || this.#stage.session !== session) return;
+      if (gateway.inbox?.deliveries !== deliveries && attempt < attemptsMax) this.#proceedSoon(session, attempt + 1);
+      else this.#changes.tell(() => this.#proceed());
     });
   }
 

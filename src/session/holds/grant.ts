@@ -57,6 +57,7 @@ export class Grant implements ConvertedGrant {
   #unused = 0;
   readonly #held = new Set<GrantView>();
   #watchers: Set<GrantWatcher> | undefined;
+  #unheardRequest: ForcedBy | undefined;
   #cause: TerminationCause | undefined;
   /** The holder has lost it, and the cluster does not know that yet. */
   #isUnreported = false;
@@ -225,6 +226,19 @@ export class Grant implements ConvertedGrant {
     if (this.#watchers?.delete(watcher) !== true || this.#watchers.size > 0) return;
     this.#watchers = undefined;
     this.#tellGateway('unwatchHold');
+  }
+
+  /** A request that comes before the caller has the grant is kept for its listener. */
+  revokeRequested(by: ForcedBy): void {
+    if (this.#held.size === 0) this.#unheardRequest = by;
+    for (const view of this.#held) view.revokeRequested(by);
+  }
+
+  /** Returns that request once. */
+  takeUnheardRequest(): ForcedBy | undefined {
+    const by = this.#unheardRequest;
+    this.#unheardRequest = undefined;
+    return by;
   }
 
   contended(): void {

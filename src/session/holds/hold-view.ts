@@ -127,6 +127,8 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     const { session } = this.grant;
     // The caller gets the time to add all its listeners.
     if (session.isInJeopardy) this.#deps.clock.soon(() => void (session.isInJeopardy && this.jeopardy()));
+    const by = this.grant.takeUnheardRequest();
+    if (by !== undefined) this.#deps.clock.soon(() => this.revokeRequested(by));
   }
 
   watch(): void {
