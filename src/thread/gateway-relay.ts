@@ -93,13 +93,13 @@ export class GatewayRelay {
   }
 
   #pulsed(sentAt: number, lateMs: number): void {
-    this.#makeWithheld(() => true);
+    for (const call of this.#withheld.splice(0)) this.#make(call);
     this.application.pulsed(sentAt, lateMs);
   }
 
   /**
    * A request that reaches the leader just before the expiry of its session renews the session. So the requests of an
-   * application that hangs wait until its loop turns or it ends the session, or an endless loop of them could keep its
+   * application that hangs wait until its loop turns, or an endless loop of them could keep its
    * locks. `begun` does not wait, because an endless loop cannot repeat it.
    */
   #mustWait(call: GatewayCall, sentAt: number): boolean {
@@ -108,10 +108,11 @@ export class GatewayRelay {
     return call.kind === 'forget' || (call.kind === 'submit' && call.request.kind !== 'begun');
   }
 
-  #makeWithheld(isDue: (call: GatewayCall) => boolean): void {
-    const withheld = this.#withheld;
-    this.#withheld = withheld.filter((call) => !isDue(call));
-    for (const call of withheld.filter(isDue)) this.#make(call);
+  /** At the end of a session its releases still count. Its other requests are dropped: nobody would use their grants. */
+  #makeWithheldReleases(slot: Slot): void {
+    const own = this.#withheld.filter((call) => call.slot === slot);
+    this.#withheld = this.#withheld.filter((call) => call.slot !== slot);
+    for (const call of own) if (call.kind === 'submit' && call.request.kind === 'release') this.#make(call);
   }
 
   #make(call: GatewayCall): void {
@@ -132,7 +133,7 @@ export class GatewayRelay {
         return session.heartbeats.pass(call.counter);
       case 'end':
         session.heartbeats.end();
-        this.#makeWithheld((each) => each.slot === slot);
+        this.#makeWithheldReleases(slot);
         return gateway.end(session.id, call.isLost);
       case 'watchHold':
       case 'unwatchHold':

@@ -59,14 +59,15 @@ describe('calls of an application that is blocked beyond its limit', () => {
     expect(kindsAt(boundary)).toEqual(['acquire', 'acquire']);
   });
 
-  it('reach it before the end of their session, so that a release counts', () => {
+  it('reach it before the end of their session if they release, and otherwise never', () => {
     const boundary = new Boundary({ blockMsMax: 0 });
     const hold = boundary.hold();
     boundary.block(6_000);
 
     hold.release(() => undefined);
+    boundary.acquire({ name: 'y' });
     boundary.pool.close(() => undefined);
-    boundary.time.advance(0);
+    boundary.unblock();
 
     expect(kindsAt(boundary)).toEqual(['acquire', 'release']);
     expect(boundary.inner.ended).toEqual([1]);

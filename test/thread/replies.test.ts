@@ -139,6 +139,28 @@ describe('the replies of a thread', () => {
     expect(order).toEqual(['released', 'granted']);
   });
 
+  it('pass a local turn on only after the callers of answers that its check has read', () => {
+    const boundary = new Boundary();
+    const { pool, inner, thread, time } = boundary;
+    const order: string[] = [];
+    const params = acquireParams({ name: 'y', waits: true, limitMs: undefined });
+    const first: AcquireOutcome[] = [];
+    boundary.hold('x').release(() => thread.application.soon(() => order.push('released')));
+    pool.acquireShared(params, (outcome) => first.push(outcome));
+    pool.acquireShared(params, () => order.push('granted'));
+    time.advance(0);
+    inner.grant(2);
+    time.advance(0);
+    boundary.block();
+    for (const outcome of first) if (outcome.kind === 'granted') outcome.hold.release(ignore);
+    inner.listener.answered(2, { kind: 'released' });
+    time.advance(0);
+
+    boundary.unblock();
+
+    expect(order).toEqual(['released', 'granted']);
+  });
+
   it('keep a request to release for a caller that gets its grant after a block', () => {
     const boundary = new Boundary();
     const outcomes = boundary.acquire();

@@ -1,13 +1,12 @@
-import type { Clock } from '../../platform/index.ts';
 import type { AcquireOutcome, AcquireParams } from '../acquire/acquisition.ts';
 import type { HoldView } from '../holds/hold-view.ts';
 import type { AcquireRequest } from '../requests/acquire-request.ts';
+import { handOverSoon } from '../requests/after-deliveries.ts';
 import type { AbandonReason, AskPosition, PendingCall } from '../requests/reply-handler.ts';
 import type { LocalWaiter } from './local-waiter.ts';
 import { SharedHold, type TurnQueue } from './shared-hold.ts';
 
 export interface LocalQueueDeps {
-  readonly clock: Clock;
   /** Sends a request to the cluster. */
   readonly acquire: (params: AcquireParams, done: (outcome: AcquireOutcome<HoldView>) => void) => PendingCall;
   /** No caller waits for the lock or holds it any more. */
@@ -77,7 +76,8 @@ export class LocalQueue implements TurnQueue {
    * being handled.
    */
   passed(hold: HoldView): void {
-    this.#deps.clock.soon(() => this.#grant(hold));
+    const check = (): boolean => hold.isHeld;
+    handOverSoon(hold.grant.session.deps, check, () => this.#grant(hold));
   }
 
   ended(): void {

@@ -1,11 +1,13 @@
 import { OverloadedError } from '../../errors.ts';
 import type { LockMetrics } from '../../metrics/index.ts';
+import type { Clock } from '../../platform/index.ts';
 import type { AcquireOutcome, AcquireParams } from '../acquire/acquisition.ts';
 import { type AcquireRequest, nameOf } from '../requests/acquire-request.ts';
 import { LocalQueue, type LocalQueueDeps } from './local-queue.ts';
 import { LocalWaiter } from './local-waiter.ts';
 
-export interface LocalQueuesDeps extends Pick<LocalQueueDeps, 'acquire' | 'clock'> {
+export interface LocalQueuesDeps extends Pick<LocalQueueDeps, 'acquire'> {
+  readonly clock: Clock;
   readonly metrics: LockMetrics;
   /** The most callers that wait in all queues together. */
   readonly waitersMax: number;
@@ -57,9 +59,8 @@ export class LocalQueues {
     const key = keyOf(request);
     const known = this.#queues.get(key);
     if (known !== undefined) return known;
-    const { clock, acquire } = this.#deps;
+    const { acquire } = this.#deps;
     const queue: LocalQueue = new LocalQueue(request, {
-      clock,
       acquire,
       empty: () => {
         if (this.#queues.get(key) === queue) this.#queues.delete(key);

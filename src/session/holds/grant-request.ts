@@ -1,7 +1,7 @@
 import type { Answer, RequestBody, Sequence } from '../../commands/index.ts';
 import type { LockError, LockOutcome } from '../../errors.ts';
 import type { Timer } from '../../platform/index.ts';
-import { afterDeliveries } from '../requests/after-deliveries.ts';
+import { handOverSoon } from '../requests/after-deliveries.ts';
 import type {
   AbandonReason,
   NotGranted,
@@ -17,9 +17,6 @@ import type { StateChanges } from '../state-changes.ts';
 
 /** How long a call that was given up waits to learn the outcome of its request, in milliseconds. */
 const answerMs = 10;
-
-/** A grant is handed over at this attempt even if other answers keep arriving. */
-const attemptsMax = 4;
 
 type Stage<Session> =
   | { readonly kind: 'unsent' | 'settled' }
@@ -160,17 +157,11 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
    *   1. A holder computes, and its `isHeld` delivers the grant of another caller, whose promise resolves.
    *   2. The computation goes on, the session ends, and another process gets the lock.
    *   3. The caller begins its work.
-   *
-   * If the check in that callback delivers answers, their callers come first, and can compute too. So it begins anew.
    */
-  #proceedSoon(session: Session, attempt = 1): void {
-    const { clock, gateway } = session.deps;
-    clock.soon(() => {
-      const deliveries = gateway.inbox?.deliveries;
-      afterDeliveries(gateway, () => this.#changes.make(() => session.check(uptimeEveryMsAtGrant)));
-      if (this.#stage.kind !== 'granted' || this.#stage.session !== session) return;
-      if (gateway.inbox?.deliveries !== deliveries && attempt < attemptsMax) this.#proceedSoon(session, attempt + 1);
-      else this.#changes.tell(() => this.#proceed());
+  #proceedSoon(session: Session): void {
+    const check = (): void => this.#changes.make(() => session.check(uptimeEveryMsAtGrant));
+    handOverSoon(session.deps, check, () => {
+      if (this.#stage.kind === 'granted' && this.#stage.session === session) this.#changes.tell(() => this.#proceed());
     });
   }
 

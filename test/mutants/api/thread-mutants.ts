@@ -154,8 +154,16 @@ export const threadMutants: readonly Mutant[] = [
     id: 'thread-clock-before-listeners',
     guard: 'isHeld reads the clock after the listeners of the waiting replies',
     in: 'afterDeliveries',
-    find: 'inbox?.deliveries === deliveries',
-    plant: 'deliveries !== -1',
+    find: 'if (inbox?.deliveries === deliveries)',
+    plant: 'if (deliveries !== -1)',
+    killer: replies,
+  },
+  {
+    id: 'thread-grant-after-other-callers',
+    guard: 'no caller whose answer the check has read runs between a grant and its caller',
+    in: 'handOverSoon',
+    find: 'attempt === attemptsMax',
+    plant: 'attempt <= attemptsMax',
     killer: replies,
   },
   {
