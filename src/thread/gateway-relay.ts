@@ -108,11 +108,16 @@ export class GatewayRelay {
     return call.kind === 'forget' || (call.kind === 'submit' && call.request.kind !== 'begun');
   }
 
-  /** At the end of a session its releases still count. Its other requests are dropped: nobody would use their grants. */
+  /**
+   * At the end of a session its releases still count, and so do its cancels, or a release could grant a sticky lock to a
+   * waiter that has given up. Its other requests are dropped, because nobody would use their grants.
+   */
   #makeWithheldReleases(slot: Slot): void {
     const own = this.#withheld.filter((call) => call.slot === slot);
     this.#withheld = this.#withheld.filter((call) => call.slot !== slot);
-    for (const call of own) if (call.kind === 'submit' && call.request.kind === 'release') this.#make(call);
+    for (const call of own) {
+      if (call.kind === 'submit' && ['release', 'cancel'].includes(call.request.kind)) this.#make(call);
+    }
   }
 
   #make(call: GatewayCall): void {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Failure, QueryOutcome } from '../../src/gateway/index.ts';
+import { acquireParams } from '../acquire-params.ts';
 import { Boundary, ttlMs } from './boundary.ts';
 
 const kindsAt = ({ inner }: Boundary): readonly string[] => inner.submitted.map(({ kind }) => kind);
@@ -59,7 +60,25 @@ describe('calls of an application that is blocked beyond its limit', () => {
     expect(kindsAt(boundary)).toEqual(['acquire', 'acquire']);
   });
 
-  it('reach it before the end of their session if they release, and otherwise never', () => {
+  it('reach it before the end of their session if they cancel, so that a release grants nothing to that waiter', () => {
+    const boundary = new Boundary({ blockMsMax: 0 });
+    const hold = boundary.hold();
+    const waiting = boundary.pool.acquire(
+      acquireParams({ name: 'x', waits: true, limitMs: undefined }),
+      () => undefined,
+    );
+    boundary.time.advance(0);
+    boundary.block(6_000);
+
+    waiting.giveUp({ kind: 'abort', reason: 'enough' });
+    hold.release(() => undefined);
+    boundary.pool.close(() => undefined);
+    boundary.unblock();
+
+    expect(kindsAt(boundary)).toEqual(['acquire', 'acquire', 'cancel', 'release']);
+  });
+
+  it('reach it before the end of their session if they release, and never if they acquire', () => {
     const boundary = new Boundary({ blockMsMax: 0 });
     const hold = boundary.hold();
     boundary.block(6_000);
