@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { systemClock } from '../../../src/platform/index.ts';
 import { LocalQueue, type LocalQueueDeps } from '../../../src/session/hand-off/local-queue.ts';
 import { ttlMs } from '../process.ts';
 import { type Callers, callers, pairsOf } from './local-callers.ts';
@@ -203,7 +202,6 @@ it('local callers request the lock again if their hold was lost before its grant
   const queue = new LocalQueue(
     { kind: 'acquire', name: 'x', mode: 'X', waits: true },
     {
-      clock: systemClock,
       acquire: (_params, done) => {
         answers.push(done);
         return { giveUp: () => undefined } as never;
