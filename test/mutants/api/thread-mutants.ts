@@ -204,7 +204,7 @@ export const threadMutants: readonly Mutant[] = [
     in: 'LocalQueue',
     find: '    const { isHeld } = hold;\n    const [next] = this.#waiters;\n',
     plant: '    const [next] = this.#waiters;\n    const { isHeld } = hold;\n',
-    killer: replies,
+    killer: { tests: ['test/session/hand-off/local-hand-off.test.ts'] },
   },
   {
     id: 'thread-wait-in-successor',

@@ -215,3 +215,31 @@ it('local callers request the lock again if their hold was lost before its grant
 
   expect(answers).toHaveLength(2);
 });
+
+it('a turn goes to the next caller if the check of the hold makes the first one give up', () => {
+  const answers: Parameters<LocalQueueDeps['acquire']>[1][] = [];
+  const acquire: LocalQueueDeps['acquire'] = (_params, done) => {
+    answers.push(done);
+    return { giveUp: () => undefined };
+  };
+  const queue = new LocalQueue(
+    { kind: 'acquire', name: 'x', mode: 'X', waits: true },
+    { acquire, empty: () => undefined },
+  );
+  const outcomes: string[] = [];
+  const waiter = (name: string) =>
+    ({ queued: () => undefined, settle: ({ kind }: { kind: string }) => outcomes.push(`${name} ${kind}`) }) as never;
+  const first = waiter('first');
+  queue.join(first);
+  queue.join(waiter('second'));
+  const hold = {
+    get isHeld() {
+      queue.leave(first, { kind: 'abort', reason: 'a listener has aborted it' });
+      return true;
+    },
+  };
+
+  answers[0]?.({ kind: 'granted', hold: hold as never, others: [] });
+
+  expect(outcomes).toEqual(['first given-up', 'second granted']);
+});
