@@ -1,7 +1,7 @@
 import { firstLevel, levelOfMessage } from '../commands/index.ts';
 import type { Failure, Query, QueryOutcome } from '../gateway/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
-import type { ServerMessage } from '../protocol/index.ts';
+import { hasLongAnswer, type ServerMessage } from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
 import { listAllPages, pageRowsMax } from './list-paging.ts';
 import { failureOfMalformed } from './malformed.ts';
@@ -123,10 +123,8 @@ export class RemoteQueries {
   }
 
   #windowOf(query: Query): SendWindow<Query> {
-    const { kind } = query;
-    if (kind === 'events') return this.#windows.events;
-    if (kind === 'list' && query.limit === 0) return this.#windows.short;
-    return kind === 'list' || kind === 'sessions' || kind === 'backup' ? this.#windows.long : this.#windows.short;
+    if (query.kind === 'events') return this.#windows.events;
+    return hasLongAnswer(query) ? this.#windows.long : this.#windows.short;
   }
 
   /** Without a connection the messages are dropped, but count as sent. `connected` sends them again. */

@@ -90,6 +90,7 @@ export {
   levelHold,
   levelOfMessage,
   levelOfTuple,
+  manySessionsLevel,
 } from './levels.ts';
 export {
   actorBytesMax,
@@ -106,6 +107,7 @@ export {
   permitsMax,
   raisedTokenMax,
   reportedTokensMax,
+  sessionPageMax,
   type TableLimits,
   ttlMsMax,
   ttlMsMin,

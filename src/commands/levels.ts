@@ -120,7 +120,22 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     answers: answersOf(4),
     queries: [],
   },
+  // `open` has a higher limit. The messages `cluster` and `later` have a time, for clients that announce this level.
+  5: {
+    commands: [],
+    rows: '',
+    raftMessages: [],
+    clientMessages: [],
+    forwardedMessages: [],
+    snapshotMessages: [],
+    adminRequests: [],
+    answers: answersOf(5),
+    queries: ['session-page'],
+  },
 };
+
+/** From this level on, a cluster can have `sessionsMax` sessions, and lists them in pages. */
+export const manySessionsLevel = 5;
 
 /** From this level on, a holder can give up a hold or its session as lost. Doing so never raises the level. */
 export const abandonLevel = 4;

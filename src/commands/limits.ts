@@ -11,6 +11,8 @@ export interface TableLimits {
    */
   readonly answersPerSessionMax: number;
   readonly sessionsMax: number;
+  /** A further limit of sessions, which applies below `manySessionsLevel`. */
+  readonly earlySessionsMax: number;
   /** Maximum number of locks that exist at the same time. */
   readonly locksMax: number;
   /**
@@ -29,7 +31,8 @@ export const defaultTableLimits: TableLimits = {
   holdsPerSessionMax: 10_000,
   waitersPerSessionMax: 10_000,
   answersPerSessionMax: 40_000,
-  sessionsMax: 10_000,
+  sessionsMax: 100_000,
+  earlySessionsMax: 10_000,
   locksMax: 2_000_000,
   stickyMax: 100_000,
   nodesMax: 100_000,
@@ -206,3 +209,6 @@ function utf8Bytes(unit: number): number {
 const codePoint = (unit: number): string => `U+${unit.toString(16).toUpperCase().padStart(4, '0')}`;
 
 export const listMax = 10_000;
+
+/** The most sessions in one page. So many fit into one message, also with the longest labels. */
+export const sessionPageMax = 5_000;

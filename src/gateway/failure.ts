@@ -43,7 +43,10 @@ export const lostFleetRemedy: string =
 
 /** Why a session was not opened, by the reason in the event of the lock table. */
 export const openFailures: Readonly<Record<(TableEvent & { readonly kind: 'session-refused' })['reason'], Failure>> = {
-  'limit-exceeded': { code: 'LIMIT_EXCEEDED', text: 'the cluster has as many sessions as its limit allows' },
+  'limit-exceeded': {
+    code: 'LIMIT_EXCEEDED',
+    text: 'the cluster has as many sessions as its limit allows: close some, or below feature level 5 run "holdfast level --raise"',
+  },
   superseded: { code: 'SHUTTING_DOWN', text: 'a newer process of this node has started' },
   ttl: {
     code: 'INVALID_ARGUMENT',

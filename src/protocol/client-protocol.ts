@@ -82,6 +82,12 @@ export interface ClusterView {
   readonly isSealed?: boolean | undefined;
 }
 
+/** A node executes such queries of a client one at a time. */
+export function hasLongAnswer(query: Query): boolean {
+  if (query.kind === 'list') return query.limit > 0;
+  return query.kind === 'sessions' || query.kind === 'session-page' || query.kind === 'backup';
+}
+
 /** The inverse is `parseClientMessage`. */
 export const clientTuple = (message: ClientMessage): Value => {
   switch (message.kind) {
@@ -167,6 +173,8 @@ const queryTuple = (query: Query): readonly Value[] => {
       return [query.kind, query.prefix, query.after?.index ?? null, query.after?.place ?? 0];
     case 'sessions':
       return [query.kind, query.consistency];
+    case 'session-page':
+      return [query.kind, query.after, query.consistency];
     case 'verify':
       return [query.kind, query.name, query.token, query.consistency];
     case 'position':

@@ -4,6 +4,7 @@ export {
   type ClientMessage,
   type ClusterView,
   clientTuple,
+  hasLongAnswer,
   type ServerMessage,
   serverTuple,
 } from './client-protocol.ts';

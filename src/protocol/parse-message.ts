@@ -159,6 +159,7 @@ const readQuery = (value: Value): Query => {
     'inspect',
     'list',
     'sessions',
+    'session-page',
     'verify',
     'register',
     'events',
@@ -188,6 +189,10 @@ const readQueryBody = (kind: Query['kind'], fields: MessageReader): Query => {
     }
     case 'sessions':
       return { kind, consistency: fields.oneOf('consistency', consistencies) };
+    case 'session-page': {
+      const after = fields.count('after');
+      return { kind, after, consistency: fields.oneOf('consistency', consistencies) };
+    }
     case 'verify': {
       const name = fields.text('name', nameCharsMax);
       const token = fields.count('token');

@@ -1,6 +1,6 @@
 import { listMax, validateName } from '../commands/index.ts';
 import type { Failure, Gateway, Query, QueryOutcome } from '../gateway/index.ts';
-import type { FrameBatcher, ServerMessage } from '../protocol/index.ts';
+import { type FrameBatcher, hasLongAnswer, type ServerMessage } from '../protocol/index.ts';
 
 export interface ClientQueriesDeps {
   readonly node: Pick<Gateway, 'query'>;
@@ -44,7 +44,7 @@ export class ClientQueries {
       return this.#fail(id, { code: 'OVERLOADED', text: 'this client asks faster than it reads' });
     }
     this.#open += 1;
-    if (!isLong(query)) return this.#lookUp({ id, query });
+    if (!hasLongAnswer(query)) return this.#lookUp({ id, query });
     this.#waiting.push({ id, query });
     this.#listNext();
   }
@@ -82,7 +82,7 @@ export class ClientQueries {
       const next = this.#answers.shift();
       if (next === undefined) break;
       this.#open -= 1;
-      if (isLong(next.pending.query)) this.#isListing = false;
+      if (hasLongAnswer(next.pending.query)) this.#isListing = false;
       this.#answer(next.pending.id, next.outcome);
     }
     this.#listNext();
@@ -101,9 +101,6 @@ export class ClientQueries {
     this.#deps.send({ kind: 'failed', id, failure });
   }
 }
-
-const isLong = (query: Query): boolean =>
-  query.kind === 'list' ? query.limit > 0 : query.kind === 'sessions' || query.kind === 'backup';
 
 const whyInvalid = (query: Query): string | undefined => {
   if (query.kind === 'inspect' || query.kind === 'verify' || query.kind === 'register') {

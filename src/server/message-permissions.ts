@@ -89,6 +89,7 @@ function needsOfQuery(query: Query): readonly Need[] {
     case 'register':
       return [{ permission: 'inspect', name: query.name }];
     case 'sessions':
+    case 'session-page':
       return [{ permission: 'inspect', name: undefined }];
     // It contains the secrets of sticky holds.
     case 'backup':

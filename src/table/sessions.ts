@@ -2,6 +2,7 @@ import {
   type Answer,
   invariant,
   lossesKeptMax,
+  manySessionsLevel,
   type OpenSession,
   type OperatorAction,
   type Sequence,
@@ -38,14 +39,15 @@ export class Sessions {
   }
 
   open(command: OpenSession): Opening {
-    const { counters, limits, sessions, sessionsByNonce, runs, changes, founders } = this.#state;
+    const { counters, limits, sessions, sessionsByNonce, runs, changes, founders, level } = this.#state;
     const known = sessionsByNonce.get(command.nonce);
     if (known !== undefined) return this.#openAgain(known, command);
     if (command.home !== undefined && !isAtHome(command.home, runs.get(command.home.node))) {
       return { refused: 'superseded' };
     }
     if (command.ttlMs > (founders?.ttlMax ?? Number.POSITIVE_INFINITY)) return { refused: 'ttl' };
-    if (sessions.size >= limits.sessionsMax) return { refused: 'limit-exceeded' };
+    const isFullForLevel = level < manySessionsLevel && sessions.size >= limits.earlySessionsMax;
+    if (isFullForLevel || sessions.size >= limits.sessionsMax) return { refused: 'limit-exceeded' };
     counters.sessions += 1;
     const { nonce, ttlMs, home, label } = command;
     const session = new Session({ id: counters.sessions, nonce, ttlMs, home, label, openedAt: counters.time });

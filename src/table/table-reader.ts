@@ -17,6 +17,7 @@ import {
   type SessionRecord,
   type SessionRequest,
   type SessionView,
+  sessionPageMax,
 } from '../commands/index.ts';
 import { firstNames, rangeOf } from './name-paging.ts';
 import type { NodeRun } from './node-runs.ts';
@@ -103,6 +104,15 @@ export class TableReader {
   /** All sessions in order of their ids. Their number is limited. */
   sessions(present: number = Number.POSITIVE_INFINITY): readonly SessionView[] {
     return Array.from(this.#state.sessions.values(), (session) => sessionView(session, present));
+  }
+
+  /** The first `sessionPageMax` sessions with a higher id than `after`, in order of their ids. */
+  sessionPage(after: SessionId, present: number): readonly SessionView[] {
+    const page: SessionView[] = [];
+    for (const session of this.#state.sessions.values()) {
+      if (session.id > after && page.push(sessionView(session, present)) === sessionPageMax) break;
+    }
+    return page;
   }
 
   /** The ids of all sessions in ascending order. Must be read before the next `apply`. */

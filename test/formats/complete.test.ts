@@ -14,6 +14,7 @@ const later: Readonly<Record<string, string>> = {
   'message of a client or node abandon': '0.3.0',
   'request of an administrator transfer': '0.3.0',
   'request of an administrator can-lead': '0.3.0',
+  'query session-page': '0.3.0',
 };
 
 const firstOf = (value: unknown): unknown => (Array.isArray(value) ? value[0] : undefined);

@@ -61,6 +61,7 @@ const queries: RowsOf<Query> = {
   verify: [{ kind: 'verify', ...hold, consistency }, 'inspect'],
   register: [{ kind: 'register', name, consistency }, 'inspect'],
   sessions: [{ kind: 'sessions', consistency }, 'inspect'],
+  'session-page': [{ kind: 'session-page', after: 0, consistency }, 'inspect'],
   list: [{ kind: 'list', prefix: '', limit: 10, after: undefined, consistency }, 'inspect'],
   events: [{ kind: 'events', prefix: '', after: undefined }, 'inspect'],
   backup: [{ kind: 'backup', backup: '0'.repeat(32), from: 0, consistency }, 'admin'],
@@ -119,7 +120,9 @@ describe('Each message of a client', () => {
   it.each(named)('%s is denied for a name just outside of the prefix', (_name, message) => {
     const rightsFor = (...patterns: readonly string[]) => ({ acquire: patterns, inspect: patterns, operate: patterns });
     const isForAll =
-      message.kind === 'query' ? message.query.kind === 'sessions' : JSON.stringify(message).includes('end-session');
+      message.kind === 'query'
+        ? message.query.kind.startsWith('session')
+        : JSON.stringify(message).includes('end-session');
     expect(clientWith(rightsFor('ap/*', 'app', 'app/x/*', 'App/*')).refusalOf(message)).toBeDefined();
     if (isForAll) expect(clientWith(rightsFor('app/*')).refusalOf(message)).toContain('everything');
     else expect(clientWith(rightsFor('app/*')).refusalOf(message)).toBeUndefined();

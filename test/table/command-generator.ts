@@ -76,7 +76,7 @@ export class CommandGenerator {
         return delayOver(meant?.name ?? nameOf(who), (meant?.token ?? 1 + (what % 9)) + (when % 5 === 1 ? 1 : 0));
       }
       case 'raise-level':
-        return { kind, level: 1 + (what % 4) };
+        return { kind, level: 1 + (what % 5) };
       case 'member-settings': {
         const observers = ['a', 'b'].slice(what % 3);
         return {

@@ -217,6 +217,17 @@ describe('limits', () => {
     harness.apply({ kind: 'close', session: 1 });
     expect(harness.open(4)).toBe(3);
   });
+
+  it('on sessions are higher from feature level 5 on', () => {
+    const harness = harnessWith(2, { earlySessionsMax: 2, sessionsMax: 3 });
+    harness.apply({ kind: 'raise-level', level: 4 });
+    expect(() => harness.open(3)).toThrow(/limit-exceeded/);
+
+    harness.apply({ kind: 'raise-level', level: 5 });
+
+    expect(harness.open(4)).toBe(3);
+    expect(() => harness.open(5)).toThrow(/limit-exceeded/);
+  });
 });
 
 describe('a listener', () => {

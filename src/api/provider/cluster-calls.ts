@@ -39,6 +39,11 @@ export class ClusterCalls {
     this.#deps = deps;
   }
 
+  /** See `Gateway`. */
+  get level(): number {
+    return this.#deps.gateway.level;
+  }
+
   get hasFailed(): boolean {
     return this.#failure !== undefined;
   }

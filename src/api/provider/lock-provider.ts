@@ -233,7 +233,8 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    */
   list(options?: ListOptions): Promise<LockList>;
   /**
-   * Resolves to the sessions of all nodes and clients.
+   * Resolves to the sessions of all nodes and clients. More than 5,000 may be read in several pages. Each page has the
+   * requested consistency, and `appliedIndex` is the lowest of all pages.
    *
    * @example
    * ```ts

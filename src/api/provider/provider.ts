@@ -62,12 +62,12 @@ import {
   decodeFlag,
   decodeLock,
   decodeLocks,
-  decodeSessions,
   type EventOptions,
   EventReader,
   type ListOptions,
   type LockInspection,
   type LockList,
+  listSessions,
   type QueryOptions,
   type SessionList,
 } from '../queries/index.ts';
@@ -286,8 +286,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
 
   async sessions(options: QueryOptions = {}): Promise<SessionList> {
     const { consistency, signal } = checkQueryOptions(options);
-    const { value, appliedIndex } = await this.#calls.ask({ kind: 'sessions', consistency }, signal);
-    return { sessions: decodeSessions(value), appliedIndex };
+    return await listSessions((query) => this.#calls.ask(query, signal), this.#calls.level, consistency);
   }
 
   async verify(hold: HoldReference, options: QueryOptions = {}): Promise<boolean> {

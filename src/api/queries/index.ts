@@ -2,6 +2,7 @@
 
 export { askForEvents, type ClusterEvents, decodeEvents, type EventOptions, EventReader } from './events.ts';
 export { Reader } from './reader.ts';
+export { listSessions } from './session-list.ts';
 export {
   type AsOf,
   checkListOptions,
@@ -10,7 +11,6 @@ export {
   decodeLock,
   decodeLocks,
   decodeRegister,
-  decodeSessions,
   type ListOptions,
   type LockInspection,
   type LockList,

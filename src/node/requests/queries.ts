@@ -131,7 +131,9 @@ const behind: QueryOutcome = {
 
 /** Whether the level is held is not part of a backup. */
 const isKnownWhileSealed = (query: TableQuery): boolean =>
-  query.kind === 'sessions' || (query.kind === 'inspect' && query.name === levelHold.name);
+  query.kind === 'sessions' ||
+  query.kind === 'session-page' ||
+  (query.kind === 'inspect' && query.name === levelHold.name);
 
 /** `present`: wall clock of this node, in milliseconds. */
 function answerTo(query: Exclude<TableQuery, { readonly kind: 'backup' }>, table: Table, present: number): unknown {
@@ -142,6 +144,8 @@ function answerTo(query: Exclude<TableQuery, { readonly kind: 'backup' }>, table
       return table.views.list({ prefix: query.prefix, limit: query.limit, after: query.after }, present);
     case 'sessions':
       return table.views.sessions(present);
+    case 'session-page':
+      return table.views.sessionPage(query.after, present);
     case 'register':
       return table.views.register(query.name) ?? null;
     case 'verify':

@@ -108,7 +108,7 @@ it('a cluster of 0.1.0 is upgraded, rolled back and upgraded under load; then it
   await expectEqualTables(running);
 });
 
-it('a cluster of 0.2.0 is upgraded, rolled back and upgraded under load; then it is raised to level 4', async (context) => {
+it('a cluster of 0.2.0 is upgraded, rolled back and upgraded under load; then it is raised to level 5', async (context) => {
   const running = await startRelease(context, { release: '0.2.0', ids: ['a', 'b', 'c'] });
   await running.formerClient.raiseLevel();
 
@@ -116,7 +116,7 @@ it('a cluster of 0.2.0 is upgraded, rolled back and upgraded under load; then it
 
   expect((await running.client.status()).level).toBe(3);
   await running.client.raiseLevel();
-  expect((await running.formerClient.status()).level).toBe(4);
+  expect((await running.formerClient.status()).level).toBe(5);
   await expectEqualTables(running);
 });
 

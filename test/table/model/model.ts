@@ -101,7 +101,7 @@ export class Model extends ModelOperators {
           ? 'superseded'
           : ttlMs > (this.#ttlMax ?? ttlMs)
             ? 'ttl'
-            : this.sessions.length >= this.#limits.sessionsMax
+            : this.sessions.length >= (this.level >= 5 ? this.#limits.sessionsMax : this.#limits.earlySessionsMax)
               ? 'limit-exceeded'
               : undefined;
     if (reason !== undefined) {
