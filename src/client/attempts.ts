@@ -1,5 +1,4 @@
 import { type Clock, GrowingLimit } from '../platform/index.ts';
-import type { ReachedAddress } from '../transport/index.ts';
 import type { Link, LinkOptions } from './link.ts';
 
 /** How long each step of a connection may take at first, in milliseconds, and how far that grows after timeouts. */
@@ -8,11 +7,8 @@ const stepLimit = { firstMs: 2_000, factorMax: 8 };
 /** How long an attempt is the only one at its endpoint, in milliseconds. */
 const aloneMs = 1_000;
 
-/** After so many probes in vain, every other attempt uses the result of the last one, unless that is older than this. */
-const probeReuse = { count: 2, ageMsMax: 10_000 };
-
 /** What an attempt is dialled with. */
-export type AttemptTerms = Pick<LinkOptions, 'dialTimeoutMs' | 'attempt' | 'probed' | 'reached'>;
+export type AttemptTerms = Pick<LinkOptions, 'dialTimeoutMs' | 'attempt'>;
 
 interface Attempt {
   readonly startedAt: number;
@@ -22,10 +18,6 @@ interface Attempt {
 interface EndpointHistory {
   readonly limit: GrowingLimit;
   attempts: number;
-  /** The last probe that has succeeded, and how many have done so in a row without leading to a node that serves. */
-  probe: { readonly reached: ReachedAddress; readonly at: number; readonly count: number } | undefined;
-  /** Whether the last attempt has left out its probe. */
-  hasSkippedProbe: boolean;
 }
 
 /**
@@ -34,10 +26,6 @@ interface EndpointHistory {
  * Silence has two causes that look alike. The node may be distant or overloaded, and needs more time. Or the attempt is
  * lost, because a balancer has passed it to a node that hangs, or the network was down when it began. So each endpoint
  * has up to two attempts: one with a limit that grows after each timeout, and a later one with the first limit.
- *
- * An attempt makes two connections, a probe and that of its stream. A balancer that takes two nodes in turn would pass
- * every probe to one of them, and every stream to the other. So when attempts keep failing, every other one leaves out
- * the probe.
  */
 export class Attempts {
   readonly #clock: Clock;
@@ -73,14 +61,8 @@ export class Attempts {
     const history = this.#historyOf(endpoint);
     const hasPatientOne = this.#pendingAt(endpoint).some(({ limitMs }) => limitMs > stepLimit.firstMs);
     const limitMs = hasPatientOne ? stepLimit.firstMs : history.limit.ms;
-    const reached = history.hasSkippedProbe ? undefined : this.#reusable(history);
-    history.hasSkippedProbe = reached !== undefined;
-    const probed = (reached: ReachedAddress): void => {
-      history.probe = { reached, at: this.#clock.now(), count: (history.probe?.count ?? 0) + 1 };
-    };
-    const link = dial({ dialTimeoutMs: limitMs, attempt: history.attempts, probed, reached });
-    // The count selects one of the addresses of a name, and only a probe looks at them.
-    if (reached === undefined) history.attempts += 1;
+    const link = dial({ dialTimeoutMs: limitMs, attempt: history.attempts });
+    history.attempts += 1;
     this.#pending.set(link, { startedAt: this.#clock.now(), limitMs });
   }
 
@@ -93,7 +75,6 @@ export class Attempts {
   succeeded(link: Link): void {
     const history = this.#historyOf(link.endpoint);
     if (this.#ageOf(link) < aloneMs) history.limit.reset();
-    history.probe = undefined;
     this.delete(link);
   }
 
@@ -111,12 +92,6 @@ export class Attempts {
     for (const endpoint of this.#histories.keys()) if (!isDialled(endpoint)) this.#histories.delete(endpoint);
   }
 
-  /** Where an attempt may connect without a probe; undefined if it needs one. */
-  #reusable({ probe }: EndpointHistory): ReachedAddress | undefined {
-    if (probe === undefined || probe.count < probeReuse.count) return undefined;
-    return this.#clock.now() - probe.at <= probeReuse.ageMsMax ? probe.reached : undefined;
-  }
-
   #ageOf(link: Link): number {
     const now = this.#clock.now();
     return now - (this.#pending.get(link)?.startedAt ?? now);
@@ -130,8 +105,6 @@ export class Attempts {
     const history = this.#histories.get(endpoint) ?? {
       limit: new GrowingLimit(stepLimit.firstMs, stepLimit.factorMax),
       attempts: 0,
-      probe: undefined,
-      hasSkippedProbe: false,
     };
     this.#histories.set(endpoint, history);
     return history;

@@ -20,6 +20,8 @@ export interface TransportLimits {
    * is closed.
    */
   readonly connectionsMax: number;
+  /** The same for the connections without a handshake alone, which limits the memory that strangers can take. */
+  readonly unidentifiedMax: number;
   /** Maximum number of bytes that a connection may send before its first handshake is completed. */
   readonly unidentifiedBytesMax: number;
 }
@@ -31,9 +33,10 @@ export const defaultTransportLimits: TransportLimits = {
   queueBytesMax: 8 * 1024 * 1024,
   queueMessagesMax: 1_024,
   clientQueueBytesMax: 8 * 1024 * 1024,
-  clientStreamsMax: 10_000,
+  clientStreamsMax: 50_000,
   streamsPerConnectionMax: 100,
-  connectionsMax: 12_000,
+  connectionsMax: 52_000,
+  unidentifiedMax: 12_000,
   unidentifiedBytesMax: 256 * 1024,
 };
 
@@ -62,8 +65,8 @@ export interface TransportTiming {
   /** Interval of pings on a link, and the maximum time for each reply. It grows for distant peers. */
   readonly keepaliveMs: number;
   /**
-   * The same for connections that others opened to this node. It also limits how long an unresponsive client occupies a
-   * connection.
+   * The same for connections that others opened to this node, which get pings only while they are silent. So an
+   * unresponsive client occupies a connection for two to three times as long.
    */
   readonly inboundKeepaliveMs: number;
   /** A connection without streams is closed after this time. */

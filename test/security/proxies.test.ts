@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
+import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { Holdfast } from '../../src/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
@@ -8,7 +9,6 @@ import {
   type ClientAcceptor,
   type ConnectOptions,
   connectClient,
-  type ReachedAddress,
   sourcesIn,
   type TlsSecurity,
 } from '../../src/transport/index.ts';
@@ -126,12 +126,12 @@ describe('a TLS handshake', () => {
 });
 
 describe('each TLS connection names the host that was dialled', () => {
-  it('from a client, which makes two', async () => {
+  it('from a client, which makes one', async () => {
     const { endpoint, firsts } = await proxy(passTo(await start('a', tlsOfA)));
 
     expect(await dial(endpoint)).toBe('opened');
 
-    expect(firsts.map((first) => first.includes('localhost'))).toEqual([true, true]);
+    expect(firsts.map((first) => first.includes('localhost'))).toEqual([true]);
   });
 
   it('from a peer, also that for log entries', async () => {
@@ -147,57 +147,55 @@ describe('each TLS connection names the host that was dialled', () => {
 });
 
 describe('a client', () => {
-  it('gets its time limit anew after each step', async () => {
+  it('gets its time limit anew after the TLS handshake', async () => {
     const { port } = await start('a', tlsOfA);
     const steps: unknown[] = [];
 
     await dial(`localhost:${port}`, { progressed: () => void steps.push(true) });
 
-    expect(steps).toHaveLength(3);
+    expect(steps).toHaveLength(1);
   });
 
-  it('does not rely on an earlier probe after its authority was removed', async () => {
-    const { address } = await start('a', tlsOfA);
-    const probes: ReachedAddress[] = [];
-    await dial(address, { probed: (reached) => void probes.push(reached) });
-    const other = new Authority();
-    closing.push(() => other.remove());
+  it('sends nothing to a node whose certificate is for another host, and closes the connection', async () => {
+    const { directory } = authority.issue('other', { names: ['DNS:other.test'] });
+    const received: Buffer[] = [];
+    const server = createTlsServer(new CertificateStore(sourcesIn(directory), { kind: 'client' }).current.options);
+    const closed = new Promise((resolve) => {
+      server.on('secureConnection', (socket) => {
+        socket.on('data', (bytes: Buffer) => received.push(bytes));
+        socket.on('error', ignore).on('close', resolve);
+      });
+    });
+    const [port = 0] = await freePorts(1);
+    await once(server.listen(port, '127.0.0.1'), 'listening');
+    closing.push(() => server.close());
 
-    const outcome = await dial(address, { tls: tlsOf('b', other), reached: probes[0] });
+    const outcome = await dial(`127.0.0.1:${port}`, { token: 'secret' });
+    await closed;
 
-    expect(outcome).toMatchObject({ refused: { code: 'UNAUTHENTICATED' } });
+    expect(outcome).toMatchObject({
+      refused: { code: 'UNAUTHENTICATED', text: expect.stringContaining('is not for 127.0.0.1') },
+    });
+    expect(received).toEqual([]);
   });
 
-  it('does not use plaintext because an earlier probe has found no TLS', async () => {
-    let node = await start('a', undefined);
-    const { endpoint, firsts } = await proxy((socket, first, nth) => passTo(node)(socket, first, nth));
-    const probes: ReachedAddress[] = [];
-    await dial(endpoint, { insecure: true, probed: (reached) => void probes.push(reached) });
-    node = await start('a', tlsOfA);
-    firsts.length = 0;
-
-    const outcome = await dial(endpoint, { insecure: true, reached: probes[0] });
-
-    expect(firsts.filter((first) => !isTls(first))).toEqual([]);
-    expect(outcome).toBe('opened');
-  });
-
-  it('closes a connection that a balancer has passed to a node that hangs', async () => {
-    const pass = passTo(await start('a', tlsOfA));
+  it.each([
+    ['without', undefined, 'no answer'],
+    ['with', tlsOfB, 'no TLS handshake'],
+  ])('%s TLS closes a connection that a balancer has passed to a node that hangs', async (_, tls, text) => {
     const hung = new Waitable();
-    let second: Socket | undefined;
-    const { endpoint } = await proxy((socket, first, nth) => {
-      if (nth === 1) return pass(socket, first, nth);
-      second = socket;
+    let passed: Socket | undefined;
+    const { endpoint } = await proxy((socket) => {
+      passed = socket;
       hung.happened();
     });
     const clock = new VirtualClock();
-    const outcome = dial(endpoint.replace('localhost', '127.0.0.1'), { clock });
-    const closed = once(await hung.until(() => second), 'close');
+    const outcome = dial(endpoint.replace('localhost', '127.0.0.1'), { clock, tls });
+    const closed = once(await hung.until(() => passed), 'close');
 
     clock.pass(60_000);
 
-    expect(await outcome).toMatchObject({ text: expect.stringContaining('no answer') });
+    expect(await outcome).toMatchObject({ text: expect.stringContaining(text) });
     await closed;
   });
 });
@@ -208,7 +206,7 @@ describe('a lone client behind a balancer that takes two nodes in turn', () => {
   it.each([
     ['without', undefined],
     ['with', files],
-  ])('reaches the one that serves %s TLS, although its probes use a turn', async (_, tls) => {
+  ])('reaches the one that serves %s TLS', async (_, tls) => {
     await using directory = await temporaryDirectory();
     const [port = 0, balancerPort = 0] = await freePorts(2);
     const options = { ...quick, dataDir: directory.path, nodeId: 'a', listen: `127.0.0.1:${port}`, tls };
@@ -218,7 +216,7 @@ describe('a lone client behind a balancer that takes two nodes in turn', () => {
     closing.push(() => cutOff.transport.close());
     let turn = 0;
     const balancer = createServer((socket) => {
-      const far = connect(++turn % 2 === 0 ? cutOff.port : port, '127.0.0.1').on('error', ignore);
+      const far = connect(++turn % 2 === 1 ? cutOff.port : port, '127.0.0.1').on('error', ignore);
       socket.on('error', ignore).pipe(far).pipe(socket);
     });
     await once(balancer.listen(balancerPort, '127.0.0.1'), 'listening');

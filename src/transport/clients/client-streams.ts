@@ -59,7 +59,8 @@ export class ClientStreams {
       if (greeting.kind === 'hello') {
         const proof = this.#proofOf(call);
         if ('code' in proof) return this.#refuse(call, proof);
-        return this.#judge(call, { ...greeting.hello, levels: levelsIn(call.metadata), proof });
+        const { clusterId, label, requireLeader } = greeting.hello;
+        return this.#judge(call, { clusterId, label, requireLeader, levels: levelsIn(call.metadata), proof });
       }
       if (greeting.kind === 'refused' && greeting.byUs) return this.#refuse(call, greeting.refused);
       this.#fail(call, greeting.kind === 'bad' ? greeting.bad : 'a refusal where an introduction was expected');

@@ -32,23 +32,20 @@ export interface ConnectOptions {
   readonly progressed?: (() => void) | undefined;
   /** Counts the attempts at this endpoint. If its name has several addresses, each attempt begins with another one. */
   readonly attempt?: number | undefined;
-  /** The probe of the endpoint has succeeded, and the connection of the stream begins. */
+  /** Never called, because the stream uses the connection of its probe. */
   readonly probed?: ((reached: ReachedAddress) => void) | undefined;
-  /** What `probed` has reported a moment ago. If that is still valid, the stream needs no probe of its own. */
+  /** Ignored for the same reason. */
   readonly reached?: ReachedAddress | undefined;
-  /** Interval of pings to a silent node, and the maximum time for each reply, in milliseconds. Default: 5,000. */
-  readonly keepaliveMs?: number | undefined;
   readonly limits?: Partial<TransportLimits> | undefined;
   /** The node has accepted the stream. Messages that were sent earlier are transmitted at this point. */
   readonly opened?: ((hello: ServerHello) => void) | undefined;
 }
 
-const keepaliveMs = 5_000;
-
 /**
  * Opens one stream to one node, without reconnecting. The result is reported later and never during this call. `opened`
  * is called when the node accepts. `handlers.closed` is called when the node cannot be reached in time, when it
  * refuses, or when the stream ends. Calling `close` before `opened` aborts the attempt and discards all messages.
+ * It does not notice that the node of an open stream has gone silent: the caller must send messages that demand an answer.
  * Throws a `TransportError` (`INVALID_ADDRESS`) for an invalid endpoint.
  */
 export function connectClient(options: ConnectOptions): ClientChannel {
@@ -59,9 +56,7 @@ export function connectClient(options: ConnectOptions): ClientChannel {
 
 const localPrefix = 'unix:';
 
-/** An earlier probe must not decide for plaintext if this client has certificates, nor bring back former certificates. */
-const isStillValid = (reached: ReachedAddress, tls: TlsSecurity | undefined): boolean =>
-  reached.tls?.certificates === tls?.certificates();
+const dialTiming = { redialMsMax: defaultTransportTiming.redialMsMax };
 
 class Connecting {
   readonly channel: SessionStream;
@@ -94,19 +89,19 @@ class Connecting {
       closed: (reason) => this.#closed(reason),
     });
     if (typeof target === 'string') this.#reachLocally(target);
-    else if (options.reached !== undefined && isStillValid(options.reached, options.tls)) this.#dial(options.reached);
     else this.#reach(target);
   }
 
   /** The node may be gone, and finding that out with gRPC takes much longer. */
   #reachLocally(path: string): void {
     this.#limitStep();
-    const probe = connect({ path });
-    this.#cancelProbe = () => probe.destroy();
-    probe.on('error', (error) => this.#fail(error.message));
-    probe.once('connect', () => {
-      probe.destroy();
-      this.#dialLocally(path);
+    const socket = connect({ path });
+    this.#cancelProbe = () => socket.destroy();
+    socket.on('error', (error) => this.#fail(error.message));
+    socket.once('connect', () => {
+      this.#cancelProbe = () => undefined;
+      // The file system protects the socket, so no token is needed.
+      this.#open(dialLocally({ path, socket }, this.#limits, dialTiming, { clock: this.#options.clock }), undefined);
     });
   }
 
@@ -117,6 +112,7 @@ class Connecting {
       limitMs: this.#dialTimeoutMs,
       handshakeMs: this.#dialTimeoutMs,
       attempt: options.attempt,
+      keepsSocket: true,
       security: { insecure: options.insecure, tls: options.tls },
       distrust: (certificate: X509Certificate) =>
         isValidFor(certificate, address.host)
@@ -124,10 +120,8 @@ class Connecting {
           : `its certificate (${shownNames(certificate)}) is not for ${address.host}`,
     };
     const running = reach(address, reaching, (outcome) => {
-      if (outcome.kind === 'reached') {
-        options.probed?.(outcome);
-        this.#dial(outcome);
-      } else if (outcome.kind === 'distrusted' && options.tls !== undefined) {
+      if (outcome.kind === 'reached') this.#dial(outcome);
+      else if (outcome.kind === 'distrusted' && options.tls !== undefined) {
         this.#fail(outcome.text, { code: 'UNAUTHENTICATED', text: outcome.text });
       } else this.#fail(outcome.kind === 'refused' ? 'nobody listens there' : outcome.text);
     });
@@ -137,9 +131,11 @@ class Connecting {
   #dial(reached: ReachedAddress): void {
     const { token } = this.#options;
     const isSafe = reached.tls !== undefined || isLoopback(reached.address.host);
+    // The connection belongs to the client of gRPC from here on.
+    this.#cancelProbe = () => undefined;
     this.#progressed();
     const watch = { clock: this.#options.clock, progressed: () => this.#progressed() };
-    this.#open(dial(reached, this.#limits, this.#timing, watch), isSafe ? token : undefined);
+    this.#open(dial(reached, this.#limits, dialTiming, watch), isSafe ? token : undefined);
   }
 
   #progressed(): void {
@@ -152,15 +148,6 @@ class Connecting {
     const limitMs = this.#dialTimeoutMs;
     this.#limit?.cancel();
     this.#limit = this.#options.clock.after(limitMs, () => this.#fail(`no answer within ${limitMs} ms`));
-  }
-
-  /** The file system protects the socket, so no token is needed. */
-  #dialLocally(path: string): void {
-    this.#open(dialLocally(path, this.#limits, this.#timing), undefined);
-  }
-
-  get #timing(): { readonly keepaliveMs: number; readonly redialMsMax: number } {
-    return { keepaliveMs: this.#options.keepaliveMs ?? keepaliveMs, redialMsMax: defaultTransportTiming.redialMsMax };
   }
 
   #open(client: Client, token: string | undefined): void {

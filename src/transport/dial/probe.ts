@@ -38,7 +38,7 @@ const headStartMs = 100;
 /**
  * Resolves the name, connects to its addresses, and closes the connection again. Calls `done` once, asynchronously,
  * with the IP address that answered first. gRPC has no connect timeout, and its back-off and cached names would delay
- * the reconnection to a restarted peer. So gRPC connects only to addresses that a probe has reached.
+ * the reconnection to a restarted peer. So gRPC gets only connections or addresses that a probe has reached.
  */
 export function probe(address: Address, options: ProbeOptions, done: (outcome: ProbeOutcome) => void): Probe {
   const { host, port } = address;

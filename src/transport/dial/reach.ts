@@ -13,6 +13,8 @@ export interface ReachedAddress {
   readonly tls: ExpectedServer | undefined;
   /** The certificate that the server has shown to the probe. */
   readonly certificate?: X509Certificate | undefined;
+  /** With `keepsSocket`: the connection that was checked. Nothing has been sent on it, and the caller must close it. */
+  readonly socket?: Socket | undefined;
 }
 
 export type ReachOutcome =
@@ -31,16 +33,18 @@ export interface ReachOptions {
   readonly distrust: ExpectedServer['distrust'];
   /** See `ProbeOptions`. */
   readonly attempt?: number | undefined;
+  /** Leaves the connection open for gRPC. That is not possible if a node has answered TLS in plaintext. */
+  readonly keepsSocket?: boolean | undefined;
 }
 
 /**
  * Finds the IP address of a host that answers, and checks its certificate. Calls `done` once, asynchronously.
  *
- * Both steps use one connection, so that an attempt makes two with that of gRPC. With three, a balancer that takes three
- * nodes in turn would lead each attempt to the same node.
+ * Both steps use one connection, so that an attempt makes at most two with that of gRPC. With three, a balancer that takes
+ * three nodes in turn would lead each attempt to the same node.
  */
 export function reach(address: Address, options: ReachOptions, done: (outcome: ReachOutcome) => void): Probe {
-  const { clock, limitMs, handshakeMs, security, distrust, attempt } = options;
+  const { clock, limitMs, handshakeMs, security, distrust, attempt, keepsSocket = false } = options;
   let socket: Socket | undefined;
   const keep = (connected: Socket): void => {
     socket = connected;
@@ -50,16 +54,19 @@ export function reach(address: Address, options: ReachOptions, done: (outcome: R
     const unencrypted = { ...found, serverName: serverNameOf(address.host), tls: undefined };
     const certificates = security.tls?.certificates();
     if (certificates === undefined) {
-      socket?.destroy();
       // The check uses the IP address that answered, because the name may resolve to any address.
       const exposed = refuseExposure(found.address, security);
+      if (exposed === undefined && keepsSocket) return done({ ...unencrypted, socket });
+      socket?.destroy();
       return done(exposed === undefined ? unencrypted : { kind: 'distrusted', text: exposed.message });
     }
-    const handshake = { certificates, clock, limitMs: handshakeMs, host: address.host, socket };
+    const keepIf = keepsSocket ? (certificate: X509Certificate) => distrust(certificate) === undefined : undefined;
+    const handshake = { certificates, clock, limitMs: handshakeMs, host: address.host, socket, keepIf };
     current = probeTls(found.address, handshake, (outcome) => {
       if (outcome.kind === 'plaintext' && security.insecure) return done(unencrypted);
-      const certificate = outcome.kind === 'trusted' ? outcome.certificate : undefined;
-      done(failureOf(outcome, distrust) ?? { ...unencrypted, tls: { certificates, distrust }, certificate });
+      const trusted = outcome.kind === 'trusted' ? outcome : undefined;
+      const secured = { tls: { certificates, distrust }, certificate: trusted?.certificate, socket: trusted?.socket };
+      done(failureOf(outcome, distrust) ?? { ...unencrypted, ...secured });
     });
   });
   return { cancel: () => current.cancel() };

@@ -2,13 +2,13 @@ import type { X509Certificate } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import { type Address, type Clock, codeOf, literalOf } from '../../platform/index.ts';
-import { probeProtocol } from '../tls/acceptor.ts';
+import { grpcProtocol, probeProtocol } from '../tls/acceptor.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Probe } from './probe.ts';
 
 export type TlsOutcome =
-  /** The certificate was issued by a trusted authority. Its names are not checked yet. */
-  | { readonly kind: 'trusted'; readonly certificate: X509Certificate }
+  /** The certificate was issued by a trusted authority. Its names are not checked yet. `socket`: see `keepIf`. */
+  | { readonly kind: 'trusted'; readonly certificate: X509Certificate; readonly socket?: TLSSocket }
   | { readonly kind: 'untrusted'; readonly text: string }
   /** The other side has answered with something else than TLS, as a node without TLS does. */
   | { readonly kind: 'plaintext'; readonly text: string }
@@ -23,14 +23,16 @@ export interface TlsProbeOptions {
   readonly host: string;
   /** A connection to the address on which nothing has been sent. By default a new one is made. */
   readonly socket?: Socket | undefined;
+  /** The connection is meant for gRPC. If its trusted certificate passes this check too, it stays open for the caller. */
+  readonly keepIf?: ((certificate: X509Certificate) => boolean) | undefined;
 }
 
 /**
- * Makes a TLS handshake and ends the connection. gRPC reports a failed handshake only as a missing connection, and cannot
- * check a certificate against the node that is expected.
+ * Makes a TLS handshake, and ends the connection unless it is kept. gRPC reports a failed handshake only as a missing
+ * connection, and cannot check a certificate against the node that is expected.
  */
 export function probeTls(address: Address, options: TlsProbeOptions, done: (outcome: TlsOutcome) => void): Probe {
-  const { certificates, clock, limitMs, host } = options;
+  const { certificates, clock, limitMs, host, keepIf } = options;
   let isOver = false;
   const tell = (outcome: TlsOutcome): void => {
     if (isOver) return;
@@ -47,7 +49,7 @@ export function probeTls(address: Address, options: TlsProbeOptions, done: (outc
     port: address.port,
     socket: options.socket,
     secureContext: certificates.context,
-    ALPNProtocols: [probeProtocol],
+    ALPNProtocols: [keepIf === undefined ? probeProtocol : grpcProtocol],
     servername: serverNameOf(host),
     rejectUnauthorized: true,
     checkServerIdentity: () => undefined,
@@ -56,9 +58,13 @@ export function probeTls(address: Address, options: TlsProbeOptions, done: (outc
     fail({ kind: 'interrupted', text: `no TLS handshake within ${limitMs} ms` }),
   );
   socket.once('secureConnect', () => {
+    const certificate = socket.getPeerX509Certificate();
+    if (!isOver && certificate !== undefined && keepIf?.(certificate) === true) {
+      timer.cancel();
+      return tell({ kind: 'trusted', certificate, socket });
+    }
     // The other side has not received all of the handshake yet, and would report that it failed.
     socket.unref().end();
-    const certificate = socket.getPeerX509Certificate();
     tell(
       certificate === undefined
         ? { kind: 'untrusted', text: 'it has no certificate' }

@@ -30,6 +30,8 @@ import {
 import type { Certificates } from '../tls/certificates.ts';
 import type { SecuredConnection } from '../tls/close-distrusted.ts';
 import { type Security, serverCredentials } from '../tls/security.ts';
+import { http2ServersOf } from './http2-servers.ts';
+import { SilenceWatch } from './silence-watch.ts';
 import { UnidentifiedConnections } from './unidentified-connections.ts';
 
 /** An accepted connection. `streams` is the number of open streams with a completed handshake. */
@@ -73,7 +75,7 @@ export class ConnectionListener {
   readonly #log: RateLimitedLog;
   readonly #tls: TlsAcceptor | undefined;
   readonly #unidentified: UnidentifiedConnections;
-  readonly #connectionsMax: number;
+  readonly #limits: TransportLimits;
   readonly #reserve: DescriptorReserve;
   #isLocal = false;
   #accepted = 0;
@@ -93,8 +95,8 @@ export class ConnectionListener {
     this.#clock = options.clock;
     this.#timing = options.timing;
     this.#log = options.notices;
-    this.server = new Server(serverOptions(options.limits, options.timing));
-    this.#connectionsMax = options.limits.connectionsMax;
+    this.server = new Server(serverOptions(options.limits));
+    this.#limits = options.limits;
     this.#reserve = new DescriptorReserve({
       clock: options.clock,
       connections: () => this.#connections.size,
@@ -108,7 +110,10 @@ export class ConnectionListener {
         this.#log.warn('too-much', String(remoteAddress), `more than ${bytesMax} bytes without an introduction`),
     });
     this.#injector = this.server.createConnectionInjector(serverCredentials());
-    options.windows.attach(this.server);
+    for (const server of http2ServersOf(this.server)) {
+      options.windows.attach(server);
+      server.on('session', (session) => new SilenceWatch(session, this.#clock, this.#timing.inboundKeepaliveMs));
+    }
     const { tls } = options.security;
     if (tls !== undefined) {
       this.#tls = new TlsAcceptor(tls.certificates(), {
@@ -267,8 +272,10 @@ export class ConnectionListener {
         this.#log.warn('stranger', host, 'a connection ended without a valid introduction');
       }
     });
-    if (this.#connections.size > this.#connectionsMax) this.#makeRoom('too many connections: one was closed');
-    else if (this.#unidentified.size > waitingConnectionsMin && this.#reserve.shortfall('half') > 0) {
+    const { connectionsMax, unidentifiedMax } = this.#limits;
+    if (this.#connections.size > connectionsMax || this.#unidentified.size > unidentifiedMax) {
+      this.#makeRoom('too many connections: one was closed');
+    } else if (this.#unidentified.size > waitingConnectionsMin && this.#reserve.shortfall('half') > 0) {
       this.#makeRoom('too few file descriptors: a connection was closed. Raise the limit of open files (ulimit -n)');
     }
   }

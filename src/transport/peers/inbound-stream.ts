@@ -36,6 +36,7 @@ export class InboundStream implements PeerStream {
     const limitMs = timing.inboundHelloMs;
     this.#limit = context.clock.after(limitMs, () => this.#fail(`no introduction within ${limitMs} ms`));
     const peer = call.getPeer();
+    context.windows.expect(peer);
     call.on('data', (bytes: Buffer) => {
       context.windows.received(peer, bytes.length);
       this.#read(bytes);

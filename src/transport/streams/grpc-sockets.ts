@@ -4,7 +4,7 @@ import type { Clock } from '../../platform/index.ts';
 
 export interface SocketWatch {
   readonly clock: Clock;
-  /** Called after the TCP connect, and again after the TLS handshake or at once if there is none. */
+  /** If gRPC connects by itself: called after the TCP connect, and again after the TLS handshake or at once without one. */
   readonly progressed?: (() => void) | undefined;
 }
 
@@ -17,22 +17,34 @@ const lingerMs = 2_000;
 /**
  * A client whose connections end after `close`. gRPC itself leaves one open that is still in its handshake, and that keeps
  * the process running for as long as the other side hangs.
+ *
+ * With a `ready` connection it uses that one, and makes no other. It must be as secure as the credentials demand.
  */
 export class ClosingClient extends Client {
   readonly #clock: Clock;
   readonly #sockets = new Set<Socket>();
   #isClosed = false;
 
-  constructor(target: string, credentials: ChannelCredentials, options: ChannelOptions, watch: SocketWatch) {
+  constructor(
+    target: string,
+    credentials: ChannelCredentials,
+    options: ChannelOptions,
+    watch: SocketWatch,
+    ready?: Socket,
+  ) {
     super(target, credentials, options);
     this.#clock = watch.clock;
-    watchSockets(credentials, {
+    const isWatched = watchSockets(credentials, ready, {
       connected: (socket) => {
+        ready?.destroy();
         this.#add(socket);
         watch.progressed?.();
       },
       secured: () => watch.progressed?.(),
     });
+    if (ready === undefined) return;
+    this.#add(ready);
+    if (isWatched) handOver(this, ready);
   }
 
   override close(): void {
@@ -60,16 +72,17 @@ interface SocketEvents {
 }
 
 /**
- * Reports the sockets that gRPC connects with these credentials, to which it has no public access. If a later version
- * connects differently, nothing is reported, and a test fails.
+ * Reports the sockets that gRPC connects with these credentials, to which it has no public access, and spares `ready` a
+ * second handshake. If a later version connects differently, the result is false, and a test fails.
  */
-function watchSockets(credentials: ChannelCredentials, events: SocketEvents): void {
-  if (typeof credentials._createSecureConnector !== 'function') return;
+function watchSockets(credentials: ChannelCredentials, ready: Socket | undefined, events: SocketEvents): boolean {
+  if (typeof credentials._createSecureConnector !== 'function') return false;
   const createConnector = credentials._createSecureConnector.bind(credentials);
   credentials._createSecureConnector = (...target) => {
     const connector = createConnector(...target);
     const secure = connector.connect.bind(connector);
     connector.connect = async (socket) => {
+      if (socket === ready) return { socket, secure: credentials._isSecure() };
       events.connected(socket);
       const result = await secure(socket);
       events.secured();
@@ -77,4 +90,30 @@ function watchSockets(credentials: ChannelCredentials, events: SocketEvents): vo
     };
     return connector;
   };
+  return true;
 }
+
+/**
+ * Lets gRPC take `socket` where it would make a TCP connection, for which it has no option. The client must have a pool of
+ * its own. If a later version is built differently, it connects by itself with all checks, and a test fails.
+ */
+function handOver(client: Client, socket: Socket): void {
+  const pool = partOf(partOf(client.getChannel(), 'internalChannel'), 'subchannelPool');
+  const subchannelOf = partOf(pool, 'getOrCreateSubchannel');
+  if (pool === undefined || typeof subchannelOf !== 'function') return;
+  const unused = [socket];
+  const tcpConnect = async (): Promise<Socket> => unused.pop() ?? Promise.reject(new Error('the connection has ended'));
+  Reflect.set(pool, 'getOrCreateSubchannel', (...target: readonly unknown[]): unknown => {
+    const subchannel: unknown = Reflect.apply(subchannelOf, pool, target);
+    const connector = partOf(subchannel, 'connector');
+    if (connector !== undefined) Reflect.set(connector, 'tcpConnect', tcpConnect);
+    return subchannel;
+  });
+}
+
+function partOf(whole: unknown, name: string): object | undefined {
+  const part: unknown = isObject(whole) ? Reflect.get(whole, name) : undefined;
+  return isObject(part) ? part : undefined;
+}
+
+const isObject = (value: unknown): value is object => Object(value) === value;

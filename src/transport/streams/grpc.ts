@@ -1,15 +1,16 @@
-import {
-  type ChannelOptions,
+import type { Socket } from 'node:net';
+import type {
+  ChannelOptions,
   Client,
-  type ClientDuplexStream,
-  type Metadata,
-  type ServerDuplexStream,
-  type ServiceDefinition,
+  ClientDuplexStream,
+  Metadata,
+  ServerDuplexStream,
+  ServiceDefinition,
 } from '@grpc/grpc-js';
 import { type Address, type Clock, formatAddress } from '../../platform/index.ts';
 import { type StreamClass, streamClasses } from '../codec/frame-codec.ts';
 import type { ReachedAddress } from '../dial/reach.ts';
-import type { TransportLimits, TransportTiming } from '../limits.ts';
+import type { TransportLimits } from '../limits.ts';
 import { channelCredentials } from '../tls/security.ts';
 import { ClosingClient, type SocketWatch } from './grpc-sockets.ts';
 
@@ -72,13 +73,14 @@ export function hostOf(call: IncomingCall): string {
 }
 
 interface DialTiming {
-  readonly keepaliveMs: number;
+  /** Absent: gRPC sends no pings. */
+  readonly keepaliveMs?: number;
   readonly redialMsMax: number;
 }
 
 /** Creates a client with one connection to an IP address that has just been reached. */
 export function dial(
-  { address, serverName, tls }: ReachedAddress,
+  { address, serverName, tls, socket }: ReachedAddress,
   limits: TransportLimits,
   timing: DialTiming,
   watch: SocketWatch,
@@ -87,19 +89,22 @@ export function dial(
   // Proxies route by these names. By default gRPC sends the IP address, which TLS does not allow.
   if (tls !== undefined) options['grpc.ssl_target_name_override'] = serverName ?? 'holdfast';
   if (serverName !== undefined) options['grpc.default_authority'] = `${serverName}:${address.port}`;
-  return new ClosingClient(targetOf(address), channelCredentials(tls), options, watch);
+  return new ClosingClient(targetOf(address), channelCredentials(tls), options, watch, socket);
 }
 
-/** Creates a client with one connection to a Unix domain socket. */
-export const dialLocally = (path: string, limits: TransportLimits, timing: DialTiming): Client =>
-  new Client(`unix:${path}`, channelCredentials(undefined), clientOptions(limits, timing));
+/** Creates a client that uses `socket`, a new connection to the Unix domain socket at `path`. */
+export const dialLocally = (
+  { path, socket }: { readonly path: string; readonly socket: Socket },
+  limits: TransportLimits,
+  timing: DialTiming,
+  watch: SocketWatch,
+): Client =>
+  new ClosingClient(`unix:${path}`, channelCredentials(undefined), clientOptions(limits, timing), watch, socket);
 
 function clientOptions(limits: TransportLimits, timing: DialTiming): ChannelOptions {
   return {
     ...messageOptions(limits),
-    'grpc.keepalive_time_ms': timing.keepaliveMs,
-    'grpc.keepalive_timeout_ms': timing.keepaliveMs,
-    'grpc.keepalive_permit_without_calls': 1,
+    ...(timing.keepaliveMs === undefined ? undefined : keepaliveOptions(timing.keepaliveMs)),
     'grpc-node.flow_control_window': receivedAheadBytes,
     'grpc.initial_reconnect_backoff_ms': timing.redialMsMax,
     'grpc.max_reconnect_backoff_ms': timing.redialMsMax,
@@ -113,6 +118,12 @@ function clientOptions(limits: TransportLimits, timing: DialTiming): ChannelOpti
   };
 }
 
+const keepaliveOptions = (ms: number): ChannelOptions => ({
+  'grpc.keepalive_time_ms': ms,
+  'grpc.keepalive_timeout_ms': ms,
+  'grpc.keepalive_permit_without_calls': 1,
+});
+
 /**
  * gRPC names a connection by the first address of its target, and fails if that has a zone (`fe80::1%eth0`). So the
  * same address without the zone is listed first. The system refuses it at once, and gRPC uses the second.
@@ -124,11 +135,9 @@ function targetOf(address: Address): string {
   return zone === undefined ? `ipv6:${full}` : `ipv6:${formatAddress({ ...address, host })},${full}`;
 }
 
-export const serverOptions = (limits: TransportLimits, timing: TransportTiming): ChannelOptions => ({
+export const serverOptions = (limits: TransportLimits): ChannelOptions => ({
   ...messageOptions(limits),
   'grpc.max_concurrent_streams': limits.streamsPerConnectionMax,
-  'grpc.keepalive_time_ms': timing.inboundKeepaliveMs,
-  'grpc.keepalive_timeout_ms': timing.inboundKeepaliveMs,
 });
 
 const messageOptions = (limits: TransportLimits): ChannelOptions => ({

@@ -1,6 +1,4 @@
 import type { Http2Server, ServerHttp2Session } from 'node:http2';
-import { types } from 'node:util';
-import type { Server } from '@grpc/grpc-js';
 import type { Clock } from '../../platform/index.ts';
 import { FlowWindow, windowBytesMax } from './flow-window.ts';
 
@@ -18,13 +16,19 @@ class ReceiveWindow {
   readonly #session: ServerHttp2Session;
   readonly #clock: Clock;
   readonly #window = new FlowWindow(lateness);
+  #isPrepared = false;
   #isMeasuring = false;
 
   constructor(session: ServerHttp2Session, clock: Clock) {
     this.#session = session;
     this.#clock = clock;
     session.setLocalWindowSize(this.#window.bytes);
-    // Measured before there is any data, because later pings may always have to wait behind some.
+  }
+
+  /** Measures before there is any data, because later pings may always have to wait behind some. */
+  prepare(): void {
+    if (this.#isPrepared) return;
+    this.#isPrepared = true;
     this.measure();
   }
 
@@ -47,7 +51,7 @@ class ReceiveWindow {
 
 /**
  * Controls how much data peers and clients may send before it is read. The HTTP/2 default is 64 KiB for a whole
- * connection. With a round trip of 100 ms that allows 0.6 MiB/s, including heartbeats.
+ * connection. With a round trip of 100 ms that allows 0.6 MiB/s, including heartbeats. Only the windows of peers adapt.
  */
 export class ReceiveWindows {
   readonly #clock: Clock;
@@ -57,15 +61,18 @@ export class ReceiveWindows {
     this.#clock = clock;
   }
 
-  /** Manages the receive windows of all connections of `server`. */
-  attach(server: Server): void {
-    for (const http2Server of http2ServersOf(server)) {
-      http2Server.updateSettings({ initialWindowSize: windowBytesMax });
-      http2Server.on('session', (session) => this.#opened(session));
-    }
+  /** Manages the receive windows of all connections of `server`. gRPC has no option for them. */
+  attach(server: Http2Server): void {
+    server.updateSettings({ initialWindowSize: windowBytesMax });
+    server.on('session', (session) => this.#opened(session));
   }
 
-  /** A message arrived from `peer`, which is the address as gRPC reports it. */
+  /** Another node has opened a stream from `peer`, which is the address as gRPC reports it. */
+  expect(peer: string): void {
+    this.#windows.get(peer)?.prepare();
+  }
+
+  /** A message arrived from `peer`. */
   received(peer: string, bytes: number): void {
     if (bytes >= bulkBytes) this.#windows.get(peer)?.measure();
   }
@@ -74,18 +81,6 @@ export class ReceiveWindows {
     const { remoteAddress, remotePort } = session.socket;
     const peer = `${remoteAddress}:${remotePort}`;
     this.#windows.set(peer, new ReceiveWindow(session, this.#clock));
-    session.once('close', () => this.#windows.delete(peer));
+    session.on('close', () => this.#windows.delete(peer));
   }
 }
-
-/**
- * gRPC has no option for the receive window of a server, and no public access to its HTTP/2 servers. If a later version
- * stores them elsewhere, connections keep the default window, and a test fails.
- */
-function http2ServersOf(server: Server): readonly Http2Server[] {
-  const servers: unknown = Reflect.get(server, 'http2Servers');
-  return types.isMap(servers) ? [...servers.keys()].filter(isHttp2Server) : [];
-}
-
-const isHttp2Server = (value: unknown): value is Http2Server =>
-  typeof value === 'object' && value !== null && 'updateSettings' in value && 'on' in value;

@@ -14,7 +14,10 @@ export interface ConnectionProof {
 
 export const unencrypted: ConnectionProof = { isEncrypted: false, certificate: undefined, certificateError: undefined };
 
-/** The application protocol (ALPN) of bulk connections. */
+/** The application protocol (ALPN) of gRPC. */
+export const grpcProtocol = 'h2';
+
+/** The application protocol of bulk connections. */
 export const bulkProtocol = 'holdfast-bulk/1';
 
 /** The application protocol of connections that end after the handshake; see `probeTls`. */
@@ -42,7 +45,7 @@ export class TlsAcceptor {
       ...certificates.options,
       requestCert: true,
       rejectUnauthorized: false,
-      ALPNProtocols: ['h2', bulkProtocol, probeProtocol],
+      ALPNProtocols: [grpcProtocol, bulkProtocol, probeProtocol],
     });
     this.#server.on('secureConnection', (socket) => events.secured(socket));
     this.#server.on('tlsClientError', (error, socket) =>

@@ -78,6 +78,14 @@ export const endpointMutants: readonly Mutant[] = [
     killer: proxies,
   },
   {
+    id: 'endpoint-any-name',
+    guard: 'a client uses no connection whose certificate is for another host',
+    in: 'failureOf',
+    find: "outcome.kind === 'trusted' ? distrust(outcome.certificate) : outcome.text",
+    plant: "outcome.kind === 'trusted' ? undefined : outcome.text",
+    killer: proxies,
+  },
+  {
     id: 'endpoint-reset-as-verdict',
     guard: 'a reset is no verdict on a certificate',
     in: 'failureOf',

@@ -37,7 +37,7 @@ export const networkMutants: readonly Mutant[] = [
     id: 'network-accepted-window',
     guard: 'the dialling side may send more than the initial HTTP/2 window',
     in: 'ConnectionListener',
-    find: '    options.windows.attach(this.server);\n',
+    find: '      options.windows.attach(server);\n',
     plant: '',
     killer: windows,
   },
@@ -56,6 +56,14 @@ export const networkMutants: readonly Mutant[] = [
     find: 'if (bytes >= bulkBytes) ',
     plant: 'if (bytes < 0) ',
     killer: windows,
+  },
+  {
+    id: 'network-silent-connection',
+    guard: 'a connection that answers no ping is closed',
+    in: 'SilenceWatch',
+    find: '    if (isSilent && this.#isAnswerDue) return session.destroy();\n',
+    plant: '',
+    killer: { tests: ['test/transport/listen/silence-watch.test.ts'] },
   },
   {
     id: 'network-shared-port',

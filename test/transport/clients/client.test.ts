@@ -156,19 +156,18 @@ describe('a client stream', () => {
     expect(inbound.end.ends).toMatchObject([{ text: 'the client ended the stream or its connection' }]);
   });
 
-  it('is detected as dead on both sides when the network goes silent', async () => {
+  it('is ended by the node when the network goes silent', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor, { timing: { inboundKeepaliveMs: 50 } });
     const proxy = new TcpProxy(node.port);
     open.push(proxy);
-    const { end } = dialled(await proxy.listen(), { keepaliveMs: 50 });
+    dialled(await proxy.listen());
     const inbound = await acceptor.inbound();
 
     proxy.freeze();
-    await end.until(() => end.ends.length > 0);
     await inbound.end.until(() => inbound.end.ends.length > 0);
 
-    expect([end.ends.length, inbound.end.ends.length]).toEqual([1, 1]);
+    expect(inbound.end.ends).toHaveLength(1);
   });
 
   it('makes a fast sender wait for a slow reader, and signals when to resume', async () => {
@@ -232,6 +231,17 @@ describe('a client stream', () => {
 });
 
 describe('connecting', () => {
+  it('makes a single TCP connection', async () => {
+    const acceptor = new RecordingAcceptor();
+    const proxy = new TcpProxy((await start(acceptor)).port);
+    open.push(proxy);
+
+    dialled(await proxy.listen());
+    await acceptor.inbound();
+
+    expect(proxy.made.all).toBe(1);
+  });
+
   it('reports a refusal with its code', async () => {
     const node = await start({ accept: () => ({ code: 'WRONG_CLUSTER', text: 'this is c1' }) });
 

@@ -192,16 +192,19 @@ describe('a raw connection', () => {
     expect(a.warnings).toMatchObject([{ kind: 'overloaded' }]);
   });
 
-  it('without a handshake is evicted to make room for a peer', async () => {
-    const a = await start('a', { limits: { connectionsMax: 2 } });
-    const closed = [raw(a, ''), raw(a, '')];
-    const caller = rawStream(a, peerPath('Control')).say(helloTuple(new TestNode('c').hello()));
+  it.each([{ connectionsMax: 2 }, { unidentifiedMax: 2 }])(
+    'without a handshake is evicted to make room for a peer, at %o',
+    async (limits) => {
+      const a = await start('a', { limits });
+      const closed = [raw(a, ''), raw(a, '')];
+      const caller = rawStream(a, peerPath('Control')).say(helloTuple(new TestNode('c').hello()));
 
-    await caller.until(() => caller.answers.length > 0);
+      await caller.until(() => caller.answers.length > 0);
 
-    await Promise.race(closed);
-    expect(a.warnings).toMatchObject([{ kind: 'overloaded' }]);
-  });
+      await Promise.race(closed);
+      expect(a.warnings).toMatchObject([{ kind: 'overloaded' }]);
+    },
+  );
 
   it.each(['http', 'https'])('over %s cannot send much before the handshake', async (scheme) => {
     const authority = new Authority();
