@@ -8,7 +8,9 @@ import type { Clock, Timer } from '../platform/index.ts';
  */
 export class StateChanges {
   readonly #clock: Clock;
-  readonly #untold: (() => void)[] = [];
+  /** The first `#count` of them. The array is reused, because V8 gives an emptied one 17 new places at the next `push`. */
+  readonly #untold: ((() => void) | undefined)[] = [];
+  #count = 0;
   /** How many changes are under way, one inside the other. Telling counts as one. */
   #depth = 0;
 
@@ -33,7 +35,8 @@ export class StateChanges {
 
   /** Calls `call` when the current change is complete. */
   tell(call: () => void): void {
-    this.#untold.push(call);
+    this.#untold[this.#count] = call;
+    this.#count += 1;
     this.#tellAll();
   }
 
@@ -51,18 +54,20 @@ export class StateChanges {
   }
 
   #tellAll(): void {
-    if (this.#depth > 0 || this.#untold.length === 0) return;
+    if (this.#depth > 0 || this.#count === 0) return;
     this.#depth += 1;
-    const errors: unknown[] = [];
-    for (const call of this.#untold) {
+    let failure: { readonly error: unknown } | undefined;
+    for (let at = 0; at < this.#count; at += 1) {
+      const call = this.#untold[at];
+      this.#untold[at] = undefined;
       try {
-        call();
+        call?.();
       } catch (error) {
-        errors.push(error);
+        failure ??= { error };
       }
     }
-    this.#untold.length = 0;
+    this.#count = 0;
     this.#depth -= 1;
-    if (errors.length > 0) throw errors[0];
+    if (failure !== undefined) throw failure.error;
   }
 }

@@ -110,21 +110,15 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     grants.setOpen(this, false);
     if (request.kind === 'take-over') this.#deps.changes.tell(() => session.resumeParked());
     if (answer.kind !== 'granted') return;
-    const enter = (name: string, at: number, terms: GrantTerms): Reentry => ({
-      grant: grants.enter({ name, token: answer.token + at }, terms, this.#mayReenter),
-      terms,
-    });
-    this.#reentries =
-      request.kind === 'acquire-all'
-        ? request.parts.map((part, at) =>
-            enter(part.name, at, {
-              mode: part.mode,
-              permits: part.permits,
-              owner: request.owner,
-              options: request.options,
-            }),
-          )
-        : [enter(request.name, 0, answer.terms ?? plainTerms[request.kind === 'steal' ? request.mode : 'X'])];
+    if (request.kind !== 'acquire-all') {
+      const terms = answer.terms ?? plainTerms[request.kind === 'steal' ? request.mode : 'X'];
+      this.#reentries = [this.#enter(grants, { name: request.name, token: answer.token }, terms)];
+      return;
+    }
+    const { owner, options } = request;
+    this.#reentries = request.parts.map(({ name, mode, permits }, at) =>
+      this.#enter(grants, { name, token: answer.token + at }, { mode, permits, owner, options }),
+    );
   }
 
   /**
@@ -140,12 +134,13 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     const { request } = this;
     if (this.#mayReenter && session.grants.isTakingOver(nameOf(request))) return 'wait';
     for (const { grant } of this.#reentries) grant.checkDeadline();
-    if (this.#reentries.some(({ grant }) => grant.cause?.reason === 'overdue')) {
+    if (this.#reentries.some(isOverdue)) {
       this.putBack();
       return request.kind === 'acquire-all' && request.waits ? 'retry' : { kind: 'busy' };
     }
-    const [hold, ...others] = this.#reentries.map(({ grant, terms }) => new HoldView(grant, terms));
-    return hold === undefined ? 'retry' : { kind: 'granted', hold, others };
+    const views = this.#reentries.map(viewOf);
+    const hold = views[0];
+    return hold === undefined ? 'retry' : { kind: 'granted', hold, others: views.length > 1 ? views.slice(1) : none };
   }
 
   /** A hold that was taken over is not released, because its lock would then be free. */
@@ -189,12 +184,20 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     return this.request.kind === 'acquire-all' && this.request.reenters && !this.wasQueued;
   }
 
+  #enter(grants: Grants, hold: HoldName, terms: GrantTerms): Reentry {
+    return { grant: grants.enter(hold, terms, this.#mayReenter), terms };
+  }
+
   #askPosition({ id }: AcquiringSession, sequence: Sequence, consistency: 'linearizable' | 'local'): AskPosition {
     return (done) => this.#deps.gateway.query({ kind: 'position', session: id, sequence, consistency }, done);
   }
 }
 
-const none: readonly Reentry[] = [];
+const none: readonly never[] = [];
+
+const isOverdue = ({ grant }: Reentry): boolean => grant.cause?.reason === 'overdue';
+
+const viewOf = ({ grant, terms }: Reentry): HoldView => new HoldView(grant, terms);
 
 const plainTerms: Readonly<Record<'X' | 'W', GrantTerms>> = {
   X: { mode: 'X', permits: 1, owner: undefined, options: undefined },

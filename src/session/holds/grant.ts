@@ -150,7 +150,8 @@ export class Grant implements ConvertedGrant {
   /** Releases the reentry of a view, under the token that the hold has when all upgrades are withdrawn. */
   release(view: GrantView, handler: ReplyHandler): void {
     this.remove(view);
-    this.conversions?.withdraw({ kind: 'abort', reason: 'the lock was released' });
+    if (this.conversions === undefined) return this.putBack(handler);
+    this.conversions.withdraw({ kind: 'abort', reason: 'the lock was released' });
     this.#afterConversions(() => this.putBack(handler));
   }
 

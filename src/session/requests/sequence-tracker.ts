@@ -50,7 +50,8 @@ export class SequenceTracker {
   /** The request has its final outcome. Repeated calls have no effect. */
   settle(sequence: Sequence, isRefused = false): void {
     if (sequence <= this.#mark || sequence > this.#last) return;
-    this.#settledAbove.add(sequence);
+    if (sequence === this.#mark + 1) this.#mark = sequence;
+    else this.#settledAbove.add(sequence);
     while (this.#settledAbove.delete(this.#mark + 1)) this.#mark += 1;
     if (!isRefused) return;
     this.#lastRefused = Math.max(this.#lastRefused, sequence);

@@ -156,8 +156,8 @@ const bounded: readonly Mutant[] = [
     id: 'bound-outlives-release',
     guard: 'a released hold has no timer any more, and is not released again',
     in: 'Grant',
-    find: '    this.remove(view);\n    this.conversions',
-    plant: '    this.conversions',
+    find: '    this.remove(view);\n    if (this.conversions',
+    plant: '    if (this.conversions',
     killer: ofHolder,
   },
   {

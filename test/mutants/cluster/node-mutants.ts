@@ -224,8 +224,8 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'listener-before-loss',
     guard: 'all holds of a session are lost before the first listener runs',
     in: 'StateChanges',
-    find: 'this.#depth > 0 || this.#untold.length === 0',
-    plant: 'this.#depth > 1 || this.#untold.length !== 1',
+    find: 'this.#depth > 0 || this.#count === 0',
+    plant: 'this.#depth > 1 || this.#count !== 1',
     killer: sessions,
   },
   {
