@@ -42,6 +42,7 @@ export {
   SemaphoreHandle,
   type SemaphoreOptions,
 } from './api/locks/index.ts';
+export { type Partition, type PartitionOwner, Partitions, type PartitionsRunOptions } from './api/partitions/index.ts';
 export {
   type AddMemberOptions,
   type BackupOptions,
@@ -70,6 +71,7 @@ export type {
   QueryOptions,
   SessionList,
 } from './api/queries/index.ts';
+export type { SingleFlightOptions, SingleFlightResult } from './api/single-flight/index.ts';
 export type { HolderView, LockSummary, LockView, SessionView, WaiterView } from './commands/index.ts';
 export * from './errors.ts';
 export type { ClusterEvent, Consistency, EventPosition, NodeStatus } from './gateway/index.ts';

@@ -1,8 +1,8 @@
 import {
   abandonLevel,
-  abandons,
   firstLevel,
   type HoldName,
+  levelToSend,
   type Sequence,
   type SessionId,
   type SessionRequest,
@@ -362,16 +362,17 @@ export class RemoteGateway implements Gateway {
   }
 
   #sendRequest(request: SessionRequest): void {
-    if (!abandons(request) || this.#isAbandonKnown) this.#connection.send({ kind: 'submit', request });
+    if (this.#isKnown(levelToSend(request))) this.#connection.send({ kind: 'submit', request });
   }
 
   #sendEnd({ id, closesWith: kind }: RemoteSession): void {
-    if (kind === 'end' || (kind === 'abandon' && this.#isAbandonKnown)) this.#connection.send({ kind, session: id });
+    if (kind === 'end' || (kind === 'abandon' && this.#isKnown(abandonLevel)))
+      this.#connection.send({ kind, session: id });
   }
 
   /** A node of an earlier version would end the stream. The message then waits until another node serves this client. */
-  get #isAbandonKnown(): boolean {
-    return (this.#connection.levels?.max ?? firstLevel) >= abandonLevel;
+  #isKnown(level: number): boolean {
+    return (this.#connection.levels?.max ?? firstLevel) >= level;
   }
 
   #sendOpening(id: number, { nonce, ttlMs, label }: OpenRequest): void {

@@ -70,6 +70,7 @@ const declarations: { readonly [Of in Answer as Of['kind']]: Declaration<Of> } =
   fenced: { number: 45, level: 1, fields: { highest: 'nonNegative' } },
   written: { number: 46, level: 1, fields: { version: 'nonNegative' } },
   'version-mismatch': { number: 47, level: 1, fields: { version: 'nonNegative' } },
+  published: { number: 50, level: 5, fields: { keepMs: 'nonNegative' } },
   denied: { number: 0, level: 2, fields: { text: 'text' } },
 };
 

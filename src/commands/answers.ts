@@ -33,6 +33,8 @@ export type Answer =
   | { readonly kind: 'downgraded' }
   | { readonly kind: 'limit-changed' }
   | { readonly kind: 'proclaimed' }
+  /** The result is stored, and kept for this time. That is 0 if the quota of results is used up. */
+  | { readonly kind: 'published'; readonly keepMs: number }
   | { readonly kind: 'begun' }
   /** The hold does not exist: it was released or lost. */
   | { readonly kind: 'not-held' }
@@ -127,6 +129,8 @@ export const semaphoreLimit = (name: string, limit: number): Answer => ({ kind: 
 export const fenced = (highest: number): Answer => ({ kind: 'fenced', highest });
 
 export const written = (version: number): Answer => ({ kind: 'written', version });
+
+export const published = (keepMs: number): Answer => ({ kind: 'published', keepMs });
 
 export const versionMismatch = (version: number): Answer => ({ kind: 'version-mismatch', version });
 

@@ -46,6 +46,7 @@ const layout = {
   restore: 55,
   founders: 56,
   abandonSession: 61,
+  resultOver: 71,
 } as const;
 
 /** Encodes a command as a flat tuple. `parseCommand` restores an equal command. */
@@ -65,6 +66,8 @@ export function commandTuple(command: Command): CommandTuple {
       return [layout.overdue, command.name, command.token];
     case 'delay-over':
       return [layout.delayOver, command.name, command.token];
+    case 'result-over':
+      return [layout.resultOver, command.name, command.token];
     case 'raise-level':
       return [layout.raiseLevel, command.level];
     case 'raise-tokens':
@@ -133,18 +136,14 @@ function parse(value: unknown): Command {
       return { kind: 'close', session: parseSession(tuple, 'a close') };
     case layout.abandonSession:
       return { kind: 'abandon-session', session: parseSession(tuple, 'an abandon-session') };
-    case layout.expire: {
-      const [, session, version] = field.tupleOf(tuple, 'an expire', 3);
-      return {
-        kind: 'expire',
-        session: field.positive(session, 'its session'),
-        version: field.nonNegative(version, 'its version'),
-      };
-    }
+    case layout.expire:
+      return parseExpire(tuple);
     case layout.overdue:
       return { kind: 'overdue', ...parseHold(tuple, 'an overdue') };
     case layout.delayOver:
       return { kind: 'delay-over', ...parseHold(tuple, 'a delay over') };
+    case layout.resultOver:
+      return { kind: 'result-over', ...parseHold(tuple, 'a result over') };
     case layout.raiseLevel: {
       const [, level] = field.tupleOf(tuple, 'a raise of the level', 2);
       return { kind: 'raise-level', level: field.positive(level, 'its level') };
@@ -228,6 +227,15 @@ function parseOpen(tuple: readonly unknown[]): Command {
     ttlMs: field.ttlMs(ttlMs, 'its TTL'),
     home: parseHome(home),
     label: field.label(label, 'its label'),
+  };
+}
+
+function parseExpire(tuple: readonly unknown[]): Command {
+  const [, session, version] = field.tupleOf(tuple, 'an expire', 3);
+  return {
+    kind: 'expire',
+    session: field.positive(session, 'its session'),
+    version: field.nonNegative(version, 'its version'),
   };
 }
 

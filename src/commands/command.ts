@@ -240,6 +240,29 @@ export interface Proclaim extends SessionCommand {
   readonly metadata: string;
 }
 
+/**
+ * Stores the result of a single flight under the name of its exclusive lock. The hold must be current, in any session. A
+ * result is *kept* until the leader reports that its time has passed. After that it stays only while the lock has a holder
+ * or waiters, who may have asked before it was published. A kept result is never replaced. Needs level 5.
+ */
+export interface Publish extends SessionCommand {
+  readonly kind: 'publish';
+  readonly name: string;
+  /** The token of the hold. It also identifies the result. */
+  readonly token: number;
+  /** At most `valueBytesMax` bytes. */
+  readonly value: string;
+  /** At most `keepMsMax`. With 0, the result is not kept at all. */
+  readonly keepMs: number;
+}
+
+/** The leader reports that the time of a result has passed. Ignored unless that result is still kept. Needs level 5. */
+export interface ResultExpired {
+  readonly kind: 'result-over';
+  readonly name: string;
+  readonly token: number;
+}
+
 /** A request of a session without a guard. */
 export type PlainRequest =
   | Acquire
@@ -252,6 +275,7 @@ export type PlainRequest =
   | Abandon
   | HoldStarted
   | Proclaim
+  | Publish
   | TakeOver
   | OperatorRequest;
 
@@ -313,6 +337,7 @@ export type Command =
   | SessionRequest
   | MaxHoldExpired
   | LockDelayExpired
+  | ResultExpired
   | RaiseLevel
   | RaiseTokens
   | SetMemberSettings

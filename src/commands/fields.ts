@@ -1,6 +1,7 @@
 import {
   delayMsMax,
   holdMsMin,
+  keepMsMax,
   labelBytesMax,
   permitsMax,
   raisedTokenMax,
@@ -53,6 +54,13 @@ export const holdMs: Field<number> = (value, what) => {
 export const delayMs: Field<number> = (value, what) => {
   const read = positive(value, what);
   if (read > delayMsMax) throw new FieldError(`${what} is ${read} ms, expected at most ${delayMsMax}`);
+  return read;
+};
+
+/** The time for which a result is kept. */
+export const keepMs: Field<number> = (value, what) => {
+  const read = nonNegative(value, what);
+  if (read > keepMsMax) throw new FieldError(`${what} is ${read} ms, expected at most ${keepMsMax}`);
   return read;
 };
 

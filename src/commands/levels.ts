@@ -122,15 +122,15 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
   },
   // `open` has a higher limit. The messages `cluster` and `later` have a time, for clients that announce this level.
   5: {
-    commands: [],
-    rows: '',
+    commands: [70, 71],
+    rows: 'z',
     raftMessages: [],
     clientMessages: [],
     forwardedMessages: [],
     snapshotMessages: [],
-    adminRequests: [],
+    adminRequests: ['need-level'],
     answers: answersOf(5),
-    queries: ['session-page'],
+    queries: ['session-page', 'result'],
   },
 };
 
@@ -144,6 +144,15 @@ export const abandonLevel = 4;
 export function abandons(command: Command): boolean {
   const { kind } = withoutGuard(command);
   return kind === 'abandon' || kind === 'abandon-session';
+}
+
+/** From this level on, the table stores the results of single flights. */
+export const resultsLevel = 5;
+
+/** The level that a node must know before a command of a session is sent to it. It is cheaper than `levelOfTuple`. */
+export function levelToSend(command: Command): number {
+  if (withoutGuard(command).kind === 'publish') return resultsLevel;
+  return abandons(command) ? abandonLevel : firstLevel;
 }
 
 /** The levels that this version knows. It can be a member of a cluster at any of them. */

@@ -25,6 +25,10 @@ export interface TableLimits {
   readonly registersMax: number;
   /** Maximum size of the names and values of all registers, in bytes of UTF-8. */
   readonly registerBytesMax: number;
+  /** With this many results of single flights, no further one is kept. With twice as many, none is stored at all. */
+  readonly resultsMax: number;
+  /** The same for the size of their names and values, in bytes of UTF-8. */
+  readonly resultBytesMax: number;
 }
 
 export const defaultTableLimits: TableLimits = {
@@ -38,6 +42,8 @@ export const defaultTableLimits: TableLimits = {
   nodesMax: 100_000,
   registersMax: 100_000,
   registerBytesMax: 67_108_864,
+  resultsMax: 100_000,
+  resultBytesMax: 67_108_864,
 };
 
 /** The name of the limit in a `limit-exceeded` answer. */
@@ -49,7 +55,9 @@ export type LimitName =
   | 'sticky holds'
   | 'ms of session TTL under its maxHold'
   | 'registers'
-  | 'bytes of registers';
+  | 'bytes of registers'
+  | 'results'
+  | 'bytes of results';
 
 /** Maximum length of a lock name, in bytes of UTF-8. */
 export const nameBytesMax = 512;
@@ -68,7 +76,7 @@ export const ownerBytesMax = 256;
 
 /** Maximum length of a hold's metadata, in bytes of UTF-8. */
 export const metadataBytesMax = 1_024;
-/** Maximum length of a register's value, in bytes of UTF-8. */
+/** Maximum length of a register's value or a result, in bytes of UTF-8. */
 export const valueBytesMax = 4_096;
 /** Maximum length of the actor of an operator request, in bytes of UTF-8. */
 export const actorBytesMax = 256;
@@ -103,6 +111,9 @@ export const ttlMsMax = 3_600_000;
 
 /** Maximum duration of a lock delay. */
 export const delayMsMax = 3_600_000;
+
+/** Maximum time for which the result of a single flight is kept: a day. */
+export const keepMsMax = 86_400_000;
 
 /**
  * Why `name` is not a valid lock name, as words that follow "the name is"; undefined if it is valid. Names are compared

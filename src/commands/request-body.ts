@@ -50,6 +50,7 @@ export const requestLayout = {
   guarded: 40,
   write: 41,
   abandon: 60,
+  publish: 70,
 } as const;
 
 const layout = requestLayout;
@@ -77,6 +78,8 @@ export function bodyCells(body: RequestBody | WriteBody): readonly RowCell[] {
       return [layout.abandon, body.name, body.token];
     case 'proclaim':
       return [layout.proclaim, body.name, body.token, body.metadata];
+    case 'publish':
+      return [layout.publish, body.name, body.token, body.value, body.keepMs];
     case 'take-over':
       return [layout.takeOver, body.name, body.secret, body.token ?? null];
     case 'force-release':
@@ -183,6 +186,11 @@ function parseHoldBody(cells: readonly unknown[]): PlainBody {
     case layout.proclaim: {
       const [, name, token, metadata] = field.tupleOf(cells, 'a proclaim', 4);
       return { kind: 'proclaim', ...holdField([name, token]), metadata: field.metadata(metadata, 'its metadata') };
+    }
+    case layout.publish: {
+      const [, name, token, value, keepMs] = field.tupleOf(cells, 'a publish', 5);
+      const result = { value: field.registerValue(value, 'its value'), keepMs: field.keepMs(keepMs, 'its time') };
+      return { kind: 'publish', ...holdField([name, token]), ...result };
     }
     default:
       throw new FieldError(`a request is of kind ${field.shown(cells[0])}, expected a request of a session`);

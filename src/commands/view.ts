@@ -82,6 +82,15 @@ export interface RegisterView {
   readonly token: number;
 }
 
+/** The result of a single flight. */
+export interface ResultView {
+  readonly value: string;
+  /** The fencing token of the hold that published it. */
+  readonly token: number;
+  /** False if its time has passed, so that it is only for callers that asked before it was published. */
+  readonly isKept: boolean;
+}
+
 export interface ListQuery {
   /** By default all names match. */
   readonly prefix?: string;

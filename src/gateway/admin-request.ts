@@ -71,6 +71,8 @@ export type SealRequest =
 export type RaiseRequest =
   /** The feature level, to the highest one that the leader knows. */
   | { readonly kind: 'level' }
+  /** The feature level, because a call needs this one. It is refused while the level is held, and needs no administrator. */
+  | { readonly kind: 'need-level'; readonly level: number }
   /** The counter of fencing tokens, so that all later tokens are higher than `above`. */
   | { readonly kind: 'tokens'; readonly above: number };
 
@@ -107,6 +109,8 @@ export const adminCells = (request: GeneralAdminRequest): readonly Cell[] => {
   switch (request.kind) {
     case 'level':
       return [request.kind];
+    case 'need-level':
+      return [request.kind, request.level];
     case 'tokens':
       return [request.kind, request.above];
     case 'unseal':
@@ -139,6 +143,8 @@ export function adminRequestOf(cells: readonly unknown[]): GeneralAdminRequest |
   switch (kind) {
     case 'level':
       return { kind };
+    case 'need-level':
+      return isWhole(first, Number.MAX_SAFE_INTEGER) ? { kind, level: first } : undefined;
     case 'tokens':
       return isWhole(first, raisedTokenMax) ? { kind, above: first } : undefined;
     case 'unseal':

@@ -144,6 +144,8 @@ export type Query =
   /** The next `sessionPageMax` sessions after this id. Only from `manySessionsLevel` on. */
   | { readonly kind: 'session-page'; readonly after: SessionId; readonly consistency: Consistency }
   | { readonly kind: 'register'; readonly name: string; readonly consistency: Consistency }
+  /** The result of a single flight. */
+  | { readonly kind: 'result'; readonly name: string; readonly consistency: Consistency }
   /** Whether a hold is current. */
   | { readonly kind: 'verify'; readonly name: string; readonly token: number; readonly consistency: Consistency }
   | EventsQuery

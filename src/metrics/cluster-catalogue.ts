@@ -29,6 +29,7 @@ export const clusterCatalogue: readonly Metric[] = [
   ),
   gauge('sessions', 'Sessions of nodes and clients.', ({ sessions }) => single(sessions)),
   gauge('orphaned_holds', 'Sticky holds whose sessions have ended.', ({ orphans }) => single(orphans)),
+  gauge('results', 'Results of single flights that are stored.', ({ results }) => single(results)),
   gauge('last_fencing_token', 'The highest fencing token so far.', ({ tokens }) => single(tokens)),
   gauge('members', 'Members by role: voter, standby or observer.', ({ members }) =>
     each('role', Object.entries(members)),

@@ -70,6 +70,18 @@ export const lockCatalogue: readonly Metric[] = [
     type: 'gauge',
     read: ({ sessions }) => single(sessions?.openRequests),
   },
+  {
+    name: 'holdfast_partitions_owned',
+    help: 'Partitions on which this process works.',
+    type: 'gauge',
+    read: ({ sessions }) => single(sessions?.metrics.partitions('owned')),
+  },
+  {
+    name: 'holdfast_partitions_unowned',
+    help: 'Partitions that are assigned to this process, but wait for their former owner or for a retry.',
+    type: 'gauge',
+    read: ({ sessions }) => single(sessions?.metrics.partitions('unowned')),
+  },
 ];
 
 const inSeconds = (ms: number | undefined): number | undefined => (ms === undefined ? undefined : ms / 1_000);

@@ -21,6 +21,13 @@ interface MeasuredHold {
   readonly token: number;
 }
 
+/** A worker of partitions, as far as it is measured. */
+export interface MeasuredWorker {
+  readonly owned: () => number;
+  /** The partitions that it should own, but does not. */
+  readonly unowned: () => number;
+}
+
 /** What one node or client measures of its own locks. Recording reads no clock unless a lock is lost. */
 export class LockMetrics {
   readonly acquires: DurationSeries<AcquiredKind, AcquireEnd> = new DurationSeries();
@@ -41,6 +48,7 @@ export class LockMetrics {
     'handed-over': 0,
   };
   readonly #refusals = new Map<RefusalCode, number>();
+  readonly #workers = new Set<MeasuredWorker>();
   #contended = 0;
   #jeopardies = 0;
 
@@ -71,6 +79,17 @@ export class LockMetrics {
   /** How often a session was in danger of being lost. */
   get jeopardies(): number {
     return this.#jeopardies;
+  }
+
+  /** The sum over all workers. Undefined if there is none. */
+  partitions(state: 'owned' | 'unowned'): number | undefined {
+    return this.#workers.size === 0 ? undefined : [...this.#workers].reduce((sum, worker) => sum + worker[state](), 0);
+  }
+
+  /** The returned function removes the worker. */
+  addWorker(worker: MeasuredWorker): () => void {
+    this.#workers.add(worker);
+    return () => this.#workers.delete(worker);
   }
 
   queued(): void {

@@ -24,6 +24,8 @@ export interface ClusterFigures {
   readonly sessions: number;
   /** Sticky holds whose sessions have ended. */
   readonly orphans: number;
+  /** Results of single flights. */
+  readonly results: number;
   /** The last fencing token. */
   readonly tokens: number;
   /** How long the oldest request has been waiting in a queue, in milliseconds; 0 if none waits. */

@@ -56,6 +56,7 @@ function clusterFigures(
     sessions,
     tokens,
     orphans: views.orphans,
+    results: views.results,
     oldestWaitMs: () => Math.max(0, clock.wall() - (views.oldestWait() ?? Number.POSITIVE_INFINITY)),
     members: { voter: voters, standby: members.length - voters - observers, observer: observers },
     spareVoters: spareVoters(status, clock.now() - timings.electionTimeoutMs),

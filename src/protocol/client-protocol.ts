@@ -166,6 +166,7 @@ const queryTuple = (query: Query): readonly Value[] => {
   switch (query.kind) {
     case 'inspect':
     case 'register':
+    case 'result':
       return [query.kind, query.name, query.consistency];
     case 'list':
       return [query.kind, query.prefix, query.limit, query.after ?? null, query.consistency];

@@ -138,6 +138,7 @@ const readRequest = (value: Value): SessionRequest => {
     case 'expire':
     case 'overdue':
     case 'delay-over':
+    case 'result-over':
     case 'raise-level':
     case 'raise-tokens':
     case 'member-settings':
@@ -162,6 +163,7 @@ const readQuery = (value: Value): Query => {
     'session-page',
     'verify',
     'register',
+    'result',
     'events',
     'status',
     'position',
@@ -175,7 +177,8 @@ const readQuery = (value: Value): Query => {
 const readQueryBody = (kind: Query['kind'], fields: MessageReader): Query => {
   switch (kind) {
     case 'inspect':
-    case 'register': {
+    case 'register':
+    case 'result': {
       const name = fields.text('name', nameCharsMax);
       return { kind, name, consistency: fields.oneOf('consistency', consistencies) };
     }

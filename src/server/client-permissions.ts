@@ -1,7 +1,7 @@
 import { type AccessControl, type Credentials, noPermissions, type Permissions } from '../access/index.ts';
 import { actorBytesMax, levelHold, type SessionRequest } from '../commands/index.ts';
 import type { ClientMessage } from '../protocol/index.ts';
-import { type Need, needsOf } from './message-permissions.ts';
+import { isOfEveryUser, type Need, needsOf } from './message-permissions.ts';
 
 export interface ClientPermissionsDeps {
   readonly access: AccessControl;
@@ -43,7 +43,7 @@ export class ClientPermissions {
   /** Why the message is denied; undefined if it is allowed. */
   refusalOf(message: ClientMessage): string | undefined {
     const permissions = this.#permissions;
-    if (message.kind === 'open' && !permissions.mayOpenSessions) {
+    if (isOfEveryUser(message) && !permissions.mayOpenSessions) {
       const text = `${this.#who} may not open a session: no rule allows it to acquire or operate anything`;
       this.#deps.denied(text, `${this.#identity} open`);
       return text;

@@ -103,7 +103,7 @@ export class ClientQueries {
 }
 
 const whyInvalid = (query: Query): string | undefined => {
-  if (query.kind === 'inspect' || query.kind === 'verify' || query.kind === 'register') {
+  if (query.kind === 'inspect' || query.kind === 'verify' || query.kind === 'register' || query.kind === 'result') {
     const bad = validateName(query.name);
     return bad === undefined ? undefined : `the name is ${bad}`;
   }

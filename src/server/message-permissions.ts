@@ -23,7 +23,7 @@ export function needsOf(message: ClientMessage): readonly Need[] {
       return needsOfQuery(message.query);
     case 'replace':
     case 'admin':
-      return [{ permission: 'admin', name: undefined }];
+      return isOfEveryUser(message) ? free : [{ permission: 'admin', name: undefined }];
     case 'open':
     case 'attach':
     case 'forget':
@@ -39,6 +39,10 @@ export function needsOf(message: ClientMessage): readonly Need[] {
   }
 }
 
+/** Whether the message needs no particular permission, but one that allows a session. */
+export const isOfEveryUser = (message: ClientMessage): boolean =>
+  message.kind === 'open' || (message.kind === 'admin' && message.request.kind === 'need-level');
+
 /** The semaphore `levelHold` keeps the feature level from rising, so only an administrator may lock or change it. */
 const withLevelHold = (need: Need): Need =>
   need.name === levelHold.name ? { permission: 'admin', name: undefined } : need;
@@ -48,6 +52,7 @@ function needsOfRequest(request: SessionRequest): readonly Need[] {
     case 'acquire':
     case 'upgrade':
     case 'take-over':
+    case 'publish':
       return [{ permission: 'acquire', name: request.name }];
     case 'acquire-all':
       return request.parts.map(({ name }) => ({ permission: 'acquire', name }));
@@ -87,6 +92,7 @@ function needsOfQuery(query: Query): readonly Need[] {
     case 'inspect':
     case 'verify':
     case 'register':
+    case 'result':
       return [{ permission: 'inspect', name: query.name }];
     case 'sessions':
     case 'session-page':

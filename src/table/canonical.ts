@@ -2,6 +2,7 @@ import { firstLevel, foundersCells, type MemberSettings, type RecordedFounders }
 import type { RowForm, RowTuple } from './changed-rows.ts';
 import type { RequestRecord } from './records.ts';
 import { registerRows } from './register-rows.ts';
+import { resultForm } from './result-rows.ts';
 import {
   claimForms,
   delayForm,
@@ -74,6 +75,10 @@ export function* canonicalRows(state: TableState): Generator<RowTuple, void> {
   yield* written(claimForms.waiter, waiters);
   for (const { requests } of sessions) yield* written(requestForm, [...requests.values()].sort(bySequence));
   if (state.memberSettings !== undefined) yield memberSettingsRow(state.memberSettings);
+  yield* written(
+    resultForm,
+    [...state.results.byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1)),
+  );
 }
 
 function* written<T>(form: RowForm<T>, rows: readonly T[]): Generator<RowTuple, void> {

@@ -29,6 +29,7 @@ import {
   Session,
 } from './records.ts';
 import { restoreRegister } from './register-rows.ts';
+import { restoreResult } from './result-rows.ts';
 import { nameInKey, numbersIn } from './row-keys.ts';
 import { claimWidths, delayField, fingerprintField, rowLetters, rowsVersion } from './rows.ts';
 import { restoreSeal } from './seal.ts';
@@ -135,6 +136,9 @@ export class TableRestorer {
         break;
       case rowLetters.founders:
         this.#state.founders = foundersField(value, 'it');
+        break;
+      case rowLetters.result:
+        this.#result(key, value);
         break;
       default:
         throw new FieldError('it is of no known kind');
@@ -305,6 +309,13 @@ export class TableRestorer {
       throw new FieldError('its sequence is not above the mark of its session');
     }
     session.requests.set(sequence, request);
+  }
+
+  #result(key: string, value: unknown): void {
+    const { results, counters, locks } = this.#state;
+    const { name, token, keepMs } = restoreResult(results, key, value);
+    notAbove(token, counters.tokens, 'token');
+    if (keepMs === 0 && locks.get(name)?.kind !== 'exclusive') throw new FieldError('it is neither kept nor awaited');
   }
 
   #sessionAt(id: number): Session {

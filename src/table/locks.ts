@@ -12,14 +12,17 @@ import {
   type Sequence,
 } from '../commands/index.ts';
 import { Lock, LockRecord, type LockRecordDetails, type Session } from './records.ts';
+import { Results } from './results.ts';
 import type { TableState } from './state.ts';
 
 /** Adds and removes holds and waiters. It emits no events; the callers do that. */
 export class Locks {
   readonly #state: TableState;
+  readonly #results: Results;
 
   constructor(state: TableState) {
     this.#state = state;
+    this.#results = new Results(state);
   }
 
   /** Whether a part can be granted at once: there are no waiters, and the holders are compatible. */
@@ -209,7 +212,9 @@ export class Locks {
 
   /** Deletes a lock without holders and waiters, unless it has a changed limit or a delay. */
   forgetIdle(lock: Lock): void {
-    if (lock.isIdle) this.#state.locks.delete(lock.name);
+    if (!lock.isIdle) return;
+    this.#state.locks.delete(lock.name);
+    this.#results.removeUnlessKept(lock.name);
   }
 
   /** Converts the only hold of a lock to a write. It gets a new token, so that writes with the old token are fenced. */

@@ -25,6 +25,7 @@ import type { Locks } from './locks.ts';
 import { Operators } from './operators.ts';
 import type { LockRecord, Session } from './records.ts';
 import { Registers } from './registers.ts';
+import { Results } from './results.ts';
 import { SessionTerminator } from './session-terminator.ts';
 import type { Sessions } from './sessions.ts';
 import { findHold, type TableState } from './state.ts';
@@ -37,6 +38,7 @@ export class Requests {
   readonly #sessions: Sessions;
   /** Ends sessions and lock delays. */
   readonly endings: SessionTerminator;
+  readonly results: Results;
   readonly #waiterRemoval: WaiterRemoval;
   readonly #registers: Registers;
   readonly #operators: Operators;
@@ -54,6 +56,7 @@ export class Requests {
     this.endings = new SessionTerminator(state, context);
     this.#waiterRemoval = new WaiterRemoval(state, context);
     this.#registers = new Registers(state);
+    this.results = new Results(state);
     this.#operators = new Operators(state, context);
     this.#transfers = new HoldTransfers(state, context);
   }
@@ -79,6 +82,8 @@ export class Requests {
         return this.#release(session, command, emit);
       case 'proclaim':
         return this.#proclaim(session, command, emit);
+      case 'publish':
+        return this.results.publish(command);
       case 'guarded':
         return this.#guarded(session, command, emit);
       case 'take-over':

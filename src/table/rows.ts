@@ -34,6 +34,7 @@ export const rowLetters = {
   waiter: 'w',
   request: 'x',
   memberSettings: 'y',
+  result: 'z',
 } as const;
 
 /** The version of all row formats. It is stored in the row of counters, and readers refuse unknown versions. */

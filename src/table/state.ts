@@ -26,6 +26,7 @@ import {
   registerForm,
   type VersionFloor,
 } from './register-rows.ts';
+import { type Result, type ResultRows, resultForm } from './result-rows.ts';
 import { claimForms, delayForm, limitForm, lossForm, requestForm, runForm, sessionForm } from './rows.ts';
 import { noSeal, type Seal } from './seal.ts';
 
@@ -65,6 +66,7 @@ export interface TableState {
   readonly runs: Map<string, NodeRun>;
   readonly owners: OwnerIndex;
   readonly registers: RegisterRows;
+  readonly results: ResultRows;
   /** Bounded holds whose time has started. */
   readonly begun: Set<LockRecord>;
   /** The delays of all locks that have one. */
@@ -101,6 +103,7 @@ export interface Changes {
   readonly registers: ChangedRows<Register>;
   readonly floors: ChangedRows<VersionFloor>;
   readonly delays: ChangedRows<LockDelay>;
+  readonly results: ChangedRows<Result>;
   hasNewCounters: boolean;
   hasNewLevel: boolean;
   hasNewMemberSettings: boolean;
@@ -121,6 +124,7 @@ export const newState = (limits: TableLimits): TableState => ({
   runs: new Map(),
   owners: new OwnerIndex(),
   registers: noRegisters(),
+  results: { byName: new Map(), bytes: 0 },
   begun: new Set(),
   delayed: new Set(),
   totals: { holds: 0, waiters: 0, sticky: 0 },
@@ -135,6 +139,7 @@ export const newState = (limits: TableLimits): TableState => ({
     registers: new ChangedRows(registerForm),
     floors: new ChangedRows(floorForm),
     delays: new ChangedRows(delayForm),
+    results: new ChangedRows(resultForm),
     hasNewCounters: false,
     hasNewLevel: false,
     hasNewMemberSettings: false,

@@ -11,6 +11,7 @@ import {
   lossesKeptMax,
   type QueuedRequest,
   type RegisterView,
+  type ResultView,
   type RevokedHold,
   type Sequence,
   type SessionId,
@@ -78,6 +79,22 @@ export class TableReader {
     if (register === undefined) return undefined;
     const { value, version, token } = register;
     return { value, version, token };
+  }
+
+  /** The result of the single flight of that name; undefined if there is none. */
+  result(name: string): ResultView | undefined {
+    const result = this.#state.results.byName.get(name);
+    return result && { value: result.value, token: result.token, isKept: result.keepMs > 0 };
+  }
+
+  /** The results that are kept. Must be read before the next `apply`. */
+  *keptResults(): Generator<HoldName & { readonly keepMs: number }, void> {
+    for (const result of this.#state.results.byName.values()) if (result.keepMs > 0) yield result;
+  }
+
+  /** The number of results, kept or not. */
+  get results(): number {
+    return this.#state.results.byName.size;
   }
 
   /**

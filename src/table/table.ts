@@ -162,10 +162,10 @@ export class Table {
   get changedRows(): number {
     const { runs, limits, registers, floors, sessions, delays, hasNewCounters } = this.#state.changes;
     const { hasNewLevel, hasNewMemberSettings, hasNewFounders } = this.#state.changes;
-    const { holds, losses, waiters, requests } = this.#state.changes;
+    const { holds, losses, waiters, requests, results } = this.#state.changes;
     const { isChanged } = this.#state.seal;
     const records = holds.length + losses.length + waiters.length + requests.length;
-    const kept = limits.length + registers.length + floors.length + delays.length;
+    const kept = limits.length + registers.length + floors.length + delays.length + results.length;
     const settings = Number(hasNewLevel) + Number(hasNewMemberSettings) + Number(hasNewFounders) + Number(isChanged);
     return runs.length + kept + sessions.length + records + settings + Number(hasNewCounters);
   }
@@ -191,6 +191,7 @@ export class Table {
     changes.delays.takeInto(rows);
     changes.waiters.takeInto(rows);
     changes.requests.takeInto(rows);
+    changes.results.takeInto(rows);
     if (changes.hasNewMemberSettings && memberSettings !== undefined) rows.push(memberSettingsRow(memberSettings));
     changes.hasNewMemberSettings = false;
     if (changes.hasNewFounders && founders !== undefined) rows.push(foundersRow(founders));
@@ -230,6 +231,9 @@ export class Table {
         break;
       case 'delay-over':
         this.#requests.endings.delayOver(command, emit);
+        break;
+      case 'result-over':
+        this.#requests.results.expire(command);
         break;
       case 'raise-level':
         this.#raiseLevel(command);

@@ -6,9 +6,14 @@ import { describe, expect, it } from 'vitest';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 /**
  * `no-deadlock.test.ts` and `joining.test.ts` in `test/e2e/scenarios` run the first two, among those that take their time,
- * and `test/fencing/example.test.ts` the third, with a database.
+ * and `test/fencing/example.test.ts` the others, with a database.
  */
-const elsewhere: readonly string[] = ['no-deadlock.mjs', 'joining.mjs', 'fenced-postgresql.mjs'];
+const elsewhere: readonly string[] = [
+  'no-deadlock.mjs',
+  'joining.mjs',
+  'fenced-postgresql.mjs',
+  'partitioned-consumers.mjs',
+];
 const examples = readdirSync(`${root}/examples`).filter((file) => file.endsWith('.mjs') && !elsewhere.includes(file));
 
 const run = (file: string): Promise<{ readonly code: number | null; readonly errors: string }> =>

@@ -7,17 +7,17 @@ import { postgresql } from './databases.ts';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 it.skipIf(postgresql.missing !== undefined)(
-  `the example with PostgreSQL refuses the paused worker ${postgresql.missing ?? ''}`,
+  `the examples with PostgreSQL refuse the paused worker, and handle each message once ${postgresql.missing ?? ''}`,
   async () => {
     if (postgresql.missing !== undefined) return;
     const database = await postgresql.open();
     try {
-      const { stdout } = await promisify(execFile)(process.execPath, ['examples/fenced-postgresql.mjs'], {
-        cwd: root,
-        env: { ...process.env, ...database.environment },
-      });
+      const options = { cwd: root, env: { ...process.env, ...database.environment } };
+      const outputOf = async (file: string): Promise<string> =>
+        (await promisify(execFile)(process.execPath, [`examples/${file}`], options)).stdout;
 
-      expect(stdout).toBe('FENCED and the balance is 20\n');
+      expect(await outputOf('fenced-postgresql.mjs')).toBe('FENCED and the balance is 20\n');
+      expect(await outputOf('partitioned-consumers.mjs')).toBe('200 messages were handled once\n');
     } finally {
       await database.close();
     }

@@ -14,6 +14,12 @@ const later: Readonly<Record<string, string>> = {
   'message of a client or node abandon': '0.3.0',
   'request of an administrator transfer': '0.3.0',
   'request of an administrator can-lead': '0.3.0',
+  'request 70': '0.3.0',
+  'command 71': '0.3.0',
+  'row z': '0.3.0',
+  'answer published': '0.3.0',
+  'query result': '0.3.0',
+  'request of an administrator need-level': '0.3.0',
   'query session-page': '0.3.0',
 };
 

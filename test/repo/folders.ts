@@ -89,8 +89,10 @@ export const folders: readonly Folder[] = [
   folder('api/queries', { values: api, packages: ['zod'] }),
   folder('api/locks', { values: `${api} fencing metrics session api/event-source.ts api/queries` }),
   folder('api/election', { values: `${api} session api/queries api/locks` }),
+  folder('api/partitions', { values: `${api} session api/election`, types: 'api/queries api/locks' }),
+  folder('api/single-flight', { values: `${api} session api/queries api/locks` }),
   folder('api/provider', {
-    values: `${api} backup transport metrics session client options.ts settings.ts api/event-source.ts api/queries api/locks api/election`,
+    values: `${api} backup transport metrics session client options.ts settings.ts api/event-source.ts api/queries api/locks api/election api/partitions api/single-flight`,
     // The second file loads gRPC.
     entries: ['index', 'open-client'],
   }),
@@ -118,8 +120,8 @@ export const folders: readonly Folder[] = [
   }),
   folder('facades', { values: `${api} api/locks api/provider`, entries: ['web-locks', 'mutex'] }),
   folder('index.ts', {
-    values: `${api} options.ts api/queries api/locks api/election api/provider host/embedded holdfast.ts`,
-    types: 'access',
+    values: `${api} options.ts api/queries api/locks api/election api/partitions api/provider host/embedded holdfast.ts`,
+    types: 'access api/single-flight',
   }),
   folder('adapters', {
     values: 'errors.ts platform options.ts api/arguments.ts api/locks api/provider holdfast.ts',

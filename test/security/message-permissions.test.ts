@@ -38,6 +38,7 @@ const requests: RowsOf<SessionRequest> = {
   cancel: [{ kind: 'cancel', ...session, target: 1 }],
   begun: [{ kind: 'begun', ...session, ...hold }],
   proclaim: [{ kind: 'proclaim', ...session, ...hold, metadata: 'm' }],
+  publish: [{ kind: 'publish', ...session, ...hold, value: '1', keepMs: 0 }, 'acquire'],
   'take-over': [{ kind: 'take-over', ...session, name, secret: '0'.repeat(32), token: undefined }, 'acquire'],
   limit: [{ kind: 'limit', ...session, name, limit: 3 }, 'operate'],
   'force-release': [{ kind: 'force-release', ...session, name, token: undefined, ...by }, 'operate'],
@@ -60,6 +61,7 @@ const queries: RowsOf<Query> = {
   inspect: [{ kind: 'inspect', name, consistency }, 'inspect'],
   verify: [{ kind: 'verify', ...hold, consistency }, 'inspect'],
   register: [{ kind: 'register', name, consistency }, 'inspect'],
+  result: [{ kind: 'result', name, consistency }, 'inspect'],
   sessions: [{ kind: 'sessions', consistency }, 'inspect'],
   'session-page': [{ kind: 'session-page', after: 0, consistency }, 'inspect'],
   list: [{ kind: 'list', prefix: '', limit: 10, after: undefined, consistency }, 'inspect'],
@@ -128,8 +130,10 @@ describe('Each message of a client', () => {
     else expect(clientWith(rightsFor('app/*')).refusalOf(message)).toBeUndefined();
   });
 
-  it('can open a session only if a rule allows something that needs one', () => {
-    const [open] = messages.open;
+  it.each<[string, ClientMessage]>([
+    ['open a session', messages.open[0]],
+    ['ask for the level that a call needs', { kind: 'admin', id: 1, request: { kind: 'need-level', level: 5 } }],
+  ])('can %s only if a rule allows something that needs a session', (_name, open) => {
     for (const permission of ['acquire', 'operate']) {
       expect(clientWith({ [permission]: ['x'] }).refusalOf(open)).toBeUndefined();
     }

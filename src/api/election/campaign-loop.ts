@@ -1,3 +1,4 @@
+import type { HoldName } from '../../commands/index.ts';
 import { LockError } from '../../errors.ts';
 import { backoffMs, type Clock, type Timer } from '../../platform/index.ts';
 import type { AcquireOutcome, AcquireRequest, Hold, PendingCall, SessionPool } from '../../session/index.ts';
@@ -6,6 +7,8 @@ import type { AcquireOutcome, AcquireRequest, Hold, PendingCall, SessionPool } f
 export interface CampaignPlan {
   /** The lock request of each campaign. */
   readonly request: AcquireRequest;
+  /** A hold that must be current at each campaign. */
+  readonly guard?: HoldName | undefined;
   /** Whether to campaign again after a term. */
   readonly again: boolean;
   /** Minimum time in milliseconds from one election to the next campaign. Doubles with each consecutive failure. */
@@ -99,9 +102,8 @@ export class CampaignLoop {
 
   #ask(): void {
     this.#state = 'campaigning';
-    this.#campaign = this.#pool.acquire({ request: this.#plan.request, limitMs: undefined }, (outcome) =>
-      this.#decided(outcome),
-    );
+    const { request, guard } = this.#plan;
+    this.#campaign = this.#pool.acquire({ request, guard, limitMs: undefined }, (outcome) => this.#decided(outcome));
   }
 
   /**

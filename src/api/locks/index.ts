@@ -17,6 +17,7 @@ export {
   type AcquireOptions,
   checkAcquireOptions,
   checkOwner,
+  checkTimeout,
   copyOptions,
   type ReentrantOptions,
 } from './acquire-options.ts';
@@ -32,6 +33,7 @@ export {
   LockHandle,
 } from './handle.ts';
 export { checkHold, type HoldReference, passedOnError } from './hold-reference.ts';
+export { answerTo } from './immediate-request.ts';
 export { DistributedLock } from './lock.ts';
 export type { LockRequest } from './lock-requests.ts';
 export {

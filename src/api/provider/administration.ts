@@ -141,6 +141,10 @@ export class Administration {
     return this.#repeat({ kind: 'level' });
   }
 
+  needLevel(level: number): Promise<void> {
+    return this.#repeat({ kind: 'need-level', level });
+  }
+
   /** `restore`: the id of the restore that has ended with this. */
   unseal(restore?: string): Promise<void> {
     return this.#repeat({ kind: 'unseal', restore });

@@ -13,6 +13,8 @@ import type {
   TickOptions,
   TickResult,
 } from '../locks/index.ts';
+import type { Partitions } from '../partitions/index.ts';
+import type { SingleFlightOptions, SingleFlightResult } from '../single-flight/index.ts';
 import type {
   AddMemberOptions,
   ClusterMember,
@@ -25,8 +27,10 @@ import type { LockProvider } from './lock-provider.ts';
 
 /**
  * Everything that {@link HoldfastNode}, {@link HoldfastClient} and {@link FleetProvider} have in common: the calls of
- * {@link LockProvider}, and also `oncePerTick`, listeners of {@link ProviderEvents}, metrics and the administration of
- * the cluster. Use it for code that works with whatever `Holdfast.open` or `Holdfast.connect` returns. It grows with
+ * {@link LockProvider}, and also `oncePerTick`, `singleFlight`, partitions, listeners of {@link ProviderEvents}, metrics
+ * and the administration of the cluster.
+ *
+ * Use it for code that works with whatever `Holdfast.open` or `Holdfast.connect` returns. It grows with
  * each release, so implement `LockProvider` instead if you need a provider of your own.
  *
  * @example
@@ -58,6 +62,39 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
     work: (handle: LockHandle) => T | Promise<T>,
     options: TickOptions,
   ): Promise<TickResult<T>>;
+
+  /**
+   * Lets one caller of the whole cluster run `work` under the lock `key`, and gives its result to all concurrent callers,
+   * and to later ones for `keepFor` milliseconds. If `work` throws or its process dies, one waiter runs its own. The result
+   * must be `undefined` or JSON of at most 4 KiB, and is stored unencrypted on every node. See docs/single-flight.md.
+   *
+   * @example
+   * ```ts
+   * const { value } = await holdfast.singleFlight('rates', () => ({ eur: 1.08 }), { keepFor: 60_000 });
+   * ```
+   * @throws At once: {@link InvalidNameError} for an invalid key.
+   * @throws Rejects with a TypeError or RangeError for other wrong arguments.
+   * @throws Rejects with {@link UpgradePendingError}, before `work` runs, if the cluster cannot reach feature level 5.
+   * @throws Rejects like {@link DistributedLock.acquire} while it waits.
+   * @throws Rejects, if its own `work` ran, with what that throws, with {@link LockLostError}, with a TypeError for a
+   * result that is not JSON, and with {@link LimitExceededError} for one that is too large.
+   */
+  singleFlight<T>(
+    key: string,
+    work: (handle: LockHandle) => T | Promise<T>,
+    options?: SingleFlightOptions,
+  ): Promise<SingleFlightResult<T>>;
+
+  /**
+   * Returns `count` partitions, 1 to 4,096, without a network request. All workers of one name must use the same count.
+   *
+   * @example
+   * ```ts
+   * await holdfast.createPartitions('mailboxes', 256).run({ signal, own: (_partition, stop) => work(stop) });
+   * ```
+   * @throws At once: {@link InvalidNameError} for an invalid name, and a TypeError or RangeError for a wrong `count`.
+   */
+  createPartitions(name: string, count: number): Partitions;
 
   /**
    * The status of the node that serves this provider. Await it: only an embedded node returns it at once.

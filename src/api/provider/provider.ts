@@ -54,6 +54,7 @@ import {
   type Verify,
   writeTarget,
 } from '../locks/index.ts';
+import { Partitions } from '../partitions/index.ts';
 import {
   askForEvents,
   type ClusterEvents,
@@ -71,6 +72,7 @@ import {
   type QueryOptions,
   type SessionList,
 } from '../queries/index.ts';
+import { Flights, type SingleFlightOptions, type SingleFlightResult } from '../single-flight/index.ts';
 import {
   type AddMemberOptions,
   type Administration,
@@ -118,6 +120,9 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   readonly #measured: MetricsSource;
   readonly #calls: ClusterCalls;
   readonly #shutdown: Shutdown;
+  /** See `OwnershipContext`. */
+  readonly #working = new Map<string, Promise<unknown>>();
+  #flights: Flights | undefined;
   #listeners: ListenerList | undefined;
   #resolveFailed: (reason: LockError | RangeError) => void = () => undefined;
   readonly #failed = new Promise<LockError | RangeError>((resolve) => {
@@ -243,6 +248,32 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
       );
     };
     return new Election(checkName(name), { ...this.#context, clock: this.#deps.clock, ask });
+  }
+
+  createPartitions(name: string, count: number): Partitions {
+    return new Partitions(name, count, {
+      ...this.#context,
+      clock: this.#deps.clock,
+      working: this.#working,
+      inspect: (lock, options) => this.inspect(lock, options),
+      list: (options) => this.list(options),
+      events: (options) => this.events(options),
+    });
+  }
+
+  singleFlight<T>(
+    key: string,
+    work: (handle: LockHandle) => T | Promise<T>,
+    options?: SingleFlightOptions,
+  ): Promise<SingleFlightResult<T>> {
+    this.#flights ??= new Flights({
+      ...this.#context,
+      clock: this.#deps.clock,
+      ask: (query) => this.#calls.ask(query),
+      level: () => this.#deps.gateway.level,
+      needLevel: (level) => this.#calls.administer(undefined, (requests) => requests.needLevel(level)),
+    });
+    return this.#flights.call(checkName(key), work, options);
   }
 
   async changeSemaphoreLimit(name: string, maxCount: number, options?: GuardOptions): Promise<void> {

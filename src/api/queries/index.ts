@@ -11,6 +11,7 @@ export {
   decodeLock,
   decodeLocks,
   decodeRegister,
+  decodeResult,
   type ListOptions,
   type LockInspection,
   type LockList,

@@ -5,6 +5,7 @@ import {
   type LockView,
   listMax,
   type RegisterView,
+  type ResultView,
   type SessionView,
 } from '../../commands/index.ts';
 import { outOfRange, wrongType } from '../../errors.ts';
@@ -132,3 +133,7 @@ export const decodeFlag = (value: unknown): boolean => decode(z.boolean(), value
 const registerView = z.object({ value: z.string(), version: z.number(), token: z.number() });
 
 export const decodeRegister = (value: unknown): RegisterView | null => decode(registerView.nullable(), value);
+
+const resultView = z.object({ value: z.string(), token: z.number(), isKept: z.boolean() });
+
+export const decodeResult = (value: unknown): ResultView | null => decode(resultView.nullable(), value);

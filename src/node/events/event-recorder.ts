@@ -77,6 +77,8 @@ export class EventRecorder {
       case 'downgrade':
       case 'proclaim':
       case 'write':
+      case 'publish':
+      case 'result-over':
       case 'begun':
       case 'overdue':
       case 'delay-over':

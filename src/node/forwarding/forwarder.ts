@@ -304,6 +304,7 @@ function ownNames(asked: UnguardedCommand): number {
     case 'proclaim':
       return 1 + optionNames;
     case 'write':
+    case 'publish':
       return 1 + namesPerValue;
     case 'force-release':
     case 'request-revoke':

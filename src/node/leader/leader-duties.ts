@@ -22,6 +22,7 @@ import type { PeerRegistry } from '../peers/peer-registry.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 import { LockDelayTimers, MaxHoldTimers } from './hold-timers.ts';
 import { LeaderTransfers } from './leader-transfers.ts';
+import { ResultTimers } from './result-timers.ts';
 import { SessionDeadlines } from './session-deadlines.ts';
 
 /** All of this outlives a term. */
@@ -77,6 +78,7 @@ export class LeaderDuties {
       this.#deadlines,
       new MaxHoldTimers(deps),
       new LockDelayTimers(deps),
+      new ResultTimers(deps),
       // Before the duties that ask it.
       silence,
       this.#leaves,
@@ -97,6 +99,7 @@ export class LeaderDuties {
     const now = this.#deps.clock.now();
     switch (request.kind) {
       case 'level':
+      case 'need-level':
       case 'tokens':
       case 'seal':
       case 'unseal':

@@ -188,6 +188,8 @@ const harmless: ReadonlySet<UnguardedCommand['kind']> = new Set([
   'release',
   'proclaim',
   'write',
+  'publish',
+  'result-over',
 ]);
 
 /**

@@ -147,6 +147,7 @@ export class LevelledChanges implements Duty {
 
   #next(request: LevelledRequest): Step {
     if (request.kind === 'level') return this.#levelCommand(this.#levelMax);
+    if (request.kind === 'need-level') return this.#levelCommand(request.level);
     const command = this.#ownStep(request);
     if (command === undefined || isFailure(command)) return command;
     const raise = this.#levelCommand(levelOfTuple(commandTuple(command)));
@@ -164,7 +165,7 @@ export class LevelledChanges implements Duty {
   }
 
   /** The next step of the request itself, whatever the level. */
-  #ownStep(request: Exclude<LevelledRequest, { readonly kind: 'level' }>): Step {
+  #ownStep(request: Exclude<LevelledRequest, { readonly kind: 'level' | 'need-level' }>): Step {
     const table = this.#deps.table();
     if (request.kind === 'settings') return settingsCommand(request.settings, table);
     if (request.kind === 'tokens') return tokensCommand(request.above, table, this.#firstToken);

@@ -5,7 +5,7 @@ import { rowTupleOf } from '../state/row-codec.ts';
  * The first letters of the keys of all rows that this version knows, and its version of the rows. As in
  * `src/table/rows.ts`.
  */
-export const knownLetters = 'lmnopqrstuvwxy';
+export const knownLetters = 'lmnopqrstuvwxyz';
 export const knownVersion = 1;
 
 const counters = 'm';

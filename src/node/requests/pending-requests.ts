@@ -1,8 +1,7 @@
 import {
   type Answer,
-  abandonLevel,
-  abandons,
   type Command,
+  levelToSend,
   type OpenSession,
   type OperatorAction,
   type Sequence,
@@ -285,7 +284,7 @@ export class PendingRequests {
     pending.due = this.#clock.now() + backoffMs(retryBackoff, pending.attempts);
     pending.attempts += 1;
     // A leader of an earlier version would drop the whole batch, with the requests of other sessions.
-    if (abandons(pending.command) && this.#level() < abandonLevel) return;
+    if (levelToSend(pending.command) > this.#level()) return;
     // The table would take this process for an outdated one, and refuse its session.
     if (isHomeOpening(pending.command) && !this.#hasStarted) return;
     this.#outbox.push(pending);

@@ -148,6 +148,8 @@ function answerTo(query: Exclude<TableQuery, { readonly kind: 'backup' }>, table
       return table.views.sessionPage(query.after, present);
     case 'register':
       return table.views.register(query.name) ?? null;
+    case 'result':
+      return table.views.result(query.name) ?? null;
     case 'verify':
       return table.views.isCurrent(query);
     case 'position':

@@ -49,6 +49,7 @@ export function makesTableGrow(command: Command): boolean {
     case 'acquire-all':
     case 'steal':
     case 'limit':
+    case 'publish':
     case 'open':
       return true;
     case 'write':

@@ -35,6 +35,12 @@ const topics = [
   },
   { page: 'elections', title: 'Elections', about: 'Campaign, lead and observe', files: /^api\/election\// },
   {
+    page: 'sharing-work',
+    title: 'Partitions and single flight',
+    about: 'Spread work over all processes, or let one compute a value for all',
+    files: /^api\/(partitions|single-flight)\//,
+  },
+  {
     page: 'queries',
     title: 'Queries and events',
     about: 'What reads and events return',

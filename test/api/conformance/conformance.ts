@@ -16,10 +16,12 @@ import { acquiring, givingUp, releasing } from './conformance-locks.ts';
 import { administering } from './conformance-members.ts';
 import { operating, refusingOperators } from './conformance-operators.ts';
 import { owning } from './conformance-owners.ts';
+import { partitioning } from './conformance-partitions.ts';
 import { querying, refusing } from './conformance-questions.ts';
 import { converting, readingAndWriting } from './conformance-reader-writer.ts';
 import { guarding, registering } from './conformance-registers.ts';
 import { counting } from './conformance-semaphores.ts';
+import { sharingResults } from './conformance-single-flight.ts';
 import { scheduling } from './conformance-ticks.ts';
 
 type Suite = (pair: () => Pair) => void;
@@ -35,6 +37,8 @@ const throughGateway: readonly (readonly [string, Suite])[] = [
   ['queries', querying],
   ['events', watching],
   ['members', administering],
+  ['partitions', partitioning],
+  ['single flight', sharingResults],
 ];
 
 /** Tests of code that all providers share. */

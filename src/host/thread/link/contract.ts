@@ -9,7 +9,7 @@ import type { HistogramName, PackedFigures } from './packed-figures.ts';
  * Raise it with each change to the messages between the two threads. After an upgrade in place, or in a bundle, the
  * program of the thread can be of another version than the application's side.
  */
-export const contractVersion = 1;
+export const contractVersion = 2;
 
 /** What runs in the thread: `Holdfast.open` in one of its three forms, or `Holdfast.connect`. */
 export type ThreadKind = 'node' | 'shared' | 'joining' | 'client';

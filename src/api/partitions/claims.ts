@@ -1,0 +1,66 @@
+/**
+ * What the workers of one name tell each other. Each holds permits of the semaphore of that name, and the metadata of this
+ * hold has its claims. So one read of the semaphore shows all workers and claims at the same moment. Processes of different
+ * releases work together, so these formats must not change.
+ */
+
+import type { Part } from '../../commands/index.ts';
+
+export const countMax = 4_096;
+
+/** A view of a lock shows no more holders. Further workers wait in the queue. */
+const workersMax = 1_000;
+
+/** Sets the semaphore apart from ordinary ones. */
+const permitsBase = 1_000_000;
+
+/** What a worker holds. The limit depends on the count, so the cluster refuses a worker with another one. */
+export function membershipOf(name: string, count: number): Part {
+  const permits = permitsBase + count;
+  return { name, mode: 'S', permits, limit: permits * workersMax };
+}
+
+/** The count of the partitions whose semaphore has this limit. Undefined for another semaphore. */
+export function countAt(limit: number): number | undefined {
+  const count = limit / workersMax - permitsBase;
+  return Number.isInteger(count) && count >= 1 && count <= countMax ? count : undefined;
+}
+
+/** The name of the lock of a partition is this text and its index. */
+export const lockPrefixOf = (name: string): string => `${name}/partition/`;
+
+/** The partitions that a worker has been granted, and those that it asks for, in ascending order. */
+export interface Claims {
+  readonly owns: readonly number[];
+  readonly wants: readonly number[];
+}
+
+/** The metadata of a worker that gives up all its partitions. No claims are encoded with a blank. */
+export const leaving = 'is leaving';
+
+/** Each character has four partitions as digits in base 3, so 4,096 fit into the metadata. */
+const digitValues = [1, 3, 9, 27] as const;
+const zeroCode = '.'.charCodeAt(0);
+
+export function claimsText({ owns, wants }: Claims): string {
+  const codes = Array.from({ length: Math.ceil((Math.max(-1, ...owns, ...wants) + 1) / 4) }, () => zeroCode);
+  const add = (index: number, digit: number): void => {
+    codes[index >> 2] = (codes[index >> 2] ?? 0) + digit * (digitValues[index % 4] ?? 0);
+  };
+  for (const index of wants) add(index, 1);
+  for (const index of owns) add(index, 2);
+  return String.fromCharCode(...codes);
+}
+
+/** The inverse of `claimsText`, for any text. It leaves out indexes from `count` on. */
+export function claimsIn(text: string, count: number): Claims {
+  const claims: { owns: number[]; wants: number[] } = { owns: [], wants: [] };
+  for (let at = 0; at < text.length; at += 1) {
+    let rest = text.charCodeAt(at) - zeroCode;
+    for (let index = 4 * at; rest > 0 && index < Math.min(4 * at + 4, count); index += 1) {
+      if (rest % 3 > 0) claims[rest % 3 === 1 ? 'wants' : 'owns'].push(index);
+      rest = Math.floor(rest / 3);
+    }
+  }
+  return claims;
+}

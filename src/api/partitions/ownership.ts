@@ -1,0 +1,136 @@
+import { LockLostError } from '../../errors.ts';
+import { BoundAbortController, type Clock, isAbortOf, report, type Timer } from '../../platform/index.ts';
+import type { Hold } from '../../session/index.ts';
+import type { LockContext } from '../locks/index.ts';
+
+/** One ownership of a partition. It can be the `guard` of other calls. */
+export interface Partition {
+  /** The number of the partition, from 0 on. */
+  readonly index: number;
+  /** The name of its lock. */
+  readonly name: string;
+  /** Higher than that of every earlier ownership. Let your resource reject lower ones. */
+  readonly fencingToken: number;
+  /** Whether the partition is certainly still owned, as for a {@link LockHandle}. It stays true during a planned stop. */
+  readonly isHeld: boolean;
+  /** Aborts with a `LockLostError` when the ownership is lost, even after `stop` has aborted. A planned move is no loss. */
+  readonly signal: AbortSignal;
+}
+
+/** The work on one partition. */
+export type Own = (partition: Partition, stop: AbortSignal) => Promise<unknown> | unknown;
+
+/** The components that an ownership uses. */
+export interface OwnershipContext extends Pick<LockContext, 'pool' | 'logger'> {
+  readonly clock: Clock;
+  /** For the whole node or client, by the name of the lock: settles when all calls of `own` so far have ended. */
+  readonly working: Map<string, Promise<unknown>>;
+}
+
+/** An error after so many milliseconds of work does not lengthen the back-off. */
+const soundMs = 30_000;
+
+/** Receives the end of an ownership, with the error if the next one should wait for a back-off. */
+type Ended = (failure?: { readonly error: unknown }) => void;
+
+/** One grant of the lock of a partition: runs `own`, tells it when to end, and limits how long that may take. */
+export class Ownership {
+  readonly #hold: Hold;
+  readonly #context: OwnershipContext;
+  readonly #ended: Ended;
+  readonly #stop = new BoundAbortController();
+  readonly #loss = new BoundAbortController();
+  #state: 'waiting' | 'working' | 'over' = 'waiting';
+  #limit: Timer | undefined;
+
+  constructor(hold: Hold, context: OwnershipContext, ended: Ended) {
+    this.#hold = hold;
+    this.#context = context;
+    this.#ended = ended;
+  }
+
+  /** Whether `own` runs, and the partition is not known to be lost. */
+  get isWorking(): boolean {
+    return this.#state === 'working' && !this.#hold.isGone;
+  }
+
+  /** `own` of an earlier ownership can outlast its loss. It then ends before this call begins. */
+  run(index: number, own: Own): void {
+    const hold = this.#hold;
+    const { working, clock } = this.#context;
+    const startedAt = clock.now();
+    const { name, token: fencingToken } = hold;
+    const { signal } = this.#loss;
+    const isHeld = (): boolean => !signal.aborted && hold.isHeld;
+    const partition: Partition = {
+      index,
+      name,
+      fencingToken,
+      signal,
+      get isHeld() {
+        return isHeld();
+      },
+    };
+    hold.listen({ jeopardy: () => undefined, recovered: () => undefined, lost: (error) => this.#lose(error) });
+    const work = async (): Promise<void> => {
+      const isLost = !hold.isHeld && hold.loss !== undefined;
+      if (isLost || this.#state === 'over') return;
+      this.#state = 'working';
+      await own(partition, this.#stop.signal);
+    };
+    const done = (working.get(name) ?? Promise.resolve())
+      .then(work)
+      .then(
+        () => this.#end(),
+        (error: unknown) => this.#failed(error, clock.now() - startedAt),
+      )
+      .then(() => void (working.get(name) === done && working.delete(name)));
+    working.set(name, done);
+  }
+
+  /** Tells `own` to end. `isLimited`: it has one session TTL for that. Only the first call counts. */
+  stop(reason: unknown, isLimited: boolean): void {
+    if (this.#state === 'over' || this.#stop.signal.aborted) return;
+    if (this.#state === 'waiting') return this.#end();
+    const { clock, pool } = this.#context;
+    if (isLimited) this.#limit = clock.after(pool.ttlMs, () => this.#overdue());
+    if (this.#hold.loss !== undefined) this.#loss.abort(this.#hold.loss);
+    this.#stop.abort(this.#hold.loss ?? reason);
+  }
+
+  #failed(err: unknown, workedMs: number): void {
+    if (isAbortOf(this.#stop.signal, err)) return this.#end();
+    const about = { lock: this.#hold.name };
+    report(this.#context.logger, { logLevel: 'error', text: 'the work on a partition has failed', err, about });
+    this.#end(workedMs < soundMs ? { error: err } : undefined);
+  }
+
+  #lose(error: LockLostError): void {
+    this.#loss.abort(error);
+    this.stop(error, true);
+  }
+
+  /** The loss is reported before the lock is released. */
+  #overdue(): void {
+    const { pool, logger } = this.#context;
+    const { name } = this.#hold;
+    const text = `own has not ended ${pool.ttlMs} ms after stop aborted`;
+    if (!this.#hold.isGone) {
+      const error = new LockLostError(`partition ${JSON.stringify(name)} is lost: ${text}`, { reason: 'overdue' });
+      this.#loss.abort(error);
+      pool.metrics.lostInRelease(this.#hold, error);
+    }
+    report(logger, { logLevel: 'warn', text: `${text}, so the partition is given up`, about: { lock: name } });
+    this.#end();
+  }
+
+  #end(failure?: { readonly error: unknown }): void {
+    if (this.#state === 'over') return;
+    const hasWorked = this.#state === 'working';
+    this.#state = 'over';
+    this.#limit?.cancel();
+    // Whatever `own` has left running must not go on without the lock.
+    if (hasWorked) this.#stop.abort(undefined);
+    this.#ended(failure);
+  }
+}

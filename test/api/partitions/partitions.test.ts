@@ -1,0 +1,284 @@
+import { describe, expect, it } from 'vitest';
+import type { Logger } from '../../../src/index.ts';
+import { codeOf, startForTest as start } from '../../testing/start.ts';
+import { outcomeOf } from '../pair.ts';
+import { Crew, type Stint, stopped } from './crew.ts';
+
+const never = (): Promise<void> => new Promise(() => undefined);
+
+/** A cluster with a TTL of 2 s, the texts of its errors and warnings, and a crew without workers. */
+async function setUp(count: number) {
+  const logged: string[] = [];
+  const log = (_: object, text: string): void => void logged.push(text);
+  const logger: Logger = { debug: () => undefined, info: () => undefined, warn: log, error: log };
+  const cluster = await start({ sessionTtl: 2_000, networkDelay: 1, logger });
+  return { cluster, logged, crew: new Crew('p', count) };
+}
+
+/** Work that goes on after `stop` until `end` is called. */
+function lingering() {
+  let end = (): void => undefined;
+  const ended = new Promise<void>((resolve) => {
+    end = resolve;
+  });
+  return { end, work: ({ stop }: Stint) => stopped(stop).then(() => ended) };
+}
+
+describe('a planned move', () => {
+  it('aborts stop, and starts the next owner only when own has ended', async () => {
+    const { cluster, crew } = await setUp(2);
+    const { end, work } = lingering();
+    const [old, next] = [cluster.client('old'), cluster.client('next')];
+    void crew.join('old', old, work);
+    await cluster.until(() => crew.isBalanced('old'));
+    void crew.join('next', next);
+    await cluster.advance(1_500);
+
+    const moving = crew.stints.filter(({ stop }) => stop.aborted);
+    expect(moving.map(({ stop, partition }) => [stop.reason.code, partition.isHeld])).toEqual([['CANCELLED', true]]);
+    expect(crew.stints).toHaveLength(2);
+    expect(old.metrics()).toMatch(/^holdfast_partitions_owned\{.*\} 2$/m);
+    expect(next.metrics()).toMatch(/^holdfast_partitions_unowned\{.*\} 1$/m);
+    end();
+    await cluster.until(() => crew.isBalanced('old', 'next'), 50);
+
+    expect(moving[0]?.partition.signal.aborted).toBe(false);
+    expect(next.metrics()).toMatch(/^holdfast_partitions_unowned\{.*\} 0$/m);
+    const owners = await cluster.settle(cluster.node('a').createPartitions('p', 2).assignment());
+    expect(owners.map(({ index, owner }) => [index, owner])).toEqual([
+      [0, 'old'],
+      [1, 'next'],
+    ]);
+    expect(crew.violations).toEqual([]);
+  });
+
+  it('reports the ownership as lost before it goes on, if own takes longer than a session TTL', async () => {
+    const { cluster, crew, logged } = await setUp(1);
+    void crew.join('hung', cluster.node('a'), never);
+    await cluster.until(() => crew.isBalanced('hung'));
+    void crew.join('next', cluster.node('b'));
+    const left = crew.leave('hung');
+    await cluster.advance(1_990);
+    expect(crew.stints).toHaveLength(1);
+    await cluster.settle(left, 100);
+    await cluster.until(() => crew.isBalanced('next'), 100);
+
+    expect(crew.stints[0]?.partition.signal.reason).toMatchObject({ code: 'LOCK_LOST', reason: 'overdue' });
+    expect(cluster.node('a').metrics()).toMatch(/^holdfast_holds_lost_total\{.*reason="overdue".*\} 1$/m);
+    expect(logged).toContainEqual(expect.stringMatching(/own has not ended 2000 ms after stop/));
+    expect(crew.violations).toEqual([]);
+  });
+
+  it('does not begin while the worker that should take over is paused', async () => {
+    const { cluster, crew } = await setUp(4);
+    void crew.join('old', cluster.client('old'));
+    await cluster.until(() => crew.isBalanced('old'));
+    const paused = cluster.client('paused');
+    await cluster.settle(paused.acquireLock('session'));
+    void crew.join('paused', paused);
+    await cluster.advance(2);
+    cluster.pause('paused');
+    await cluster.advance(100);
+    expect((await cluster.settle(cluster.node('a').inspect('p'))).holders).toHaveLength(2);
+    await cluster.advance(5_000);
+
+    expect(crew.stints.map(({ stop }) => stop.aborted)).toEqual([false, false, false, false]);
+  });
+
+  it('of one slow partition does not hold up the others of a worker that leaves, nor admit another count', async () => {
+    const { cluster, crew } = await setUp(4);
+    const slow = (stint: Stint) => (stint.partition.index === 0 ? never() : stopped(stint.stop));
+    void crew.join('old', cluster.node('a'), slow);
+    await cluster.until(() => crew.isBalanced('old'));
+    void crew.leave('old');
+    await cluster.advance(100);
+
+    expect(await cluster.settle(codeOf(new Crew('p', 3).join('other', cluster.node('c'))))).toBe('SEMAPHORE_LIMIT');
+    void crew.join('next', cluster.node('b'));
+    await cluster.until(() => crew.sharesOf('next')[0] === 3, 100);
+  });
+});
+
+describe('own', () => {
+  it('is called again with a growing back-off and a higher token after it has thrown', async () => {
+    const { cluster, crew, logged } = await setUp(1);
+    const times: number[] = [];
+    void crew.join('w', cluster.node('a'), () => {
+      times.push(cluster.now);
+      throw new Error('no database');
+    });
+    await cluster.until(() => times.length === 4);
+
+    expect(times.slice(1).map((time, at) => Math.floor((time - (times[at] ?? 0)) / 1_000))).toEqual([1, 2, 4]);
+    expect(logged).toContain('the work on a partition has failed');
+    expect(crew.stints.slice(0, 3).every(({ stop }) => stop.aborted)).toBe(true);
+    expect(crew.violations).toEqual([]);
+  });
+
+  it('is called again once a second if it returns at once, and such partitions are balanced too', async () => {
+    const { cluster, crew } = await setUp(4);
+    void crew.join('a', cluster.node('a'), () => undefined);
+    await cluster.advance(500);
+    void crew.join('b', cluster.node('b'), () => undefined);
+    await cluster.advance(3_000);
+    crew.stints.length = 0;
+    await cluster.advance(3_000);
+
+    expect(
+      crew.stints
+        .map(({ worker }) => worker)
+        .sort()
+        .join(''),
+    ).toBe('aaaaaabbbbbb');
+  });
+
+  it('is told of a loss as for a lock, and its worker joins again', async () => {
+    const { cluster, crew } = await setUp(4);
+    void crew.join('cut', cluster.client('cut'));
+    void crew.join('other', cluster.node('a'));
+    await cluster.until(() => crew.isBalanced('cut', 'other'));
+    const cutOff = [...crew.latest.values()].filter(({ worker }) => worker === 'cut');
+    cluster.isolate('cut');
+    await cluster.until(() => crew.isBalanced('other'), 2_300);
+
+    for (const { stop, partition } of cutOff) {
+      expect(stop.reason).toMatchObject({ code: 'LOCK_LOST', message: expect.stringContaining(partition.name) });
+      expect(partition.signal.reason).toBe(stop.reason);
+    }
+    cluster.heal();
+    await cluster.until(() => crew.isBalanced('cut', 'other'));
+    expect(crew.violations).toEqual([]);
+  });
+
+  it.each(['p', 'p/partition/0'])(
+    'never overlaps with itself in one process after %s was released by force',
+    async (name) => {
+      const { cluster, crew } = await setUp(1);
+      const { end, work } = lingering();
+      void crew.join('first', cluster.node('a'), work);
+      await cluster.until(() => crew.isBalanced('first'));
+      void crew.join('second', cluster.node('a'), work);
+      await cluster.settle(cluster.node('b').forceRelease(name, { actor: 'test', reason: '' }));
+      await cluster.advance(10_000);
+      expect(crew.stints.map(({ stop }) => stop.aborted)).toEqual([true]);
+
+      end();
+      await cluster.until(() => crew.isBalanced('first', 'second'), 100);
+    },
+  );
+
+  it('runs with the owner of its run, and can use its partition as a guard', async () => {
+    const { cluster, crew } = await setUp(1);
+    const node = cluster.node('a');
+    const work = async ({ partition, stop }: Stint): Promise<void> => {
+      await node.acquireLock('inner', { guard: partition });
+      await stopped(stop);
+    };
+    void node.withOwner('ann', () => crew.join('w', node, work));
+    await cluster.advance(200);
+
+    expect((await cluster.settle(node.inspect('inner'))).holders).toMatchObject([{ owner: 'ann' }]);
+  });
+});
+
+describe('a run', () => {
+  it('is one worker, also beside another one in its process, and beyond the count it waits', async () => {
+    const { cluster, crew } = await setUp(2);
+    for (const worker of ['1', '2', '3']) void crew.join(worker, cluster.node('a'));
+    await cluster.advance(200);
+    expect(crew.sharesOf('1', '2', '3')).toEqual([1, 1, 0]);
+
+    await cluster.settle(crew.leave('1'));
+    await cluster.until(() => crew.isBalanced('2', '3'), 100);
+    expect(crew.moves).toEqual([['1', '3']]);
+  });
+
+  it('hands over in a grace period, which replaces the limit of one session TTL', async () => {
+    const { cluster, crew } = await setUp(2);
+    const { end, work } = lingering();
+    const client = cluster.client('closing');
+    const run = crew.join('closing', client, work);
+    await cluster.until(() => crew.isBalanced('closing'));
+    const closed = client.close({ gracePeriod: 30_000 });
+    void crew.join('next', cluster.node('a'));
+    await cluster.advance(10_000);
+    expect(crew.stints.map(({ stop, partition }) => stop.aborted && partition.isHeld)).toEqual([true, true]);
+
+    end();
+    await cluster.settle(Promise.all([run, closed]), 100);
+    await cluster.until(() => crew.isBalanced('next'), 100);
+    expect(client.metrics()).not.toMatch(/^holdfast_partitions_owned/m);
+  });
+
+  it('rejects when its provider closes without one', async () => {
+    const { cluster, crew } = await setUp(2);
+    const client = cluster.client();
+    const run = crew.join('w', client);
+    await cluster.until(() => crew.isBalanced('w'));
+    void client.close();
+
+    expect(await cluster.settle(codeOf(run), 100)).toBe('SHUTTING_DOWN');
+    expect(crew.stints.map(({ stop }) => stop.reason.reason)).toEqual(['closed', 'closed']);
+  });
+
+  it('keeps its partitions through a change of the leader', async () => {
+    const cluster = await start({ networkDelay: 1 });
+    const crew = new Crew('p', 4);
+    void crew.join('1', cluster.client());
+    await cluster.until(() => crew.isBalanced('1'));
+    cluster.kill(cluster.leader ?? 'a');
+    void crew.join('2', cluster.client());
+    await cluster.until(() => crew.isBalanced('1', '2'));
+
+    expect(crew.stints).toHaveLength(6);
+  });
+
+  it('owns the highest count alone', async () => {
+    const { cluster, crew } = await setUp(4_096);
+    const client = cluster.client('w');
+    void crew.join('w', client);
+    await cluster.advance(100);
+
+    const owners = await cluster.settle(client.createPartitions('p', 4_096).assignment());
+    expect(owners.filter(({ owner }) => owner === 'w')).toHaveLength(4_096);
+  });
+
+  it.each([
+    ['an exclusive lock', 'p', 0, /choose another name/],
+    ['a semaphore', 'p', 2, /choose another name/],
+    ['a semaphore', 'p/partition/1', 2, /"p\/partition\/1" is in use as a semaphore/],
+  ])('rejects if %s is called %s, and leaves nothing behind', async (_, name, limit, message) => {
+    const { cluster, crew } = await setUp(2);
+    const node = cluster.node('a');
+    await cluster.settle(limit === 0 ? node.acquireLock(name) : node.acquireSemaphore(name, limit));
+
+    const refusal = await cluster.settle(outcomeOf(crew.join('w', node)));
+    expect(refusal).toMatchObject({ code: 'KIND_MISMATCH', message: expect.stringMatching(message) });
+    await cluster.advance(100);
+    expect((await cluster.settle(node.list())).locks.map((lock) => lock.name)).toEqual([name]);
+  });
+});
+
+describe('partitions', () => {
+  it('map keys to the same indexes in every release', async () => {
+    const node = (await start({ nodes: 1 })).node('a');
+    const keys = ['', 'abc', 'ann@example.com', 'Zoë'];
+
+    expect(keys.map((key) => node.createPartitions('p', 1_000).indexOf(key))).toEqual([610, 319, 855, 944]);
+  });
+
+  it('refuse wrong arguments at once', async () => {
+    const node = (await start({ nodes: 1 })).node('a');
+    const partitions = node.createPartitions('p', 4_096);
+    const own = (): void => undefined;
+
+    expect(() => node.createPartitions('p', 4_097)).toThrow(/at most 4096 partitions .* indexOf/);
+    for (const count of [0, 1.5, Number.NaN]) expect(() => node.createPartitions('p', count)).toThrow(RangeError);
+    expect(() => node.createPartitions('p', '4' as never)).toThrow(TypeError);
+    for (const name of ['', 'x'.repeat(500)]) expect(() => node.createPartitions(name, 100)).toThrow(/invalid name/);
+    for (const options of [undefined, {}, { own, signal: 1 }, { own, lead: own }])
+      expect(() => partitions.run(options as never)).toThrow(TypeError);
+    expect(() => partitions.indexOf(7 as never)).toThrow(TypeError);
+    await partitions.run({ own, signal: AbortSignal.abort() });
+  });
+});
