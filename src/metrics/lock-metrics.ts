@@ -81,9 +81,9 @@ export class LockMetrics {
     return this.#jeopardies;
   }
 
-  /** The sum over all workers. Undefined if there is none. */
-  partitions(state: 'owned' | 'unowned'): number | undefined {
-    return this.#workers.size === 0 ? undefined : [...this.#workers].reduce((sum, worker) => sum + worker[state](), 0);
+  /** The sum over all workers. */
+  partitions(state: 'owned' | 'unowned'): number {
+    return [...this.#workers].reduce((sum, worker) => sum + worker[state](), 0);
   }
 
   /** The returned function removes the worker. */

@@ -56,6 +56,8 @@ export function abortCall(world: World, call: Call): void {
 /** The process of this call is closing. It still grants further entries of the locks that it holds. */
 export function expectRefusal(world: World, call: Call): void {
   if (!call.isRequest || call.hasWorked || call.terms.reentrant) return;
+  // A flight reads first, which a client gives up after 10 s.
+  if (call.kind === 'flight') return call.dueIn(10_000 + slackMs, 'late-close');
   // A tick may have its lock already.
   call.dueIn(call.kind === 'tick' ? 2 * world.ttlMs : graceOf(world, call), 'late-close');
 }
@@ -65,7 +67,7 @@ export function expectRefusal(world: World, call: Call): void {
  * or to write its register before the work.
  */
 function graceOf({ ttlMs }: World, { kind, names, terms }: Call): number {
-  if (kind === 'lead') return ttlMs + slackMs;
+  if (kind === 'lead' || kind === 'partitions') return ttlMs + slackMs;
   return kind === 'tick' && (names.includes('y') || terms.timeout === 0) ? 2 * ttlMs + slackMs : slackMs;
 }
 
@@ -98,7 +100,7 @@ function hasReason(world: World, call: Call, code: string, isTimeUp: boolean): b
     case 'CANCELLED':
       return call.signal.aborted || call.isWithdrawn;
     case 'TIMEOUT':
-      return isTimeUp || (call.kind === 'tick' && world.wasDisturbed);
+      return isTimeUp || ((call.kind === 'tick' || (call.kind === 'flight' && call.hasWorked)) && world.wasDisturbed);
     case 'SHUTTING_DOWN':
       return call.process.closingSince !== undefined && !needsLoss;
     case 'SESSION_EXPIRED':
@@ -106,6 +108,8 @@ function hasReason(world: World, call: Call, code: string, isTimeUp: boolean): b
     case 'CONNECTION':
     case 'NOT_READY':
     case 'UPGRADE_PENDING':
+      if (call.kind === 'flight')
+        return code === 'UPGRADE_PENDING' && (world.wasDisturbed || world.scenario.level === 3);
       return world.wasDisturbed && ['tick', 'query', 'raise level', 'close session'].includes(call.kind);
     case 'LOCK_LOST':
       return hasHold || ['use', 'tick', 'lead'].includes(call.kind);

@@ -107,5 +107,5 @@ export class Call {
 
 const requests: readonly Call['kind'][] = [
   ...(['acquire', 'try', 'use', 'campaign', 'lead', 'tick', 'mutex', 'web lock'] as const),
-  ...(['steal', 'attach'] as const),
+  ...(['steal', 'attach', 'flight', 'partitions'] as const),
 ];

@@ -22,10 +22,12 @@ export async function end(world: World): Promise<void> {
   journal.step('the end: no more faults');
   await recover(world);
   await compareWithCluster(world);
+  if (!(await until(world, () => world.sharedWork.isBalanced, endingMsMax)))
+    journal.violate('unbalanced', 'the workers have not shared the partitions evenly');
   journal.step('the end: all work ends');
   world.isEnding = true;
   for (const hold of [...holds]) hold.end();
-  for (const call of calls) if (call.kind === 'lead') abortCall(world, call);
+  for (const call of calls) if (call.kind === 'lead' || call.kind === 'partitions') abortCall(world, call);
   await drain(world);
   for (const hold of holds) if (hold.handle !== undefined) listenForLoss(world, hold);
   await world.cluster.advance(0);

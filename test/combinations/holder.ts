@@ -65,7 +65,8 @@ export class Work {
         call.isWorking = false;
         if (call.kind !== 'lead') this.#check = expectResult(world, holds);
         // A tick writes its register before it releases, and an election goes on.
-        if (call.kind !== 'lead') call.dueIn((call.kind === 'tick' ? 2 : 1) * world.ttlMs + slackMs, 'never-settles');
+        if (call.kind !== 'lead')
+          call.dueIn((call.kind === 'tick' || call.kind === 'flight' ? 2 : 1) * world.ttlMs + slackMs, 'never-settles');
         for (const hold of holds) withdrawUpgrades(hold);
         resolve();
       });
@@ -75,7 +76,8 @@ export class Work {
 
   /** The call has settled. */
   ended(call: Call): void {
-    this.#check?.(call.failure);
+    // A flight does not wait for its release, and one that has published was not lost before.
+    if (call.kind !== 'flight') this.#check?.(call.failure);
     for (const hold of this.#world.holds) if (hold.call === call && hold.isEnding) released(this.#world, hold);
   }
 }

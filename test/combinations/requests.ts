@@ -33,7 +33,7 @@ export function request(world: World, process: Process, step: Request): void {
   const guard = world.holds.findLast((hold) => hold.process === process && hold.isInUse);
   const call = makeCall(world, process, {
     kind: way,
-    names: namesOf(target),
+    names: way === 'partitions' ? ['p'] : namesOf(target),
     terms,
     text: `${way} ${target} ${JSON.stringify(terms)}`,
     limitMs: way === 'try' || terms.timeout === 0 ? terms.timeout || world.ttlMs : terms.timeout,
@@ -58,12 +58,13 @@ function termsOf(step: Request, process: Process): Call['terms'] {
   if (!['acquire', 'try', 'use', 'mutex'].includes(way)) delete terms.transfer;
   if (!isPlainLock || terms.transfer || !owner) delete terms.reentrant;
   if (!isPlainLock || terms.transfer || terms.reentrant) delete terms.localHandOff;
-  if (['lead', 'tick', 'web lock'].includes(way)) {
+  if (['lead', 'tick', 'web lock', 'flight', 'partitions'].includes(way)) {
     for (const name of ['maxHold', 'lockDelay', 'watches'] as const) delete terms[name];
   }
-  if (way === 'lead' || way === 'web lock') delete terms.timeout;
+  if (way === 'lead' || way === 'web lock' || way === 'partitions') delete terms.timeout;
   if (way === 'lead') delete terms.isBrief;
   if ((way === 'tick' || way === 'web lock') && !terms.isScoped) delete terms.owner;
+  if (way === 'flight' || way === 'partitions') delete terms.owner;
   if (terms.owner === undefined) delete terms.isScoped;
   return terms;
 }
@@ -100,6 +101,8 @@ const ways: Readonly<Record<Way, (asking: Asking) => Promise<Outcome>>> = {
       },
     }),
   tick,
+  flight: ({ world, call, target, work }) => world.sharedWork.fly(call, target, (handle) => work.run(call, handle)),
+  partitions: ({ world, call }) => world.sharedWork.work(call),
   mutex: async (asking) => {
     const { world, call, target, onLost } = asking;
     const mutex = new Mutex(call.process.provider, target);

@@ -67,7 +67,7 @@ export const coverage: Coverage = {
     'lock is busy',
   ],
   rare: [
-    ...each('grant:', 'campaign', 'lead', 'tick', 'mutex', 'web lock', 'steal', 'attach'),
+    ...each('grant:', 'campaign', 'lead', 'tick', 'flight', 'mutex', 'web lock', 'steal', 'attach'),
     ...each('grant with', 'isScoped', 'endsWithHold'),
     ...each('loss:', 'session', 'handed-over', 'closed', 'failed'),
     ...each('error:', 'CANCELLED', 'TIMEOUT', 'DEADLOCK', 'SESSION_EXPIRED', 'SHUTTING_DOWN', 'NOT_HELD'),
@@ -85,6 +85,9 @@ export const coverage: Coverage = {
     'further turn',
     'downgrade',
     'slot was done',
+    'result of another caller',
+    'partition moves',
+    'partition is lost',
     'session closed by an operator',
     'close at once',
     'close with a grace period',

@@ -19,7 +19,17 @@ export interface Scenario {
 }
 
 /** How a lock is requested: by which call or facade. */
-export type Way = 'acquire' | 'try' | 'use' | 'campaign' | 'lead' | 'tick' | 'mutex' | 'web lock';
+export type Way =
+  | 'acquire'
+  | 'try'
+  | 'use'
+  | 'campaign'
+  | 'lead'
+  | 'tick'
+  | 'mutex'
+  | 'web lock'
+  | 'flight'
+  | 'partitions';
 
 /** `x` and `y` are exclusive locks. The modes are those of the lock `rw`, and the permits those of the semaphore `s`. */
 export type Target = 'x' | 'y' | 'read' | 'upgradeable' | 'write' | 'one permit' | 'two permits' | 'x and rw';

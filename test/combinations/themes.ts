@@ -102,6 +102,26 @@ const themes: readonly Theme[] = [
     opening: twoEntries,
     favours: ['outage', 'outage', 'closing'],
   },
+  {
+    ...exclusive,
+    targets: ['x', 'x', 'y'],
+    ways: ['flight', 'flight', 'flight', 'flight', 'acquire'],
+    extras: ['timeout', 'isBrief'],
+    actions: ['force release'],
+    opening: twoEntries,
+    favours: ['race', 'outage', 'closing'],
+  },
+  {
+    ...exclusive,
+    ways: ['partitions', 'partitions', 'acquire'],
+    extras: [],
+    actions: ['abort'],
+    opening: [
+      { role: 0, way: 'partitions' },
+      { role: 1, way: 'partitions' },
+    ],
+    favours: ['race', 'outage', 'blocked loop', 'closing'],
+  },
   { ...exclusive, ways: ['mutex', 'mutex', 'use'], extras: [], favours: ['clock jump', 'blocked loop'] },
   {
     ...exclusive,

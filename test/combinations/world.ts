@@ -8,6 +8,7 @@ import { HeldMessages } from './held-messages.ts';
 import type { Grant, Hold } from './hold.ts';
 import { Journal } from './journal.ts';
 import { Process } from './process.ts';
+import { SharedWork } from './shared-work.ts';
 import type { Host, Place, Scenario } from './steps.ts';
 import { Threads } from './threads.ts';
 
@@ -34,6 +35,7 @@ export class World {
   readonly tickets: Ticket[] = [];
   /** By job and slot: how often the work has begun, and whether a call has reported it as done. */
   readonly slots = new Map<string, { runs: number; isDone: boolean }>();
+  readonly sharedWork: SharedWork = new SharedWork(this);
   isPartitioned = false;
   /** Whether there was any fault so far, except for blocks of applications that have a thread. */
   hadFaults = false;

@@ -12,6 +12,7 @@ import { handOffMutants } from './api/hand-off-mutants.ts';
 import { handOverMutants } from './api/hand-over-mutants.ts';
 import { optionMutants } from './api/option-mutants.ts';
 import { sessionMutants } from './api/session-mutants.ts';
+import { sharedWorkMutants } from './api/shared-work-mutants.ts';
 import { sharingMutants } from './api/sharing-mutants.ts';
 import { sideMutants } from './api/side-mutants.ts';
 import { threadHostMutants } from './api/thread-host-mutants.ts';
@@ -65,6 +66,7 @@ export const catalogue: readonly Mutant[] = [
   ...clockMutants,
   ...errorMutants,
   ...callMutants,
+  ...sharedWorkMutants,
   ...networkMutants,
   ...endpointMutants,
   ...certificateMutants,

@@ -98,6 +98,9 @@ export class CommandGenerator {
         const facts = [{ kind: 'counters', tokens: what, versions: who, succeeds: [] }] as const;
         return { kind, restore: nonceOf(who), part: 0, parts: 1, facts };
       }
+      case 'publish':
+      case 'result-over':
+        throw new Error('the model has no results');
       default:
         return this.#request(kind, picks);
     }

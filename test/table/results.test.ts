@@ -7,8 +7,15 @@ const publish = (
   token: number,
   more: Partial<Publish> = {},
 ): Publish => ({
-  ...({ kind: 'publish', session, sequence, mark: 0 } as const),
-  ...{ name: 'k', token, value: '1', keepMs: 500, ...more },
+  kind: 'publish',
+  session,
+  sequence,
+  mark: 0,
+  name: 'k',
+  token,
+  value: '1',
+  keepMs: 500,
+  ...more,
 });
 
 /** Session 1 holds `k` with token 1. */

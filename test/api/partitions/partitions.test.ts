@@ -207,7 +207,7 @@ describe('a run', () => {
     end();
     await cluster.settle(Promise.all([run, closed]), 100);
     await cluster.until(() => crew.isBalanced('next'), 100);
-    expect(client.metrics()).not.toMatch(/^holdfast_partitions_owned/m);
+    expect(client.metrics()).toMatch(/^holdfast_partitions_owned\S* 0$/m);
   });
 
   it('rejects when its provider closes without one', async () => {

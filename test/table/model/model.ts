@@ -62,7 +62,7 @@ export class Model extends ModelOperators {
     else if (command.kind === 'unseal') this.seal.unseal();
     else if (command.kind === 'restore') this.seal.restore(command, this);
     else if (command.kind === 'founders') this.#found(command);
-    else if (command.kind !== 'member-settings') this.#request(command);
+    else if (command.kind !== 'member-settings' && command.kind !== 'result-over') this.#request(command);
     return this.events;
   }
 
@@ -179,6 +179,8 @@ export class Model extends ModelOperators {
         return this.takeOver(session, command);
       case 'guarded':
         return this.#guarded(session, command);
+      case 'publish':
+        throw new Error('the model has no results');
       default:
         return this.operate(command);
     }

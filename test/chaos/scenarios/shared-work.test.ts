@@ -1,0 +1,115 @@
+import { type ChildProcess, fork } from 'node:child_process';
+import { expect, it, onTestFinished } from 'vitest';
+import { RealCluster } from '../../api/real-cluster.ts';
+import { monotonicNow, until } from '../../e2e/waiting.ts';
+import { postgresql } from '../../fencing/databases.ts';
+
+const program = new URL('../child/shared-work.mjs', import.meta.url);
+
+/** See test/README.md. */
+const isFull = process.env['HOLDFAST_TEST_SIZE'] === 'full';
+const [workers, count, processes] = isFull ? [8, 256, 5] : [4, 32, 3];
+const ttlMs = 2_000;
+const patienceMs = 60_000;
+
+interface Note {
+  readonly from: ChildProcess;
+  readonly kind: string;
+  readonly time: number;
+  readonly index: number;
+  readonly token: number;
+  readonly isHeld?: boolean;
+  readonly rows?: number;
+  readonly key?: string;
+  readonly results?: readonly { readonly ran: boolean; readonly value: number }[];
+}
+
+/** Three nodes in this process, and clients in processes of their own. */
+async function start(size: number, environment: Readonly<Record<string, string>> = {}) {
+  const cluster = await RealCluster.start();
+  const endpoints = cluster.leader.status().members.map(({ address }) => address);
+  const notes: Note[] = [];
+  const children = Array.from({ length: size }, () => {
+    const options = { execArgv: [], env: { ...process.env, ...environment } };
+    const from: ChildProcess = fork(program, [endpoints.join(), String(ttlMs), String(count)], options);
+    return from.on('message', (note: Note) => notes.push({ ...note, from }));
+  });
+  onTestFinished(async () => {
+    for (const child of children) child.kill('SIGKILL');
+    await cluster.stop();
+  });
+  const all = (kind: string, key?: string): Note[] => notes.filter((note) => note.kind === kind && note.key === key);
+  await until('all processes', () => all('ready').length === size, patienceMs);
+  return { cluster, children, all };
+}
+
+it.skipIf(postgresql.missing !== undefined)(
+  `processes take over the partitions of one that stops, is killed or is paused ${postgresql.missing ?? ''}`,
+  async () => {
+    if (postgresql.missing !== undefined) return;
+    const database = await postgresql.open();
+    onTestFinished(() => database.close());
+    await database.query(`CREATE TABLE part AS SELECT generate_series(0, ${count}) id, 0 pid, 0::bigint fence`);
+    const { children: live, all } = await start(workers, database.environment);
+    const byToken = (): Note[] => all('began').sort((a, b) => a.token - b.token);
+    const owners = (): Note[] => [...new Map(byToken().map((note) => [note.index, note])).values()];
+    const balanced = async (): Promise<number> => {
+      const isBalanced = (): boolean => {
+        const ended = new Set(all('ended').map(({ token }) => token));
+        const working = owners().filter(({ token, from }) => !ended.has(token) && rest.includes(from));
+        const shares = rest.map((child) => working.filter(({ from }) => from === child).length);
+        return working.length === count && Math.max(...shares) - Math.min(...shares) <= 1;
+      };
+      await until('the balance', isBalanced, patienceMs);
+      return Math.max(...owners().map(({ time }) => time));
+    };
+    const rest = [...live];
+    const recoveryMs = async (fault: (child: ChildProcess) => void): Promise<number> => {
+      const from = monotonicNow();
+      for (const child of rest.splice(-1)) fault(child);
+      return Math.round((await balanced()) - from);
+    };
+    for (const child of live) child.send({ kind: 'run' });
+    await balanced();
+
+    const stopMs = await recoveryMs((child) => child.send({ kind: 'stop' }));
+    const killMs = await recoveryMs((child) => child.kill('SIGKILL'));
+    const former = owners().find(({ from }) => from === rest.at(-1));
+    const pauseMs = await recoveryMs((child) => child.kill('SIGSTOP'));
+    const next = owners().find(({ index }) => index === former?.index);
+    for (const [at, owner] of [next, former].entries()) {
+      owner?.from.kill('SIGCONT');
+      owner?.from.send({ kind: 'write', index: owner.index, token: owner.token });
+      await until('a write', () => all('wrote').length > at, patienceMs);
+    }
+
+    if (isFull) console.log({ ttlMs, stopMs, killMs, pauseMs });
+    expect(all('wrote').map(({ rows }) => rows)).toEqual([1, 0]);
+    const overlaps = all('ended').filter(({ index, token, time, isHeld }) =>
+      all('began').some((later) => isHeld && later.index === index && later.token > token && later.time < time),
+    );
+    expect(overlaps).toEqual([]);
+  },
+);
+
+it('the work of concurrent callers in several processes completes once, also if its runner is killed', async () => {
+  const { cluster, children, all } = await start(processes);
+  const callers = 200;
+
+  for (const [key, kills] of [
+    ['calm', 0],
+    ['killed', 1],
+  ] as const) {
+    for (const child of children) child.send({ kind: 'call', key, callers });
+    await until('all waiters', async () => (await cluster.leader.inspect(key)).waiting === processes - 1, patienceMs);
+    if (kills > 0) (await until('a runner', () => all('working', key)[0], patienceMs)).from.kill('SIGKILL');
+    const runner = (await until('the last runner', () => all('working', key)[kills], patienceMs)).from;
+    runner.kill('SIGUSR2');
+    await until('all results', () => all('results', key).length === processes - kills, patienceMs);
+
+    const results = all('results', key).flatMap((note) => note.results ?? []);
+    expect([all('working', key).length, all('completed', key).length]).toEqual([1 + kills, 1]);
+    expect(results.filter(({ value }) => value === runner.pid)).toHaveLength(callers * (processes - kills));
+    expect(results.filter(({ ran }) => ran)).toHaveLength(1);
+  }
+});
