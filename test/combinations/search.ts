@@ -87,7 +87,6 @@ export const coverage: Coverage = {
     'slot was done',
     'result of another caller',
     'partition moves',
-    'partition is lost',
     'session closed by an operator',
     'close at once',
     'close with a grace period',

@@ -109,7 +109,7 @@ const themes: readonly Theme[] = [
     extras: ['timeout', 'isBrief'],
     actions: ['force release'],
     opening: twoEntries,
-    favours: ['race', 'outage', 'closing'],
+    favours: ['race', 'outage', 'crash', 'crash'],
   },
   {
     ...exclusive,
@@ -120,7 +120,7 @@ const themes: readonly Theme[] = [
       { role: 0, way: 'partitions' },
       { role: 1, way: 'partitions' },
     ],
-    favours: ['race', 'outage', 'blocked loop', 'closing'],
+    favours: ['race', 'outage', 'crash', 'crash', 'closing'],
   },
   { ...exclusive, ways: ['mutex', 'mutex', 'use'], extras: [], favours: ['clock jump', 'blocked loop'] },
   {

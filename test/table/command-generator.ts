@@ -113,7 +113,10 @@ export class CommandGenerator {
     return { kind: 'open', nonce: nonceOf(1 + (who % 12)), ttlMs, home: homes[how % homes.length], label: 'somebody' };
   }
 
-  #request(kind: SessionRequest['kind'] | 'write', [who, when, what, how]: Plan['picks']): SessionRequest {
+  #request(
+    kind: Exclude<SessionRequest['kind'], 'publish'> | 'write',
+    [who, when, what, how]: Plan['picks'],
+  ): SessionRequest {
     const session = this.#session(who);
     const highest = this.#highest.get(session) ?? 0;
     const sequence = when % 8 === 0 ? 1 + (what % (highest + 1)) : highest + 1 + (when % 3 === 0 ? 1 : 0);
