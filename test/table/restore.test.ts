@@ -26,7 +26,7 @@ describe('invalid rows are refused', () => {
     ['a level after the counters', () => [...without(/^[^m]/), { key: 'l', value: [2] }]],
     ['out of order', () => [...rowsOf(filledTable().table)].reverse()],
     ['a row twice', () => rowsOf(filledTable().table).flatMap((row) => [row, row])],
-    ['an unknown kind', () => [...rowsOf(filledTable().table), { key: 'z', value: [] }]],
+    ['an unknown kind', () => [...rowsOf(filledTable().table), { key: '~', value: [] }]],
     ['another version', () => changed('m', (value) => value.with(0, 2))],
     ['a value that is not a tuple', () => changed('m', () => 'rows')],
     ['a deleted row', () => changed('m', () => undefined)],

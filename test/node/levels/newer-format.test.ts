@@ -36,7 +36,7 @@ function restartedWith(key: string, cells: RowValue): SimulatedCluster {
 describe('data of a newer version', () => {
   it.each([
     ['rows of a higher version', 'm', [rowsVersion + 1, 1, 1, 1, 1, 1]],
-    ['rows of a kind that comes last', 'z0', [1]],
+    ['rows of a kind that comes last', '~0', [1]],
     ['rows of a kind that comes first', 'a0', [1]],
   ] as const)('(%s) is refused as NEWER_FORMAT, and left intact for the version that wrote it', (_, key, cells) => {
     const cluster = restartedWith(key, cells);
