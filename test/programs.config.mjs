@@ -20,6 +20,8 @@ const programs = [
   'bench/chart/main',
   'bench/link/main',
   'bench/thread/main',
+  'bench/fleet/main',
+  'bench/fleet/generator/main',
   'bench/floor/main',
   'bench/floor/follower',
 ];

@@ -1,8 +1,14 @@
 /** What the bench uses of the package `etcd3`. */
 export interface Etcd3Package {
-  readonly Etcd3: new (options: { readonly hosts: string }) => Etcd3;
+  readonly Etcd3: new (options: EtcdOptions) => Etcd3;
   /** Somebody else holds the lock. */
   readonly EtcdLockFailedError: new () => Error;
+}
+
+interface EtcdOptions {
+  readonly hosts: string;
+  readonly grpcOptions?: Readonly<Record<string, string | number>>;
+  readonly faultHandling?: { readonly host: () => { execute(call: () => unknown): Promise<unknown> } };
 }
 
 export interface Etcd3 {
@@ -11,7 +17,7 @@ export interface Etcd3 {
   };
   lock(name: string): EtcdLock;
   lease(ttlS: number): EtcdLease;
-  if(key: string, column: 'Create', comparison: '==', value: number): EtcdTransaction;
+  if(key: string, column: 'Create', comparison: '==' | '!=', value: number): EtcdTransaction;
   put(key: string): EtcdPut;
   getAll(): EtcdRange;
   delete(): { key(key: string): PromiseLike<unknown> };
@@ -27,6 +33,8 @@ export interface EtcdLock {
 
 export interface EtcdLease {
   grant(): Promise<string>;
+  revoke(): Promise<void>;
+  on(event: 'lost' | 'keepaliveEstablished' | 'keepaliveFired' | 'keepaliveSucceeded', listener: () => void): unknown;
 }
 
 interface EtcdPut {

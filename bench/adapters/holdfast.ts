@@ -5,7 +5,7 @@ import type { LockClient } from '../load-generator/lock-client.ts';
 import type { HoldfastClientSettings, HoldfastNodeSettings } from './settings.ts';
 
 /** The library of the revision at `root`: comparing two is why it is not imported by name. */
-async function libraryAt(root: string): Promise<typeof import('holdfast')> {
+export async function libraryAt(root: string): Promise<typeof import('holdfast')> {
   return await import(pathToFileURL(join(root, 'dist/src/index.js')).href);
 }
 

@@ -1,10 +1,10 @@
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import type { LockClient } from '../load-generator/lock-client.ts';
 import { packageAt } from './package-at.ts';
 import type { ZooKeeperSettings } from './settings.ts';
 
 /** What the bench uses of the package `node-zookeeper-client`. */
-interface ZooKeeperPackage {
+export interface ZooKeeperPackage {
   createClient(server: string, options: { readonly sessionTimeout: number }): ZooKeeperClient;
   readonly CreateMode: { readonly PERSISTENT: number; readonly EPHEMERAL_SEQUENTIAL: number };
 }
@@ -15,7 +15,10 @@ interface ZooKeeperError extends Error {
   readonly name: string;
 }
 
-interface ZooKeeperClient {
+export interface ZooKeeperClient {
+  /** Not documented, but the package has no other way to notice a silent server. */
+  readonly connectionManager: { readonly socket?: Socket };
+  on(event: 'connected' | 'disconnected' | 'expired', listener: () => void): unknown;
   connect(): void;
   close(): void;
   once(event: 'connected', listener: () => void): unknown;
@@ -99,7 +102,7 @@ class Recipe {
   }
 }
 
-const settle =
+export const settle =
   <T>(resolve: (value: T) => void, reject: (error: Error) => void): Callback<readonly [T]> & Callback<readonly []> =>
   (error: ZooKeeperError | null, ...values: readonly T[]) => {
     if (error !== null && error !== undefined) reject(error);
@@ -108,7 +111,7 @@ const settle =
   };
 
 /** A question in four letters, which every server answers in text. */
-const fourLetters = (port: number, word: string): Promise<string> =>
+export const fourLetters = (port: number, word: string): Promise<string> =>
   new Promise((resolve, reject) => {
     let text = '';
     const socket = connect(port, '127.0.0.1', () => socket.write(word));

@@ -1,12 +1,13 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { openClient } from '../adapters/open.ts';
 import { nowMs, sleepUntil } from '../clock.ts';
+import type { Reply } from '../processes/command-process.ts';
 import { alternatingLoop } from './alternating-loop.ts';
 import { blockHalf, blockUntil } from './blocks.ts';
 import { closedLoop } from './closed-loop.ts';
 import type { Held } from './lock-client.ts';
 import { LoopDelay } from './loop-delay.ts';
-import type { Answers, CommandKind, Commands, LoadProcessSettings, Message, Reply } from './messages.ts';
+import type { Answers, CommandKind, Commands, LoadProcessSettings, Message } from './messages.ts';
 import { openLoop } from './open-loop.ts';
 import { Profiler } from './profiler.ts';
 import { Watch } from './watch.ts';

@@ -129,9 +129,3 @@ export interface OpenReport {
 export type Message<K extends CommandKind = CommandKind> = {
   readonly [P in K]: { readonly id: number; readonly kind: P; readonly command: Commands[P] };
 }[K];
-
-/** What comes back: first `ready`, then one reply for each message. */
-export type Reply =
-  | { readonly kind: 'ready'; readonly atMs: number }
-  | { readonly kind: 'answer'; readonly id: number; readonly answer: Answers[CommandKind] }
-  | { readonly kind: 'failed'; readonly id: number; readonly text: string };

@@ -41,6 +41,13 @@ export function threadCpuUs(): number | undefined {
 export const residentMiBOf = (pid: number): number =>
   Number(/^VmRSS:\s+(\d+) kB/m.exec(textOf(`/proc/${pid}/status`) ?? '')?.[1]) / 1_024;
 
+/** The number of open files of a process, which includes its sockets. Needs Linux. */
+export function openFilesOf(pid: number): number {
+  const folder = `/proc/${pid}/fd`;
+  // From Linux 6.2 on, the size of the folder is that number. Listing thousands of files takes milliseconds.
+  return statSync(folder).size || readdirSync(folder).length;
+}
+
 /** Reads the first line of `/proc/stat`. */
 export function machineTimes(stat: string | undefined): Pick<Cost, 'machineUs' | 'stealUs'> {
   const ticks = /^cpu +([\d ]+)/
@@ -56,7 +63,8 @@ export function machineTimes(stat: string | undefined): Pick<Cost, 'machineUs' |
 const difference = (before: number | undefined, after: number | undefined): number | undefined =>
   before === undefined || after === undefined ? undefined : after - before;
 
-function cpuUsOf(pid: number): number {
+/** Processor time of a process and its descendants so far, in microseconds; 0 if it has ended. */
+export function cpuUsOf(pid: number): number {
   const stat = textOf(`/proc/${pid}/stat`);
   if (stat === undefined) return 0;
   // The second field is the name in brackets and may hold blanks: counting begins behind it.

@@ -1,99 +1,23 @@
-import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
 import type { AdapterSettings } from '../adapters/settings.ts';
-import { nowMs } from '../clock.ts';
-import type { Answers, CommandKind, Commands, Reply } from '../load-generator/messages.ts';
-import { adopt, killed } from './children.ts';
-
-/** How long a load generator may take for an answer beyond what the command itself takes. */
-const timeoutMs = 60_000;
+import type { Answers, Commands } from '../load-generator/messages.ts';
+import { CommandProcess } from './command-process.ts';
 
 const stopTimeoutMs = 10_000;
 
-type Waiter = (reply: Reply) => void;
-
 /** A process that load comes from, as the bench sees it. */
-export class LoadProcess {
-  readonly name: string;
-  readonly #child: ChildProcess;
-  readonly #asked: Map<number, Waiter> = new Map();
-  readonly #ready: Promise<number>;
-  #lastId = 0;
-
+export class LoadProcess extends CommandProcess<Commands, Answers> {
   constructor(name: string, adapter: AdapterSettings, isProfiled = false) {
-    this.name = name;
-    const program = fileURLToPath(new URL('../load-generator/main.js', import.meta.url));
-    const options = { execArgv: ['--expose-gc'], stdio: ['ignore', 'inherit', 'inherit', 'ipc'] as const };
-    this.#child = fork(program, [JSON.stringify({ adapter, isProfiled })], { ...options, stdio: [...options.stdio] });
-    adopt(this.#child);
-    // A process that dies while it is written to: its exit tells.
-    this.#child.on('error', () => undefined);
-    this.#ready = new Promise((resolve, reject) => {
-      this.#child.on('message', (reply: Reply) => {
-        if (reply.kind === 'ready') resolve(reply.atMs);
-        else this.#hear(reply);
-      });
-      this.#child.once('exit', (code, signal) => {
-        reject(new Error(`${name} ended before it was ready (${code ?? signal})`));
-        this.#failPending(`${name} ended (${code ?? signal})`);
-      });
-    });
-    // Prevents an unhandled rejection if the process is killed before it is ready.
-    this.#ready.catch(() => undefined);
-  }
-
-  get pid(): number {
-    return this.#child.pid ?? 0;
-  }
-
-  get isAlive(): boolean {
-    return this.#child.exitCode === null && this.#child.signalCode === null;
-  }
-
-  /** When it had opened its service. */
-  ready(): Promise<number> {
-    return this.#ready;
-  }
-
-  /** Rejects when the load generator ends, fails, or does not answer. `waitMs` is for a command that waits for others. */
-  async ask<K extends CommandKind>(kind: K, command: Commands[K], waitMs = 0): Promise<Answers[K]> {
-    const id = ++this.#lastId;
-    const lastMs = 'untilMs' in command ? Math.max(0, command.untilMs - nowMs()) : waitMs;
-    return await new Promise<Answers[K]>((resolve, reject) => {
-      const late = setTimeout(() => settle({ kind: 'failed', id, text: `no answer to ${kind}` }), lastMs + timeoutMs);
-      const settle = (reply: Reply): void => {
-        clearTimeout(late);
-        this.#asked.delete(id);
-        // Messages carry no types: a reply to a command has the form of that command's answer.
-        if (reply.kind === 'answer') resolve(reply.answer as Answers[K]);
-        else reject(new Error(`${this.name}: ${reply.kind === 'failed' ? reply.text : reply.kind}`));
-      };
-      this.#asked.set(id, settle);
-      if (this.isAlive && this.#child.connected) this.#child.send({ id, kind, command }, () => undefined);
-      else settle({ kind: 'failed', id, text: `${this.name} is gone` });
-    });
-  }
-
-  kill(): Promise<void> {
-    return killed(this.#child);
+    super(name, new URL('../load-generator/main.js', import.meta.url), { adapter, isProfiled });
   }
 
   /** Lets it close, and kills it if that takes long. */
   async stop(): Promise<void> {
     if (!this.isAlive) return;
-    const gone = once(this.#child, 'exit');
-    const timer = setTimeout(() => this.#child.kill('SIGKILL'), stopTimeoutMs);
-    this.ask('stop', {}).catch(() => this.#child.kill('SIGKILL'));
+    const gone = once(this.child, 'exit');
+    const timer = setTimeout(() => this.child.kill('SIGKILL'), stopTimeoutMs);
+    this.ask('stop', {}).catch(() => this.child.kill('SIGKILL'));
     await gone;
     clearTimeout(timer);
-  }
-
-  #hear(reply: Exclude<Reply, { kind: 'ready' }>): void {
-    this.#asked.get(reply.id)?.(reply);
-  }
-
-  #failPending(text: string): void {
-    for (const [id, waiter] of [...this.#asked]) waiter({ kind: 'failed', id, text });
   }
 }

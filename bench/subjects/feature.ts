@@ -41,14 +41,19 @@ export async function featureOptions(feature: Feature | undefined, parts: Featur
   }
 }
 
-function tls({ nodeIds, root, folder }: FeatureParts): FeatureOptions {
-  const directory = join(folder, 'certificates');
+/** Makes a folder in `directory` for each node, and the folder `bench` for clients. */
+export function makeCertificates(directory: string, { nodeIds, root }: Omit<FeatureParts, 'folder'>): void {
   const make = (...args: readonly string[]): void => {
     const program = join(root, 'dist/src/cli/main.js');
     execFileSync(process.execPath, [program, 'cert', ...args, '--dir', directory]);
   };
   for (const id of nodeIds) make('node', id, '127.0.0.1');
   make('client', 'bench');
+}
+
+function tls({ nodeIds, root, folder }: FeatureParts): FeatureOptions {
+  const directory = join(folder, 'certificates');
+  makeCertificates(directory, { nodeIds, root });
   const nodes = Object.fromEntries(nodeIds.map((id) => [id, { tls: join(directory, id) }]));
   return { ...none, nodes, client: { tls: join(directory, 'bench') } };
 }

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { programNamed } from './installed.ts';
-import { peerSubject } from './peer.ts';
+import { type Peer, peerSubject } from './peer.ts';
 import type { Subject } from './subject.ts';
 
 const jar = '/usr/share/java/zookeeper.jar';
@@ -14,30 +14,31 @@ const jar = '/usr/share/java/zookeeper.jar';
 const settings = ['tickTime=500', 'initLimit=40', 'syncLimit=20', 'minSessionTimeout=1000', 'maxSessionTimeout=60000'];
 
 /** Three servers. */
-export const zookeeper = (packages: string): Subject =>
-  peerSubject({
-    name: 'zookeeper',
-    isReplicated: true,
-    places: ['leader', 'follower'],
-    servers: 3,
-    portsEach: 3,
-    canLoseOne: true,
-    missing: () => {
-      if (!existsSync(jar)) return `${jar} is not there (apt-get install zookeeper)`;
-      return programNamed('java') === undefined ? 'there is no java (apt-get install default-jre-headless)' : undefined;
-    },
-    commands: async (folders, ports) => {
-      const servers = ports.map(([, quorum, election], at) => `server.${at + 1}=127.0.0.1:${quorum}:${election}`);
-      await Promise.all(folders.map((folder, at) => configure(folder, { id: at + 1, port: ports[at]?.[0], servers })));
-      return folders.map((folder) => ({
-        command: 'java',
-        args: ['-Xmx1g', '-cp', `${folder}:${jar}`, 'org.apache.zookeeper.server.quorum.QuorumPeerMain', 'zoo.cfg'],
-        cwd: folder,
-        log: join(folder, 'log'),
-      }));
-    },
-    adapter: ({ ports, at, ttlMs }) => ({ kind: 'zookeeper', packages, ttlMs, port: ports[at] ?? 0 }),
-  });
+export const zookeeperPeer = (packages: string): Peer => ({
+  name: 'zookeeper',
+  isReplicated: true,
+  places: ['leader', 'follower'],
+  servers: 3,
+  portsEach: 3,
+  canLoseOne: true,
+  missing: () => {
+    if (!existsSync(jar)) return `${jar} is not there (apt-get install zookeeper)`;
+    return programNamed('java') === undefined ? 'there is no java (apt-get install default-jre-headless)' : undefined;
+  },
+  commands: async (folders, ports) => {
+    const servers = ports.map(([, quorum, election], at) => `server.${at + 1}=127.0.0.1:${quorum}:${election}`);
+    await Promise.all(folders.map((folder, at) => configure(folder, { id: at + 1, port: ports[at]?.[0], servers })));
+    return folders.map((folder) => ({
+      command: 'java',
+      args: ['-Xmx1g', '-cp', `${folder}:${jar}`, 'org.apache.zookeeper.server.quorum.QuorumPeerMain', 'zoo.cfg'],
+      cwd: folder,
+      log: join(folder, 'log'),
+    }));
+  },
+  adapter: ({ ports, at, ttlMs }) => ({ kind: 'zookeeper', packages, ttlMs, port: ports[at] ?? 0 }),
+});
+
+export const zookeeper = (packages: string): Subject => peerSubject(zookeeperPeer(packages));
 
 async function configure(
   folder: string,
@@ -54,6 +55,9 @@ async function configure(
     `dataDir=${join(folder, 'data')}`,
     'clientPortAddress=127.0.0.1',
     `clientPort=${port}`,
+    // By default, one address may have 60 connections, and 50 may wait to be accepted.
+    'maxClientCnxns=0',
+    'clientPortListenBacklog=4096',
     'admin.enableServer=false',
     '4lw.commands.whitelist=srvr',
     ...servers,

@@ -1,9 +1,9 @@
 import { standardErrorOf } from '../alternation/ratio.ts';
 import { nowMs } from '../clock.ts';
+import { errorText, judged, type Line } from '../lines.ts';
 import type { HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
 import { figureText } from '../text-table.ts';
 import { warmUp } from '../warm-up.ts';
-import { errorText, judged, type Line } from './lines.ts';
 import { type Part, type Run, withCluster } from './part.ts';
 import type { Sizes } from './sizes.ts';
 

@@ -1,6 +1,6 @@
 import { nowMs, sleepUntil } from '../clock.ts';
+import { demanded, type Line } from '../lines.ts';
 import type { LoadProcess } from '../processes/load-process.ts';
-import { demanded, type Line } from './lines.ts';
 import { type Part, withCluster } from './part.ts';
 import type { Sizes } from './sizes.ts';
 

@@ -8,12 +8,12 @@ import {
 } from '../alternation/ratio.ts';
 import { measureSlots, type Side } from '../alternation/run.ts';
 import { shortSlotMs } from '../alternation/slots.ts';
+import { type Bounds, errorText, type Line, medianLine } from '../lines.ts';
 import { residentMiBOf } from '../processes/cost.ts';
 import { median } from '../statistics.ts';
 import type { Deployment, Place } from '../subjects/deployment.ts';
 import { figureText } from '../text-table.ts';
 import { warmUp } from '../warm-up.ts';
-import { type Bounds, errorText, type Line, medianLine } from './lines.ts';
 import { type Part, type Run, withCluster } from './part.ts';
 
 /** The pairs of many callers that are under way at the end of a slot must be a small part of all. */

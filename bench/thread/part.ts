@@ -1,7 +1,7 @@
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Line } from '../lines.ts';
 import { type HoldfastChoice, HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
-import type { Line } from './lines.ts';
 import type { Sizes } from './sizes.ts';
 
 /** What all parts share. */

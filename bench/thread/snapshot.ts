@@ -1,9 +1,9 @@
 import { nowMs, until } from '../clock.ts';
+import { type Bounds, type Line, medianLine } from '../lines.ts';
 import { median } from '../statistics.ts';
 import { catchUpPatienceMs, type HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
 import { figureText } from '../text-table.ts';
 import { choiceForHolding, committed, holdLocks, leaveBehind, tablesAfterSnapshot } from '../workloads/full-table.ts';
-import { type Bounds, type Line, medianLine } from './lines.ts';
 import { type Part, withCluster } from './part.ts';
 
 /** While a thread is busy, `status()` returns an earlier status. */

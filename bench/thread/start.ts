@@ -2,12 +2,12 @@ import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { nowMs } from '../clock.ts';
+import { type Line, medianLine } from '../lines.ts';
 import { residentMiBOf } from '../processes/cost.ts';
 import { freePorts } from '../processes/free-ports.ts';
 import { LoadProcess } from '../processes/load-process.ts';
 import { median } from '../statistics.ts';
 import { figureText } from '../text-table.ts';
-import { type Line, medianLine } from './lines.ts';
 import type { Part, Run } from './part.ts';
 
 /** Time for the work that follows a start, such as compiling in the background. */

@@ -1,5 +1,5 @@
-import { summaryOf } from '../statistics.ts';
-import { figureText, textTable } from '../text-table.ts';
+import { summaryOf } from './statistics.ts';
+import { figureText, textTable } from './text-table.ts';
 
 /** One line of the result. */
 export interface Line {

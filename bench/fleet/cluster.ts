@@ -1,0 +1,184 @@
+import { mkdir, mkdtemp } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { nowMs, until } from '../clock.ts';
+import { cpuUsOf, openFilesOf, residentMiBOf } from '../processes/cost.ts';
+import { freeLowPorts } from '../processes/free-ports.ts';
+import { Server, type ServerCommand } from '../processes/server.ts';
+import type { Target } from './generator/messages.ts';
+import type { Service } from './service.ts';
+
+const askEveryMs = 100;
+
+/** Under a storm of connections, a server can take this long to start or to be elected. */
+const answerMsMax = 120_000;
+
+/** One server of a cluster, through all its restarts. */
+export class ClusterNode {
+  readonly ports: readonly number[];
+  readonly #service: Service;
+  #server: Server;
+  /** Processor time of its earlier processes. */
+  #earlierUs = 0;
+  #isDown = false;
+  #isFrozen = false;
+
+  constructor(service: Service, command: ServerCommand, ports: readonly number[]) {
+    this.#service = service;
+    this.ports = ports;
+    this.#server = new Server(command);
+  }
+
+  get cpuUs(): number {
+    return this.#earlierUs + (this.#isDown ? 0 : cpuUsOf(this.#server.pid));
+  }
+
+  get residentMiB(): number {
+    return residentMiBOf(this.#server.pid);
+  }
+
+  get openFiles(): number {
+    return openFilesOf(this.#server.pid);
+  }
+
+  async isLeader(): Promise<boolean> {
+    if (this.#isDown || this.#isFrozen) return false;
+    return await this.#service.isLeader(this.ports).catch(() => false);
+  }
+
+  async ready(): Promise<void> {
+    await this.#server.listening(this.ports[0] ?? 0);
+    await polled(`a server of ${this.#service.name} to be ready`, () =>
+      this.#service.isReady(this.ports).catch(() => false),
+    );
+  }
+
+  kill(): Promise<void> {
+    return this.#ending(() => this.#server.kill());
+  }
+
+  stop(): Promise<void> {
+    return this.#ending(() => this.#server.stop());
+  }
+
+  /** Resolves when it is ready. */
+  start(): Promise<void> {
+    this.#server = new Server(this.#server.command);
+    this.#isDown = false;
+    return this.ready();
+  }
+
+  freeze(): void {
+    process.kill(this.#server.pid, 'SIGSTOP');
+    this.#isFrozen = true;
+  }
+
+  /** Resolves when it is ready. */
+  thaw(): Promise<void> {
+    process.kill(this.#server.pid, 'SIGCONT');
+    this.#isFrozen = false;
+    return this.ready();
+  }
+
+  /** The processor time of a process is gone with it, so it is read until the end. */
+  async #ending(end: () => Promise<void>): Promise<void> {
+    let usedUs = cpuUsOf(this.#server.pid);
+    const timer = setInterval(() => {
+      usedUs = Math.max(usedUs, cpuUsOf(this.#server.pid));
+    }, 20);
+    await end().finally(() => clearInterval(timer));
+    this.#earlierUs += usedUs;
+    this.#isDown = true;
+  }
+}
+
+/** Three servers in processes of their own. */
+export class Cluster {
+  readonly nodes: readonly ClusterNode[];
+  readonly target: Target;
+  /** Whether each client opens a second, idle connection some time after the first. */
+  readonly hasSpares: boolean;
+  readonly #filesAtStart: number;
+
+  private constructor(nodes: readonly ClusterNode[], target: Target, hasSpares: boolean) {
+    this.nodes = nodes;
+    this.target = target;
+    this.hasSpares = hasSpares;
+    this.#filesAtStart = this.#openFiles;
+  }
+
+  /** Runs `work` with a new cluster, whose files are below `parent`. */
+  static async with<T>(service: Service, parent: string, work: (cluster: Cluster) => Promise<T>): Promise<T> {
+    const folder = await mkdtemp(join(parent, `${service.name}-`));
+    const folders = [0, 1, 2].map((at) => join(folder, `${at}`));
+    for (const each of folders) await mkdir(each);
+    const all = await freeLowPorts(folders.length * service.portsEach);
+    const ports = folders.map((_, at) => all.slice(at * service.portsEach, (at + 1) * service.portsEach));
+    const commands = await service.commands(folders, ports);
+    const nodes = commands.map((command, at) => new ClusterNode(service, command, ports[at] ?? []));
+    try {
+      await Promise.all(nodes.map((node) => node.ready()));
+      return await work(new Cluster(nodes, service.target(folders), service.name === 'holdfast'));
+    } finally {
+      await Promise.all(nodes.map((node) => node.kill()));
+    }
+  }
+
+  get endpoints(): readonly string[] {
+    return this.nodes.map(({ ports }) => `127.0.0.1:${ports[0]}`);
+  }
+
+  get cpuUs(): number {
+    return this.nodes.reduce((sum, node) => sum + node.cpuUs, 0);
+  }
+
+  get residentMiB(): number {
+    return this.nodes.reduce((sum, node) => sum + node.residentMiB, 0);
+  }
+
+  get #openFiles(): number {
+    return this.nodes.reduce((sum, node) => sum + node.openFiles, 0);
+  }
+
+  /** Waits until the clients have this part of two connections each. Returns false if they should have by now. */
+  async awaitSpares(clients: number, part: number): Promise<boolean> {
+    // The second connections are spread over 7 ms for each client, and a second.
+    const giveUpAt = nowMs() + 7 * clients + 3_000;
+    while (this.#openFiles - this.#filesAtStart < part * 2 * clients) {
+      if (nowMs() > giveUpAt) return false;
+      await pause(askEveryMs);
+    }
+    return true;
+  }
+
+  /** Waits until exactly one of the nodes that run says that it leads. */
+  leader(): Promise<ClusterNode> {
+    return polled('a leader', async () => {
+      const claims = await Promise.all(this.nodes.map((node) => node.isLeader()));
+      const [leader, second] = this.nodes.filter((_, at) => claims[at]);
+      return second === undefined && (leader ?? false);
+    });
+  }
+
+  /**
+   * Waits until the number of connections of each node has been steady for `steadyMs`. Returns false if that has not
+   * happened in time. It counts all open files, so it allows for a few that come and go.
+   */
+  async settle(clients: number, steadyMs: number): Promise<boolean> {
+    const tolerance = 3 + clients / 1_000;
+    const giveUpAt = nowMs() + 20_000 + 5 * clients;
+    const count = (): readonly number[] => this.nodes.map((node) => node.openFiles);
+    let [steady, since] = [count(), nowMs()];
+    while (nowMs() - since < steadyMs) {
+      if (nowMs() > giveUpAt) return false;
+      await pause(askEveryMs);
+      const files = count();
+      if (files.some((each, at) => Math.abs(each - (steady[at] ?? 0)) > tolerance)) [steady, since] = [files, nowMs()];
+    }
+    return true;
+  }
+}
+
+/** Like `until`, but so seldom that the questions cost the servers little. */
+const polled = <T>(what: string, check: () => Promise<T | false>): Promise<T> =>
+  until<T>(what, async () => (await check()) || pause(askEveryMs, false as const), answerMsMax);

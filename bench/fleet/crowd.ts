@@ -1,0 +1,100 @@
+import { libraryAt } from '../adapters/holdfast.ts';
+import { nowMs } from '../clock.ts';
+import { demanded, medianLine } from '../lines.ts';
+import { figureText } from '../text-table.ts';
+import { Cluster } from './cluster.ts';
+import { faults } from './faults.ts';
+import { Fleet, sum } from './fleet.ts';
+import type { SessionsReport } from './generator/messages.ts';
+import { attempted, countText, type Part, type Run, repeated, usageDuring } from './part.ts';
+import { holdfastService, urlOf } from './service.ts';
+
+const sessionsPerProcess = 50_000;
+
+/** Very many light sessions, through a killed leader. */
+export const crowd: Part = (run) => {
+  const { sessions, rounds, windowMs } = run.sizes;
+  const title = `${countText(sessions)} sessions`;
+  return Cluster.with(holdfastService('holdfast', run.root), run.folder, (cluster) =>
+    Fleet.with(cluster, Math.ceil(sessions / sessionsPerProcess), async (fleet) => {
+      run.say(`holdfast: opening ${title}`);
+      const [startedAt, emptyMiB] = [nowMs(), cluster.residentMiB];
+      await fleet.askShares('openSessions', sessions, (count) => ({ count }));
+      run.say(`holdfast: opened them in ${figureText((nowMs() - startedAt) / 1_000)} s`);
+      await confirm(fleet);
+      // Four seconds by default, which is a multiple of the heartbeat interval.
+      const { busiestNode, nodes, clients } = await usageDuring(windowMs * 1.2, cluster, fleet);
+      const KiB = ((cluster.residentMiB - emptyMiB) * 1_024) / sessions;
+      run.report(
+        {
+          ...medianLine(`${title}: busiest node [% of a core]`, [busiestNode]),
+          detail: `all nodes ${figureText(nodes)}, generators ${figureText(clients)}`,
+        },
+        {
+          ...medianLine(`${title}: memory of all nodes for each [KiB]`, [KiB]),
+          detail: `${cluster.nodes.map((node) => figureText(node.residentMiB)).join('/')} MiB`,
+        },
+      );
+      const reports = await repeated(rounds, (round) => killLeader(run, { cluster, fleet, round }));
+      const { ended = 0, undecided = 0 } = reports.at(-1) ?? {};
+      const gaps = reports.map(({ longestGapMs }) => longestGapMs / 1_000);
+      run.report(
+        {
+          figure: `${title}: expired when the leader is killed`,
+          measured: countText(ended),
+          target: demanded('none', ended + undecided === 0),
+          detail: `${rounds} kills, ${undecided} not heard`,
+        },
+        { ...medianLine(`${title}: oldest heartbeat [s]`, gaps), detail: 'a holder gives up at 9' },
+      );
+      await timeQueries(run, cluster, title);
+    }),
+  );
+};
+
+async function confirm(fleet: Fleet): Promise<SessionsReport> {
+  const all = await fleet.ask('confirmSessions', { sinceMs: nowMs() });
+  return {
+    ended: sum(all.map(({ ended }) => ended)),
+    undecided: sum(all.map(({ undecided }) => undecided)),
+    longestGapMs: Math.max(...all.map(({ longestGapMs }) => longestGapMs)),
+  };
+}
+
+async function killLeader(
+  run: Run,
+  { cluster, fleet, round }: { readonly cluster: Cluster; readonly fleet: Fleet; readonly round: number },
+): Promise<SessionsReport> {
+  const restart = await faults.kill(cluster, run.sizes);
+  const without = await confirm(fleet);
+  await restart?.();
+  const last = await confirm(fleet);
+  const longestGapMs = Math.max(without.longestGapMs, last.longestGapMs);
+  run.say(
+    `holdfast, kill ${round}: ${last.ended} expired so far, oldest heartbeat ${figureText(longestGapMs / 1_000)} s`,
+  );
+  return { ...last, longestGapMs };
+}
+
+/** From this process, so that a long answer delays no heartbeat in a generator. */
+async function timeQueries(run: Run, cluster: Cluster, title: string): Promise<void> {
+  const { Holdfast } = await libraryAt(run.root);
+  const metrics = urlOf((await cluster.leader()).ports[1], '/metrics');
+  await using client = await Holdfast.connect({ endpoints: cluster.endpoints });
+  const queries: Readonly<Record<string, () => Promise<string>>> = {
+    status: async () => `${(await client.status()).members.length} members`,
+    '/metrics of the leader': async () => `${countText((await (await fetch(metrics)).text()).length)} bytes`,
+    listing: async () => `${countText((await client.sessions()).sessions.length)} listed`,
+  };
+  for (const [name, query] of Object.entries(queries)) {
+    await attempted(run, `${title}: ${name}`, async () => {
+      let detail = '';
+      const times = await repeated(run.sizes.rounds, async () => {
+        const startedAt = nowMs();
+        detail = await query();
+        return nowMs() - startedAt;
+      });
+      run.report({ ...medianLine(`${title}: ${name} [ms]`, times), detail });
+    });
+  }
+}

@@ -1,0 +1,80 @@
+import { CommandProcess } from '../processes/command-process.ts';
+import { cpuUsOf } from '../processes/cost.ts';
+import { share } from '../workloads/contended.ts';
+import type { Cluster } from './cluster.ts';
+import type { Activity, Answers, Commands, GeneratorSettings, Losses } from './generator/messages.ts';
+
+/** Connecting thousands of clients can take minutes. */
+const workMsMax = 600_000;
+
+export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+
+/** The processes with the clients of a cluster. */
+export class Fleet {
+  readonly #generators: readonly CommandProcess<Commands, Answers>[];
+
+  private constructor(generators: readonly CommandProcess<Commands, Answers>[]) {
+    this.#generators = generators;
+  }
+
+  /** Runs `work` with new processes, which have no clients yet. */
+  static async with<T>(
+    { target, endpoints }: Cluster,
+    processes: number,
+    work: (fleet: Fleet) => Promise<T>,
+  ): Promise<T> {
+    const program = new URL('./generator/main.js', import.meta.url);
+    const generators = Array.from({ length: processes }, (_, at) => {
+      const settings: GeneratorSettings = { target, endpoints, prefix: `fleet/${at}` };
+      return new CommandProcess<Commands, Answers>(`generator ${at}`, program, settings);
+    });
+    try {
+      await Promise.all(generators.map((generator) => generator.ready()));
+      return await work(new Fleet(generators));
+    } finally {
+      await Promise.all(generators.map((generator) => generator.kill()));
+    }
+  }
+
+  get cpuUs(): number {
+    return sum(this.#generators.map(({ pid }) => cpuUsOf(pid)));
+  }
+
+  /** Gives all processes the same command. */
+  ask<K extends keyof Commands>(kind: K, command: Commands[K]): Promise<readonly Answers[K][]> {
+    return this.askShares(kind, 0, () => command);
+  }
+
+  /** Gives each process a command for its share of `whole`. */
+  askShares<K extends keyof Commands>(
+    kind: K,
+    whole: number,
+    commandFor: (share: number) => Commands[K],
+  ): Promise<readonly Answers[K][]> {
+    const all = this.#generators;
+    return Promise.all(all.map((each, at) => each.ask(kind, commandFor(share(whole, all.length, at)), workMsMax)));
+  }
+
+  async connect(clients: number, holds: boolean): Promise<void> {
+    await this.askShares('connect', clients, (count) => ({ count, holds }));
+  }
+
+  /** See `Commands['confirm']`. Returns the number of undecided holders. */
+  async confirm(sinceMs: number): Promise<number> {
+    return sum((await this.ask('confirm', { sinceMs })).map(({ undecided }) => undecided));
+  }
+
+  async activity(): Promise<Activity> {
+    const all = await this.ask('activity', {});
+    return {
+      pairsMs: all.flatMap(({ pairsMs }) => pairsMs),
+      longestWaitMs: Math.max(...all.map(({ longestWaitMs }) => longestWaitMs)),
+      failures: sum(all.map(({ failures }) => failures)),
+    };
+  }
+
+  async audit(): Promise<Losses> {
+    const all = await this.ask('audit', {});
+    return { lost: sum(all.map(({ lost }) => lost)), unnoticed: sum(all.map(({ unnoticed }) => unnoticed)) };
+  }
+}

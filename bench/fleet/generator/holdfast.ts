@@ -1,0 +1,42 @@
+import type { HoldfastClient, LockHandle } from 'holdfast';
+import { marginOf } from '../../../src/session/session-lease.ts';
+import { libraryAt } from '../../adapters/holdfast.ts';
+import { nowMs } from '../../clock.ts';
+import type { Connect, FleetLock } from './client.ts';
+import { type Target, ttlMs } from './messages.ts';
+
+/** Clients with the default options. */
+export async function holdfastClients(
+  { root, tls }: Target & { readonly kind: 'holdfast' },
+  endpoints: readonly string[],
+): Promise<Connect> {
+  const { Holdfast } = await libraryAt(root);
+  return async () => {
+    const client = await Holdfast.connect({ endpoints, tls });
+    return {
+      acquire: async (name) => lockOf(await client.acquireLock(name)),
+      tokens: (prefix) => tokensOf(client, prefix),
+      renewsSession: true,
+      close: () => client.close(),
+    };
+  };
+}
+
+const lockOf = (handle: LockHandle): FleetLock => ({
+  token: String(handle.fencingToken),
+  isLost: () => !handle.isHeld,
+  // A lock is certain for the TTL less the margin, from when the newest acknowledged heartbeat was sent.
+  isConfirmedSince: (sinceMs) => nowMs() + handle.remaining() - (ttlMs - marginOf(ttlMs)) > sinceMs,
+  release: () => handle.release(),
+});
+
+async function tokensOf(client: HoldfastClient, prefix: string): Promise<ReadonlyMap<string, string>> {
+  const tokens = new Map<string, string>();
+  let after: string | undefined;
+  do {
+    const { locks } = await client.list({ prefix, after, limit: 1_000 });
+    for (const { name, holders } of locks) for (const { token } of holders) tokens.set(name, String(token));
+    after = locks.at(-1)?.name;
+  } while (after !== undefined);
+  return tokens;
+}

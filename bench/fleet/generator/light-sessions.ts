@@ -1,0 +1,126 @@
+import { randomBytes } from 'node:crypto';
+import { openGateway } from '../../../src/api/provider/open-client.ts';
+import type { RemoteGateway } from '../../../src/client/index.ts';
+import type { SessionId } from '../../../src/commands/index.ts';
+import type { SessionListener } from '../../../src/gateway/index.ts';
+import { heartbeatIntervalOf } from '../../../src/session/session-lease.ts';
+import { checkClientOptions } from '../../../src/settings.ts';
+import { nowMs } from '../../clock.ts';
+import { type Commands, type SessionsReport, ttlMs } from './messages.ts';
+import { inParallel, retried, undecidedOf } from './waiting.ts';
+
+/** A node allows a connection 1,024 sessions, and 16 that are being opened. */
+const sessionsPerConnection = 1_000;
+const openingsPerConnection = 16;
+
+const nothing = (): void => undefined;
+
+const deaf: SessionListener = {
+  answered: nothing,
+  beatAcknowledged: nothing,
+  holdRevoked: nothing,
+  revokeRequested: nothing,
+  contended: nothing,
+  ended: nothing,
+};
+
+interface LightSession {
+  id: SessionId;
+  /** When the newest acknowledged heartbeat was sent. */
+  confirmedAt: number;
+  hasEnded: boolean;
+}
+
+/** Many sessions on each connection, directly on the gateway: they hold nothing, and cost the generator little. */
+export class LightSessions {
+  readonly #endpoints: readonly string[];
+  readonly #churning: RemoteGateway[] = [];
+  readonly #sessions: LightSession[] = [];
+  #longestGapMs = 0;
+
+  constructor(endpoints: readonly string[]) {
+    this.#endpoints = endpoints;
+  }
+
+  /** Returns the number of sessions that were closed within the window. */
+  async churn({ connections, fromMs, untilMs }: Commands['churn']): Promise<number> {
+    while (this.#churning.length < connections) this.#churning.push(await this.#connect());
+    let closed = 0;
+    const work = async (gateway: RemoteGateway): Promise<void> => {
+      while (nowMs() < untilMs) {
+        await openAndClose(gateway);
+        if (nowMs() >= fromMs && nowMs() < untilMs) closed += 1;
+      }
+    };
+    const lanes = this.#churning.flatMap((gateway) => Array.from({ length: openingsPerConnection }, () => gateway));
+    await Promise.all(lanes.map(work));
+    return closed;
+  }
+
+  async open(count: number): Promise<void> {
+    const shares = Array.from({ length: Math.ceil(count / sessionsPerConnection) }, (_, at) =>
+      Math.min(sessionsPerConnection, count - at * sessionsPerConnection),
+    );
+    await inParallel(shares, 8, (share) => this.#fillConnection(share));
+  }
+
+  /** The gaps count from the previous call. */
+  async confirm(sinceMs: number): Promise<SessionsReport> {
+    const undecided = await undecidedOf(this.#sessions, (each) => each.hasEnded || each.confirmedAt > sinceMs);
+    const longestGapMs = this.#longestGapMs;
+    this.#longestGapMs = 0;
+    return { ended: this.#sessions.filter(({ hasEnded }) => hasEnded).length, undecided, longestGapMs };
+  }
+
+  async #connect(): Promise<RemoteGateway> {
+    return (await openGateway(checkClientOptions({ endpoints: this.#endpoints }))).gateway;
+  }
+
+  /** The sessions of a connection send their heartbeats together, and each connection has a phase of its own. */
+  async #fillConnection(count: number): Promise<void> {
+    const gateway = await this.#connect();
+    const opened: LightSession[] = [];
+    const sentAt = [0];
+    const beat = (): void => {
+      const counter = sentAt.push(nowMs()) - 1;
+      for (const { id } of opened) gateway.beat(id, counter);
+    };
+    const intervalMs = heartbeatIntervalOf(ttlMs);
+    setTimeout(() => setInterval(beat, intervalMs), Math.random() * intervalMs);
+    const sessions = Array.from({ length: count }, (): LightSession => ({ id: 0, confirmedAt: 0, hasEnded: false }));
+    await inParallel(sessions, openingsPerConnection, async (session) => {
+      session.confirmedAt = nowMs();
+      session.id = await retried(() => openSession(gateway, this.#listenerOf(session, sentAt)));
+      opened.push(session);
+      this.#sessions.push(session);
+    });
+  }
+
+  #listenerOf(session: LightSession, sentAt: readonly number[]): SessionListener {
+    return {
+      ...deaf,
+      beatAcknowledged: (counter) => {
+        this.#longestGapMs = Math.max(this.#longestGapMs, nowMs() - session.confirmedAt);
+        session.confirmedAt = Math.max(session.confirmedAt, sentAt[counter] ?? 0);
+      },
+      ended: () => {
+        session.hasEnded = true;
+      },
+    };
+  }
+}
+
+const openSession = (gateway: RemoteGateway, listener: SessionListener): Promise<SessionId> =>
+  new Promise((resolve, reject) => {
+    const request = { nonce: randomBytes(16).toString('hex'), ttlMs, label: 'light', isHome: false };
+    gateway.open(request, listener, (outcome) => {
+      if (outcome.ok) resolve(outcome.session);
+      else reject(new Error(outcome.failure.text));
+    });
+  });
+
+const openAndClose = (gateway: RemoteGateway): Promise<void> =>
+  new Promise((resolve, reject) => {
+    const listener = { ...deaf, ended: () => resolve() };
+    retried(() => openSession(gateway, listener)).then((id) => gateway.end(id, false), reject);
+  });

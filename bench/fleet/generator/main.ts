@@ -1,0 +1,64 @@
+import { nowMs } from '../../clock.ts';
+import type { Reply } from '../../processes/command-process.ts';
+import type { Connect } from './client.ts';
+import { etcdClients } from './etcd.ts';
+import { Holders } from './holders.ts';
+import { holdfastClients } from './holdfast.ts';
+import type { LightSessions } from './light-sessions.ts';
+import type { Answers, Commands, GeneratorSettings, Message } from './messages.ts';
+import { PairMaker } from './pair-maker.ts';
+import { zookeeperClients } from './zookeeper.ts';
+
+// One process with many clients of one service. It executes the commands of the benchmark until it is killed.
+
+const { target, endpoints, prefix }: GeneratorSettings = JSON.parse(process.argv[2] ?? '{}');
+
+const tell = (reply: Reply): void => {
+  if (process.connected) process.send?.(reply);
+};
+
+process.once('disconnect', () => process.exit(1));
+
+async function clientsOfTarget(): Promise<Connect> {
+  if (target.kind === 'holdfast') return await holdfastClients(target, endpoints);
+  return (target.kind === 'etcd' ? etcdClients : zookeeperClients)(target.packages, endpoints);
+}
+
+const holders = new Holders(await clientsOfTarget(), prefix);
+const pairs = new PairMaker();
+
+/** Loaded when it is needed, because it brings a second copy of the library. */
+let loading: Promise<LightSessions> | undefined;
+const light = (): Promise<LightSessions> => {
+  loading ??= import('./light-sessions.ts').then(({ LightSessions }) => new LightSessions(endpoints));
+  return loading;
+};
+
+const done = (): Record<string, never> => ({});
+
+const handlers: { readonly [K in keyof Commands]: (command: Commands[K]) => Promise<Answers[K]> } = {
+  connect: ({ count, holds }) => holders.add(count, holds).then(done),
+  activate: async () => {
+    holders.activate(pairs);
+    return {};
+  },
+  confirm: async ({ sinceMs }) => ({ undecided: await holders.confirm(sinceMs) }),
+  activity: async () => pairs.take(),
+  audit: () => holders.audit(),
+  retake: () => holders.retake().then(done),
+  churn: async (command) => ({ closed: await (await light()).churn(command) }),
+  openSessions: async ({ count }) => (await light()).open(count).then(done),
+  confirmSessions: async ({ sinceMs }) => (await light()).confirm(sinceMs),
+};
+
+const answer = <K extends keyof Commands>({ kind, command }: Message<K>): Promise<Answers[K]> =>
+  handlers[kind](command);
+
+process.on('message', (message: Message) => {
+  const { id } = message;
+  answer(message).then(
+    (answered) => tell({ kind: 'answer', id, answer: answered }),
+    (error: unknown) => tell({ kind: 'failed', id, text: String(error) }),
+  );
+});
+tell({ kind: 'ready', atMs: nowMs() });

@@ -1,0 +1,86 @@
+/** The session TTL of all clients: the default of Holdfast. */
+export const ttlMs = 10_000;
+
+/** The service that the clients of a generator use. */
+export type Target =
+  | {
+      readonly kind: 'holdfast';
+      /** The built checkout whose library is loaded. */
+      readonly root: string;
+      /** The directory with the certificate of the clients. */
+      readonly tls?: string | undefined;
+    }
+  | {
+      readonly kind: 'etcd' | 'zookeeper';
+      /** The folder in which the client is installed. */
+      readonly packages: string;
+    };
+
+export interface GeneratorSettings {
+  readonly target: Target;
+  /** `host:port` of all servers. */
+  readonly endpoints: readonly string[];
+  /** Begins the names of all locks of this generator. */
+  readonly prefix: string;
+}
+
+type Nothing = Record<string, never>;
+
+export interface Commands {
+  /** Connects more clients. With `holds`, each takes a lock. */
+  readonly connect: { readonly count: number; readonly holds: boolean };
+  /** From now on, every tenth client makes about one pair a second. */
+  readonly activate: Nothing;
+  /** Waits until each holder has lost its lock, or has had a heartbeat acknowledged that it sent after `sinceMs`. */
+  readonly confirm: { readonly sinceMs: number };
+  /** The pairs since the previous such command. */
+  readonly activity: Nothing;
+  /** Compares what the holders believe with the locks in the cluster. */
+  readonly audit: Nothing;
+  /** Those that the last audit found without a lock take it again. */
+  readonly retake: Nothing;
+  /** Opens and closes sessions over light connections, which it keeps for the next such command. */
+  readonly churn: { readonly connections: number; readonly fromMs: number; readonly untilMs: number };
+  /** Opens sessions over light connections, and sends their heartbeats from then on. */
+  readonly openSessions: { readonly count: number };
+  /** Like `confirm`, for these sessions. */
+  readonly confirmSessions: { readonly sinceMs: number };
+}
+
+export interface Answers {
+  readonly connect: Nothing;
+  readonly activate: Nothing;
+  /** `undecided`: holders for which neither has happened in time. */
+  readonly confirm: { readonly undecided: number };
+  readonly activity: Activity;
+  readonly audit: Losses;
+  readonly retake: Nothing;
+  readonly churn: { readonly closed: number };
+  readonly openSessions: Nothing;
+  readonly confirmSessions: SessionsReport;
+}
+
+export interface Activity {
+  readonly pairsMs: readonly number[];
+  /** Counts from the first attempt, and includes acquires that have not ended. */
+  readonly longestWaitMs: number;
+  readonly failures: number;
+}
+
+export interface Losses {
+  /** Locks that either the holder or the cluster says are lost. */
+  readonly lost: number;
+  /** Of these, the locks that the cluster no longer has, while the holder believes that it holds them. */
+  readonly unnoticed: number;
+}
+
+export interface SessionsReport {
+  readonly ended: number;
+  readonly undecided: number;
+  /** The longest time from sending an acknowledged heartbeat of a session until its next acknowledgement arrived. */
+  readonly longestGapMs: number;
+}
+
+export type Message<K extends keyof Commands = keyof Commands> = {
+  readonly [P in K]: { readonly id: number; readonly kind: P; readonly command: Commands[P] };
+}[K];

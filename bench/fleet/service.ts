@@ -1,0 +1,95 @@
+import { join } from 'node:path';
+import { fourLetters } from '../adapters/zookeeper.ts';
+import type { ServerCommand } from '../processes/server.ts';
+import { etcd } from '../subjects/etcd.ts';
+import { makeCertificates } from '../subjects/feature.ts';
+import type { Peer } from '../subjects/peer.ts';
+import { zookeeperPeer } from '../subjects/zookeeper.ts';
+import type { Target } from './generator/messages.ts';
+
+export type ServiceName = 'holdfast' | 'other' | 'etcd' | 'zookeeper';
+
+/** How the three servers of a service are started and watched. */
+export interface Service {
+  readonly name: ServiceName;
+  /** Ports that each server needs; the first is for clients. */
+  readonly portsEach: number;
+  /** Each of `folders` and `ports` is for one server. */
+  commands(folders: readonly string[], ports: readonly (readonly number[])[]): Promise<readonly ServerCommand[]>;
+  target(folders: readonly string[]): Target;
+  /** Whether the server with these ports serves, so that the next one may be restarted. May reject if it does not. */
+  isReady(ports: readonly number[]): Promise<boolean>;
+  isLeader(ports: readonly number[]): Promise<boolean>;
+}
+
+const nodeIds = ['a', 'b', 'c'] as const;
+
+const answerMsMax = 5_000;
+
+export const urlOf = (port: number | undefined, path: string): string => `http://127.0.0.1:${port}${path}`;
+
+async function jsonAt<T>(url: string, request: RequestInit = {}): Promise<T> {
+  const response = await fetch(url, { ...request, signal: AbortSignal.timeout(answerMsMax) });
+  return JSON.parse(await response.text());
+}
+
+/** `holdfast serve` of the checkout at `root`, with default options. The second port is that of the health checks. */
+export function holdfastService(name: ServiceName, root: string, hasTls = false): Service {
+  const certificatesOf = ([first = '']: readonly string[]): string => join(first, 'certificates');
+  const readiness = ([, healthPort]: readonly number[]): Promise<{ status: string; role: string }> =>
+    jsonAt(urlOf(healthPort, '/readyz'));
+  return {
+    name,
+    portsEach: 2,
+    commands: async (folders, ports) => {
+      if (hasTls) makeCertificates(certificatesOf(folders), { root, nodeIds });
+      const members = nodeIds.map((id, at) => `${id}=127.0.0.1:${ports[at]?.[0]}`).join(',');
+      return nodeIds.map((id, at) => {
+        const [folder = '', [port, healthPort] = []] = [folders[at], ports[at]];
+        const flags = {
+          '--node-id': id,
+          '--members': members,
+          '--listen': `127.0.0.1:${port}`,
+          '--health-listen': `127.0.0.1:${healthPort}`,
+          '--data-dir': join(folder, 'data'),
+          ...(hasTls ? { '--tls-dir': join(certificatesOf(folders), id) } : {}),
+        };
+        const args = [join(root, 'dist/src/cli/main.js'), 'serve', ...Object.entries(flags).flat()];
+        return { command: process.execPath, args, cwd: folder, log: join(folder, 'log') };
+      });
+    },
+    target: (folders) => ({ kind: 'holdfast', root, tls: hasTls ? join(certificatesOf(folders), 'bench') : undefined }),
+    isReady: async (ports) => (await readiness(ports)).status === 'ok',
+    isLeader: async (ports) => (await readiness(ports)).role === 'leader',
+  };
+}
+
+export const etcdService = (packages: string): Service => ({
+  name: 'etcd',
+  ...serversOf(etcd('etcd', packages, 'recipe')),
+  target: () => ({ kind: 'etcd', packages }),
+  isReady: async ([port]) => (await jsonAt<{ health: string }>(urlOf(port, '/health'))).health === 'true',
+  isLeader: async ([port]) => {
+    const status = urlOf(port, '/v3/maintenance/status');
+    const { leader, header } = await jsonAt<{ leader?: string; header: { member_id: string } }>(status, {
+      method: 'POST',
+      body: '{}',
+    });
+    return leader === header.member_id;
+  },
+});
+
+export const zookeeperService = (packages: string): Service => ({
+  name: 'zookeeper',
+  ...serversOf(zookeeperPeer(packages)),
+  target: () => ({ kind: 'zookeeper', packages }),
+  isReady: async ([port = 0]) => /^Mode: (leader|follower)$/m.test(await fourLetters(port, 'srvr')),
+  isLeader: async ([port = 0]) => /^Mode: leader$/m.test(await fourLetters(port, 'srvr')),
+});
+
+/** Throws if the service is not installed. */
+function serversOf(peer: Peer): Pick<Service, 'portsEach' | 'commands'> {
+  const missing = peer.missing();
+  if (missing !== undefined) throw new Error(missing);
+  return { portsEach: peer.portsEach, commands: (folders, ports) => peer.commands(folders, ports) };
+}

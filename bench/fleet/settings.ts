@@ -1,0 +1,58 @@
+export const faultNames = ['kill', 'freeze', 'rolling'] as const;
+
+export type FaultName = (typeof faultNames)[number];
+
+/** How much each part measures. Times are milliseconds. */
+export interface Sizes {
+  /** Of `failover`. */
+  readonly clients: number;
+  readonly idleClients: number;
+  readonly connectClients: number;
+  /** Of `crowd`. */
+  readonly sessions: number;
+  /** Runs of each fault with this checkout, and with each other subject. */
+  readonly runs: number;
+  readonly otherRuns: number;
+  /** Samples of all other figures. */
+  readonly rounds: number;
+  /** The time of a sample. */
+  readonly windowMs: number;
+  /** For how long the number of connections must be steady. */
+  readonly steadyMs: number;
+  /** Between the restarts of a rolling update. */
+  readonly pauseMs: number;
+  /** Clients in one process, at most. */
+  readonly clientsPerProcess: number;
+  /** Before `throughput` measures. */
+  readonly warmPairs: number;
+}
+
+export const fullSizes: Sizes = {
+  clients: 3_000,
+  idleClients: 5_000,
+  connectClients: 500,
+  sessions: 100_000,
+  runs: 10,
+  otherRuns: 1,
+  rounds: 3,
+  // The heartbeat interval of etcd and ZooKeeper.
+  windowMs: 3_333,
+  steadyMs: 1_500,
+  pauseMs: 0,
+  clientsPerProcess: 1_500,
+  warmPairs: 20_000,
+};
+
+/** Shows that every part works. Its figures mean little. */
+export const quickSizes: Sizes = {
+  ...fullSizes,
+  clients: 20,
+  idleClients: 20,
+  connectClients: 20,
+  sessions: 1_100,
+  runs: 1,
+  rounds: 1,
+  windowMs: 500,
+  steadyMs: 200,
+  warmPairs: 100,
+};
