@@ -6,6 +6,8 @@ import type { TlsSecurity } from '../transport/index.ts';
 import { Attempts, type AttemptTerms } from './attempts.ts';
 import { Endpoints, type Targets } from './endpoints.ts';
 import { type Dial, Link, type LinkEvents, type LinkFailure, type LinkOptions } from './link.ts';
+import { Placement } from './placement.ts';
+import { SpareLink } from './spare-link.ts';
 import { Succession } from './succession.ts';
 
 export interface ConnectionOptions extends Targets {
@@ -40,6 +42,8 @@ export interface ConnectionEvents {
   received(message: ServerMessage): void;
   /** See `Succession.dismissal`. The search for a node goes on. */
   dismissed(failure: Failure): void;
+  /** False while a change of the node would fail a call. The client then moves only if it has to. */
+  mayMove(): boolean;
 }
 
 /** The node that serves a client. */
@@ -49,8 +53,14 @@ export interface ServingNode {
   readonly endpoint: string;
 }
 
+const noLeader: LinkFailure = { text: 'it knows no leader', code: 'NOT_READY' };
+const noResponse: LinkFailure = { text: 'it does not respond', code: 'NOT_READY' };
+
 /** How long a node without a leader may take to find one before another node is tried, in milliseconds. */
 const leaderWaitMs = 1_000;
+
+/** A client of a node with many clients waits up to this many intervals of its pings longer. */
+const crowdPatienceIntervals = 2;
 
 /**
  * How long to wait for an answer before another endpoint is dialled as well, in milliseconds. A hung node accepts and
@@ -59,8 +69,8 @@ const leaderWaitMs = 1_000;
 const headStartMs = 250;
 
 /**
- * Keeps a connection to a node that can serve, preferably the leader. The current link is used until a better one is
- * ready. If several endpoints are dialled, the first node that can serve is used.
+ * Keeps a connection to a node that can serve. The current link is used until another one is ready: the spare link, or the
+ * first that can serve of those that are dialled. Only the messages of the current link count.
  */
 export class Connection {
   readonly succession: Succession;
@@ -76,6 +86,10 @@ export class Connection {
   /** The cluster of each node that has accepted this client. */
   readonly #clusters = new WeakMap<Link, string>();
   readonly #attempts: Attempts;
+  readonly #placement: Placement;
+  readonly #spare: SpareLink;
+  /** The endpoint that was dialled last for a spare link. */
+  #spareEndpoint: string | undefined;
   readonly #leaderTimers = new Map<Link, Timer>();
   /** Runs between two rounds of attempts. */
   #pause: Timer | undefined;
@@ -90,7 +104,18 @@ export class Connection {
     this.#options = options;
     this.#events = events;
     this.#clusterId = options.clusterId;
-    this.#endpoints = new Endpoints(options, options.clock, options.random);
+    this.#placement = new Placement(options.clock, options.random, options.pingIntervalMs);
+    this.#endpoints = this.#endpointsOf(options);
+    this.#spare = new SpareLink({
+      clock: options.clock,
+      random: options.random,
+      pingIntervalMs: options.pingIntervalMs,
+      placement: this.#placement,
+      serving: () => (options.requireLeader && !this.#endpoints.isFixed && this.#isServed ? this.#link : undefined),
+      mayMove: () => events.mayMove(),
+      balancers: () => this.#endpoints.balancers,
+      dial: (endpoint) => this.#dialSpare(endpoint),
+    });
     this.#attempts = new Attempts(options.clock);
     this.succession = new Succession({
       clock: options.clock,
@@ -110,9 +135,8 @@ export class Connection {
 
   /** Dials others from now on. The present node serves until one of them does, unless it is among them. */
   redirect(targets: Targets): void {
-    const { clock, random } = this.#options;
     this.#expectedClusterId = targets.clusterId;
-    this.#endpoints = new Endpoints(targets, clock, random);
+    this.#endpoints = this.#endpointsOf(targets);
     if (this.#link?.view !== undefined) this.#endpoints.learn(this.#link.view, this.#link.endpoint);
     const isStillTarget = this.#link !== undefined && this.#endpoints.includes(this.#link.endpoint);
     this.#outdated = isStillTarget ? undefined : this.#link;
@@ -120,7 +144,16 @@ export class Connection {
     for (const candidate of this.#attempts.links) {
       if (!this.#endpoints.includes(candidate.endpoint)) this.#closeCandidate(candidate);
     }
-    if (!this.#isServed) this.#search();
+    const spare = this.#spare.link;
+    const isSameCluster = (targets.clusterId ?? this.#clusterId) === this.#clusterId;
+    if (spare !== undefined && !(isSameCluster && this.#endpoints.includes(spare.endpoint))) this.#spare.drop();
+    if (this.#isServed) this.#spare.consider();
+    else this.#search();
+  }
+
+  /** Counts a request of a session, because a busy client moves to the leader. */
+  requested(): void {
+    if (this.#placement.requested()) this.#spare.consider();
   }
 
   /** The latest status of the cluster, as told by the node that serves this client. */
@@ -176,6 +209,7 @@ export class Connection {
     for (const timer of this.#leaderTimers.values()) timer.cancel();
     this.#stopSearching();
     for (const candidate of this.#attempts.links) this.#closeCandidate(candidate);
+    this.#spare.close();
     this.#link?.close();
     this.#link = undefined;
   }
@@ -186,8 +220,16 @@ export class Connection {
     return this.succession.dismissal ?? unreachable(this.#endpoints.failures, dialled);
   }
 
+  /** The best endpoint is dialled first, so that most clients never have to move. */
+  #endpointsOf(targets: Targets): Endpoints {
+    const { rankOf } = this.#placement;
+    const endpoints = targets.endpoints.toSorted((one, other) => rankOf(one) - rankOf(other));
+    return new Endpoints({ endpoints, isFixed: targets.isFixed }, this.#options.clock, this.#options.random);
+  }
+
   /** Dials the next endpoint, unless a dialled node has answered already, and is given time to find a leader. */
   #search(): void {
+    this.#checkSpare();
     if (!this.#isStarted || this.#isClosed || this.#pause !== undefined || this.#endpoints.isEmpty) return;
     if (this.#attempts.links.some((candidate) => candidate.view !== undefined)) return;
     if (!this.#endpoints.some((endpoint) => this.#mayDial(endpoint))) return this.#searchLater();
@@ -205,10 +247,25 @@ export class Connection {
     this.#searchLater();
   }
 
-  /** The endpoint of the link in use is dialled as well, if it may lead to other nodes. */
+  /** The endpoint of an open link is dialled as well, if it may lead to other nodes. */
   #mayDial(endpoint: string): boolean {
-    const isInUse = this.#link?.endpoint === endpoint && this.#endpoints.leadsOnlyTo(endpoint, this.#link.view);
-    return !isInUse && this.#attempts.hasRoomAt(endpoint);
+    const isTakenBy = (link: Link | undefined): boolean =>
+      link?.endpoint === endpoint && this.#endpoints.leadsOnlyTo(endpoint, link.view);
+    return !isTakenBy(this.#link) && !isTakenBy(this.#spare.link) && this.#attempts.hasRoomAt(endpoint);
+  }
+
+  #dialSpare(endpoint: string): void {
+    if (this.#attempts.links.length > 0) return;
+    this.#spareEndpoint = endpoint;
+    this.#dial(endpoint);
+  }
+
+  /** The spare link takes over when it answers. Its node may have failed as well, without a sign. */
+  #checkSpare(): void {
+    const spare = this.#spare.link;
+    if (spare === undefined) return;
+    if (!this.#canServe(spare.view)) this.succession.failed(spare.endpoint, noLeader, true);
+    else if (!spare.isAwaitingAnswer) spare.ping();
   }
 
   #searchLater(): void {
@@ -232,6 +289,8 @@ export class Connection {
       received: (link, message) => {
         if (link === this.#link) this.#events.received(message);
       },
+      answered: (link, roundTripMs) => this.#answered(link, roundTripMs),
+      silent: (link, isLast) => this.#silent(link, isLast),
       closed: (link, failure) => this.#closed(link, failure),
     };
     const { requireLeader } = this.#options;
@@ -263,16 +322,49 @@ export class Connection {
 
   #viewed(link: Link, view: ClusterView): void {
     if (this.#isClosed) return;
-    this.#endpoints.learn(view, link.endpoint);
-    if (this.#attempts.has(link)) {
+    if (link === this.#link) {
+      this.#endpoints.learn(view, link.endpoint);
+      this.#review(link, view);
+    } else if (this.#attempts.has(link)) {
+      if (this.#canServe(view) && !this.#needsNode) return this.#keepAsSpare(link, view);
+      this.#endpoints.learn(view, link.endpoint);
       if (this.#canServe(view)) return this.#adopt(link, view);
       // A balancer has chosen the node that this client is waiting for already.
       if (view.nodeId === this.view?.nodeId && this.#link !== this.#outdated) return this.#giveUp(link);
       this.#expect(link, leaderWaitMs);
-    } else if (link === this.#link) {
-      if (this.#canServe(view)) this.#settle(view);
-      else if (!this.#leaderTimers.has(link)) this.#expect(link, leaderWaitMs);
     }
+  }
+
+  /** Acts on the view of the link in use. */
+  #review(link: Link, view: ClusterView): void {
+    if (this.#canServe(view)) return this.#settle(view);
+    // In an election, all nodes know no leader. Many clients that look for another node then would only delay it.
+    const patienceMs = Math.min(view.spreadMs ?? 0, crowdPatienceIntervals * this.#options.pingIntervalMs);
+    if (!this.#leaderTimers.has(link)) this.#expect(link, leaderWaitMs + patienceMs);
+  }
+
+  #keepAsSpare(link: Link, view: ClusterView): void {
+    if (view.nodeId === this.view?.nodeId || this.#clusters.get(link) !== this.#clusterId) {
+      this.#placement.failed(link.endpoint);
+      return this.#closeCandidate(link);
+    }
+    this.#stopExpecting(link);
+    this.#attempts.succeeded(link);
+    this.#spare.keep(link);
+  }
+
+  #answered(link: Link, roundTripMs: number): void {
+    const { view } = link;
+    if (view === undefined || (link !== this.#link && link !== this.#spare.link)) return;
+    this.#placement.answered(link.endpoint, view.nodeId, roundTripMs);
+    if (link === this.#link) return this.#review(link, view);
+    if (this.#canServe(view) && (this.#needsNode || this.#spare.isBetter)) this.#adoptSpare();
+  }
+
+  #silent(link: Link, isLast: boolean): void {
+    if (link !== this.#link) return;
+    if (isLast) this.#search();
+    else this.#checkSpare();
   }
 
   #canServe(view: ClusterView | undefined): boolean {
@@ -283,15 +375,31 @@ export class Connection {
     return this.#link !== undefined && this.#link !== this.#outdated && this.#canServe(this.#link.view);
   }
 
+  get #needsNode(): boolean {
+    return !this.#isServed || this.#link?.isSilent === true;
+  }
+
+  #adoptSpare(): void {
+    const link = this.#spare.take();
+    if (link?.view === undefined) return;
+    const former = this.#link === undefined ? 'has ended' : this.#needsNode ? 'does not serve' : 'is worse';
+    this.#options.logger.debug({ endpoint: link.endpoint }, `the spare link takes over: the other one ${former}`);
+    this.#endpoints.learn(link.view, link.endpoint);
+    this.#adopt(link, link.view);
+  }
+
   #adopt(link: Link, view: ClusterView): void {
     const former = this.#link;
+    if (former !== undefined && this.#needsNode) this.#placement.failed(former.endpoint);
     this.#link = link;
-    this.#attempts.succeeded(link);
+    if (this.#attempts.has(link)) this.#attempts.succeeded(link);
+    this.#placement.arrived();
     this.#options.logger.debug({ endpoint: link.endpoint, node: view.nodeId }, 'a node serves this client');
     this.#hasBeenServed = true;
     this.succession.learn(link.facts);
     const isOtherCluster = this.#follow(link);
-    this.#settle(view);
+    if (isOtherCluster || this.#spare.link?.view?.nodeId === view.nodeId) this.#spare.drop();
+    this.#review(link, view);
     this.#events.connected(isOtherCluster);
     former?.close();
   }
@@ -310,10 +418,7 @@ export class Connection {
     return true;
   }
 
-  /**
-   * The current node serves. Now only the leader would be better, and only if this client requires one. Other attempts
-   * are ended.
-   */
+  /** The current node serves. The search ends, and only the attempt for a spare link goes on. */
   #settle(view: ClusterView): void {
     this.#level = Math.max(this.#level, view.level ?? firstLevel);
     const link = this.#link;
@@ -322,10 +427,8 @@ export class Connection {
     this.#stopSearching();
     this.#endpoints.succeeded(link.endpoint);
     this.succession.reset();
-    const leader = this.#options.requireLeader ? this.#endpoints.leaderOf(view) : undefined;
-    const better = leader === link.endpoint ? undefined : leader;
-    for (const candidate of this.#attempts.links) if (candidate.endpoint !== better) this.#closeCandidate(candidate);
-    if (better !== undefined && this.#attempts.links.length === 0) this.#dial(better);
+    for (const each of this.#attempts.links) if (each.endpoint !== this.#spareEndpoint) this.#closeCandidate(each);
+    this.#spare.consider();
   }
 
   #closeCandidate(candidate: Link): void {
@@ -353,8 +456,7 @@ export class Connection {
   }
 
   #giveUp(candidate: Link): void {
-    const text = candidate.view === undefined ? 'it does not respond' : 'it knows no leader';
-    this.#closed(candidate, { text, code: 'NOT_READY' });
+    this.#closed(candidate, candidate.view === undefined ? noResponse : noLeader);
     candidate.close();
   }
 
@@ -365,16 +467,21 @@ export class Connection {
 
   #closed(link: Link, failure: LinkFailure): void {
     this.#stopExpecting(link);
-    if (this.#isClosed || (!this.#attempts.has(link) && link !== this.#link)) return;
+    const isSpare = link === this.#spare.link;
+    if (this.#isClosed || (!this.#attempts.has(link) && link !== this.#link && !isSpare)) return;
+    this.#placement.failed(link.endpoint);
     this.#endpoints.failed(link.endpoint, failure);
     this.#options.logger.debug({ endpoint: link.endpoint, text: failure.text }, 'a link to a node ended');
     if (!this.#hasBeenServed && this.#endpoints.areAllDenying) this.#options.denied?.();
-    if (link !== this.#link) this.#attempts.failed(link);
+    if (isSpare) this.#spare.take();
+    else if (link !== this.#link) this.#attempts.failed(link);
     else {
       this.#link = undefined;
       this.#options.lost?.();
     }
     if (this.#isServed || this.#isClosed) return;
+    // Also if its node knows no leader: the failed node may have been the leader, and then no other one knows more.
+    if (this.#link === undefined && this.#spare.link?.isAwaitingAnswer === false) return this.#adoptSpare();
     if (this.#hasBeenServed) this.succession.failed(link.endpoint, failure, this.#clusters.has(link));
     this.#search();
   }

@@ -6,8 +6,8 @@ import type { LinkFailure } from './link.ts';
 export interface Targets {
   readonly endpoints: readonly string[];
   /**
-   * Whether only these endpoints are used. Otherwise the client also dials the members that nodes report, and prefers the
-   * leader. Default false.
+   * Whether only these endpoints are used. Otherwise the client also dials the members that nodes report, and chooses among
+   * them. Default false.
    */
   readonly isFixed?: boolean | undefined;
   /** The cluster of these nodes. If it is not the present one, all sessions end there. Default: the present one. */
@@ -54,11 +54,13 @@ export class Endpoints {
   #currentCount = 0;
   #round: string[] = [];
   #rounds = 0;
+  #isFirstRound = true;
   /** Whether the latest report came through an endpoint that no member advertises. */
   #isIndirect = false;
   /** How often the given endpoints have refused the certificate or token since they did anything else. */
   #denials = 0;
 
+  /** The first round has the order of `endpoints`. */
   constructor({ endpoints, isFixed = false }: Targets, clock: Clock, random: Random) {
     this.#given = endpoints;
     this.#isFixed = isFixed;
@@ -89,13 +91,14 @@ export class Endpoints {
   }
 
   /**
-   * The endpoint to try next, and how long to wait before. Each round has a random order, which distributes clients
-   * over the nodes.
+   * The endpoint to try next, and how long to wait before. Each later round has a random order, which distributes
+   * clients over the nodes.
    */
   next(): { readonly endpoint: string; readonly pauseMs: number } {
     const first = this.#round.shift();
     if (first !== undefined) return { endpoint: first, pauseMs: 0 };
     this.#round = this.#ordered();
+    this.#isFirstRound = false;
     const pauseMs = this.#rounds === 0 ? 0 : this.#pauseMs(this.#isFixed ? fixedPause : roundPause);
     this.#rounds += 1;
     return { endpoint: this.#round.shift() ?? this.#given[0] ?? '', pauseMs };
@@ -133,12 +136,14 @@ export class Endpoints {
     }
   }
 
-  /** The address of the leader, if it is another node that did not fail recently. */
-  leaderOf(view: ClusterView): string | undefined {
-    if (this.#isFixed) return undefined;
-    const leader = view.members.find((member) => member.id === view.leader);
-    if (leader === undefined || leader.id === view.nodeId || !isAddress(leader.address)) return undefined;
-    return this.#isAvoided(leader.address) ? undefined : leader.address;
+  /** Whether the client stays with the first node that serves it. */
+  get isFixed(): boolean {
+    return this.#isFixed;
+  }
+
+  /** The given endpoints, if the latest report came through one that no member advertises. */
+  get balancers(): readonly string[] {
+    return this.#isIndirect ? this.#given : [];
   }
 
   /** The last failure of each endpoint, for error messages. */
@@ -156,7 +161,7 @@ export class Endpoints {
   #ordered(): string[] {
     const current = this.#learned.slice(0, this.#currentCount);
     const others = [...this.#given, ...this.#learned.slice(this.#currentCount)];
-    const all = [...new Set([...this.#shuffled(current), ...this.#shuffled(others)])];
+    const all = [...new Set([...this.#shuffled(current), ...(this.#isFirstRound ? others : this.#shuffled(others))])];
     const ordered = [...all.filter((one) => !this.#isAvoided(one)), ...all.filter((one) => this.#isAvoided(one))];
     return this.#isIndirect ? this.#givenFirst(ordered) : ordered;
   }

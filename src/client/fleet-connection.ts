@@ -30,7 +30,7 @@ export interface FleetConnectionOptions {
   readonly logger: Logger;
   /** Name of this process in views and events. */
   readonly label: string;
-  /** How often a node is pinged, in milliseconds. After three intervals without a message, it counts as lost. */
+  /** See `LinkOptions`. */
   readonly pingIntervalMs: number;
   readonly insecure: boolean;
   readonly tls?: TlsSecurity | undefined;

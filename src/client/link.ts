@@ -38,6 +38,10 @@ export interface LinkEvents {
   /** The node has answered the query for its status, which is the first message of each link. */
   described(link: Link): void;
   received(link: Link, message: ServerMessage): void;
+  /** The node has answered a ping, or the query for its status. */
+  answered(link: Link, roundTripMs: number): void;
+  /** Called in each interval in which the link `isSilent`. `isLast`: the link is closed at the next one. */
+  silent(link: Link, isLast: boolean): void;
   /** The link has ended. Called once, also after `close`. */
   closed(link: Link, failure: LinkFailure): void;
 }
@@ -51,8 +55,8 @@ export interface LinkOptions extends Pick<ConnectOptions, 'probed' | 'reached'> 
   readonly tls?: TlsSecurity | undefined;
   readonly token?: string | undefined;
   /**
-   * How often the node is pinged, in milliseconds. After three intervals without any message, the link is closed at the
-   * next one.
+   * How often a node is pinged while it is silent, in milliseconds. After three pings without any message, the link is closed
+   * at the next interval.
    */
   readonly pingIntervalMs: number;
   /** How long each step of the connection may take, in milliseconds. */
@@ -63,6 +67,15 @@ export interface LinkOptions extends Pick<ConnectOptions, 'probed' | 'reached'> 
 }
 
 const missesMax = 3;
+
+/**
+ * After how many intervals without a message a node is pinged although nothing was asked. Heartbeats come more often, so that
+ * a client with a session needs no pings.
+ */
+const quietIntervals = { serving: 3, spare: 30 };
+
+/** A node is also pinged if it has said nothing for this part of an interval since something was sent to it. */
+const answerShare = 0.25;
 
 /**
  * The interval of pings after a long pause of this process, until the node answers, in milliseconds. A proxy may have
@@ -76,8 +89,11 @@ const batchedPartsMax = 16;
 /** The id of the link's own query. Those of its user begin with 1. */
 const statusId = 0;
 
+/** A stream to one node. It notices when the node has stopped answering. */
 export class Link {
   readonly endpoint: string;
+  /** A spare link is pinged rarely. */
+  isSpare = false;
   readonly #clock: Clock;
   readonly #pingIntervalMs: number;
   readonly #events: LinkEvents;
@@ -91,7 +107,12 @@ export class Link {
   #timer: Timer | undefined;
   #isClosed = false;
   #misses = 0;
-  #pings = 0;
+  /** The intervals since the last message of the node. */
+  #quiet = 0;
+  /** When the first message was sent after the last one of the node. */
+  #askedAt: number | undefined;
+  /** The id of the last ping, and when it was sent. Before the first one, those of the query for the status. */
+  #ping = { id: statusId, sentAt: 0 };
   /** This process was paused, and has not heard from the node since. */
   #isAfterPause = false;
 
@@ -114,6 +135,7 @@ export class Link {
       reached: options.reached,
       opened: ({ clusterId, levels }) => {
         this.#levels = levels;
+        this.#ping = { id: statusId, sentAt: this.#clock.now() };
         this.#schedulePing();
         this.send({ kind: 'query', id: statusId, query: { kind: 'status' } });
         this.#events.accepted(this, clusterId);
@@ -147,8 +169,19 @@ export class Link {
     return this.#misses > 1;
   }
 
+  /** Whether the node has said nothing since the last message was sent to it. */
+  get isAwaitingAnswer(): boolean {
+    return this.#askedAt !== undefined;
+  }
+
+  ping(): void {
+    this.#ping = { id: this.#ping.id + 1, sentAt: this.#clock.now() };
+    this.send({ kind: 'ping', id: this.#ping.id });
+  }
+
   send(message: ClientMessage): void {
     if (this.#isClosed) return;
+    this.#askedAt ??= this.#clock.now();
     // Only requests wait here. Heartbeats and other messages are sent before them.
     if (this.#batcher.isSlow && message.kind === 'submit') this.#waiting.push(message);
     else this.#batcher.send(clientTuple(message), isLarge(message));
@@ -163,6 +196,8 @@ export class Link {
 
   #receive(frame: Value): void {
     this.#misses = 0;
+    this.#quiet = 0;
+    this.#askedAt = undefined;
     this.#isAfterPause = false;
     const bodies = messagesOf(frame);
     if (bodies === undefined) return this.#closeMalformed('a frame is a list of messages');
@@ -181,14 +216,19 @@ export class Link {
   }
 
   #take(message: ServerMessage): void {
-    if (message.kind === 'pong') return;
+    if (message.kind === 'pong') return this.#answered(message.id);
     if (message.kind === 'result' && message.id === statusId) {
       this.#facts = factsIn(message.json);
-      return this.#events.described(this);
+      this.#events.described(this);
+      return this.#answered(statusId);
     }
     if (message.kind !== 'cluster') return this.#events.received(this, message);
     this.#view = message.view;
     this.#events.viewed(this, message.view);
+  }
+
+  #answered(id: number): void {
+    if (id === this.#ping.id && !this.#isClosed) this.#events.answered(this, this.#clock.now() - this.#ping.sentAt);
   }
 
   #drained(): void {
@@ -207,16 +247,24 @@ export class Link {
     const dueAt = this.#clock.wall() + intervalMs;
     this.#timer = this.#clock.after(intervalMs, () => {
       if (this.#clock.wall() - dueAt > missesMax * this.#pingIntervalMs) this.#isAfterPause = true;
+      this.#quiet += 1;
+      if (!this.#isPingDue) return this.#schedulePing();
       this.#misses += 1;
       if (this.#misses > missesMax) {
         const silent = this.#isAfterPause ? 'since a pause of this process' : `for ${missesMax * intervalMs} ms`;
         this.#closed({ text: `${this.endpoint}: silent ${silent}`, code: undefined });
         return this.#channel.close();
       }
-      this.#pings += 1;
-      this.send({ kind: 'ping', id: this.#pings });
+      this.ping();
       this.#schedulePing();
+      if (this.isSilent) this.#events.silent(this, this.#misses === missesMax);
     });
+  }
+
+  get #isPingDue(): boolean {
+    if (this.#isAfterPause || this.#misses > 0) return true;
+    if (this.#quiet >= (this.isSpare ? quietIntervals.spare : quietIntervals.serving)) return true;
+    return this.#askedAt !== undefined && this.#clock.now() - this.#askedAt >= this.#pingIntervalMs * answerShare;
   }
 
   #closed(failure: LinkFailure): void {

@@ -46,6 +46,10 @@ export class RemoteAdministration {
     this.#failSoon(done, { code: 'UPGRADE_PENDING', text });
   }
 
+  get isIdle(): boolean {
+    return this.#open.size === 0;
+  }
+
   /** Whether `id` belongs to an open request. */
   awaits(id: number): boolean {
     return this.#open.has(id);

@@ -34,8 +34,8 @@ interface Opening {
 }
 
 /**
- * How long to wait before a request is repeated that a node had no room for, in milliseconds: a random time from half
- * of this to all of it.
+ * How long to wait before a request is repeated that a node had no room for, in milliseconds, unless it names a
+ * time: a random time from half of this to all of it.
  */
 const laterMs = 400;
 
@@ -83,6 +83,7 @@ export class RemoteGateway implements Gateway {
         connected: (isOtherCluster) => this.#connected(isOtherCluster),
         received: (message) => this.#received(message),
         dismissed: (failure) => this.#dismissed(failure),
+        mayMove: () => this.#administration.isIdle,
       },
     );
     const takeId = (): number => this.#nextId();
@@ -195,6 +196,7 @@ export class RemoteGateway implements Gateway {
     if (session === undefined) return;
     session.open.set(request.sequence, request);
     if (session.isAttached) this.#sendRequest(request);
+    this.#connection.requested();
   }
 
   forget(session: SessionId, sequence: Sequence): void {
@@ -204,7 +206,10 @@ export class RemoteGateway implements Gateway {
   }
 
   beat(session: SessionId, counter: number): void {
-    if (this.#sessions.get(session)?.isAttached === true) this.#connection.send({ kind: 'beat', session, counter });
+    const known = this.#sessions.get(session);
+    if (known === undefined) return;
+    const isSent = known.isAttached && this.#connection.send({ kind: 'beat', session, counter });
+    known.unsentBeat = isSent ? undefined : counter;
   }
 
   end(session: SessionId, isLost: boolean): void {
@@ -277,7 +282,7 @@ export class RemoteGateway implements Gateway {
       case 'answer':
         return this.#answered(message);
       case 'later':
-        return this.#later(message.session, message.sequence);
+        return this.#later(message);
       case 'beat':
         return this.#sessions.get(message.session)?.listener.beatAcknowledged(message.counter);
       case 'taken':
@@ -319,6 +324,7 @@ export class RemoteGateway implements Gateway {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
     session.isAttached = true;
+    if (session.unsentBeat !== undefined) this.beat(id, session.unsentBeat);
     for (const request of session.open.values()) {
       const answer = answerToMalformed(request);
       if (answer === undefined) this.#sendRequest(request);
@@ -336,8 +342,8 @@ export class RemoteGateway implements Gateway {
     known.listener.answered(sequence, answer);
   }
 
-  #later(session: SessionId, sequence: Sequence): void {
-    const waitMs = jittered(this.#random, laterMs);
+  #later({ session, sequence, retryAfterMs = laterMs }: ServerMessage & { readonly kind: 'later' }): void {
+    const waitMs = jittered(this.#random, retryAfterMs);
     const timer = this.#clock.after(waitMs, () => {
       this.#delayed.delete(timer);
       const known = this.#sessions.get(session);
@@ -396,6 +402,8 @@ class RemoteSession {
   readonly watched: Map<number, HoldName> = new Map();
   /** Whether the session is attached to the node that serves this client. */
   isAttached: boolean = false;
+  /** The last heartbeat, if it was due while no node could take it. Little time may be left for the next one. */
+  unsentBeat: number | undefined = undefined;
   /** The kind of message that closes the session, once that was requested. */
   closesWith: 'end' | 'abandon' | undefined = undefined;
 

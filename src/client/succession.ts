@@ -110,7 +110,15 @@ export class Succession {
       this.#record(endpoint, link.facts && this.#verdictOn(link.facts, endpoint));
     };
     const ignore = (): void => undefined;
-    const events = { accepted: ignore, viewed: ignore, described: end, received: end, closed: end };
+    const events = {
+      accepted: ignore,
+      viewed: ignore,
+      answered: ignore,
+      silent: ignore,
+      described: end,
+      received: end,
+      closed: end,
+    };
     this.#inquiries.set(endpoint, new Link(this.#deps.linkOptions(endpoint), events));
   }
 

@@ -134,7 +134,10 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
   },
 };
 
-/** From this level on, a cluster can have `sessionsMax` sessions, and lists them in pages. */
+/**
+ * From this level on, a cluster can have `sessionsMax` sessions, and lists them in pages. Clients that announce it are told how
+ * long to wait, at any level of the cluster.
+ */
 export const manySessionsLevel = 5;
 
 /** From this level on, a holder can give up a hold or its session as lost. Doing so never raises the level. */

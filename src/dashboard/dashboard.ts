@@ -18,11 +18,18 @@ const quorumMsMax = 1_000;
 /** How long the first answer waits for the events that are stored, in milliseconds. */
 const readingMsMax = 1_000;
 
+/** More sessions are not read again only to find the TTL of a new one. */
+const rereadSessionsMax = 5_000;
+
 const incidentsMax = 100;
 const pageMax = 100;
 const eventsMax = 50;
 
 const local = { consistency: 'local' } as const;
+
+interface KnownSessions extends SessionList {
+  readonly ttls: SessionTtls;
+}
 
 /** Answers the queries of the page. */
 export class Dashboard {
@@ -31,7 +38,7 @@ export class Dashboard {
   readonly #canOperate: boolean;
   readonly #record: ClusterRecord;
   readonly #overview: FreshValue<Overview>;
-  readonly #sessions: FreshValue<SessionList>;
+  readonly #sessions: FreshValue<KnownSessions>;
 
   constructor(provider: WatchedProvider, clock: Clock, options: { readonly canOperate: boolean }) {
     this.#provider = provider;
@@ -126,21 +133,20 @@ export class Dashboard {
     };
   }
 
-  async #readSessions(): Promise<SessionList> {
+  async #readSessions(): Promise<KnownSessions> {
     const list = await this.#provider.sessions(local);
     for (const { session, label } of list.sessions) this.#record.names.set(session, label);
-    return list;
+    return { ...list, ttls: new Map(list.sessions.map(({ session, ttlMs }) => [session, ttlMs])) };
   }
 
   /** The TTLs of the sessions that hold these locks. A session may be younger than the list that was read last. */
   async #ttlsFor(locks: readonly Pick<LockInspection, 'holders'>[]): Promise<SessionTtls> {
-    const read = async () =>
-      new Map((await this.#sessions.get()).sessions.map(({ session, ttlMs }) => [session, ttlMs]));
-    const ttls = await read();
-    const isKnown = locks.every(({ holders }) => holders.every(({ session }) => session === 0 || ttls.has(session)));
-    if (isKnown) return ttls;
+    const holding = locks.flatMap(({ holders }) => holders.filter(({ session }) => session !== 0));
+    if (holding.length === 0) return new Map();
+    const { ttls } = await this.#sessions.get();
+    if (ttls.size > rereadSessionsMax || holding.every(({ session }) => ttls.has(session))) return ttls;
     this.#sessions.expire();
-    return read();
+    return (await this.#sessions.get()).ttls;
   }
 
   /** A quorum confirms the answer if there is one. */

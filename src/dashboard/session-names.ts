@@ -1,7 +1,7 @@
 import { BoundedMap } from '../platform/index.ts';
 
 /** The most sessions whose labels are remembered. */
-const namesMax = 10_000;
+const namesMax = 120_000;
 
 /** The labels of sessions, also of some that have ended. */
 export class SessionNames {

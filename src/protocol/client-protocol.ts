@@ -44,8 +44,16 @@ export type ServerMessage =
   | { readonly kind: 'failed'; readonly id: number; readonly failure: Failure }
   | { readonly kind: 'attached'; readonly session: SessionId }
   | { readonly kind: 'answer'; readonly session: SessionId; readonly sequence: Sequence; readonly answer: Answer }
-  /** The node is overloaded. The client should send the request again a little later. */
-  | { readonly kind: 'later'; readonly session: SessionId; readonly sequence: Sequence }
+  /**
+   * The node is overloaded. The client should send the request again a little later, or within `retryAfterMs`. That is sent
+   * only to clients that announce level 5.
+   */
+  | {
+      readonly kind: 'later';
+      readonly session: SessionId;
+      readonly sequence: Sequence;
+      readonly retryAfterMs?: number | undefined;
+    }
   | { readonly kind: 'beat'; readonly session: SessionId; readonly counter: number }
   /** A hold was forcibly ended or taken over. */
   | { readonly kind: 'taken'; readonly session: SessionId; readonly taken: RevokedHold }
@@ -78,8 +86,13 @@ export interface ClusterView {
   readonly members: readonly { readonly id: string; readonly address: string }[];
   /** The feature level of the cluster. Sent only by nodes that know level 4, and only to clients that announce it. */
   readonly level?: number | undefined;
-  /** Sent only with `level`, and only while the cluster is sealed. */
+  /** Sent only with `level`, and only while the cluster is sealed or with `spreadMs`. */
   readonly isSealed?: boolean | undefined;
+  /**
+   * Clients should spread connections that can wait over this many milliseconds. It grows with their number. Sent only by
+   * nodes that know level 5, and only to clients that announce it.
+   */
+  readonly spreadMs?: number | undefined;
 }
 
 /** A node executes such queries of a client one at a time. */
@@ -131,8 +144,10 @@ export const serverTuple = (message: ServerMessage): Value => {
       return [message.kind, message.session];
     case 'answer':
       return [message.kind, message.session, message.sequence, answerTuple(message.answer)];
-    case 'later':
-      return [message.kind, message.session, message.sequence];
+    case 'later': {
+      const cells = [message.kind, message.session, message.sequence];
+      return message.retryAfterMs === undefined ? cells : [...cells, message.retryAfterMs];
+    }
     case 'beat':
       return [message.kind, message.session, message.counter];
     case 'taken': {
@@ -199,7 +214,12 @@ const viewTuple = ({ nodeId, role, isReady, isDiskLow, leader, members, ...newer
   ...newerCells(newer),
 ];
 
-function newerCells({ level, isSealed }: Pick<ClusterView, 'level' | 'isSealed'>): readonly Value[] {
+function newerCells({
+  level,
+  isSealed,
+  spreadMs,
+}: Pick<ClusterView, 'level' | 'isSealed' | 'spreadMs'>): readonly Value[] {
   if (level === undefined) return [];
+  if (spreadMs !== undefined) return [level, isSealed === true, spreadMs];
   return isSealed === true ? [level, true] : [level];
 }

@@ -267,10 +267,8 @@ const readServerBody = (kind: (typeof serverKinds)[number], fields: MessageReade
       const sequence = fields.count('sequence');
       return { kind, session, sequence, answer: readAnswer(fields.any()) };
     }
-    case 'later': {
-      const session = fields.count('session');
-      return { kind, session, sequence: fields.count('sequence') };
-    }
+    case 'later':
+      return readLater(fields);
     case 'beat': {
       const session = fields.count('session');
       return { kind, session, counter: fields.count('counter') };
@@ -308,6 +306,11 @@ const readServerBody = (kind: (typeof serverKinds)[number], fields: MessageReade
   }
 };
 
+function readLater(fields: MessageReader): ServerMessage {
+  const later = { kind: 'later', session: fields.count('session'), sequence: fields.count('sequence') } as const;
+  return fields.hasMore ? { ...later, retryAfterMs: fields.count('retryAfterMs') } : later;
+}
+
 const readHold = (fields: MessageReader): HoldName => {
   const name = fields.text('name', nameCharsMax);
   return { name, token: fields.count('token') };
@@ -335,7 +338,9 @@ const readView = (fields: MessageReader): ClusterView => {
   const view: ClusterView = { nodeId, role, isReady, isDiskLow, leader, members };
   if (!fields.hasMore) return view;
   const level = fields.count('level');
-  return fields.hasMore ? { ...view, level, isSealed: fields.flag('isSealed') } : { ...view, level };
+  if (!fields.hasMore) return { ...view, level };
+  const withSeal = { ...view, level, isSealed: fields.flag('isSealed') };
+  return fields.hasMore ? { ...withSeal, spreadMs: fields.count('spreadMs') } : withSeal;
 };
 
 const ends: readonly SessionEnd[] = ['closed', 'expired', 'superseded', 'unknown'];

@@ -3,6 +3,7 @@ import {
   abandonLevel,
   commandTuple,
   firstLevel,
+  manySessionsLevel,
   type OperatorAction,
   parseCommand,
   type Sequence,
@@ -12,7 +13,7 @@ import {
   type UnguardedCommand,
   withoutGuard,
 } from '../commands/index.ts';
-import type { AdminRequest, Failure, Gateway, SessionListener } from '../gateway/index.ts';
+import type { AdminRequest, Failure, Gateway, OpenRequest, SessionListener } from '../gateway/index.ts';
 import type { Runtime } from '../node/index.ts';
 import type { Clock, Timer } from '../platform/index.ts';
 import {
@@ -25,10 +26,11 @@ import {
   serverTuple,
 } from '../protocol/index.ts';
 import type { ClientChannel, Value } from '../transport/index.ts';
+import type { ClientLoad } from './client-load.ts';
 import type { ClientPermissions } from './client-permissions.ts';
 import { ClientQueries } from './client-queries.ts';
 import { DeniedRequests, limitExceeded } from './denied-requests.ts';
-import { HeartbeatThrottle } from './heartbeat-throttle.ts';
+import type { HeartbeatBatcher } from './heartbeat-batcher.ts';
 import { VisibleQueries } from './visible-queries.ts';
 
 export type ServingNode = Gateway &
@@ -52,6 +54,9 @@ export interface ClientStreamDeps {
   readonly clock: Clock;
   readonly channel: ClientChannel;
   readonly permissions: ClientPermissions;
+  /** These two are shared by all streams of the node. */
+  readonly heartbeats: Pick<HeartbeatBatcher, 'beat'>;
+  readonly load: Pick<ClientLoad, 'retryAfterMs'>;
   /** The highest feature level that the client knows. At the first, it does not know the answers about permissions. */
   readonly levelMax: number;
   /** Closes the stream because of a protocol error, and logs why. */
@@ -82,7 +87,6 @@ interface AttachedSession {
   session: SessionId | undefined;
   readonly listener: SessionListener;
   readonly open: Set<Sequence>;
-  readonly beats: HeartbeatThrottle;
 }
 
 /**
@@ -134,15 +138,18 @@ export class ClientStream {
     const { node } = this.#deps;
     for (const timer of this.#timers) timer.cancel();
     for (const { nonce, listener } of this.#openings.values()) node.forgetOpening(nonce, listener);
-    for (const [session, member] of this.#sessions) {
-      member.beats.close();
-      node.detach(session, member.listener);
-    }
+    for (const [session, member] of this.#sessions) node.detach(session, member.listener);
     this.#sessions.clear();
   }
 
   sendView(view: ClusterView): void {
-    this.#send({ kind: 'cluster', view: this.#deps.levelMax < abandonLevel ? { ...view, level: undefined } : view });
+    const level = this.#deps.levelMax < abandonLevel ? undefined : view.level;
+    this.#send({ kind: 'cluster', view: { ...view, level, spreadMs: this.#hint(view.spreadMs) } });
+  }
+
+  /** A client of an earlier release would end the stream at a message with a time. */
+  #hint(ms: number | undefined): number | undefined {
+    return this.#deps.levelMax < manySessionsLevel ? undefined : ms;
   }
 
   #carryOut(message: ClientMessage): void {
@@ -159,7 +166,8 @@ export class ClientStream {
       case 'forget':
         return this.#forget(message.session, message.sequence);
       case 'beat':
-        return this.#sessions.get(message.session)?.beats.beat(message.counter);
+        if (this.#sessions.has(message.session)) this.#deps.heartbeats.beat(message.session, message.counter);
+        return;
       case 'end':
       case 'abandon':
         if (this.#sessions.has(message.session)) node.end(message.session, message.kind === 'abandon');
@@ -207,7 +215,6 @@ export class ClientStream {
   }
 
   #open({ id, nonce, ttlMs, label }: ClientMessage & { readonly kind: 'open' }): void {
-    const { node } = this.#deps;
     const command = parseCommand(commandTuple({ kind: 'open', nonce, ttlMs, home: undefined, label }));
     if (command.kind === 'malformed') return this.#disconnect(command.reason);
     const known = this.#openings.size + this.#attaching.size + this.#sessions.size;
@@ -216,8 +223,17 @@ export class ClientStream {
       return this.#fail(id, { code: 'OVERLOADED', text });
     }
     const member = this.#member(false);
+    if (this.#openings.has(id)) return this.#disconnect('it opens two sessions with the same id');
     this.#openings.set(id, { nonce, listener: member.listener });
-    node.open({ nonce, ttlMs, label, isHome: false }, member.listener, (outcome) => {
+    this.#openWhenFree(id, { nonce, ttlMs, label, isHome: false }, member);
+  }
+
+  /** Sessions that exist come before new ones. The request waits here, because a refusal would fail the client's calls. */
+  #openWhenFree(id: number, request: OpenRequest, member: AttachedSession): void {
+    const { node, load } = this.#deps;
+    const { retryAfterMs } = load;
+    if (retryAfterMs !== undefined) return this.#after(retryAfterMs, () => this.#openWhenFree(id, request, member));
+    node.open(request, member.listener, (outcome) => {
       this.#openings.delete(id);
       if (!outcome.ok) return this.#fail(id, outcome.failure);
       if (this.#isClosed) return node.detach(outcome.session, member.listener);
@@ -241,7 +257,7 @@ export class ClientStream {
    * that the table is current.
    */
   #tryAttach(session: SessionId, nonce: string, isCurrent: boolean): void {
-    const { node, clock } = this.#deps;
+    const { node } = this.#deps;
     const member = this.#member(true);
     const end = node.attach(session, nonce, member.listener);
     if (end === undefined || isCurrent) {
@@ -255,12 +271,17 @@ export class ClientStream {
     node.query({ kind: 'inspect', name: 'barrier', consistency: 'linearizable' }, (outcome) => {
       if (this.#isClosed) return;
       if (outcome.ok) return this.#tryAttach(session, nonce, true);
-      const timer = clock.after(barrierRetryMs, () => {
-        this.#timers.delete(timer);
-        this.#tryAttach(session, nonce, false);
-      });
-      this.#timers.add(timer);
+      this.#after(barrierRetryMs, () => this.#tryAttach(session, nonce, false));
     });
+  }
+
+  /** Calls `run` later, unless the stream ends before. */
+  #after(ms: number, run: () => void): void {
+    const timer = this.#deps.clock.after(ms, () => {
+      this.#timers.delete(timer);
+      run();
+    });
+    this.#timers.add(timer);
   }
 
   #submit(request: SessionRequest): void {
@@ -272,7 +293,9 @@ export class ClientStream {
       const isLocal = member.isOlder && answeredLocally.has(withoutGuard(request).kind);
       const answer = isLocal ? this.#deps.node.finalAnswerTo(request) : undefined;
       if (answer !== undefined) return this.#answered(session, sequence, answer);
-      if (!this.#hasRoomFor(request)) return this.#send({ kind: 'later', session, sequence });
+      if (!this.#hasRoomFor(request)) {
+        return this.#send({ kind: 'later', session, sequence, retryAfterMs: this.#hint(this.#deps.load.retryAfterMs) });
+      }
       member.open.add(sequence);
       this.#requests += 1;
     }
@@ -280,16 +303,17 @@ export class ClientStream {
   }
 
   /**
-   * Releases and cancels are accepted beyond the limit for acquires: waiting acquires that fill the node may wait for
-   * just that release.
+   * Releases and cancels are accepted beyond the limit for acquires, and by an overloaded node: waiting acquires that fill
+   * the node may wait for just that release.
    */
   #hasRoomFor(request: SessionRequest): boolean {
     const { session, sequence } = request;
     if (!waiting.has(withoutGuard(request).kind)) return this.#requests < 2 * limits.requests;
-    const { node } = this.#deps;
+    const { node, load } = this.#deps;
+    const isFree = node.hasRoom && load.retryAfterMs === undefined;
     // The table may have the request from another node. It may hold the locks that others here wait for, so it must not
     // be refused.
-    return this.#requests < limits.requests && (node.hasRoom || node.isKnown(session, sequence));
+    return this.#requests < limits.requests && (isFree || node.isKnown(session, sequence));
   }
 
   #forget(session: SessionId, sequence: Sequence): void {
@@ -313,14 +337,10 @@ export class ClientStream {
   }
 
   #member(isOlder: boolean): AttachedSession {
-    const { node, clock } = this.#deps;
     const member: AttachedSession = {
       isOlder,
       session: undefined,
       open: new Set(),
-      beats: new HeartbeatThrottle(clock, (counter) => {
-        if (member.session !== undefined) node.beat(member.session, counter);
-      }),
       listener: {
         answered: (sequence, answer) => {
           if (answer.kind !== 'queued' && member.open.delete(sequence)) this.#requests -= 1;
@@ -375,7 +395,6 @@ export class ClientStream {
     }
     this.#sessions.delete(session);
     this.#requests -= member.open.size;
-    member.beats.close();
     this.#send({ kind: 'ended', session, end, by });
   }
 

@@ -12,8 +12,10 @@ import type {
   Refused,
   ServerHello,
 } from '../transport/index.ts';
+import { ClientLoad } from './client-load.ts';
 import { ClientPermissions } from './client-permissions.ts';
 import { ClientStream, type ServingNode } from './client-stream.ts';
+import { HeartbeatBatcher } from './heartbeat-batcher.ts';
 
 export interface LockServiceOptions {
   readonly clock: Clock;
@@ -22,6 +24,8 @@ export interface LockServiceOptions {
   readonly access?: AccessControl | undefined;
   /** Returns the node. It is called at each use, because the node is created after the service. */
   readonly node: () => ServingNode | undefined;
+  /** See `ClientLoad`. Simulations lower it. */
+  readonly turnFramesMax?: number | undefined;
 }
 
 /** How often protocol errors are logged at most, in milliseconds. */
@@ -34,6 +38,8 @@ const denialsMax = 1_000;
 export class LockService implements ClientAcceptor {
   readonly #options: LockServiceOptions;
   readonly #access: AccessControl;
+  readonly #load: ClientLoad;
+  readonly #heartbeats: HeartbeatBatcher;
   readonly #streams = new Map<ClientStream, ClientChannel>();
   /** Clients that connected before this node belonged to a cluster. They do not know the cluster id. */
   readonly #early = new Set<ClientChannel>();
@@ -50,6 +56,10 @@ export class LockService implements ClientAcceptor {
   constructor(options: LockServiceOptions) {
     this.#options = options;
     this.#access = options.access ?? new AccessControl(undefined);
+    this.#load = new ClientLoad(options.clock, options.turnFramesMax);
+    this.#heartbeats = new HeartbeatBatcher(options.clock, (session, counter) =>
+      options.node()?.beat(session, counter),
+    );
   }
 
   accept(
@@ -88,6 +98,7 @@ export class LockService implements ClientAcceptor {
     const node = this.#options.node();
     if (!this.#isClosed && node !== undefined && this.#streams.size > 0) this.#broadcastView(node);
     this.#isClosed = true;
+    this.#heartbeats.close();
     this.#stopWatching();
     for (const channel of [...this.#streams.values()]) channel.close();
   }
@@ -100,16 +111,21 @@ export class LockService implements ClientAcceptor {
       channel,
       clock: this.#options.clock,
       permissions: new ClientPermissions({ access, credentials: proof ?? {}, denied }),
+      heartbeats: this.#heartbeats,
+      load: this.#load,
       levelMax: levels?.max ?? firstLevel,
       disconnect: (why) => this.#disconnect(channel, why),
     });
     this.#streams.set(stream, channel);
     this.#options.clock.soon(() => {
-      if (this.#streams.has(stream) && !this.#broadcastView(node)) stream.sendView(viewOf(node));
+      if (this.#streams.has(stream) && !this.#broadcastView(node)) stream.sendView(this.#viewOf(node));
     });
     this.#endWatch ??= node.watchStatus(() => this.#checkStatus(node));
     return {
-      receive: (body) => stream.receive(body),
+      receive: (body) => {
+        this.#load.received();
+        stream.receive(body);
+      },
       drained: () => stream.drained(),
       closed: () => {
         this.#streams.delete(stream);
@@ -148,12 +164,28 @@ export class LockService implements ClientAcceptor {
 
   /** Sends the view to all clients if it has changed. Returns false if it has not. */
   #broadcastView(node: ServingNode): boolean {
-    const view = viewOf(node);
+    const view = this.#viewOf(node);
     const viewJson = JSON.stringify(view);
     if (viewJson === this.#lastViewJson) return false;
     this.#lastViewJson = viewJson;
     for (const stream of this.#streams.keys()) stream.sendView(view);
     return true;
+  }
+
+  #viewOf(node: ServingNode): ClusterView {
+    const { nodeId, role, leader, members } = node.status();
+    this.#load.count(this.#streams.size);
+    return {
+      nodeId,
+      role,
+      leader,
+      isReady: node.isReady,
+      isDiskLow: node.isDiskLow,
+      members: members.map(({ id, address }) => ({ id, address })),
+      level: node.level,
+      isSealed: node.isSealed,
+      spreadMs: this.#load.spreadMs,
+    };
   }
 
   #logDenial(text: string, kind: string): void {
@@ -196,17 +228,3 @@ const refusalOf = (hello: ClientHello, status: NodeStatus): Refused | undefined 
 
 const withReason = (text: string, reason: string | undefined): string =>
   reason === undefined ? text : `${text}: ${reason}`;
-
-const viewOf = (node: ServingNode): ClusterView => {
-  const { nodeId, role, leader, members } = node.status();
-  return {
-    nodeId,
-    role,
-    leader,
-    isReady: node.isReady,
-    isDiskLow: node.isDiskLow,
-    members: members.map(({ id, address }) => ({ id, address })),
-    level: node.level,
-    isSealed: node.isSealed,
-  };
-};

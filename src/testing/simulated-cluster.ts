@@ -101,6 +101,8 @@ export class SimulatedCluster {
   readonly levelsOf: Map<string, LevelRange> = new Map();
   /** How long a blank node waits before it forms a cluster alone, in milliseconds. */
   foundsAfterMs = 0;
+  /** With more frames of clients at a time, nodes that start count as overloaded. Default: that of real nodes. */
+  turnFramesMax: number | undefined;
   /** Whether a new cluster begins with a token that follows from the time. */
   hasTimedTokens = false;
   /** Nodes that start record these founders, and their cluster admits members by itself. */
@@ -183,7 +185,7 @@ export class SimulatedCluster {
       },
       observer: this.observerOf(nodeId),
     });
-    const service = new LockService({ clock, logger, node: () => runtime });
+    const service = new LockService({ clock, logger, node: () => runtime, turnFramesMax: this.turnFramesMax });
     const process: SimulatedProcess = {
       nodeId,
       address,

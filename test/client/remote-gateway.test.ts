@@ -191,6 +191,33 @@ it('a client sends a heartbeat at once, because the event loop may be blocked be
   expect(frames).toEqual([[['beat', 7, 1]]]);
 });
 
+it('a client sends no heartbeat before its session is attached, and then the one that was due', () => {
+  const { gateway, sent, hear, accept, lose } = withSession();
+  const beats = () => sent.flatMap((message) => (message.kind === 'beat' ? [message.counter] : []));
+  lose();
+  gateway.beat(7, 1);
+  accept();
+  gateway.beat(7, 2);
+  const before = beats();
+
+  hear({ kind: 'attached', session: 7 });
+
+  expect([before, beats()]).toEqual([[], [2]]);
+});
+
+it('a client repeats a request within the time that an overloaded node names', () => {
+  const { gateway, sent, hear, pass } = withSession();
+  gateway.submit({ kind: 'acquire', session: 7, sequence: 1, mark: 0, name: 'x', mode: 'X', waits: true });
+  const requests = () => sent.filter(({ kind }) => kind === 'submit').length;
+
+  hear({ kind: 'later', session: 7, sequence: 1, retryAfterMs: 2_000 });
+  pass(990);
+  const early = requests();
+  pass(1_020);
+
+  expect([early, requests()]).toEqual([1, 2]);
+});
+
 it('a client sends no frame above the limit of the transport, however large its requests are', () => {
   const { gateway, frames, pass } = withSession();
   const name = (at: number): string => String(at).padEnd(512, 'x');

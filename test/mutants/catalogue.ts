@@ -37,6 +37,7 @@ import { networkMutants } from './cluster/network-mutants.ts';
 import { nodeMutants } from './cluster/node-mutants.ts';
 import { operatorMutants } from './cluster/operator-mutants.ts';
 import { raftMutants } from './cluster/raft-mutants.ts';
+import { spareLinkMutants } from './cluster/spare-link-mutants.ts';
 import { storageMutants } from './cluster/storage-mutants.ts';
 import { tableMutants } from './cluster/table-mutants.ts';
 import type { Mutant } from './mutant.ts';
@@ -69,6 +70,7 @@ export const catalogue: readonly Mutant[] = [
   ...sharedWorkMutants,
   ...networkMutants,
   ...endpointMutants,
+  ...spareLinkMutants,
   ...certificateMutants,
   ...addressMutants,
   ...admissionMutants,

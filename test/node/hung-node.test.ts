@@ -19,7 +19,8 @@ describe('a node that hangs', () => {
       });
     }
     cluster.time.until(() => holds.length === clientsCount, 10_000, 'all hold a lock');
-    cluster.time.advance(2_000);
+    // With so short a TTL, there is time for an election only right after a heartbeat.
+    cluster.time.advance(2_060);
 
     cluster.pause(leader);
     cluster.time.advance(20_000);

@@ -4,6 +4,7 @@ import type { Query, QueryOutcome } from '../../src/gateway/index.ts';
 import { type ClientMessage, clientTuple, messagesOf } from '../../src/protocol/index.ts';
 import { ClientPermissions } from '../../src/server/client-permissions.ts';
 import { ClientStream } from '../../src/server/client-stream.ts';
+import { HeartbeatBatcher } from '../../src/server/heartbeat-batcher.ts';
 import type { Value } from '../../src/transport/index.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
 import { bound } from '../node/client.ts';
@@ -23,31 +24,40 @@ export class StreamHarness {
   readonly questions: { readonly query: Query; readonly done: (outcome: QueryOutcome) => void }[] = [];
   /** False if the node is to report that it has too many requests. */
   hasRoom = true;
+  /** With a time, the node is overloaded. */
+  readonly load: { retryAfterMs: number | undefined } = { retryAfterMs: undefined };
   readonly sent: Value[] = [];
   /** False if the client reads too slowly. */
   isRead = true;
-  readonly stream: ClientStream = new ClientStream({
-    node: new Proxy(this.cluster.node, {
-      get: (node, key) => {
-        if (key === 'hasRoom') return this.hasRoom;
-        if (key !== 'query') return bound(node, key);
-        return (query: Query, done: (outcome: QueryOutcome) => void) => this.questions.push({ query, done });
+  readonly stream: ClientStream;
+
+  /** `levelMax`: the highest feature level that the client knows. */
+  constructor(levelMax: number = knownLevels.max) {
+    this.stream = new ClientStream({
+      node: new Proxy(this.cluster.node, {
+        get: (node, key) => {
+          if (key === 'hasRoom') return this.hasRoom;
+          if (key !== 'query') return bound(node, key);
+          return (query: Query, done: (outcome: QueryOutcome) => void) => this.questions.push({ query, done });
+        },
+      }),
+      clock: this.clock,
+      channel: {
+        send: (frame) => {
+          this.sent.push(...(messagesOf(frame) ?? []));
+          return this.isRead;
+        },
+        close: () => undefined,
       },
-    }),
-    clock: this.clock,
-    channel: {
-      send: (frame) => {
-        this.sent.push(...(messagesOf(frame) ?? []));
-        return this.isRead;
+      permissions: freely,
+      heartbeats: new HeartbeatBatcher(this.clock, (session, counter) => this.cluster.node.beat(session, counter)),
+      load: this.load,
+      levelMax,
+      disconnect: (why) => {
+        throw new Error(`expelled: ${why}`);
       },
-      close: () => undefined,
-    },
-    permissions: freely,
-    levelMax: knownLevels.max,
-    disconnect: (why) => {
-      throw new Error(`expelled: ${why}`);
-    },
-  });
+    });
+  }
 
   say(...messages: readonly ClientMessage[]): void {
     this.stream.receive(messages.map(clientTuple));

@@ -80,7 +80,7 @@ const sessionText = (session: number, labels: Labels): string => labels?.get(ses
 /** The labels of sessions, to show a person who did something. Without them, sessions appear by number. */
 type Labels = ReadonlyMap<number, string> | undefined;
 
-const labelsMax = 100_000;
+const labelsMax = 120_000;
 
 /** A client without the permission to see sessions starts with none. */
 async function currentLabels(client: HoldfastClient): Promise<Map<number, string>> {

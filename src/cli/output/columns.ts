@@ -8,7 +8,9 @@ export type Cell = string | { readonly text: string; readonly style: Style };
 /** Formats rows as aligned columns under a header. Control characters in cells are escaped. */
 export function columns(head: readonly string[], rows: readonly (readonly Cell[])[]): string {
   const lines = [head.map((text): Cell => ({ text, style: 'heading' })), ...rows];
-  const widths = head.map((_, at) => Math.max(...lines.map((line) => stringWidth(textOf(line[at])))));
+  const widths = head.map((_, at) =>
+    lines.reduce((widest, line) => Math.max(widest, stringWidth(textOf(line[at]))), 0),
+  );
   return lines.map((line) => lineOf(line, widths)).join('\n');
 }
 

@@ -55,6 +55,9 @@ const openBatchesMax = 1_024;
  */
 const batchNamesMax = 2_048;
 
+/** The most heartbeats in one message. After a stall, those of all sessions arrive at once. */
+const batchBeatsMax = 10_000;
+
 /** The options of a hold are at most as large as this many names. */
 const optionNames = 3;
 
@@ -107,7 +110,9 @@ export class Forwarder {
   }
 
   sendBeats(to: MemberId, beats: readonly SessionHeartbeat[]): void {
-    this.#send(to, false, ['beats', beats.map(beatTuple)]);
+    for (let from = 0; from < beats.length; from += batchBeatsMax) {
+      this.#send(to, false, ['beats', beats.slice(from, from + batchBeatsMax).map(beatTuple)]);
+    }
   }
 
   /** Only for a leader that announces the level of this message. */

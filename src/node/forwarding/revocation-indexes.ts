@@ -24,7 +24,7 @@ export class RevocationIndexes implements TableListener {
   loaded(): void {
     const { head, table } = this.#applier;
     this.#indexes.clear();
-    for (const { session } of table.views.sessions()) {
+    for (const session of table.views.sessionIds()) {
       if (table.views.mayBeUnaware(session)) this.#indexes.set(session, head.position.index);
     }
   }

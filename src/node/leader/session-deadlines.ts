@@ -10,7 +10,7 @@ interface SessionDeadlinesDeps extends Pick<DutyDeps, 'table' | 'clock' | 'elect
 }
 
 /** The most expiries that are under way at a time, so that many that are due after an outage are spread out. */
-const expiriesPerSweepMax = 64;
+const expiriesPerSweepMax = 512;
 
 interface Group {
   readonly beats: SessionHeartbeat[];
@@ -33,6 +33,8 @@ export class SessionDeadlines implements Duty {
   readonly #groups = new Set<Group>();
   #gathering: Group = { beats: [], handlers: [] };
   #sweptAt = 0;
+  /** No deadline is earlier, so that most sweeps need not look at them. */
+  #earliest = Number.POSITIVE_INFINITY;
 
   constructor(deps: SessionDeadlinesDeps) {
     this.#deps = deps;
@@ -44,7 +46,7 @@ export class SessionDeadlines implements Duty {
   }
 
   onEvent(event: TableEvent): void {
-    if (event.kind === 'session-opened') this.#deadlines.set(event.session, this.#deps.clock.now() + event.ttlMs);
+    if (event.kind === 'session-opened') this.#set(event.session, this.#deps.clock.now() + event.ttlMs);
     else if (event.kind === 'session-ended') {
       this.#deadlines.delete(event.session);
       this.#expiring.delete(event.session);
@@ -97,13 +99,22 @@ export class SessionDeadlines implements Duty {
     // This process was paused. Heartbeats that arrived meanwhile may not have been read yet, so all sessions get their
     // full TTL again.
     if (stoodStillMs > this.#deps.electionTimeoutMs / 2) return this.#extendAll(now);
+    if (now < this.#earliest) return;
     let room = expiriesPerSweepMax - this.#expiring.size;
+    let earliest = Number.POSITIVE_INFINITY;
     for (const [session, deadline] of this.#deadlines) {
       if (room <= 0) return;
+      earliest = Math.min(earliest, deadline);
       if (deadline > now || this.#expiring.has(session)) continue;
       room -= 1;
       this.#expire(session, now);
     }
+    this.#earliest = earliest;
+  }
+
+  #set(session: SessionId, deadline: number): void {
+    this.#deadlines.set(session, deadline);
+    this.#earliest = Math.min(this.#earliest, deadline);
   }
 
   #expire(session: SessionId, now: number): void {
@@ -118,10 +129,10 @@ export class SessionDeadlines implements Duty {
 
   #renew(session: SessionId, now: number): void {
     const known = this.#deps.table().views.session(session);
-    if (known !== undefined) this.#deadlines.set(session, now + known.ttlMs);
+    if (known !== undefined) this.#set(session, now + known.ttlMs);
   }
 
   #extendAll(now: number): void {
-    for (const { session, ttlMs } of this.#deps.table().views.sessions()) this.#deadlines.set(session, now + ttlMs);
+    for (const { session, ttlMs } of this.#deps.table().views.sessions()) this.#set(session, now + ttlMs);
   }
 }

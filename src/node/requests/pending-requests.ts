@@ -294,7 +294,7 @@ export class PendingRequests {
     if (this.#started !== undefined) yield this.#started.pending;
     for (const opening of this.#openings.values()) yield opening.pending;
     for (const attachment of this.#attached.values()) {
-      yield* attachment.open.values();
+      if (attachment.open.size > 0) yield* attachment.open.values();
       if (attachment.closeRequest !== undefined) yield attachment.closeRequest;
     }
   }

@@ -9,7 +9,7 @@ export const endpointMutants: readonly Mutant[] = [
     id: 'endpoint-dialled-once',
     guard: 'a client dials the endpoint of its link again, because it may lead to other nodes',
     in: 'Connection',
-    find: ' && this.#endpoints.leadsOnlyTo(endpoint, this.#link.view)',
+    find: ' && this.#endpoints.leadsOnlyTo(endpoint, link.view)',
     plant: '',
     killer: balancers,
   },

@@ -133,8 +133,8 @@ export const networkMutants: readonly Mutant[] = [
     id: 'network-any-node',
     guard: 'a client that takes any node stays with the one that it asked',
     in: 'Connection',
-    find: 'this.#options.requireLeader ? this.#endpoints.leaderOf(view) : undefined',
-    plant: 'this.#endpoints.leaderOf(view)',
+    find: 'options.requireLeader && !this.#endpoints.isFixed',
+    plant: '!this.#endpoints.isFixed',
     killer: { tests: ['test/client/remote-gateway.test.ts'] },
   },
   {

@@ -16,8 +16,8 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'known-has-no-room',
     guard: 'a request that is already in the table is answered even by a node that has no room',
     in: 'ClientStream',
-    find: '(node.hasRoom || node.isKnown(session, sequence))',
-    plant: 'node.hasRoom',
+    find: '(isFree || node.isKnown(session, sequence))',
+    plant: 'isFree',
     killer: { tests: ['test/node/clients.test.ts'] },
   },
   {

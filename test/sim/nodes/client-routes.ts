@@ -2,10 +2,20 @@ import type { Dial } from '../../../src/client/index.ts';
 import { type ClientRoute, type NodeClock, RandomStream } from '../../../src/testing/index.ts';
 import { balancerAddress, SimulatedBalancer } from '../balancer.ts';
 import { type Distance, distant, tlsSteps } from '../distance.ts';
+import type { CountedEvent } from '../invariant-checker.ts';
 import type { NodeSimulation } from './node-simulation.ts';
 
 /** The probability that a fault of this file applies to a client. */
 const clientChance = 0.7;
+
+/** The probability that nodes are easily overloaded in a run with pauses, after which many frames arrive at once. */
+const overloadChance = 0.5;
+
+const takeOvers: ReadonlyMap<string, CountedEvent> = new Map([
+  ['the spare link takes over: the other one has ended', 'spare links after a failure'],
+  ['the spare link takes over: the other one does not serve', 'spare links after silence'],
+  ['the spare link takes over: the other one is worse', 'moves to a better node'],
+]);
 
 /** Longer round trips would let the simulator's clients, which ping often, give up their links. */
 const roundTripMsMax = 400;
@@ -31,15 +41,38 @@ export class ClientRoutes {
     const isDistant = this.#stream.chance(clientChance) && faults.includes('distance');
     const distance = isDistant ? this.#drawDistance(client) : undefined;
     const through = (direct: Dial, clock: NodeClock): Dial => {
-      const dial = isBalanced ? this.#sharedBalancer().before(direct, clock) : direct;
+      const counted = this.#countingShedRequests(direct);
+      const dial = isBalanced ? this.#sharedBalancer().before(counted, clock) : counted;
       return distance === undefined ? dial : distant(dial, clock, distance);
     };
     return { endpoints: isBalanced ? [balancerAddress] : undefined, through };
   }
 
+  /** In some runs, two frames of clients at the same moment overload a node. */
+  drawOverload(): number | undefined {
+    const { seed, faults } = this.#simulation.conditions;
+    return new RandomStream(seed, 'overload').chance(overloadChance) && faults.includes('pauses') ? 1 : undefined;
+  }
+
+  logged(text: string): void {
+    const event = takeOvers.get(text);
+    if (event !== undefined) this.#simulation.count(event);
+  }
+
   /** The additional delay of a message between these hosts, in milliseconds. */
   delayMs(from: string, to: string): number {
     return (this.#roundTripsMs.get(from) ?? this.#roundTripsMs.get(to) ?? 0) / 2;
+  }
+
+  #countingShedRequests(dial: Dial): Dial {
+    return (options) => {
+      const receive: typeof options.handlers.receive = (frame) => {
+        const isShed = (cells: unknown): boolean => Array.isArray(cells) && cells[0] === 'later' && cells.length > 3;
+        if (Array.isArray(frame) && frame.some(isShed)) this.#simulation.count('shed requests');
+        options.handlers.receive(frame);
+      };
+      return dial({ ...options, handlers: { ...options.handlers, receive } });
+    };
   }
 
   #drawDistance(client: string): Distance {

@@ -43,6 +43,9 @@ export const expectedEvents: readonly CountedEvent[] = [
   ] as const),
   ...(['register writes', 'fenced writes', 'verifications'] as const),
   ...(['metadata', 'positions', 'full queues', 'bounded holds', 'delays'] as const),
+  'spare links after a failure',
+  'spare links after silence',
+  'moves to a better node',
   'balanced connections',
   'connections to nodes that are not ready',
   'connections that a balancer closed',
@@ -91,5 +94,7 @@ export const rareEvents: readonly CountedEvent[] = [
   'repeated packets',
   'broken streams',
   'paused threads',
+  'shed requests',
+  'heartbeats of clients after revocations',
   'revocations behind a blocked loop',
 ];

@@ -22,6 +22,8 @@ export interface AcknowledgingNode {
  * Earlier heartbeats are not restricted: their round may be answered before a new leader executes a revocation.
  */
 export class HeartbeatChecker {
+  /** The tokens of the holds whose revocation any node has executed. */
+  readonly revokedTokens = new Set<number>();
   readonly #checker: InvariantChecker;
   /** The latest revocation that any node has executed, by session. */
   readonly #revocations = new Map<SessionId, Revocation>();
@@ -34,6 +36,7 @@ export class HeartbeatChecker {
 
   /** A new cluster has its own log and session ids. */
   newCluster(): void {
+    this.revokedTokens.clear();
     this.#revocations.clear();
     this.#preceding.clear();
   }
@@ -44,6 +47,7 @@ export class HeartbeatChecker {
       // The holds of a session are lost before it ends, so its end is recorded last.
       const endsSession = event.kind === 'session-ended' && event.end !== 'unknown';
       if (endsSession || event.kind === 'lost') this.#revocations.set(event.session, { index, endsSession });
+      if (event.kind === 'lost' && event.by !== undefined) this.revokedTokens.add(event.token);
     }
   }
 

@@ -6,6 +6,7 @@ import type { Hello, Packet } from '../../../src/transport/index.ts';
 import { type CountedEvent, InvariantChecker } from '../invariant-checker.ts';
 import { Trace } from '../trace.ts';
 import { AddressChanges } from './address-changes.ts';
+import { checkClientHeartbeats } from './client-heartbeats.ts';
 import { ClientRoutes } from './client-routes.ts';
 import { DiskDamage } from './disk-damage.ts';
 import { ElectionChecker } from './election-checker.ts';
@@ -78,7 +79,7 @@ export class NodeSimulation {
   readonly #trace = new Trace();
   readonly #tableChecker: TableChecker;
   readonly #eventChecker: EventChecker;
-  readonly #heartbeatChecker: HeartbeatChecker;
+  readonly heartbeats: HeartbeatChecker;
   readonly #heartbeatObservers = new Map<string, HeartbeatObserver>();
   readonly #firstTokens: FirstTokenChecker;
   readonly #disk: RandomStream;
@@ -106,10 +107,10 @@ export class NodeSimulation {
     this.links = new LinkDelays(network, { seed, time: this.cluster.time, checker: this.checker });
     this.#eventChecker = new EventChecker(this.checker, (check) => this.check(check));
     const delays = new LockDelayChecker(this.checker, { now: () => this.cluster.time.now, rateMax: 1 + clockSpread });
-    this.#heartbeatChecker = new HeartbeatChecker(this.checker);
+    this.heartbeats = new HeartbeatChecker(this.checker);
     this.#tableChecker = new TableChecker(this.checker, this.lockChecker, {
       delays,
-      heartbeats: this.#heartbeatChecker,
+      heartbeats: this.heartbeats,
       firstTokens: this.#firstTokens,
     });
     this.oldCopies = new OldCopies(this.checker, {
@@ -299,10 +300,10 @@ export class NodeSimulation {
 
   #observeHeartbeats(nodeId: string, runtime: Runtime): void {
     const observer = new HeartbeatObserver(runtime, {
-      received: (beat) => this.#heartbeatChecker.received(beat),
+      received: (beat) => this.heartbeats.received(beat),
       acknowledged: (beat) => {
         const appliedIndex = this.observers.get(nodeId)?.appliedIndex ?? 0;
-        this.check(() => this.#heartbeatChecker.acknowledged(beat, { nodeId, appliedIndex }));
+        this.check(() => this.heartbeats.acknowledged(beat, { nodeId, appliedIndex }));
       },
     });
     this.#heartbeatObservers.set(nodeId, observer);
@@ -323,6 +324,7 @@ export class NodeSimulation {
     const route = this.#routes.draw(name);
     const { gateway, clock } = this.cluster.connect(name, rate, route);
     this.gateways.push(gateway);
+    checkClientHeartbeats(this, name, gateway);
     if (route.endpoints === undefined) this.directGateways.push(gateway);
     const worker = new Worker(this, mayUseThread(this, { name, gateway, clock, isHome: false, isAlive: () => true }));
     this.workers.set(name, worker);
@@ -333,9 +335,11 @@ export class NodeSimulation {
     const { cluster } = this;
     cluster.arrivals = (from, to, packet) => this.links.arrivalsOf(from, to, packet);
     cluster.linkMs = (from, to) => this.links.clientDelay() + this.#routes.delayMs(from, to);
+    cluster.turnFramesMax = this.#routes.drawOverload();
     cluster.logged = (_, text) => {
       this.#firstTokens.logged(text);
       this.leadership.logged(text);
+      this.#routes.logged(text);
     };
     cluster.writeMs = (nodeId) => {
       this.diskDamage.copyIfBlank(nodeId);

@@ -1,0 +1,119 @@
+import { type Clock, jittered, type Random, type Timer } from '../platform/index.ts';
+import type { ClusterView } from '../protocol/index.ts';
+import type { Link } from './link.ts';
+import type { Placement } from './placement.ts';
+
+export interface SpareLinkDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly pingIntervalMs: number;
+  readonly placement: Placement;
+  /** The link in use, while it serves and this client may choose among the nodes. */
+  readonly serving: () => Link | undefined;
+  /** False while a move would fail a call. */
+  readonly mayMove: () => boolean;
+  /** Endpoints that may lead to any node. */
+  readonly balancers: () => readonly string[];
+  /** Dials the endpoint, unless another one is being dialled. A link that can serve comes back through `keep`. */
+  readonly dial: (endpoint: string) => void;
+}
+
+/**
+ * A second link, to another node, that is ready when the first one fails. Without it, all clients of a failed node would
+ * connect at the same time, and thousands cannot do that before their locks are lost. It is also how a client moves to a
+ * better node.
+ *
+ * A spare link has never carried a session. So a node treats it like a new one: it attaches each session, and repeats its
+ * revocations, before it passes on a heartbeat. A link that has served is never kept as the spare, because the revocations
+ * that arrive on it meanwhile would be dropped.
+ */
+export class SpareLink {
+  readonly #deps: SpareLinkDeps;
+  #link: Link | undefined;
+  /** Runs until the next review, from the first time that a node serves. */
+  #timer: Timer | undefined;
+  #isHurried = false;
+
+  constructor(deps: SpareLinkDeps) {
+    this.#deps = deps;
+  }
+
+  get link(): Link | undefined {
+    return this.#link;
+  }
+
+  /** Call it when a node serves, when its view has changed, and when the client has become busy. */
+  consider(): void {
+    const view = this.#deps.serving()?.view;
+    if (view === undefined || this.#isHurried) return;
+    this.#isHurried = this.#deps.placement.wantsLeader(view) && this.#destination(view) !== undefined;
+    if (this.#isHurried) this.#reviewAfter(0, view);
+    else if (this.#timer === undefined) this.#reviewAfter(this.#deps.pingIntervalMs, view);
+  }
+
+  /** Makes this link the spare one, in place of a former one. */
+  keep(link: Link): void {
+    this.drop();
+    this.#link = link;
+    link.isSpare = true;
+    if (this.isBetter) link.ping();
+  }
+
+  /** Whether the client should move to the spare link, although the one in use serves. */
+  get isBetter(): boolean {
+    const view = this.#deps.serving()?.view;
+    const destination = view && this.#destination(view);
+    return destination !== undefined && destination.id === this.#link?.view?.nodeId;
+  }
+
+  /** Gives the link away, so that it can serve. */
+  take(): Link | undefined {
+    const link = this.#link;
+    this.#link = undefined;
+    if (link !== undefined) link.isSpare = false;
+    return link;
+  }
+
+  drop(): void {
+    this.take()?.close();
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+    this.drop();
+  }
+
+  /** Each client chooses its own moment within the time that the node asks for, so that the nodes get connections slowly. */
+  #reviewAfter(ms: number, { spreadMs = 0 }: ClusterView): void {
+    const { clock, random } = this.#deps;
+    this.#timer?.cancel();
+    this.#timer = clock.after(ms + jittered(random, spreadMs, 0), () => {
+      this.#timer = undefined;
+      this.#isHurried = false;
+      this.#review();
+    });
+  }
+
+  #review(): void {
+    const { serving, placement, balancers, dial, pingIntervalMs } = this.#deps;
+    const link = serving();
+    const view = link?.view;
+    if (link === undefined || view === undefined) return;
+    this.#reviewAfter(pingIntervalMs, view);
+    // The node may have been overloaded when its round trip was measured.
+    if (placement.isDistant(view.nodeId) && !placement.wantsLeader(view)) link.ping();
+    if (this.#link?.view?.isReady === false) {
+      placement.failed(this.#link.endpoint);
+      this.drop();
+    }
+    // The client moves when the answer arrives: the node may have failed without a sign.
+    if (this.isBetter) return this.#link?.ping();
+    const destination = this.#destination(view)?.address;
+    const endpoint = destination ?? (this.#link === undefined ? placement.spareEndpoint(view, balancers()) : undefined);
+    if (endpoint !== undefined) dial(endpoint);
+  }
+
+  #destination(view: ClusterView): ClusterView['members'][number] | undefined {
+    return this.#deps.mayMove() ? this.#deps.placement.destination(view) : undefined;
+  }
+}

@@ -1,0 +1,59 @@
+import type { Clock } from '../platform/index.ts';
+
+/** With more frames of clients in one turn of its event loop, a node is about a tenth of a second behind. */
+const defaultTurnFramesMax = 1_000;
+
+/** How long an overloaded node sheds new work, and when that may be tried again, in milliseconds. */
+const sheddingMs = 250;
+const retryAfterMs = 500;
+
+/** The time for each of its clients over which a node spreads the connections that can wait, in milliseconds. */
+const spreadMsPerClient = 5;
+
+const clientsMin = 4;
+
+/**
+ * What the clients of a node cost it, and what it asks of them. It counts frames and not time, so that an application that
+ * blocks the event loop of its node is not mistaken for too many clients.
+ */
+export class ClientLoad {
+  readonly #clock: Clock;
+  readonly #turnFramesMax: number;
+  #turnFrames = 0;
+  #shedsUntil: number | undefined;
+  /** A power of two that is at least the number of clients. It changes rarely, because all of them are told. */
+  #clientsMax = clientsMin;
+
+  constructor(clock: Clock, turnFramesMax: number = defaultTurnFramesMax) {
+    this.#clock = clock;
+    this.#turnFramesMax = turnFramesMax;
+  }
+
+  /** See `ClusterView`. */
+  get spreadMs(): number {
+    return this.#clientsMax * spreadMsPerClient;
+  }
+
+  /** While the node is overloaded: after how many milliseconds new sessions and acquires may be tried again. */
+  get retryAfterMs(): number | undefined {
+    if (this.#shedsUntil !== undefined && this.#clock.now() >= this.#shedsUntil) this.#shedsUntil = undefined;
+    return this.#shedsUntil === undefined ? undefined : retryAfterMs;
+  }
+
+  /** The node has so many clients now. */
+  count(clients: number): void {
+    while (clients > this.#clientsMax) this.#clientsMax *= 2;
+    while (this.#clientsMax > clientsMin && clients < this.#clientsMax / 4) this.#clientsMax /= 2;
+  }
+
+  /** A frame of a client has arrived. */
+  received(): void {
+    this.#turnFrames += 1;
+    if (this.#turnFrames === 1) this.#clock.soon(this.#turnEnded);
+    else if (this.#turnFrames > this.#turnFramesMax) this.#shedsUntil = this.#clock.now() + sheddingMs;
+  }
+
+  readonly #turnEnded = (): void => {
+    this.#turnFrames = 0;
+  };
+}

@@ -1,0 +1,235 @@
+import { describe, expect, it } from 'vitest';
+import type { Dial } from '../../src/client/index.ts';
+import { SessionPool } from '../../src/session/session-pool.ts';
+import type { ClientRoute, SimulatedCluster } from '../../src/testing/index.ts';
+import { openOn, readyCluster, three } from '../node/client.ts';
+import { ask, holdsOf, plain, ttlMs } from '../node/pools.ts';
+
+/** A client with default settings that holds a lock, and what it has dialled and sent. */
+function clientAt(cluster: SimulatedCluster, name: string, route: ClientRoute = {}) {
+  const dials: { readonly endpoint: string; readonly at: number; isOpen: boolean; readonly sent: unknown[] }[] = [];
+  const through =
+    (dial: Dial): Dial =>
+    (options) => {
+      const record = { endpoint: options.endpoint, at: cluster.time.now, isOpen: true, sent: [] as unknown[] };
+      dials.push(record);
+      const closed: typeof options.handlers.closed = (reason) => {
+        record.isOpen = false;
+        options.handlers.closed(reason);
+      };
+      const channel = dial({ ...options, handlers: { ...options.handlers, closed } });
+      const send: typeof channel.send = (frame) => {
+        record.sent.push(...(frame as unknown[][]).map(([kind]) => kind));
+        return channel.send(frame);
+      };
+      return { ...channel, send };
+    };
+  const { gateway, clock } = cluster.connect(name, 1, { pingIntervalMs: ttlMs / 10, ...route, through });
+  const pool = new SessionPool({ gateway, clock, random: cluster.random, ttlMs, label: name, isHome: false });
+  const holds = ask(pool, [plain(name)]);
+  const open = () => dials.filter(({ isOpen }) => isOpen).map(({ endpoint }) => endpoint.replace(':7400', ''));
+  const node = () => gateway.server?.nodeId ?? '';
+  return { gateway, pool, holds, dials, open, node, spare: () => open().find((id) => id !== node()) ?? '' };
+}
+
+type Client = ReturnType<typeof clientAt>;
+
+function fleetAt(cluster: SimulatedCluster, size: number, route?: ClientRoute): readonly Client[] {
+  const clients = Array.from({ length: size }, (_, at) => clientAt(cluster, `client-${at}`, route));
+  cluster.time.advance(4_000);
+  return clients;
+}
+
+const countsAt = (clients: readonly Client[], nodeIds = three): readonly number[] =>
+  nodeIds.map((id) => clients.filter(({ node }) => node() === id).length);
+
+const holders = (clients: readonly Client[]): number => clients.filter(({ holds }) => holds[0]?.isHeld).length;
+
+const dialsOf = (clients: readonly Client[]) => clients.flatMap(({ dials }) => dials);
+
+/** A client that a follower serves. */
+function clientOfFollower(cluster: SimulatedCluster): Client {
+  const client = fleetAt(cluster, 8).find(({ node }) => node() !== cluster.leader());
+  if (client === undefined) throw new Error('all clients are at the leader');
+  return client;
+}
+
+function makePairs(cluster: SimulatedCluster, { pool }: Client, count: number): void {
+  for (let at = 0; at < count; at += 1) holdsOf(cluster, pool, [plain('busy')])[0]?.release(() => undefined);
+}
+
+describe('many idle clients', () => {
+  it('spread over the nodes with two connections each, and stay there', () => {
+    const { cluster } = readyCluster();
+    const clients = fleetAt(cluster, 60);
+
+    cluster.time.advance(25_000);
+
+    expect(Math.min(...countsAt(clients))).toBeGreaterThanOrEqual(12);
+    expect(clients.map(({ open }) => new Set(open()).size)).toEqual(clients.map(() => 2));
+    expect(dialsOf(clients)).toHaveLength(120);
+  });
+
+  it('reach all members, an observer too, from one endpoint', () => {
+    const { cluster, leader } = readyCluster();
+    cluster.join('d');
+    cluster.time.advance(1_000);
+    cluster.runtime(leader).administer({ kind: 'add', nodeIds: ['d'], role: 'observer' }, () => undefined);
+    cluster.time.until(() => cluster.runtime('d').isReady, 20_000, 'the observer serves');
+    const clients = fleetAt(cluster, 60, { endpoints: ['a:7400'] });
+
+    cluster.time.advance(15_000);
+
+    expect(Math.min(...countsAt(clients, [...three, 'd']))).toBeGreaterThanOrEqual(8);
+    expect(holders(clients)).toBe(60);
+  });
+
+  it('do not choose a distant node', () => {
+    const { cluster, followers } = readyCluster();
+    cluster.linkMs = (from, to, packet) => (packet === undefined && [from, to].includes(followers[0]) ? 100 : 1);
+    const clients = fleetAt(cluster, 20);
+
+    cluster.time.advance(20_000);
+    const dialled = dialsOf(clients).length;
+    cluster.time.advance(20_000);
+
+    expect(countsAt(clients, [followers[0]])).toEqual([0]);
+    expect(dialsOf(clients)).toHaveLength(dialled);
+  });
+
+  it.each(['kill', 'pause'] as const)('keep their locks without a new connection after a %s of the leader', (fault) => {
+    const { cluster, leader } = readyCluster();
+    const clients = fleetAt(cluster, 30);
+    const opened = new Map(clients.map((client) => [client, [...client.dials]]));
+
+    cluster[fault](leader);
+    cluster.time.advance(9_500);
+
+    expect([holders(clients), ...countsAt(clients, [leader])]).toEqual([30, 0]);
+    const later = clients.flatMap((client) => client.dials.filter((dial) => !opened.get(client)?.includes(dial)));
+    expect(later.filter(({ sent }) => sent.includes('attach'))).toEqual([]);
+  });
+
+  it('return to a node that was restarted', () => {
+    const { cluster, followers } = readyCluster();
+    const clients = fleetAt(cluster, 30);
+    const before = countsAt(clients);
+
+    cluster.kill(followers[0]);
+    cluster.time.advance(3_000);
+    cluster.start(followers[0]);
+    cluster.time.advance(20_000);
+
+    expect([holders(clients), countsAt(clients)]).toEqual([30, before]);
+  });
+
+  it('replace their spare links over a time that grows with their number', () => {
+    const { cluster, followers } = readyCluster();
+    const clients = fleetAt(cluster, 400);
+    const killedAt = cluster.time.now;
+
+    cluster.kill(followers[0]);
+    cluster.time.advance(1_000);
+
+    // Two thirds of them have lost one of their links.
+    expect(dialsOf(clients).filter(({ at }) => at >= killedAt).length).toBeLessThan(160);
+  });
+
+  it('cost the leader a number of rounds that does not grow with theirs', () => {
+    const { cluster } = readyCluster();
+    for (let at = 0; at < 200; at += 1) cluster.time.at(10 * at, () => clientAt(cluster, `client-${at}`));
+    cluster.time.advance(4_000);
+    let batches = 0;
+    cluster.leaving = (_from, _to, packet) => {
+      if (packet.kind === 'forward' && Array.isArray(packet.body) && packet.body[0] === 'beats') batches += 1;
+    };
+
+    cluster.time.advance(2_000);
+
+    expect(batches).toBeGreaterThan(40);
+    expect(batches).toBeLessThanOrEqual(2 * 41);
+  });
+});
+
+describe('a client', () => {
+  it('with a session sends only heartbeats, and nothing of the session on its spare link', () => {
+    const { cluster } = readyCluster();
+    const client = clientOfFollower(cluster);
+
+    cluster.time.advance(20_000);
+
+    expect(client.dials.map(({ sent }) => [...new Set(sent)])).toEqual([
+      ['query', 'open', 'submit', 'beat'],
+      ['query'],
+    ]);
+  });
+
+  it('moves to the leader while it is busy, and returns afterwards', () => {
+    const { cluster, leader } = readyCluster();
+    const client = clientOfFollower(cluster);
+    const home = client.node();
+
+    makePairs(cluster, client, 22);
+    const whileBusy = client.node();
+    cluster.time.advance(65_000);
+
+    expect([whileBusy, client.node(), client.holds[0]?.isHeld]).toEqual([leader, home, true]);
+  });
+
+  it('does not move while a request of an administrator is open', () => {
+    const { cluster } = readyCluster();
+    const client = clientOfFollower(cluster);
+    const [home, outcomes] = [client.node(), [] as unknown[]];
+    client.gateway.administer({ kind: 'add', nodeIds: ['d'], role: 'voter' }, (end) => outcomes.push(end));
+
+    makePairs(cluster, client, 22);
+
+    expect([client.node(), outcomes]).toEqual([home, []]);
+  });
+
+  it('does not leave a node that knows no leader for a spare link that has gone silent', () => {
+    const { cluster, leader } = readyCluster();
+    const client = fleetAt(cluster, 12).find(({ spare }) => spare() === leader);
+    const home = client?.node();
+    for (const id of three) cluster.isolate(id);
+    cluster.pause(leader);
+
+    cluster.time.advance(4_500);
+
+    expect([home === leader, client?.node()]).toEqual([false, home]);
+  });
+
+  it('has no heartbeat acknowledged by a node without a quorum, on either link', () => {
+    const { cluster } = readyCluster();
+    const client = clientOfFollower(cluster);
+
+    for (const id of three) cluster.isolate(id);
+    cluster.time.advance(5_000);
+
+    expect(client.pool.heartbeatAgeMs).toBeGreaterThanOrEqual(5_000);
+  });
+
+  it('learns on its spare link of a revocation that it has missed, before a heartbeat counts there', () => {
+    const { cluster, leader } = readyCluster();
+    const client = clientOfFollower(cluster);
+    const [hold] = client.holds;
+    const [name, token, spare] = [hold?.name ?? '', hold?.token ?? 0, client.spare()];
+    cluster.cut(name, client.node());
+    openOn(cluster, leader, 1).order({ kind: 'force-release', name, token, actor: 'ann', reason: 'it hangs' });
+
+    cluster.time.until(() => client.node() === spare, 6_000, 'the spare link serves');
+    cluster.time.until(() => (client.pool.heartbeatAgeMs ?? ttlMs) < 1_500, 2_000, 'a heartbeat counts');
+
+    expect(hold?.isHeld).toBe(false);
+  });
+
+  it('never uses a link again that has served, because it has not listened there meanwhile', () => {
+    const { cluster } = readyCluster();
+    const client = clientOfFollower(cluster);
+
+    makePairs(cluster, client, 22);
+
+    const served = client.dials.filter(({ sent }) => sent.includes('submit'));
+    expect(served.map(({ isOpen }) => isOpen)).toEqual([false, true]);
+  });
+});
