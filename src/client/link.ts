@@ -46,7 +46,7 @@ export interface LinkEvents {
   closed(link: Link, failure: LinkFailure): void;
 }
 
-export interface LinkOptions extends Pick<ConnectOptions, 'probed' | 'reached'> {
+export interface LinkOptions {
   /** `host:port`. */
   readonly endpoint: string;
   readonly hello: ClientHello;
@@ -131,8 +131,6 @@ export class Link {
       token: options.token,
       dialTimeoutMs: options.dialTimeoutMs,
       attempt: options.attempt,
-      probed: options.probed,
-      reached: options.reached,
       opened: ({ clusterId, levels }) => {
         this.#levels = levels;
         this.#ping = { id: statusId, sentAt: this.#clock.now() };

@@ -5,7 +5,6 @@
 
 export { type ConnectOptions, connectClient } from './clients/connect-client.ts';
 export { LocalServer } from './clients/local-server.ts';
-export type { ReachedAddress } from './dial/reach.ts';
 export { TransportError } from './errors.ts';
 export { GrpcTransport } from './grpc-transport.ts';
 export { sourcesIn } from './tls/certificate-sources.ts';

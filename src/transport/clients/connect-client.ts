@@ -32,10 +32,6 @@ export interface ConnectOptions {
   readonly progressed?: (() => void) | undefined;
   /** Counts the attempts at this endpoint. If its name has several addresses, each attempt begins with another one. */
   readonly attempt?: number | undefined;
-  /** Never called, because the stream uses the connection of its probe. */
-  readonly probed?: ((reached: ReachedAddress) => void) | undefined;
-  /** Ignored for the same reason. */
-  readonly reached?: ReachedAddress | undefined;
   readonly limits?: Partial<TransportLimits> | undefined;
   /** The node has accepted the stream. Messages that were sent earlier are transmitted at this point. */
   readonly opened?: ((hello: ServerHello) => void) | undefined;
