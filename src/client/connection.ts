@@ -260,12 +260,12 @@ export class Connection {
     this.#dial(endpoint);
   }
 
-  /** The spare link takes over when it answers. Its node may have failed as well, without a sign. */
+  /** The spare link takes over when its node confirms that it can serve. It may have failed as well, without a sign. */
   #checkSpare(): void {
     const spare = this.#spare.link;
     if (spare === undefined) return;
     if (!this.#canServe(spare.view)) this.succession.failed(spare.endpoint, noLeader, true);
-    else if (!spare.isAwaitingAnswer) spare.ping();
+    spare.confirm();
   }
 
   #searchLater(): void {
@@ -290,6 +290,7 @@ export class Connection {
         if (link === this.#link) this.#events.received(message);
       },
       answered: (link, roundTripMs) => this.#answered(link, roundTripMs),
+      confirmed: (link) => this.#confirmed(link),
       silent: (link, isLast) => this.#silent(link, isLast),
       closed: (link, failure) => this.#closed(link, failure),
     };
@@ -326,7 +327,7 @@ export class Connection {
       this.#endpoints.learn(view, link.endpoint);
       this.#review(link, view);
     } else if (this.#attempts.has(link)) {
-      if (this.#canServe(view) && !this.#needsNode) return this.#keepAsSpare(link, view);
+      if (this.#canServe(view) && !this.#needsNode) return this.#keepAsSpare(link);
       this.#endpoints.learn(view, link.endpoint);
       if (this.#canServe(view)) return this.#adopt(link, view);
       // A balancer has chosen the node that this client is waiting for already.
@@ -338,13 +339,13 @@ export class Connection {
   /** Acts on the view of the link in use. */
   #review(link: Link, view: ClusterView): void {
     if (this.#canServe(view)) return this.#settle(view);
-    // In an election, all nodes know no leader. Many clients that look for another node then would only delay it.
+    // In an election, all nodes know no leader. Many clients that dial another node then would only delay it.
     const patienceMs = Math.min(view.spreadMs ?? 0, crowdPatienceIntervals * this.#options.pingIntervalMs);
-    if (!this.#leaderTimers.has(link)) this.#expect(link, leaderWaitMs + patienceMs);
+    if (!this.#leaderTimers.has(link)) this.#expect(link, leaderWaitMs, patienceMs);
   }
 
-  #keepAsSpare(link: Link, view: ClusterView): void {
-    if (view.nodeId === this.view?.nodeId || this.#clusters.get(link) !== this.#clusterId) {
+  #keepAsSpare(link: Link): void {
+    if (this.#clusters.get(link) !== this.#clusterId) {
       this.#placement.failed(link.endpoint);
       return this.#closeCandidate(link);
     }
@@ -355,10 +356,14 @@ export class Connection {
 
   #answered(link: Link, roundTripMs: number): void {
     const { view } = link;
-    if (view === undefined || (link !== this.#link && link !== this.#spare.link)) return;
-    this.#placement.answered(link.endpoint, view.nodeId, roundTripMs);
-    if (link === this.#link) return this.#review(link, view);
-    if (this.#canServe(view) && (this.#needsNode || this.#spare.isBetter)) this.#adoptSpare();
+    if (view === undefined) return;
+    this.#placement.measured(view.nodeId, roundTripMs);
+    if (link === this.#link) this.#review(link, view);
+  }
+
+  #confirmed(link: Link): void {
+    if (link !== this.#spare.link || !this.#canServe(link.view)) return;
+    if (this.#needsNode || this.#spare.isBetter) this.#adoptSpare();
   }
 
   #silent(link: Link, isLast: boolean): void {
@@ -439,15 +444,18 @@ export class Connection {
 
   /**
    * Gives a node time to find a leader. Elections are short, so a node that takes longer may be cut off from the
-   * others.
+   * others. For `patienceMs` after that, only the spare link is tried.
    */
-  #expect(link: Link, ms: number): void {
+  #expect(link: Link, ms: number, patienceMs = 0): void {
     this.#stopExpecting(link);
     const timer = this.#options.clock.after(ms, () => {
       this.#leaderTimers.delete(link);
       if (this.#isClosed || this.#canServe(link.view)) return;
       if (this.#attempts.has(link)) this.#giveUp(link);
-      else if (link === this.#link) {
+      else if (link === this.#link && patienceMs > 0) {
+        this.#checkSpare();
+        this.#expect(link, patienceMs);
+      } else if (link === this.#link) {
         this.#search();
         this.#expect(link, leaderWaitMs);
       }

@@ -40,6 +40,8 @@ export interface LinkEvents {
   received(link: Link, message: ServerMessage): void;
   /** The node has answered a ping, or the query for its status. */
   answered(link: Link, roundTripMs: number): void;
+  /** The answer to `confirm`: the node is in touch with a quorum, and has caught up. */
+  confirmed(link: Link): void;
   /** Called in each interval in which the link `isSilent`. `isLast`: the link is closed at the next one. */
   silent(link: Link, isLast: boolean): void;
   /** The link has ended. Called once, also after `close`. */
@@ -86,8 +88,12 @@ const afterPauseMs = 200;
 /** A frame of 256 requests with this many locks, all with the longest names, is still below the limit of the transport. */
 const batchedPartsMax = 16;
 
-/** The id of the link's own query. Those of its user begin with 1. */
+/** The ids of the link's own queries. Those of its user begin with 1. */
 const statusId = 0;
+const confirmationId = Number.MAX_SAFE_INTEGER;
+
+/** A linearizable read that nodes of all releases know, and that needs no permission. */
+const confirmation = { kind: 'position', session: 0, sequence: 0, consistency: 'linearizable' } as const;
 
 /** A stream to one node. It notices when the node has stopped answering. */
 export class Link {
@@ -106,6 +112,7 @@ export class Link {
   #levels: LevelRange | undefined;
   #timer: Timer | undefined;
   #isClosed = false;
+  #isConfirming = false;
   #misses = 0;
   /** The intervals since the last message of the node. */
   #quiet = 0;
@@ -172,6 +179,13 @@ export class Link {
     return this.#askedAt !== undefined;
   }
 
+  /** Asks whether the node can take over sessions at once. A node that answers pings may still be far behind. */
+  confirm(): void {
+    if (this.#isConfirming) return;
+    this.#isConfirming = true;
+    this.send({ kind: 'query', id: confirmationId, query: confirmation });
+  }
+
   ping(): void {
     this.#ping = { id: this.#ping.id + 1, sentAt: this.#clock.now() };
     this.send({ kind: 'ping', id: this.#ping.id });
@@ -215,6 +229,11 @@ export class Link {
 
   #take(message: ServerMessage): void {
     if (message.kind === 'pong') return this.#answered(message.id);
+    if ('id' in message && message.id === confirmationId) {
+      this.#isConfirming = false;
+      if (message.kind === 'result') this.#events.confirmed(this);
+      return;
+    }
     if (message.kind === 'result' && message.id === statusId) {
       this.#facts = factsIn(message.json);
       this.#events.described(this);

@@ -65,23 +65,30 @@ export class Placement {
     this.#arrivedAt = this.#clock.now();
   }
 
-  answered(endpoint: string, nodeId: string, roundTripMs: number): void {
+  /** A node that is fit has been found there. */
+  reached(endpoint: string): void {
     this.#postponed.delete(endpoint);
+  }
+
+  measured(nodeId: string, roundTripMs: number): void {
     this.#roundTrips.set(nodeId, Math.min(roundTripMs, this.#roundTrips.get(nodeId) ?? roundTripMs));
   }
 
   failed(endpoint: string): void {
     if (this.#isPostponed(endpoint)) return;
-    const failures = this.#postponed.get(endpoint)?.failures ?? 0;
+    const failures = this.#failuresAt(endpoint);
     this.#postponed.set(endpoint, {
       until: this.#clock.now() + backoffMs(postponement, failures),
       failures: failures + 1,
     });
   }
 
-  /** Nodes of earlier releases do not gather heartbeats, so their clients are best off at the leader. */
+  /**
+   * Nodes of earlier releases do not gather heartbeats, so their clients are best off at the leader. So are those of a node
+   * with too little disk space, which refuses acquires, and hands leadership on.
+   */
   wantsLeader(view: ClusterView): boolean {
-    return view.spreadMs === undefined || this.#clock.now() < this.#busyUntil;
+    return view.spreadMs === undefined || view.isDiskLow || this.#clock.now() < this.#busyUntil;
   }
 
   /** The member to which this client should move from the node that has sent `view`; undefined if it should stay. */
@@ -90,11 +97,15 @@ export class Placement {
     return best?.id === view.nodeId ? undefined : best;
   }
 
-  /** Where to open a spare link. `balancers`: endpoints that may lead to any node. They are known to be within reach. */
+  /**
+   * Where to open a spare link: at the endpoint that has failed least often. `balancers`: endpoints that may lead to any
+   * node. They are known to be within reach, so they come first.
+   */
   spareEndpoint(view: ClusterView, balancers: readonly string[]): string | undefined {
     if (view.spreadMs === undefined || view.members.length < 2) return undefined;
     const others = this.#usable(view).flatMap(({ id, address }) => (id === view.nodeId ? [] : [address]));
-    return balancers.find((endpoint) => !this.#isPostponed(endpoint)) ?? others[0];
+    const endpoints = [...balancers.filter((endpoint) => !this.#isPostponed(endpoint)), ...others];
+    return endpoints.sort((one, other) => this.#failuresAt(one) - this.#failuresAt(other))[0];
   }
 
   isDistant(nodeId: string): boolean {
@@ -111,6 +122,10 @@ export class Placement {
     return members
       .filter(({ id, address }) => id === nodeId || (isAddress(address) && !this.#isPostponed(address)))
       .sort((one, other) => this.rankOf(one.address) - this.rankOf(other.address));
+  }
+
+  #failuresAt(endpoint: string): number {
+    return this.#postponed.get(endpoint)?.failures ?? 0;
   }
 
   #isPostponed(endpoint: string): boolean {

@@ -208,8 +208,8 @@ export class RemoteGateway implements Gateway {
   beat(session: SessionId, counter: number): void {
     const known = this.#sessions.get(session);
     if (known === undefined) return;
-    const isSent = known.isAttached && this.#connection.send({ kind: 'beat', session, counter });
-    known.unsentBeat = isSent ? undefined : counter;
+    known.unacknowledgedBeat = counter;
+    if (known.isAttached) this.#connection.send({ kind: 'beat', session, counter });
   }
 
   end(session: SessionId, isLost: boolean): void {
@@ -284,7 +284,7 @@ export class RemoteGateway implements Gateway {
       case 'later':
         return this.#later(message);
       case 'beat':
-        return this.#sessions.get(message.session)?.listener.beatAcknowledged(message.counter);
+        return this.#acknowledged(message.session, message.counter);
       case 'taken':
         return this.#sessions.get(message.session)?.listener.holdRevoked(message.taken);
       case 'revoke':
@@ -324,7 +324,7 @@ export class RemoteGateway implements Gateway {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
     session.isAttached = true;
-    if (session.unsentBeat !== undefined) this.beat(id, session.unsentBeat);
+    if (session.unacknowledgedBeat !== undefined) this.beat(id, session.unacknowledgedBeat);
     for (const request of session.open.values()) {
       const answer = answerToMalformed(request);
       if (answer === undefined) this.#sendRequest(request);
@@ -332,6 +332,12 @@ export class RemoteGateway implements Gateway {
     }
     for (const hold of session.watched.values()) this.#connection.send({ kind: 'watch-hold', session: id, hold });
     this.#sendEnd(session);
+  }
+
+  #acknowledged(id: SessionId, counter: number): void {
+    const session = this.#sessions.get(id);
+    if (session?.unacknowledgedBeat === counter) session.unacknowledgedBeat = undefined;
+    session?.listener.beatAcknowledged(counter);
   }
 
   #answered({ session, sequence, answer }: ServerMessage & { readonly kind: 'answer' }): void {
@@ -402,8 +408,8 @@ class RemoteSession {
   readonly watched: Map<number, HoldName> = new Map();
   /** Whether the session is attached to the node that serves this client. */
   isAttached: boolean = false;
-  /** The last heartbeat, if it was due while no node could take it. Little time may be left for the next one. */
-  unsentBeat: number | undefined = undefined;
+  /** The last heartbeat, until it is acknowledged. The next node gets it at once, because little time may be left. */
+  unacknowledgedBeat: number | undefined = undefined;
   /** The kind of message that closes the session, once that was requested. */
   closesWith: 'end' | 'abandon' | undefined = undefined;
 

@@ -51,19 +51,25 @@ export class SpareLink {
     else if (this.#timer === undefined) this.#reviewAfter(this.#deps.pingIntervalMs, view);
   }
 
-  /** Makes this link the spare one, in place of a former one. */
+  /** Makes this link the spare one, in place of a former one, or closes it if it is unfit. */
   keep(link: Link): void {
+    if (!this.#isFit(link)) {
+      this.#deps.placement.failed(link.endpoint);
+      return link.close();
+    }
     this.drop();
     this.#link = link;
     link.isSpare = true;
-    if (this.isBetter) link.ping();
+    this.#deps.placement.reached(link.endpoint);
+    if (this.isBetter) link.confirm();
   }
 
   /** Whether the client should move to the spare link, although the one in use serves. */
   get isBetter(): boolean {
     const view = this.#deps.serving()?.view;
     const destination = view && this.#destination(view);
-    return destination !== undefined && destination.id === this.#link?.view?.nodeId;
+    const link = this.#link;
+    return link !== undefined && destination !== undefined && destination.id === link.view?.nodeId && this.#isFit(link);
   }
 
   /** Gives the link away, so that it can serve. */
@@ -102,15 +108,25 @@ export class SpareLink {
     this.#reviewAfter(pingIntervalMs, view);
     // The node may have been overloaded when its round trip was measured.
     if (placement.isDistant(view.nodeId) && !placement.wantsLeader(view)) link.ping();
-    if (this.#link?.view?.isReady === false) {
+    if (this.#link !== undefined && !this.#isFit(this.#link)) {
       placement.failed(this.#link.endpoint);
       this.drop();
     }
-    // The client moves when the answer arrives: the node may have failed without a sign.
-    if (this.isBetter) return this.#link?.ping();
+    // The client moves when the answer arrives: the node may have failed without a sign, or be far behind.
+    if (this.isBetter) return this.#link?.confirm();
     const destination = this.#destination(view)?.address;
-    const endpoint = destination ?? (this.#link === undefined ? placement.spareEndpoint(view, balancers()) : undefined);
+    const spare = this.#link === undefined ? placement.spareEndpoint(view, balancers()) : undefined;
+    // A home that is down must not keep the client without a spare link.
+    const endpoint = placement.wantsLeader(view) ? (destination ?? spare) : (spare ?? destination);
     if (endpoint !== undefined) dial(endpoint);
+  }
+
+  /** Whether the link leads to another node than the one in use, that node grants locks, and it is the expected one. */
+  #isFit({ view, endpoint }: Link): boolean {
+    const serving = this.#deps.serving()?.view;
+    if (view === undefined || !view.isReady || view.isDiskLow || view.nodeId === serving?.nodeId) return false;
+    const expected = serving?.members.filter(({ address }) => address === endpoint) ?? [];
+    return expected.length === 0 || expected.some(({ id }) => id === view.nodeId);
   }
 
   #destination(view: ClusterView): ClusterView['members'][number] | undefined {

@@ -114,6 +114,7 @@ export class Succession {
       accepted: ignore,
       viewed: ignore,
       answered: ignore,
+      confirmed: ignore,
       silent: ignore,
       described: end,
       received: end,

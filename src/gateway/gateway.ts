@@ -50,7 +50,7 @@ export interface Gateway {
   submit(request: SessionRequest): void;
   /** The answer does not matter any more. The request may still be executed. */
   forget(session: SessionId, sequence: Sequence): void;
-  /** Sends one heartbeat. It is not repeated. */
+  /** Sends one heartbeat. It is repeated only if a client changes its node, so it must count from this call. */
   beat(session: SessionId, counter: number): void;
   /**
    * Closes a session. Repeats the request until the session has ended; then the listener's `ended` is called. Of several
@@ -111,7 +111,7 @@ export interface SessionListener {
    * a node, until the session releases the hold. May come before the answer that grants the hold.
    */
   holdRevoked(revoked: RevokedHold): void;
-  /** The holder is asked to release. Called at most once for each request, and not at all if the connection is lost. */
+  /** The holder is asked to release. Called at most once for each request, and not while a client changes its node. */
   revokeRequested(request: RevokedHold): void;
   /**
    * A request waits for the lock of a watched hold. Called again only after the queue was empty, and when the session

@@ -199,6 +199,46 @@ describe('a client', () => {
     expect([home === leader, client?.node()]).toEqual([false, home]);
   });
 
+  it('leaves a node that knows no leader within two seconds, however many clients that node has', () => {
+    const { cluster, followers } = readyCluster();
+    const clients = fleetAt(cluster, 450).filter(({ node }) => node() === followers[0]);
+    cluster.time.advance(3_000);
+
+    for (const id of three) cluster.cut(followers[0], id);
+    cluster.time.until(() => !cluster.runtime(followers[0]).isReady, 5_000, 'the node knows no leader');
+    cluster.time.advance(1_500);
+
+    expect([clients.length > 100, ...countsAt(clients, [followers[0]])]).toEqual([true, 0]);
+  });
+
+  it('does not move home to a node that is far behind', () => {
+    const { cluster, leader } = readyCluster();
+    const client = clientOfFollower(cluster);
+    const home = client.node();
+    makePairs(cluster, client, 22);
+    cluster.cutOneWay(leader, home, 'log');
+    makePairs(cluster, client, 1);
+
+    cluster.time.advance(70_000);
+
+    expect([cluster.runtime(home).isReady, client.node()]).toEqual([true, leader]);
+  });
+
+  it('leaves a home with too little disk space, which would refuse its acquires', () => {
+    const { cluster } = readyCluster();
+    const client = clientOfFollower(cluster);
+    const home = cluster.runtime(client.node());
+    Object.defineProperty(home, 'isDiskLow', { value: true });
+
+    const refusals = Array.from({ length: 40 }, () => {
+      cluster.time.advance(1_000);
+      return client.gateway.refusal();
+    });
+
+    expect(refusals.filter((refusal) => refusal !== undefined)).toEqual([]);
+    expect(client.dials.length).toBeLessThan(10);
+  });
+
   it('has no heartbeat acknowledged by a node without a quorum, on either link', () => {
     const { cluster } = readyCluster();
     const client = clientOfFollower(cluster);

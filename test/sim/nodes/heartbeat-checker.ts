@@ -30,6 +30,9 @@ export class HeartbeatChecker {
   /** The latest revocation before each heartbeat that has one. */
   readonly #preceding = new Map<string, Revocation>();
 
+  /** A client repeats a heartbeat at its next node, and it counts from the first time. */
+  readonly #received = new Set<string>();
+
   constructor(checker: InvariantChecker) {
     this.#checker = checker;
   }
@@ -39,6 +42,7 @@ export class HeartbeatChecker {
     this.revokedTokens.clear();
     this.#revocations.clear();
     this.#preceding.clear();
+    this.#received.clear();
   }
 
   /** An entry was executed for the first time, with these events. */
@@ -53,6 +57,8 @@ export class HeartbeatChecker {
 
   /** The heartbeat has reached the node to which its session is attached. */
   received(beat: SessionHeartbeat): void {
+    if (this.#received.has(keyOf(beat))) return;
+    this.#received.add(keyOf(beat));
     const revocation = this.#revocations.get(beat.session);
     if (revocation === undefined) return;
     this.#checker.count('heartbeats after revocations');
