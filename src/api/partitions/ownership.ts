@@ -23,7 +23,7 @@ export type Own = (partition: Partition, stop: AbortSignal) => Promise<unknown> 
 /** The components that an ownership uses. */
 export interface OwnershipContext extends Pick<LockContext, 'pool' | 'logger'> {
   readonly clock: Clock;
-  /** For the whole node or client, by the name of the lock: settles when all calls of `own` so far have ended. */
+  /** For the whole node or client, by the name of the lock: settles when all calls of `own` so far have ended, or are overdue. */
   readonly working: Map<string, Promise<unknown>>;
 }
 
@@ -42,6 +42,8 @@ export class Ownership {
   readonly #loss = new BoundAbortController();
   #state: 'waiting' | 'working' | 'over' = 'waiting';
   #limit: Timer | undefined;
+  /** Lets the next ownership of this process begin, although `own` has not ended. */
+  #abandon: (() => void) | undefined;
 
   constructor(hold: Hold, context: OwnershipContext, ended: Ended) {
     this.#hold = hold;
@@ -54,7 +56,7 @@ export class Ownership {
     return this.#state === 'working' && !this.#hold.isGone;
   }
 
-  /** `own` of an earlier ownership can outlast its loss. It then ends before this call begins. */
+  /** `own` of an earlier ownership can outlast its loss. This call waits until it has ended, or is overdue. */
   run(index: number, own: Own): void {
     const hold = this.#hold;
     const { working, clock } = this.#context;
@@ -76,7 +78,10 @@ export class Ownership {
       const isLost = !hold.isHeld && hold.loss !== undefined;
       if (isLost || this.#state === 'over') return;
       this.#state = 'working';
-      await own(partition, this.#stop.signal);
+      const abandoned = new Promise<void>((resolve) => {
+        this.#abandon = resolve;
+      });
+      await Promise.race([this.#call(own, partition), abandoned]);
     };
     const done = (working.get(name) ?? Promise.resolve())
       .then(work)
@@ -96,6 +101,16 @@ export class Ownership {
     if (isLimited) this.#limit = clock.after(pool.ttlMs, () => this.#overdue());
     if (this.#hold.loss !== undefined) this.#loss.abort(this.#hold.loss);
     this.#stop.abort(this.#hold.loss ?? reason);
+  }
+
+  /** An error of an overdue `own` is still logged. */
+  async #call(own: Own, partition: Partition): Promise<void> {
+    try {
+      await own(partition, this.#stop.signal);
+    } catch (error) {
+      if (this.#state !== 'over') throw error;
+      this.#failed(error, 0);
+    }
   }
 
   #failed(err: unknown, workedMs: number): void {
@@ -122,6 +137,7 @@ export class Ownership {
     }
     report(logger, { logLevel: 'warn', text: `${text}, so the partition is given up`, about: { lock: name } });
     this.#end();
+    this.#abandon?.();
   }
 
   #end(failure?: { readonly error: unknown }): void {

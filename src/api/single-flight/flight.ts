@@ -131,19 +131,22 @@ export class Flight {
   async #tryOnce(signal: AbortSignal): Promise<void> {
     const context = this.#context;
     await this.#read();
-    if (!signal.aborted) await context.reachLevel();
     if (signal.aborted) return;
     const onQueued = (): void => void (signal === this.#attempt?.signal && this.#becomeBusy());
     const handle = await acquireHandle(context, exclusiveTarget(this.#key, context), { signal, onQueued });
     this.#isBusy = false;
     try {
       await this.#read();
+      // Only under the lock, so that a caller who may not use the key does not end the chance to roll back.
+      if (!signal.aborted) await context.reachLevel();
       const runner = [...this.#waiting].find(({ seen }) => seen !== undefined);
       if (runner === undefined) return;
       if (!handle.isHeld) return await this.#rest();
       this.#remove(runner);
       this.#becomeBusy();
-      await this.#run(runner, handle).then(runner.resolve, runner.reject);
+      // Work that has lost its lock cannot publish, and may never end. The other callers do not wait for it.
+      const lost = new Promise((resolve) => handle.once('lost', resolve));
+      await Promise.race([this.#run(runner, handle).then(runner.resolve, runner.reject), lost]);
     } finally {
       // Not awaited, because without a leader that would take a session TTL.
       void handle[Symbol.asyncDispose]();
@@ -169,9 +172,10 @@ export class Flight {
     } catch (error) {
       // If the lock is lost, this rejects with that loss, as `use` does.
       if (error instanceof FencedError || handle.signal.aborted) await handle.release();
-      throw error;
+      throw handle.loss ?? error;
     }
     for (const caller of concurrent) this.#resolve(caller, value);
+    for (const caller of this.#waiting) if ((caller.seen ?? guard.token) < guard.token) this.#resolve(caller, value);
     return { ran: true, value: valueIn(value) };
   }
 

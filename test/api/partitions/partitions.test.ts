@@ -151,7 +151,7 @@ describe('own', () => {
   });
 
   it.each(['p', 'p/partition/0'])(
-    'never overlaps with itself in one process after %s was released by force',
+    'waits for the former own of its process after %s was released by force',
     async (name) => {
       const { cluster, crew } = await setUp(1);
       const { end, work } = lingering();
@@ -159,7 +159,7 @@ describe('own', () => {
       await cluster.until(() => crew.isBalanced('first'));
       void crew.join('second', cluster.node('a'), work);
       await cluster.settle(cluster.node('b').forceRelease(name, { actor: 'test', reason: '' }));
-      await cluster.advance(10_000);
+      await cluster.advance(1_900);
       expect(crew.stints.map(({ stop }) => stop.aborted)).toEqual([true]);
 
       end();
@@ -219,6 +219,26 @@ describe('a run', () => {
 
     expect(await cluster.settle(codeOf(run), 100)).toBe('SHUTTING_DOWN');
     expect(crew.stints.map(({ stop }) => stop.reason.reason)).toEqual(['closed', 'closed']);
+  });
+
+  it('works again on a lost partition one session TTL later, although the former own never ends', async () => {
+    const { cluster } = await setUp(1);
+    const tokens: number[] = [];
+    const own = ({ fencingToken }: { readonly fencingToken: number }): Promise<void> => {
+      tokens.push(fencingToken);
+      return never();
+    };
+    void outcomeOf(cluster.node('a').createPartitions('p', 1).run({ own }));
+    await cluster.until(() => tokens.length === 1);
+    const { locks } = await cluster.settle(cluster.node('b').list());
+    const name = locks.find(({ kind }) => kind === 'exclusive')?.name ?? '';
+
+    await cluster.settle(cluster.node('b').forceRelease(name, { actor: 'test', reason: '' }));
+    await cluster.advance(1_900);
+    const early = tokens.length;
+    await cluster.advance(300);
+
+    expect([early, tokens.length]).toEqual([1, 2]);
   });
 
   it('keeps its partitions through a change of the leader', async () => {

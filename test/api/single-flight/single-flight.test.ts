@@ -127,6 +127,16 @@ describe('singleFlight', () => {
     expect(await cluster.settle(waiter)).toEqual({ ran: false, value: 'next' });
   });
 
+  it('lets a waiter in the same process run when the runner loses its lock and never ends', async () => {
+    const cluster = await start(quick);
+    await running(cluster, cluster.node('a'));
+    const waiter = cluster.node('a').singleFlight('k', () => 'waiter');
+
+    await cluster.settle(cluster.node('b').forceRelease('k', operator));
+
+    expect(await cluster.settle(waiter, 100)).toEqual({ ran: true, value: 'waiter' });
+  });
+
   it('gives a waiter the result within about a second, although a dead one is ahead of it in the queue', async () => {
     const cluster = await start({ networkDelay: 1 });
     const { finish } = await running(cluster, cluster.node('a'));
