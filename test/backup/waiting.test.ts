@@ -18,8 +18,8 @@ it.each([
   const reported: number[] = [];
 
   const restoring = cluster.node('b').restore(lines, { onWait: (ms) => reported.push(ms) });
-  const waiting = cluster.client().acquireLock('money');
   await cluster.until(() => reported.length > 0);
+  const waiting = cluster.client().acquireLock('money');
   const left = reported[0] ?? 0;
   await cluster.advance(left - 10);
 

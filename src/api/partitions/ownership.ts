@@ -93,12 +93,13 @@ export class Ownership {
     working.set(name, done);
   }
 
-  /** Tells `own` to end. `isLimited`: it has one session TTL for that. Only the first call counts. */
+  /** Tells `own` to end. `isLimited`: it has one session TTL for that, from the first such call. */
   stop(reason: unknown, isLimited: boolean): void {
-    if (this.#state === 'over' || this.#stop.signal.aborted) return;
+    if (this.#state === 'over') return;
     if (this.#state === 'waiting') return this.#end();
     const { clock, pool } = this.#context;
-    if (isLimited) this.#limit = clock.after(pool.ttlMs, () => this.#overdue());
+    if (isLimited) this.#limit ??= clock.after(pool.ttlMs, () => this.#overdue());
+    if (this.#stop.signal.aborted) return;
     if (this.#hold.loss !== undefined) this.#loss.abort(this.#hold.loss);
     this.#stop.abort(this.#hold.loss ?? reason);
   }

@@ -210,6 +210,18 @@ describe('a run', () => {
     expect(client.metrics()).toMatch(/^holdfast_partitions_owned\S* 0$/m);
   });
 
+  it('ends one session TTL after a grace period that own has not kept', async () => {
+    const { cluster, crew, logged } = await setUp(1);
+    const client = cluster.client();
+    const run = outcomeOf(crew.join('w', client, never));
+    await cluster.until(() => crew.isBalanced('w'));
+
+    await cluster.settle(client.close({ gracePeriod: 1_000 }));
+    await cluster.settle(run, 2_100);
+
+    expect(logged).toContainEqual(expect.stringContaining('own has not ended'));
+  });
+
   it('rejects when its provider closes without one', async () => {
     const { cluster, crew } = await setUp(2);
     const client = cluster.client();

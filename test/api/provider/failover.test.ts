@@ -64,8 +64,10 @@ describe('a remote client', () => {
     await (await waiting).release();
   });
 
-  it('is served by the leader, whichever node it contacted first', async () => {
+  it('is served by the leader once it is busy, whichever node it contacted first', async () => {
     const client = await cluster.connect([addressOf(cluster.follower)]);
+
+    await Promise.all(Array.from({ length: 20 }, (_, at) => client.acquireLock(`busy/${at}`)));
 
     await expect.poll(async () => (await client.status()).role).toBe('leader');
   });

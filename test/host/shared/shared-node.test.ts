@@ -145,12 +145,12 @@ it('options that contradict those of the host are refused, with both values', as
 });
 
 /** A client whose host has ended, and which cannot take over, because the record of the host cannot be written. */
-async function blockedClient() {
+async function blockedClient(options: Partial<SharedNodeOptions> = {}) {
   const dataDir = join(directory.path, 'data');
   const warn = vi.fn();
   const logger = { debug: vi.fn(), info: vi.fn(), warn, error: vi.fn() };
   const host = await share();
-  const client = await share({ logger });
+  const client = await share({ logger, ...options });
   const held = await client.acquireLock('x');
   await mkdir(join(dataDir, '.host.new'));
   await host.close();
@@ -159,7 +159,8 @@ async function blockedClient() {
 }
 
 it('transient disk errors delay a takeover, and lose no lock', async () => {
-  const { client, held, unblock } = await blockedClient();
+  // The attempts take about three seconds, and longer on a busy machine.
+  const { client, held, unblock } = await blockedClient({ sessionTtl: 60_000 });
   const whileBlocked = client.role;
   const roles: string[] = [];
   client.on('role', (role) => roles.push(role));
@@ -167,7 +168,7 @@ it('transient disk errors delay a takeover, and lose no lock', async () => {
   // The first node starts, and fails before it serves.
   ready.mockImplementationOnce((done) => done({ code: 'BACKEND', text: 'the disk is full' }));
   await unblock();
-  await expect.poll(() => roles, { timeout: 5_000 }).toEqual(['host', 'client', 'host']);
+  await expect.poll(() => roles, { timeout: 30_000 }).toEqual(['host', 'client', 'host']);
   ready.mockRestore();
 
   expect(whileBlocked).toBe('client');

@@ -53,8 +53,7 @@ describe('the data directory of a thread that has died', () => {
     const [dataDir, pipe] = [join(folder, 'data'), join(folder, 'pipe')];
     execFileSync('mkfifo', [pipe]);
     const { provider: node, inject } = await withFaults(() => openNode({ dataDir, closeTimeout: 0 }));
-    inject('wait for the disk', pipe);
-    inject('throw');
+    inject('throw while waiting for the disk', pipe);
     await node.whenFailed();
     await node.close();
 

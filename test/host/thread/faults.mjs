@@ -1,5 +1,5 @@
 // Runs first in a thread, and lets it fail when the test says so.
-import { open } from 'node:fs';
+import { open, stat } from 'node:fs';
 import { BroadcastChannel } from 'node:worker_threads';
 
 const faults = {
@@ -13,8 +13,14 @@ const faults = {
   'fill the heap'() {
     for (let list; ; ) list = [list, new Array(1_000).fill(0)];
   },
-  /** Opening a named pipe hangs like a write to a broken disk, until someone opens its other end. */
-  'wait for the disk': (pipe) => open(pipe, 'r', () => undefined),
+  /**
+   * Opening a named pipe hangs like a write to a broken disk, until someone opens its other end. A thread that ends cancels
+   * accesses that have not begun. They begin in order, so the end of a later one shows that this one has.
+   */
+  'throw while waiting for the disk'(pipe) {
+    open(pipe, 'r', () => undefined);
+    stat(pipe, () => faults.throw());
+  },
 };
 
 const orders = new BroadcastChannel('faults');

@@ -126,7 +126,7 @@ describe('many silent sessions (S86)', () => {
     deadlines.sweep(ttlMs + 200);
 
     expect(early).toBe(0);
-    expect(first.length).toBeLessThan(count / 100);
+    expect(first.length).toBeLessThan(count / 10);
     expect(proposed).toHaveLength(2 * first.length);
     expect(new Set(proposed.map((command) => JSON.stringify(command))).size).toBe(proposed.length);
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { abandonLevel, firstLevel, type SessionRequest } from '../../../src/commands/index.ts';
+import { abandonLevel, firstLevel, knownLevels, type SessionRequest } from '../../../src/commands/index.ts';
 import type { Gateway } from '../../../src/gateway/index.ts';
 import { messagesOf } from '../../../src/protocol/index.ts';
 import { SimulatedCluster } from '../../../src/testing/index.ts';
@@ -92,7 +92,7 @@ describe.each(['follower', 'client'] as const)('a holder at a %s', (place) => {
     for (const id of three) cluster.cut(id, 'client');
     cluster.time.advance(5_000);
 
-    expect([before, gateway.level]).toEqual([firstLevel, abandonLevel]);
+    expect([before, gateway.level]).toEqual([firstLevel, knownLevels.max]);
   });
 });
 
