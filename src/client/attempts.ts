@@ -56,11 +56,11 @@ export class Attempts {
     return { dialTimeoutMs: limit.ms, attempt: attempts };
   }
 
-  /** Begins an attempt with the link that `dial` returns. */
-  begin(endpoint: string, dial: (terms: AttemptTerms) => Link): void {
+  /** Begins an attempt with the link that `dial` returns. Each of its steps may take at least `limitMsMin`. */
+  begin(endpoint: string, limitMsMin: number, dial: (terms: AttemptTerms) => Link): void {
     const history = this.#historyOf(endpoint);
     const hasPatientOne = this.#pendingAt(endpoint).some(({ limitMs }) => limitMs > stepLimit.firstMs);
-    const limitMs = hasPatientOne ? stepLimit.firstMs : history.limit.ms;
+    const limitMs = Math.max(limitMsMin, hasPatientOne ? stepLimit.firstMs : history.limit.ms);
     const link = dial({ dialTimeoutMs: limitMs, attempt: history.attempts });
     history.attempts += 1;
     this.#pending.set(link, { startedAt: this.#clock.now(), limitMs });

@@ -62,6 +62,9 @@ const leaderWaitMs = 1_000;
 /** A client of a node with many clients waits up to this many intervals of its pings longer. */
 const crowdPatienceIntervals = 2;
 
+/** Each step of its connections may take this many times as long as that. */
+const crowdStepFactor = 3;
+
 /**
  * How long to wait for an answer before another endpoint is dialled as well, in milliseconds. A hung node accepts and
  * never answers.
@@ -96,6 +99,11 @@ export class Connection {
   /** Runs until the search goes on, unless an attempt fails before. */
   #headStart: Timer | undefined;
   #level = firstLevel;
+  /**
+   * How much longer this client waits before it dials again, because its cluster has many clients. They all meet the same delay,
+   * and further connections would only lengthen it.
+   */
+  #patienceMs = 0;
   #isStarted = false;
   #hasBeenServed = false;
   #isClosed = false;
@@ -270,7 +278,7 @@ export class Connection {
 
   #searchLater(): void {
     this.#headStart?.cancel();
-    this.#headStart = this.#options.clock.after(headStartMs, () => this.#search());
+    this.#headStart = this.#options.clock.after(Math.max(headStartMs, this.#patienceMs), () => this.#search());
   }
 
   #stopSearching(): void {
@@ -290,7 +298,8 @@ export class Connection {
         if (link === this.#link) this.#events.received(message);
       },
       answered: (link, roundTripMs) => this.#answered(link, roundTripMs),
-      confirmed: (link) => this.#confirmed(link),
+      // The answer of the link in use may be waiting as well, if this process was slow.
+      confirmed: (link, isCurrent) => this.#options.clock.soon(() => this.#confirmed(link, isCurrent)),
       silent: (link, isLast) => this.#silent(link, isLast),
       closed: (link, failure) => this.#closed(link, failure),
     };
@@ -298,6 +307,7 @@ export class Connection {
     this.#attempts.keepOnly((each) => this.#endpoints.includes(each));
     this.#attempts.begin(
       endpoint,
+      crowdStepFactor * this.#patienceMs,
       (terms) => new Link(this.#linkOptions(endpoint, expected, requireLeader, terms), events),
     );
   }
@@ -338,10 +348,9 @@ export class Connection {
 
   /** Acts on the view of the link in use. */
   #review(link: Link, view: ClusterView): void {
-    if (this.#canServe(view)) return this.#settle(view);
-    // In an election, all nodes know no leader. Many clients that dial another node then would only delay it.
-    const patienceMs = Math.min(view.spreadMs ?? 0, crowdPatienceIntervals * this.#options.pingIntervalMs);
-    if (!this.#leaderTimers.has(link)) this.#expect(link, leaderWaitMs, patienceMs);
+    this.#patienceMs = Math.min(view.spreadMs ?? 0, crowdPatienceIntervals * this.#options.pingIntervalMs);
+    if (this.#canServe(view)) this.#settle(view);
+    else if (!this.#leaderTimers.has(link)) this.#expect(link, leaderWaitMs, this.#patienceMs);
   }
 
   #keepAsSpare(link: Link): void {
@@ -361,9 +370,10 @@ export class Connection {
     if (link === this.#link) this.#review(link, view);
   }
 
-  #confirmed(link: Link): void {
-    if (link !== this.#spare.link || !this.#canServe(link.view)) return;
-    if (this.#needsNode || this.#spare.isBetter) this.#adoptSpare();
+  #confirmed(link: Link, isCurrent: boolean): void {
+    if (link !== this.#spare.link) return;
+    if (!isCurrent) this.#spare.reject();
+    else if (this.#canServe(link.view) && (this.#needsNode || this.#spare.isBetter)) this.#adoptSpare();
   }
 
   #silent(link: Link, isLast: boolean): void {

@@ -40,8 +40,8 @@ export interface LinkEvents {
   received(link: Link, message: ServerMessage): void;
   /** The node has answered a ping, or the query for its status. */
   answered(link: Link, roundTripMs: number): void;
-  /** The answer to `confirm`: the node is in touch with a quorum, and has caught up. */
-  confirmed(link: Link): void;
+  /** The answer to `confirm`. `isCurrent`: the node is in touch with a quorum, and has caught up. */
+  confirmed(link: Link, isCurrent: boolean): void;
   /** Called in each interval in which the link `isSilent`. `isLast`: the link is closed at the next one. */
   silent(link: Link, isLast: boolean): void;
   /** The link has ended. Called once, also after `close`. */
@@ -78,6 +78,9 @@ const quietIntervals = { serving: 3, spare: 30 };
 
 /** A node is also pinged if it has said nothing for this part of an interval since something was sent to it. */
 const answerShare = 0.25;
+
+/** For how many intervals a link counts as slow after that. */
+const slowIntervals = 5;
 
 /**
  * The interval of pings after a long pause of this process, until the node answers, in milliseconds. A proxy may have
@@ -116,6 +119,7 @@ export class Link {
   #misses = 0;
   /** The intervals since the last message of the node. */
   #quiet = 0;
+  #lateAt = Number.NEGATIVE_INFINITY;
   /** When the first message was sent after the last one of the node. */
   #askedAt: number | undefined;
   /** The id of the last ping, and when it was sent. Before the first one, those of the query for the status. */
@@ -174,9 +178,14 @@ export class Link {
     return this.#misses > 1;
   }
 
-  /** Whether the node has said nothing since the last message was sent to it. */
+  /** Whether the node has said nothing since the last message was sent to it, or has not answered `confirm`. */
   get isAwaitingAnswer(): boolean {
-    return this.#askedAt !== undefined;
+    return this.#askedAt !== undefined || this.#isConfirming;
+  }
+
+  /** Whether the node has had to be pinged lately, because an answer was late. */
+  get isSlow(): boolean {
+    return this.#clock.now() - this.#lateAt < slowIntervals * this.#pingIntervalMs;
   }
 
   /** Asks whether the node can take over sessions at once. A node that answers pings may still be far behind. */
@@ -231,8 +240,7 @@ export class Link {
     if (message.kind === 'pong') return this.#answered(message.id);
     if ('id' in message && message.id === confirmationId) {
       this.#isConfirming = false;
-      if (message.kind === 'result') this.#events.confirmed(this);
-      return;
+      return this.#events.confirmed(this, message.kind === 'result');
     }
     if (message.kind === 'result' && message.id === statusId) {
       this.#facts = factsIn(message.json);
@@ -266,6 +274,7 @@ export class Link {
       if (this.#clock.wall() - dueAt > missesMax * this.#pingIntervalMs) this.#isAfterPause = true;
       this.#quiet += 1;
       if (!this.#isPingDue) return this.#schedulePing();
+      if (this.#askedAt !== undefined) this.#lateAt = this.#clock.now();
       this.#misses += 1;
       if (this.#misses > missesMax) {
         const silent = this.#isAfterPause ? 'since a pause of this process' : `for ${missesMax * intervalMs} ms`;

@@ -215,6 +215,7 @@ export class RemoteGateway implements Gateway {
   end(session: SessionId, isLost: boolean): void {
     const known = this.#sessions.get(session);
     if (known === undefined) return;
+    known.unacknowledgedBeat = undefined;
     known.closesWith ??= isLost ? 'abandon' : 'end';
     if (known.isAttached) this.#sendEnd(known);
   }

@@ -67,9 +67,10 @@ export class SpareLink {
   /** Whether the client should move to the spare link, although the one in use serves. */
   get isBetter(): boolean {
     const view = this.#deps.serving()?.view;
-    const destination = view && this.#destination(view);
     const link = this.#link;
-    return link !== undefined && destination !== undefined && destination.id === link.view?.nodeId && this.#isFit(link);
+    if (view === undefined || link === undefined || !this.#isFit(link)) return false;
+    // The leader may be out of reach, and any node with disk space is better than one without.
+    return (view.isDiskLow && this.#deps.mayMove()) || this.#destination(view)?.id === link.view?.nodeId;
   }
 
   /** Gives the link away, so that it can serve. */
@@ -78,6 +79,12 @@ export class SpareLink {
     this.#link = undefined;
     if (link !== undefined) link.isSpare = false;
     return link;
+  }
+
+  /** Closes the link, and avoids its endpoint for a while. */
+  reject(): void {
+    if (this.#link !== undefined) this.#deps.placement.failed(this.#link.endpoint);
+    this.drop();
   }
 
   drop(): void {
@@ -108,10 +115,9 @@ export class SpareLink {
     this.#reviewAfter(pingIntervalMs, view);
     // The node may have been overloaded when its round trip was measured.
     if (placement.isDistant(view.nodeId) && !placement.wantsLeader(view)) link.ping();
-    if (this.#link !== undefined && !this.#isFit(this.#link)) {
-      placement.failed(this.#link.endpoint);
-      this.drop();
-    }
+    if (this.#link !== undefined && !this.#isFit(this.#link)) this.reject();
+    // A cluster with many clients that answers late has no time for connections that can wait.
+    if (link.isSlow && (view.spreadMs ?? 0) > pingIntervalMs) return;
     // The client moves when the answer arrives: the node may have failed without a sign, or be far behind.
     if (this.isBetter) return this.#link?.confirm();
     const destination = this.#destination(view)?.address;

@@ -224,6 +224,22 @@ describe('a client', () => {
     expect([cluster.runtime(home).isReady, client.node()]).toEqual([true, leader]);
   });
 
+  it('does not keep a spare link to a home that is far behind', () => {
+    const { cluster, leader } = readyCluster();
+    const client = clientOfFollower(cluster);
+    const home = client.node();
+    makePairs(cluster, client, 22);
+    cluster.cutOneWay(leader, home, 'log');
+    makePairs(cluster, client, 1);
+    cluster.time.advance(61_000);
+    cluster.time.until(() => client.spare() === home, 30_000, 'it asks its home');
+    cluster.time.advance(2_000);
+
+    cluster.time.until(() => client.spare() !== home, 5_000, 'it gives up its home');
+
+    expect(client.node()).toBe(leader);
+  });
+
   it('leaves a home with too little disk space, which would refuse its acquires', () => {
     const { cluster } = readyCluster();
     const client = clientOfFollower(cluster);

@@ -138,7 +138,7 @@ export class Flight {
     try {
       await this.#read();
       // Only under the lock, so that a caller who may not use the key does not end the chance to roll back.
-      if (!signal.aborted) await context.reachLevel();
+      if (this.#waiting.size > 0) await context.reachLevel();
       const runner = [...this.#waiting].find(({ seen }) => seen !== undefined);
       if (runner === undefined) return;
       if (!handle.isHeld) return await this.#rest();

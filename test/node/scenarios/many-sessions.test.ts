@@ -4,7 +4,7 @@ import type { Gateway, Query, QueryOutcome } from '../../../src/gateway/index.ts
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { readyCluster, TestClient } from '../client.ts';
 
-const sessionsCount = Number(process.env.HOLDFAST_TEST_SESSIONS ?? 11_000);
+const sessionsCount = Number(process.env['HOLDFAST_TEST_SESSIONS'] ?? 11_000);
 const perClient = 1_000;
 
 /** A node lets a client open so many sessions at a time. */
