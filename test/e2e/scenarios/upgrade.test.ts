@@ -116,7 +116,8 @@ it('a cluster of 0.2.0 is upgraded, rolled back and upgraded under load; then it
 
   expect((await running.client.status()).level).toBe(3);
   await running.client.raiseLevel();
-  expect((await running.formerClient.status()).level).toBe(5);
+  // Its node may apply the raise a moment later.
+  await expect.poll(async () => (await running.formerClient.status()).level, { timeout: 10_000 }).toBe(5);
   await expectEqualTables(running);
 });
 
