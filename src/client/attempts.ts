@@ -59,8 +59,9 @@ export class Attempts {
   /** Begins an attempt with the link that `dial` returns. Each of its steps may take at least `limitMsMin`. */
   begin(endpoint: string, limitMsMin: number, dial: (terms: AttemptTerms) => Link): void {
     const history = this.#historyOf(endpoint);
-    const hasPatientOne = this.#pendingAt(endpoint).some(({ limitMs }) => limitMs > stepLimit.firstMs);
-    const limitMs = Math.max(limitMsMin, hasPatientOne ? stepLimit.firstMs : history.limit.ms);
+    const firstMs = Math.max(limitMsMin, stepLimit.firstMs);
+    const hasPatientOne = this.#pendingAt(endpoint).some(({ limitMs }) => limitMs > firstMs);
+    const limitMs = hasPatientOne ? firstMs : Math.max(firstMs, history.limit.ms);
     const link = dial({ dialTimeoutMs: limitMs, attempt: history.attempts });
     history.attempts += 1;
     this.#pending.set(link, { startedAt: this.#clock.now(), limitMs });
