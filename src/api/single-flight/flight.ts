@@ -54,7 +54,7 @@ const restMs = 200;
 const unanswered: Failure = { code: 'CONNECTION', text: 'the cluster has not answered in time' };
 
 /**
- * The callers of one process for one key. They share their reads, and one request for the lock of that name. Whoever holds
+ * The callers of one process for one key. They share their reads, and one request for the lock of that name. The holder of
  * the lock reads once more, and runs the work only if there is no result for it.
  */
 export class Flight {
