@@ -401,6 +401,7 @@ export class Connection {
     this.#options.logger.debug({ endpoint: link.endpoint }, `the spare link takes over: the other one ${former}`);
     this.#endpoints.learn(link.view, link.endpoint);
     this.#adopt(link, link.view);
+    if (former === 'is worse') this.#spare.moved();
   }
 
   #adopt(link: Link, view: ClusterView): void {

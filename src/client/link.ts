@@ -5,6 +5,7 @@ import {
   type ClusterView,
   clientTuple,
   FrameBatcher,
+  isCrowded,
   messagesOf,
   parseServerMessage,
   type ServerMessage,
@@ -79,7 +80,10 @@ const quietIntervals = { serving: 3, spare: 30 };
 /** A node is also pinged if it has said nothing for this part of an interval since something was sent to it. */
 const answerShare = 0.25;
 
-/** For how many intervals a link counts as slow after that. */
+/** The same for a crowded node. If it is only late, pings of all its clients would double its work. */
+const crowdedAnswerShare = 1;
+
+/** For how many intervals a link counts as slow after an answer was late by `answerShare`. */
 const slowIntervals = 5;
 
 /**
@@ -183,7 +187,7 @@ export class Link {
     return this.#askedAt !== undefined || this.#isConfirming;
   }
 
-  /** Whether the node has had to be pinged lately, because an answer was late. */
+  /** Whether an answer of the node has been late recently. */
   get isSlow(): boolean {
     return this.#clock.now() - this.#lateAt < slowIntervals * this.#pingIntervalMs;
   }
@@ -273,8 +277,8 @@ export class Link {
     this.#timer = this.#clock.after(intervalMs, () => {
       if (this.#clock.wall() - dueAt > missesMax * this.#pingIntervalMs) this.#isAfterPause = true;
       this.#quiet += 1;
+      if (this.#hasWaited(answerShare)) this.#lateAt = this.#clock.now();
       if (!this.#isPingDue) return this.#schedulePing();
-      if (this.#askedAt !== undefined) this.#lateAt = this.#clock.now();
       this.#misses += 1;
       if (this.#misses > missesMax) {
         const silent = this.#isAfterPause ? 'since a pause of this process' : `for ${missesMax * intervalMs} ms`;
@@ -290,7 +294,11 @@ export class Link {
   get #isPingDue(): boolean {
     if (this.#isAfterPause || this.#misses > 0) return true;
     if (this.#quiet >= (this.isSpare ? quietIntervals.spare : quietIntervals.serving)) return true;
-    return this.#askedAt !== undefined && this.#clock.now() - this.#askedAt >= this.#pingIntervalMs * answerShare;
+    return this.#hasWaited(isCrowded(this.#view) ? crowdedAnswerShare : answerShare);
+  }
+
+  #hasWaited(intervals: number): boolean {
+    return this.#askedAt !== undefined && this.#clock.now() - this.#askedAt >= this.#pingIntervalMs * intervals;
   }
 
   #closed(failure: LinkFailure): void {

@@ -20,7 +20,7 @@ import {
   type SessionListener,
 } from '../gateway/index.ts';
 import { type Clock, jittered, type Random, type Timer } from '../platform/index.ts';
-import type { ClusterView, ServerMessage } from '../protocol/index.ts';
+import { type ClusterView, isCrowded, type ServerMessage } from '../protocol/index.ts';
 import { Connection, type ConnectionOptions, type ServingNode } from './connection.ts';
 import type { Targets } from './endpoints.ts';
 import { answerToMalformed } from './malformed.ts';
@@ -126,6 +126,10 @@ export class RemoteGateway implements Gateway {
 
   get isSealed(): boolean {
     return this.view?.isSealed === true;
+  }
+
+  get isCrowded(): boolean {
+    return isCrowded(this.view);
   }
 
   get fleetTtlMs(): number | undefined {

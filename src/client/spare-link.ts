@@ -1,5 +1,5 @@
 import { type Clock, jittered, type Random, type Timer } from '../platform/index.ts';
-import type { ClusterView } from '../protocol/index.ts';
+import { type ClusterView, isCrowded } from '../protocol/index.ts';
 import type { Link } from './link.ts';
 import type { Placement } from './placement.ts';
 
@@ -47,8 +47,8 @@ export class SpareLink {
     const view = this.#deps.serving()?.view;
     if (view === undefined || this.#isHurried) return;
     this.#isHurried = this.#deps.placement.wantsLeader(view) && this.#destination(view) !== undefined;
-    if (this.#isHurried) this.#reviewAfter(0, view);
-    else if (this.#timer === undefined) this.#reviewAfter(this.#deps.pingIntervalMs, view);
+    if (this.#isHurried) this.#reviewAfter(0, view.spreadMs);
+    else if (this.#timer === undefined) this.#reviewAfter(this.#deps.pingIntervalMs, view.spreadMs);
   }
 
   /** Makes this link the spare one, in place of a former one, or closes it if it is unfit. */
@@ -81,6 +81,11 @@ export class SpareLink {
     return link;
   }
 
+  /** The client has moved to the spare link by choice. Such moves are spread already, so the next link need not wait. */
+  moved(): void {
+    if (!this.#isHurried) this.#reviewAfter(this.#deps.pingIntervalMs, 0);
+  }
+
   /** Closes the link, and avoids its endpoint for a while. */
   reject(): void {
     if (this.#link !== undefined) this.#deps.placement.failed(this.#link.endpoint);
@@ -97,7 +102,7 @@ export class SpareLink {
   }
 
   /** Each client chooses its own moment within the time that the node asks for, so that the nodes get connections slowly. */
-  #reviewAfter(ms: number, { spreadMs = 0 }: ClusterView): void {
+  #reviewAfter(ms: number, spreadMs = 0): void {
     const { clock, random } = this.#deps;
     this.#timer?.cancel();
     this.#timer = clock.after(ms + jittered(random, spreadMs, 0), () => {
@@ -112,12 +117,12 @@ export class SpareLink {
     const link = serving();
     const view = link?.view;
     if (link === undefined || view === undefined) return;
-    this.#reviewAfter(pingIntervalMs, view);
+    this.#reviewAfter(pingIntervalMs, view.spreadMs);
     // The node may have been overloaded when its round trip was measured.
     if (placement.isDistant(view.nodeId) && !placement.wantsLeader(view)) link.ping();
     if (this.#link !== undefined && !this.#isFit(this.#link)) this.reject();
     // A cluster with many clients that answers late has no time for connections that can wait.
-    if (link.isSlow && (view.spreadMs ?? 0) > pingIntervalMs) return;
+    if (link.isSlow && isCrowded(view)) return;
     // The client moves when the answer arrives: the node may have failed without a sign, or be far behind.
     if (this.isBetter) return this.#link?.confirm();
     const destination = this.#destination(view)?.address;

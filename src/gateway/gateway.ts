@@ -26,6 +26,8 @@ export interface Gateway {
   readonly clusterId?: string | undefined;
   /** The longest session TTL in milliseconds, if the cluster has founders. Known before any heartbeat is acknowledged. */
   readonly fleetTtlMs?: number | undefined;
+  /** Whether the node has so many clients that more frequent heartbeats would only delay its answers. */
+  readonly isCrowded?: boolean | undefined;
   /** Whether the cluster is known to be sealed. Nodes before release 0.3.0 do not tell their clients. */
   readonly isSealed?: boolean | undefined;
   /**

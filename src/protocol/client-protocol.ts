@@ -95,6 +95,12 @@ export interface ClusterView {
   readonly spreadMs?: number | undefined;
 }
 
+/**
+ * Whether the node has so many clients that anything they all do at once delays heartbeats and elections. Node and clients
+ * then add no messages when answers are late. That is the case from 129 connections on.
+ */
+export const isCrowded = (view: Pick<ClusterView, 'spreadMs'> | undefined): boolean => (view?.spreadMs ?? 0) > 2_000;
+
 /** A node executes such queries of a client one at a time. */
 export function hasLongAnswer(query: Query): boolean {
   if (query.kind === 'list') return query.limit > 0;

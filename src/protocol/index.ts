@@ -5,6 +5,7 @@ export {
   type ClusterView,
   clientTuple,
   hasLongAnswer,
+  isCrowded,
   type ServerMessage,
   serverTuple,
 } from './client-protocol.ts';

@@ -1,14 +1,19 @@
 import type { Clock } from '../platform/index.ts';
 
-/** With more frames of clients in one turn of its event loop, a node is about a tenth of a second behind. */
-const defaultTurnFramesMax = 1_000;
+/** Simulations change these, so that a few clients are like thousands. */
+export interface LoadLimits {
+  /** With more frames of clients in one turn of its event loop, a node is overloaded. */
+  readonly turnFramesMax?: number | undefined;
+  /** The time for each of its connections over which a node spreads work that can wait, in milliseconds. */
+  readonly spreadMsPerClient?: number | undefined;
+}
+
+/** After 1,000 frames, a node is about a tenth of a second behind. */
+const defaultLimits = { turnFramesMax: 1_000, spreadMsPerClient: 10 };
 
 /** How long an overloaded node sheds new work, and when that may be tried again, in milliseconds. */
 const sheddingMs = 250;
 const retryAfterMs = 500;
-
-/** The time for each of its clients over which a node spreads the connections that can wait, in milliseconds. */
-const spreadMsPerClient = 5;
 
 const clientsMin = 4;
 
@@ -19,19 +24,21 @@ const clientsMin = 4;
 export class ClientLoad {
   readonly #clock: Clock;
   readonly #turnFramesMax: number;
+  readonly #spreadMsPerClient: number;
   #turnFrames = 0;
   #shedsUntil: number | undefined;
   /** A power of two that is at least the number of clients. It changes rarely, because all of them are told. */
   #clientsMax = clientsMin;
 
-  constructor(clock: Clock, turnFramesMax: number = defaultTurnFramesMax) {
+  constructor(clock: Clock, limits: LoadLimits = {}) {
     this.#clock = clock;
-    this.#turnFramesMax = turnFramesMax;
+    this.#turnFramesMax = limits.turnFramesMax ?? defaultLimits.turnFramesMax;
+    this.#spreadMsPerClient = limits.spreadMsPerClient ?? defaultLimits.spreadMsPerClient;
   }
 
   /** See `ClusterView`. */
   get spreadMs(): number {
-    return this.#clientsMax * spreadMsPerClient;
+    return this.#clientsMax * this.#spreadMsPerClient;
   }
 
   /** While the node is overloaded: after how many milliseconds new sessions and acquires may be tried again. */

@@ -54,7 +54,8 @@ export interface ClientStreamDeps {
   readonly clock: Clock;
   readonly channel: ClientChannel;
   readonly permissions: ClientPermissions;
-  /** These two are shared by all streams of the node. */
+  /** These three are shared by all streams of the node. */
+  readonly views: { readonly current: ClusterView | undefined };
   readonly heartbeats: Pick<HeartbeatBatcher, 'beat'>;
   readonly load: Pick<ClientLoad, 'retryAfterMs'>;
   /** The highest feature level that the client knows. At the first, it does not know the answers about permissions. */
@@ -100,6 +101,7 @@ export class ClientStream {
   readonly #attaching = new Set<SessionId>();
   readonly #timers = new Set<Timer>();
   readonly #denied = new DeniedRequests();
+  #sentView: ClusterView | undefined;
   #adminRequests = 0;
   #requests = 0;
   readonly #batcher: FrameBatcher;
@@ -142,9 +144,29 @@ export class ClientStream {
     this.#sessions.clear();
   }
 
-  sendView(view: ClusterView): void {
+  get hasSessions(): boolean {
+    return this.#sessions.size > 0;
+  }
+
+  /** Whether the client was last told that this node cannot serve. */
+  get awaitsReadiness(): boolean {
+    return this.#sentView?.isReady === false;
+  }
+
+  /** Sends the current view, unless the client has it. */
+  sendView(): void {
+    const view = this.#deps.views.current;
+    if (view === this.#sentView || view === undefined) return;
+    this.#sentView = view;
     const level = this.#deps.levelMax < abandonLevel ? undefined : view.level;
     this.#send({ kind: 'cluster', view: { ...view, level, spreadMs: this.#hint(view.spreadMs) } });
+  }
+
+  /** Ends the stream. The client first gets the latest members, so that it can connect to another node. */
+  dismiss(): void {
+    this.sendView();
+    this.#batcher.flush();
+    this.#deps.channel.close();
   }
 
   /** A client of an earlier release would end the stream at a message with a time. */
@@ -389,10 +411,7 @@ export class ClientStream {
     const { session } = member;
     if (session === undefined || this.#sessions.get(session) !== member) return;
     // A node that stops reports its sessions as unknown, but they may still exist. The client then asks another node.
-    if (end === 'unknown') {
-      this.#batcher.flush();
-      return this.#deps.channel.close();
-    }
+    if (end === 'unknown') return this.dismiss();
     this.#sessions.delete(session);
     this.#requests -= member.open.size;
     this.#send({ kind: 'ended', session, end, by });
@@ -408,7 +427,9 @@ export class ClientStream {
   }
 
   #send(message: ServerMessage): void {
-    if (!this.#isClosed) this.#batcher.send(serverTuple(message), message.kind === 'result');
+    if (this.#isClosed) return;
+    this.sendView();
+    this.#batcher.send(serverTuple(message), message.kind === 'result');
   }
 
   /** Closes the stream. Messages after the malformed one are ignored. */

@@ -2,7 +2,7 @@ import { AccessControl } from '../access/index.ts';
 import { firstLevel } from '../commands/index.ts';
 import type { NodeStatus } from '../gateway/index.ts';
 import { BoundedMap, type Clock, type Logger } from '../platform/index.ts';
-import type { ClusterView } from '../protocol/index.ts';
+import { isCrowded } from '../protocol/index.ts';
 import type {
   ClientAcceptor,
   ClientChannel,
@@ -12,10 +12,12 @@ import type {
   Refused,
   ServerHello,
 } from '../transport/index.ts';
-import { ClientLoad } from './client-load.ts';
+import { ClientLoad, type LoadLimits } from './client-load.ts';
 import { ClientPermissions } from './client-permissions.ts';
 import { ClientStream, type ServingNode } from './client-stream.ts';
 import { HeartbeatBatcher } from './heartbeat-batcher.ts';
+import { Pacer } from './pacer.ts';
+import { ViewFeed } from './view-feed.ts';
 
 export interface LockServiceOptions {
   readonly clock: Clock;
@@ -24,9 +26,11 @@ export interface LockServiceOptions {
   readonly access?: AccessControl | undefined;
   /** Returns the node. It is called at each use, because the node is created after the service. */
   readonly node: () => ServingNode | undefined;
-  /** See `ClientLoad`. Simulations lower it. */
-  readonly turnFramesMax?: number | undefined;
+  readonly loadLimits?: LoadLimits | undefined;
 }
+
+/** The share of the time for a stop in which a crowded node sends its clients away. The rest is for handing over. */
+const dismissalShare = 0.7;
 
 /** How often protocol errors are logged at most, in milliseconds. */
 const noticeMs = 60_000;
@@ -40,23 +44,28 @@ export class LockService implements ClientAcceptor {
   readonly #access: AccessControl;
   readonly #load: ClientLoad;
   readonly #heartbeats: HeartbeatBatcher;
+  readonly #views: ViewFeed;
+  readonly #dismissals: Pacer<ClientStream>;
   readonly #streams = new Map<ClientStream, ClientChannel>();
   /** Clients that connected before this node belonged to a cluster. They do not know the cluster id. */
   readonly #early = new Set<ClientChannel>();
   /** Whether clients have connected while the cluster had no founders. */
   #hasClientsOfPlainCluster = false;
-  #lastViewJson = '';
   /** Set while there are clients. */
   #endWatch: (() => void) | undefined;
   /** When each kind of denial was logged last. */
   readonly #deniedAt = new BoundedMap<string, number>(denialsMax);
-  #isClosed = false;
+  /** Set by `close`: when the last client is sent away. */
+  #closesAt: number | undefined;
+  readonly #closeWaiters: (() => void)[] = [];
   #noticedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: LockServiceOptions) {
     this.#options = options;
     this.#access = options.access ?? new AccessControl(undefined);
-    this.#load = new ClientLoad(options.clock, options.turnFramesMax);
+    this.#load = new ClientLoad(options.clock, options.loadLimits);
+    this.#views = new ViewFeed(options.clock, this.#load);
+    this.#dismissals = new Pacer(options.clock, (stream) => this.#dismiss(stream));
     this.#heartbeats = new HeartbeatBatcher(options.clock, (session, counter) =>
       options.node()?.beat(session, counter),
     );
@@ -67,8 +76,9 @@ export class LockService implements ClientAcceptor {
     channel: ClientChannel,
   ): { readonly hello: ServerHello; readonly handlers: ClientChannelHandlers } | Refused {
     const node = this.#options.node();
-    if (this.#isClosed || node === undefined) {
-      return { code: this.#isClosed ? 'SHUTTING_DOWN' : 'NOT_READY', text: 'this node does not serve clients now' };
+    const isClosing = this.#closesAt !== undefined;
+    if (isClosing || node === undefined) {
+      return { code: isClosing ? 'SHUTTING_DOWN' : 'NOT_READY', text: 'this node does not serve clients now' };
     }
     const { proof } = hello;
     const isUnknown = proof !== undefined && this.#access.identify(proof) === undefined;
@@ -83,27 +93,39 @@ export class LockService implements ClientAcceptor {
     this.#hasClientsOfPlainCluster ||= node.fleetTtlMs === undefined;
     return {
       hello: { clusterId, nodeId, levels },
-      handlers: this.#serve(node, channel, hello),
+      handlers: this.#serve(node, channel, hello, status),
     };
   }
 
-  /** Tells all clients at once if the leader, the members or the readiness of the node have changed. */
+  /** Tells the clients if the leader, the members or the readiness of the node have changed. */
   announce(): void {
     const node = this.#options.node();
-    if (!this.#isClosed && node !== undefined) this.#broadcastView(node);
+    if (node !== undefined && this.#streams.size > 0) this.#views.update(node, node.status());
   }
 
-  /** Closes all streams. Clients first receive the latest members, so that they can connect to another node. */
-  close(): void {
-    const node = this.#options.node();
-    if (!this.#isClosed && node !== undefined && this.#streams.size > 0) this.#broadcastView(node);
-    this.#isClosed = true;
-    this.#heartbeats.close();
-    this.#stopWatching();
-    for (const channel of [...this.#streams.values()]) channel.close();
+  /**
+   * Refuses new clients, and ends all streams. A crowded node ends them one after the other, and serves the rest meanwhile,
+   * so that its clients do not all connect to other nodes at once. `stopMs`: the time in which the node has to stop. A
+   * later call can shorten it.
+   */
+  close(stopMs = 0, done: () => void = () => undefined): void {
+    const now = this.#options.clock.now();
+    this.announce();
+    const hasOtherNodes = (this.#views.current?.members.length ?? 0) > 1;
+    const pacedMs = isCrowded(this.#views.current) && hasOtherNodes ? this.#load.spreadMs : 0;
+    const ownEnd = this.#closesAt ?? now + pacedMs;
+    this.#closesAt = Math.min(ownEnd, now + stopMs * dismissalShare);
+    this.#closeWaiters.push(done);
+    this.#dismissals.add(mixed([...this.#streams.keys()]), Math.max(0, this.#closesAt - now));
+    if (this.#streams.size === 0) this.#allGone();
   }
 
-  #serve(node: ServingNode, channel: ClientChannel, { proof, levels }: ClientHello): ClientChannelHandlers {
+  #serve(
+    node: ServingNode,
+    channel: ClientChannel,
+    { proof, levels }: ClientHello,
+    status: NodeStatus,
+  ): ClientChannelHandlers {
     const access = this.#access;
     const denied = (text: string, kind: string): void => this.#logDenial(text, kind);
     const stream = new ClientStream({
@@ -111,15 +133,14 @@ export class LockService implements ClientAcceptor {
       channel,
       clock: this.#options.clock,
       permissions: new ClientPermissions({ access, credentials: proof ?? {}, denied }),
+      views: this.#views,
       heartbeats: this.#heartbeats,
       load: this.#load,
       levelMax: levels?.max ?? firstLevel,
       disconnect: (why) => this.#disconnect(channel, why),
     });
     this.#streams.set(stream, channel);
-    this.#options.clock.soon(() => {
-      if (this.#streams.has(stream) && !this.#broadcastView(node)) stream.sendView(this.#viewOf(node));
-    });
+    this.#views.add(stream, node, status);
     this.#endWatch ??= node.watchStatus(() => this.#checkStatus(node));
     return {
       receive: (body) => {
@@ -128,19 +149,38 @@ export class LockService implements ClientAcceptor {
       },
       drained: () => stream.drained(),
       closed: () => {
-        this.#streams.delete(stream);
         this.#early.delete(channel);
-        if (this.#streams.size === 0) this.#stopWatching();
         stream.closed();
+        this.#forget(stream);
       },
     };
   }
 
+  #dismiss(stream: ClientStream): void {
+    stream.dismiss();
+    this.#forget(stream);
+  }
+
+  #forget(stream: ClientStream): void {
+    this.#views.delete(stream);
+    this.#dismissals.delete(stream);
+    if (this.#streams.delete(stream) && this.#streams.size === 0) this.#allGone();
+  }
+
+  #allGone(): void {
+    this.#endWatch?.();
+    this.#endWatch = undefined;
+    if (this.#closesAt === undefined) return;
+    this.#heartbeats.close();
+    for (const done of this.#closeWaiters.splice(0)) done();
+  }
+
   /** Tells all clients if the leader or the members have changed. */
   #checkStatus(node: ServingNode): void {
-    if (this.#early.size > 0 && node.status().clusterId !== undefined) this.#endEarly();
+    const status = node.status();
+    if (this.#early.size > 0 && status.clusterId !== undefined) this.#endEarly();
     if (this.#hasClientsOfPlainCluster && node.fleetTtlMs !== undefined) this.#announceFounders();
-    this.#broadcastView(node);
+    this.#views.update(node, status);
   }
 
   /** A client asks for the founders once on each connection, and its sessions lapse only if it knows of them. */
@@ -149,43 +189,12 @@ export class LockService implements ClientAcceptor {
     for (const channel of [...this.#streams.values()]) channel.close();
   }
 
-  #stopWatching(): void {
-    this.#endWatch?.();
-    this.#endWatch = undefined;
-  }
-
   /**
    * Disconnects these clients. They reconnect at once and learn the cluster id, so that they cannot switch to another
    * cluster unnoticed.
    */
   #endEarly(): void {
     for (const channel of [...this.#early]) channel.close();
-  }
-
-  /** Sends the view to all clients if it has changed. Returns false if it has not. */
-  #broadcastView(node: ServingNode): boolean {
-    const view = this.#viewOf(node);
-    const viewJson = JSON.stringify(view);
-    if (viewJson === this.#lastViewJson) return false;
-    this.#lastViewJson = viewJson;
-    for (const stream of this.#streams.keys()) stream.sendView(view);
-    return true;
-  }
-
-  #viewOf(node: ServingNode): ClusterView {
-    const { nodeId, role, leader, members } = node.status();
-    this.#load.count(this.#streams.size);
-    return {
-      nodeId,
-      role,
-      leader,
-      isReady: node.isReady,
-      isDiskLow: node.isDiskLow,
-      members: members.map(({ id, address }) => ({ id, address })),
-      level: node.level,
-      isSealed: node.isSealed,
-      spreadMs: this.#load.spreadMs,
-    };
   }
 
   #logDenial(text: string, kind: string): void {
@@ -203,6 +212,17 @@ export class LockService implements ClientAcceptor {
     }
     channel.close();
   }
+}
+
+/** Spreads the streams with sessions evenly among the others. They tend to be older, and would all be sent away early. */
+function mixed(streams: readonly ClientStream[]): readonly ClientStream[] {
+  const placesOf = (hasSessions: boolean): readonly { readonly stream: ClientStream; readonly place: number }[] =>
+    streams
+      .filter((stream) => stream.hasSessions === hasSessions)
+      .map((stream, at, all) => ({ stream, place: at / all.length }));
+  return [...placesOf(true), ...placesOf(false)]
+    .sort((one, other) => one.place - other.place)
+    .map(({ stream }) => stream);
 }
 
 const unidentified = ({ token, certificateError }: ClientProof): Refused => {

@@ -300,7 +300,8 @@ export class Session implements AcquiringSession {
       if (!this.#lease.isAnswered) this.#setJeopardy(true);
       this.#beat();
       // Heartbeats are sent twice as often while they are not acknowledged, as little time is left.
-      this.#scheduleBeat(this.#isInJeopardy ? this.#lease.intervalMs / 2 : this.#lease.intervalMs);
+      const isUrgent = this.#isInJeopardy && this.deps.gateway.isCrowded !== true;
+      this.#scheduleBeat(isUrgent ? this.#lease.intervalMs / 2 : this.#lease.intervalMs);
     });
   }
 

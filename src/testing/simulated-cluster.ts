@@ -4,7 +4,7 @@ import { type Founders, knownLevels, type LevelRange } from '../commands/index.t
 import type { Failure } from '../gateway/index.ts';
 import { defaultNodeLimits, type NodeLimits, type Observer, Runtime, type Timings } from '../node/index.ts';
 import type { Logger, Random } from '../platform/index.ts';
-import { LockService } from '../server/index.ts';
+import { type LoadLimits, LockService } from '../server/index.ts';
 import type { Hello, Packet } from '../transport/index.ts';
 import { clientDial } from './client-network.ts';
 import { NodeClock } from './node-clock.ts';
@@ -101,8 +101,8 @@ export class SimulatedCluster {
   readonly levelsOf: Map<string, LevelRange> = new Map();
   /** How long a blank node waits before it forms a cluster alone, in milliseconds. */
   foundsAfterMs = 0;
-  /** With more frames of clients at a time, nodes that start count as overloaded. Default: that of real nodes. */
-  turnFramesMax: number | undefined;
+  /** When nodes that start count as overloaded or crowded. Default: like real nodes. */
+  loadLimits: LoadLimits | undefined;
   /** Whether a new cluster begins with a token that follows from the time. */
   hasTimedTokens = false;
   /** Nodes that start record these founders, and their cluster admits members by itself. */
@@ -185,7 +185,7 @@ export class SimulatedCluster {
       },
       observer: this.observerOf(nodeId),
     });
-    const service = new LockService({ clock, logger, node: () => runtime, turnFramesMax: this.turnFramesMax });
+    const service = new LockService({ clock, logger, node: () => runtime, loadLimits: this.loadLimits });
     const process: SimulatedProcess = {
       nodeId,
       address,
@@ -269,12 +269,15 @@ export class SimulatedCluster {
   /** Stops a node gracefully, as SIGTERM does. Calls `done` when the process has ended. */
   stop(nodeId: string, deadlineMs: number, done: () => void): void {
     const process = this.#process(nodeId);
-    this.retire(nodeId);
-    process.runtime.stop({ deadlineMs }, () => {
+    const until = process.clock.now() + deadlineMs;
+    const stopped = (): void => {
       // The process may have been killed in the meantime, and a new one started.
       if (this.processes.get(nodeId) === process) this.kill(nodeId);
       done();
-    });
+    };
+    process.service.close(deadlineMs, () =>
+      process.runtime.stop({ deadlineMs: Math.max(0, until - process.clock.now()) }, stopped),
+    );
   }
 
   clock(nodeId: string): NodeClock {

@@ -203,7 +203,7 @@ export class GatewayRelay {
   #changedFacts(): GatewayFacts | undefined {
     if (this.#relayed === undefined) return undefined;
     const { gateway, stoppedBy } = this.#relayed;
-    const { clusterId, fleetTtlMs, isSealed, level } = gateway;
+    const { clusterId, fleetTtlMs, isCrowded, isSealed, level } = gateway;
     const former = this.#facts;
     let outage = former?.outage;
     if (this.#isOutageDue) {
@@ -213,6 +213,7 @@ export class GatewayRelay {
     const facts = {
       clusterId,
       fleetTtlMs,
+      isCrowded,
       isSealed,
       level,
       refusal: gateway.refusal(),
@@ -228,6 +229,7 @@ export class GatewayRelay {
 const areSame = (one: GatewayFacts, other: GatewayFacts): boolean =>
   one.clusterId === other.clusterId &&
   one.fleetTtlMs === other.fleetTtlMs &&
+  one.isCrowded === other.isCrowded &&
   one.isSealed === other.isSealed &&
   one.level === other.level &&
   one.refusal?.text === other.refusal?.text &&

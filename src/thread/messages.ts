@@ -52,6 +52,7 @@ export type Reply =
 export interface GatewayFacts {
   readonly clusterId: string | undefined;
   readonly fleetTtlMs: number | undefined;
+  readonly isCrowded: boolean | undefined;
   readonly isSealed: boolean | undefined;
   readonly level: number;
   readonly refusal: Failure | undefined;

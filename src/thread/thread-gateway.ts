@@ -47,6 +47,7 @@ interface ThreadSession {
 const noFacts: GatewayFacts = {
   clusterId: undefined,
   fleetTtlMs: undefined,
+  isCrowded: undefined,
   isSealed: undefined,
   level: firstLevel,
   refusal: undefined,
@@ -96,6 +97,10 @@ export class ThreadGateway implements Gateway {
 
   get fleetTtlMs(): number | undefined {
     return this.#facts.fleetTtlMs;
+  }
+
+  get isCrowded(): boolean | undefined {
+    return this.#facts.isCrowded;
   }
 
   get isSealed(): boolean | undefined {

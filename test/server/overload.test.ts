@@ -64,7 +64,7 @@ describe('an overloaded node', () => {
 describe('the load of a node', () => {
   it('is too high for a moment after too many frames in one turn, but not in several', () => {
     const clock = new VirtualClock();
-    const load = new ClientLoad(clock, 3);
+    const load = new ClientLoad(clock, { turnFramesMax: 3 });
     const turn = (frames: number): number | undefined => {
       for (let at = 0; at < frames; at += 1) load.received();
       clock.pass(100);
@@ -81,7 +81,7 @@ describe('the load of a node', () => {
       return load.spreadMs;
     };
 
-    expect([1, 1_024, 1_025, 1_024, 600, 100].map(spreadFor)).toEqual([20, 5_120, 10_240, 10_240, 10_240, 1_280]);
+    expect([1, 1_024, 1_025, 1_024, 600, 100].map(spreadFor)).toEqual([40, 10_240, 20_480, 20_480, 20_480, 2_560]);
   });
 });
 

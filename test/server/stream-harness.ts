@@ -52,6 +52,7 @@ export class StreamHarness {
       permissions: freely,
       heartbeats: new HeartbeatBatcher(this.clock, (session, counter) => this.cluster.node.beat(session, counter)),
       load: this.load,
+      views: { current: undefined },
       levelMax,
       disconnect: (why) => {
         throw new Error(`expelled: ${why}`);

@@ -212,7 +212,7 @@ export class NodeHost implements NodeEnvironment {
   /** Announces that the node is about to close: health checks report it, and clients change to another node. */
   retire(): void {
     this.#health?.retire();
-    this.#service.close();
+    this.#service.close(this.stoppedBy === undefined ? this.#settings.closeTimeout : 0);
   }
 
   /** Hands over leadership and closes everything, shortly after `leftMs` at the latest. Never rejects. */
@@ -220,7 +220,9 @@ export class NodeHost implements NodeEnvironment {
     this.retire();
     for (const watch of this.#fileWatches) watch?.cancel();
     this.#isClosing = true;
-    const deadlineMs = Math.max(leftMs, storeCloseMs);
+    const until = this.clock.now() + leftMs;
+    await new Promise<void>((resolve) => this.#service.close(leftMs, resolve));
+    const deadlineMs = Math.max(until - this.clock.now(), storeCloseMs);
     await new Promise<void>((resolve) => this.runtime.stop({ deadlineMs }, resolve));
     await this.#closePorts();
     this.#trace?.close();

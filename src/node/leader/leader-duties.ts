@@ -127,9 +127,9 @@ export class LeaderDuties {
     }
   }
 
-  /** Heartbeats are dropped while this leader catches up. */
+  /** While this leader catches up, heartbeats wait: their round begins in `flush`. */
   beat(beats: readonly SessionHeartbeat[], handler: BeatHandler): void {
-    if (this.#having !== undefined) this.#deadlines.beat(beats, handler);
+    this.#deadlines.beat(beats, handler);
   }
 
   flush(now: number): void {

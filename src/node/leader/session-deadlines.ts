@@ -3,7 +3,7 @@ import type { BeatHandler, SessionHeartbeat } from '../../gateway/index.ts';
 import type { Duty, DutyDeps } from '../duty.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 
-interface SessionDeadlinesDeps extends Pick<DutyDeps, 'table' | 'clock' | 'electionTimeoutMs' | 'propose'> {
+interface SessionDeadlinesDeps extends Pick<DutyDeps, 'table' | 'clock' | 'electionTimeoutMs' | 'propose' | 'wake'> {
   readonly reads: Pick<ReadBarriers, 'confirm'>;
   /** Whether the heartbeats of this session may be acknowledged; see `ReturnWait`. */
   readonly serves: (session: SessionId) => boolean;
@@ -43,6 +43,7 @@ export class SessionDeadlines implements Duty {
   caughtUp(now: number): void {
     this.#sweptAt = now;
     this.#extendAll(now);
+    if (this.#gathering.beats.length > 0) this.#deps.wake();
   }
 
   onEvent(event: TableEvent): void {

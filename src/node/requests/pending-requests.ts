@@ -38,6 +38,9 @@ interface Attachment {
   readonly open: Map<Sequence, PendingRequest>;
   /** The command that closes the session, once that was requested. */
   closeRequest: PendingRequest | undefined;
+  /** The counter of the last heartbeat until it is acknowledged, and when that heartbeat arrived. */
+  beat: number | undefined;
+  beatAt: number;
 }
 
 interface SessionOpener {
@@ -59,6 +62,9 @@ const retryMs = { accepted: 2_000, tryThere: 50 };
 
 /** The same without a receipt, and when the leader asks to slow down. It doubles with each attempt. */
 const retryBackoff: BackoffRange = { minMs: 250, maxMs: 4_000 };
+
+/** An older heartbeat is not repeated: its sender may be dead, and the session would last longer. Milliseconds. */
+const beatRepeatMs = 2_000;
 
 /**
  * The open requests of all sessions attached to this node. Outcomes come only from the events of the local table, by
@@ -106,7 +112,8 @@ export class PendingRequests {
   attach(session: SessionId, nonce: string, listener: SessionListener): void {
     const known = this.#attached.get(session);
     if (known === undefined) {
-      this.#attached.set(session, { nonce, listener, open: new Map(), closeRequest: undefined });
+      const open = new Map<Sequence, PendingRequest>();
+      this.#attached.set(session, { nonce, listener, open, closeRequest: undefined, beat: undefined, beatAt: 0 });
       return;
     }
     const former = known.listener;
@@ -143,9 +150,13 @@ export class PendingRequests {
     attachment.open.set(request.sequence, this.#issue(request));
   }
 
-  /** Heartbeats are sent once, in the next turn. */
+  /** Heartbeats are sent in the next turn, and again only to a new leader. */
   beat(beat: SessionHeartbeat): void {
     this.#beats.push(beat);
+    const attachment = this.#attached.get(beat.session);
+    if (attachment === undefined) return;
+    attachment.beat = beat.counter;
+    attachment.beatAt = this.#clock.now();
   }
 
   takeBeats(): readonly SessionHeartbeat[] {
@@ -155,7 +166,11 @@ export class PendingRequests {
   }
 
   beatsAcknowledged(beats: readonly SessionHeartbeat[]): void {
-    for (const { session, counter } of beats) this.listenerOf(session)?.beatAcknowledged(counter);
+    for (const { session, counter } of beats) {
+      const attachment = this.#attached.get(session);
+      if (attachment?.beat === counter) attachment.beat = undefined;
+      attachment?.listener.beatAcknowledged(counter);
+    }
   }
 
   forget(session: SessionId, sequence: Sequence): void {
@@ -194,10 +209,14 @@ export class PendingRequests {
     }
   }
 
-  /** Sends all requests to a new leader at once, because the former leader may not have committed them. */
+  /** Sends all requests and unanswered heartbeats to a new leader at once, because the former one may have lost them. */
   resendAll(): void {
     for (const pending of this.#unsettled()) {
       if (pending.due !== Number.POSITIVE_INFINITY) this.#resend(pending);
+    }
+    const since = this.#clock.now() - beatRepeatMs;
+    for (const [session, { beat, beatAt }] of this.#attached) {
+      if (beat !== undefined && beatAt >= since) this.#beats.push({ session, counter: beat });
     }
   }
 

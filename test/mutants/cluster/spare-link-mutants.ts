@@ -2,6 +2,7 @@ import type { Mutant } from '../mutant.ts';
 
 const spare = { tests: ['test/client/spare-link.test.ts'] };
 const gateway = { tests: ['test/client/remote-gateway.test.ts'] };
+const crowd = { tests: ['test/server/crowded-node.test.ts'] };
 const overload = { tests: ['test/server/overload.test.ts'] };
 
 /** Bugs of clients with two links, and of nodes with many clients. */
@@ -77,6 +78,30 @@ export const spareLinkMutants: readonly Mutant[] = [
     find: 'ms + jittered(random, spreadMs, 0)',
     plant: 'ms + jittered(random, Math.min(spreadMs, 1), 0)',
     killer: spare,
+  },
+  {
+    id: 'crowd-answer-before-view',
+    guard: 'a client gets no message that is newer than its view',
+    in: 'ClientStream',
+    find: 'if (this.#isClosed) return;\n    this.sendView();',
+    plant: 'if (this.#isClosed) return;',
+    killer: crowd,
+  },
+  {
+    id: 'crowd-sent-away-at-once',
+    guard: 'a crowded node that stops sends its clients away one after the other',
+    in: 'LockService',
+    find: '&& hasOtherNodes ?',
+    plant: '&& !hasOtherNodes ?',
+    killer: crowd,
+  },
+  {
+    id: 'old-heartbeat-repeated',
+    guard: 'an old heartbeat does not renew the session of a client that may be dead',
+    in: 'PendingRequests',
+    find: ' && beatAt >= since',
+    plant: ' && beatAt >= Math.min(0, since)',
+    killer: crowd,
   },
   {
     id: 'shed-heartbeat',

@@ -19,6 +19,7 @@ function leading() {
     reads: { confirm: (_now, done) => rounds.push(done) },
     electionTimeoutMs: 2_000_000,
     serves: () => true,
+    wake: () => undefined,
     propose: (_command, refused) => expiries.push(refused),
   });
   deadlines.caughtUp(0);
@@ -113,6 +114,7 @@ describe('many silent sessions (S86)', () => {
       reads: { confirm: () => {} },
       electionTimeoutMs: 2_000_000,
       serves: () => true,
+      wake: () => undefined,
       propose: (command) => proposed.push(command),
     });
     deadlines.caughtUp(0);

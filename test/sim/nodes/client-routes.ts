@@ -1,15 +1,20 @@
 import type { Dial } from '../../../src/client/index.ts';
+import type { LoadLimits } from '../../../src/server/index.ts';
 import { type ClientRoute, type NodeClock, RandomStream } from '../../../src/testing/index.ts';
 import { balancerAddress, SimulatedBalancer } from '../balancer.ts';
 import { type Distance, distant, tlsSteps } from '../distance.ts';
 import type { CountedEvent } from '../invariant-checker.ts';
 import type { NodeSimulation } from './node-simulation.ts';
+import { countingStreamEvents } from './stream-events.ts';
 
 /** The probability that a fault of this file applies to a client. */
 const clientChance = 0.7;
 
 /** The probability that nodes are easily overloaded in a run with pauses, after which many frames arrive at once. */
 const overloadChance = 0.5;
+
+/** The probability that nodes treat their few clients like thousands. */
+const crowdChance = 0.4;
 
 const takeOvers: ReadonlyMap<string, CountedEvent> = new Map([
   ['the spare link takes over: the other one has ended', 'spare links after a failure'],
@@ -41,17 +46,19 @@ export class ClientRoutes {
     const isDistant = this.#stream.chance(clientChance) && faults.includes('distance');
     const distance = isDistant ? this.#drawDistance(client) : undefined;
     const through = (direct: Dial, clock: NodeClock): Dial => {
-      const counted = this.#countingShedRequests(direct);
+      const counted = countingStreamEvents(direct, (event) => this.#simulation.count(event));
       const dial = isBalanced ? this.#sharedBalancer().before(counted, clock) : counted;
       return distance === undefined ? dial : distant(dial, clock, distance);
     };
     return { endpoints: isBalanced ? [balancerAddress] : undefined, through };
   }
 
-  /** In some runs, two frames of clients at the same moment overload a node. */
-  drawOverload(): number | undefined {
+  /** In some runs, two frames of clients at the same moment overload a node, and in some, one client is a crowd. */
+  drawLoadLimits(): LoadLimits {
     const { seed, faults } = this.#simulation.conditions;
-    return new RandomStream(seed, 'overload').chance(overloadChance) && faults.includes('pauses') ? 1 : undefined;
+    const isOverloaded = new RandomStream(seed, 'overload').chance(overloadChance) && faults.includes('pauses');
+    const isCrowded = new RandomStream(seed, 'crowd').chance(crowdChance);
+    return { turnFramesMax: isOverloaded ? 1 : undefined, spreadMsPerClient: isCrowded ? 600 : undefined };
   }
 
   logged(text: string): void {
@@ -62,17 +69,6 @@ export class ClientRoutes {
   /** The additional delay of a message between these hosts, in milliseconds. */
   delayMs(from: string, to: string): number {
     return (this.#roundTripsMs.get(from) ?? this.#roundTripsMs.get(to) ?? 0) / 2;
-  }
-
-  #countingShedRequests(dial: Dial): Dial {
-    return (options) => {
-      const receive: typeof options.handlers.receive = (frame) => {
-        const isShed = (cells: unknown): boolean => Array.isArray(cells) && cells[0] === 'later' && cells.length > 3;
-        if (Array.isArray(frame) && frame.some(isShed)) this.#simulation.count('shed requests');
-        options.handlers.receive(frame);
-      };
-      return dial({ ...options, handlers: { ...options.handlers, receive } });
-    };
   }
 
   #drawDistance(client: string): Distance {

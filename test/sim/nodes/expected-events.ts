@@ -95,6 +95,9 @@ export const rareEvents: readonly CountedEvent[] = [
   'paused threads',
   'spare links after silence',
   'shed requests',
+  'views with other messages',
+  'clients that a crowded node sends away',
+  'heartbeats that a new leader acknowledges',
   'heartbeats of clients after revocations',
   'revocations behind a blocked loop',
 ];

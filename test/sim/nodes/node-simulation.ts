@@ -335,7 +335,7 @@ export class NodeSimulation {
     const { cluster } = this;
     cluster.arrivals = (from, to, packet) => this.links.arrivalsOf(from, to, packet);
     cluster.linkMs = (from, to) => this.links.clientDelay() + this.#routes.delayMs(from, to);
-    cluster.turnFramesMax = this.#routes.drawOverload();
+    cluster.loadLimits = this.#routes.drawLoadLimits();
     cluster.logged = (_, text) => {
       this.#firstTokens.logged(text);
       this.leadership.logged(text);

@@ -1,0 +1,71 @@
+import type { NodeStatus } from '../gateway/index.ts';
+import type { Clock } from '../platform/index.ts';
+import { type ClusterView, isCrowded } from '../protocol/index.ts';
+import type { ClientLoad } from './client-load.ts';
+import type { ClientStream, ServingNode } from './client-stream.ts';
+import { Pacer } from './pacer.ts';
+
+type Reader = Pick<ClientStream, 'sendView' | 'awaitsReadiness'>;
+
+/**
+ * Keeps the view of a node, and tells its clients of changes. An election changes the view several times, and a frame for
+ * each of thousands of clients would take longer than the election. So a crowded node takes its time. A stream sends the
+ * current view ahead of every other message, so a client never gets an answer that is newer than its view.
+ */
+export class ViewFeed {
+  readonly #load: ClientLoad;
+  readonly #readers = new Set<Reader>();
+  readonly #pacer: Pacer<Reader>;
+  #current: ClusterView | undefined;
+  #json = '';
+
+  constructor(clock: Clock, load: ClientLoad) {
+    this.#load = load;
+    this.#pacer = new Pacer(clock, (reader) => reader.sendView());
+  }
+
+  /** The same object until the view changes. Undefined before the first client. */
+  get current(): ClusterView | undefined {
+    return this.#current;
+  }
+
+  /** A new client gets the view at once. */
+  add(reader: Reader, node: ServingNode, status: NodeStatus): void {
+    this.#readers.add(reader);
+    this.update(node, status);
+    reader.sendView();
+  }
+
+  delete(reader: Reader): void {
+    this.#readers.delete(reader);
+    this.#pacer.delete(reader);
+  }
+
+  update(node: ServingNode, { nodeId, role, leader, members }: NodeStatus): void {
+    this.#load.count(this.#readers.size);
+    const view: ClusterView = {
+      nodeId,
+      role,
+      leader,
+      isReady: node.isReady,
+      isDiskLow: node.isDiskLow,
+      members: members.map(({ id, address }) => ({ id, address })),
+      level: node.level,
+      isSealed: node.isSealed,
+      spreadMs: this.#load.spreadMs,
+    };
+    const json = JSON.stringify(view);
+    if (json === this.#json) return;
+    this.#json = json;
+    this.#current = view;
+    this.#spread(view);
+  }
+
+  #spread(view: ClusterView): void {
+    if (!isCrowded(view)) return this.#pacer.add(this.#readers, 0);
+    // Only those who ask meanwhile learn of an outage. They are about to leave, so they must learn of its end at once.
+    if (!view.isReady) return this.#pacer.clear();
+    for (const reader of this.#readers) if (reader.awaitsReadiness) reader.sendView();
+    this.#pacer.add(this.#readers, this.#load.spreadMs);
+  }
+}

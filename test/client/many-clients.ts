@@ -1,0 +1,68 @@
+import type { Dial } from '../../src/client/index.ts';
+import { SessionPool } from '../../src/session/session-pool.ts';
+import type { ClientRoute, SimulatedCluster } from '../../src/testing/index.ts';
+import { three } from '../node/client.ts';
+import { ask, plain, ttlMs } from '../node/pools.ts';
+
+interface DialRecord {
+  readonly endpoint: string;
+  readonly at: number;
+  isOpen: boolean;
+  /** The kinds of the messages that were sent, and of those in each frame that was received. */
+  readonly sent: unknown[];
+  readonly frames: unknown[][];
+}
+
+const kindsIn = (frame: unknown): unknown[] => (frame as unknown[][]).map(([kind]) => kind);
+
+/** A client with default settings that holds a lock, and what it has dialled and sent. */
+export function clientAt(cluster: SimulatedCluster, name: string, route: ClientRoute = {}) {
+  const dials: DialRecord[] = [];
+  const through =
+    (dial: Dial): Dial =>
+    (options) => {
+      const record: DialRecord = {
+        endpoint: options.endpoint,
+        at: cluster.time.now,
+        isOpen: true,
+        sent: [],
+        frames: [],
+      };
+      dials.push(record);
+      const closed: typeof options.handlers.closed = (reason) => {
+        record.isOpen = false;
+        options.handlers.closed(reason);
+      };
+      const receive: typeof options.handlers.receive = (frame) => {
+        record.frames.push(kindsIn(frame));
+        options.handlers.receive(frame);
+      };
+      const channel = dial({ ...options, handlers: { ...options.handlers, closed, receive } });
+      const send: typeof channel.send = (frame) => {
+        record.sent.push(...kindsIn(frame));
+        return channel.send(frame);
+      };
+      return { ...channel, send };
+    };
+  const { gateway, clock } = cluster.connect(name, 1, { pingIntervalMs: ttlMs / 10, ...route, through });
+  const pool = new SessionPool({ gateway, clock, random: cluster.random, ttlMs, label: name, isHome: false });
+  const holds = ask(pool, [plain(name)]);
+  const open = () => dials.filter(({ isOpen }) => isOpen).map(({ endpoint }) => endpoint.replace(':7400', ''));
+  const node = () => gateway.server?.nodeId ?? '';
+  return { gateway, pool, holds, dials, open, node, spare: () => open().find((id) => id !== node()) ?? '' };
+}
+
+export type Client = ReturnType<typeof clientAt>;
+
+export function fleetAt(cluster: SimulatedCluster, size: number, route?: ClientRoute): readonly Client[] {
+  const clients = Array.from({ length: size }, (_, at) => clientAt(cluster, `client-${at}`, route));
+  cluster.time.advance(4_000);
+  return clients;
+}
+
+export const countsAt = (clients: readonly Client[], nodeIds = three): readonly number[] =>
+  nodeIds.map((id) => clients.filter(({ node }) => node() === id).length);
+
+export const holders = (clients: readonly Client[]): number => clients.filter(({ holds }) => holds[0]?.isHeld).length;
+
+export const dialsOf = (clients: readonly Client[]) => clients.flatMap(({ dials }) => dials);

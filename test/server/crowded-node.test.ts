@@ -1,0 +1,186 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { Pacer } from '../../src/server/pacer.ts';
+import { SimulatedCluster } from '../../src/testing/index.ts';
+import { VirtualClock } from '../api/virtual-clock.ts';
+import { type Client, countsAt, dialsOf, fleetAt, holders } from '../client/many-clients.ts';
+import { openOn, readyCluster, three } from '../node/client.ts';
+
+/** Each node has about 200 connections, and all clients have their spare ones. */
+function crowdedCluster() {
+  const ready = readyCluster();
+  const clients = fleetAt(ready.cluster, 300);
+  ready.cluster.time.advance(5_000);
+  return { ...ready, clients };
+}
+
+/** Forgets what the clients have sent and received so far. */
+function forgetMessages(clients: readonly Client[]): void {
+  for (const { sent, frames } of dialsOf(clients)) [sent.length, frames.length] = [0, 0];
+}
+
+const sentBy = (clients: readonly Client[], kind: string): number =>
+  dialsOf(clients).flatMap(({ sent }) => sent.filter((each) => each === kind)).length;
+
+describe('a node that stops', () => {
+  it('sends many clients away one after the other, and they keep their locks', () => {
+    const { cluster, followers, clients } = crowdedCluster();
+    const left = () => countsAt(clients, [followers[0]])[0] ?? 0;
+    const before = left();
+
+    cluster.stop(followers[0], 5_000, () => undefined);
+    cluster.time.advance(1_280);
+    const halfway = left();
+    cluster.time.advance(1_400);
+
+    expect([left(), cluster.isAlive(followers[0])]).toEqual([0, false]);
+    expect(Math.abs(halfway / before - 0.5)).toBeLessThan(0.1);
+    cluster.time.advance(10_000);
+    expect(holders(clients)).toBe(300);
+  });
+
+  it('has sent them all away and handed over within its time limit', () => {
+    const { cluster, leader, clients } = crowdedCluster();
+
+    cluster.stop(leader, 1_000, () => undefined);
+    cluster.time.advance(600);
+    const isStillServing = countsAt(clients, [leader])[0] !== 0;
+    cluster.time.advance(400);
+
+    expect([isStillServing, cluster.isAlive(leader), ...countsAt(clients, [leader])]).toEqual([true, false, 0]);
+    expect(three).toContain(cluster.leader());
+  });
+
+  it('sends the rest away at once if its time is cut short', () => {
+    const { cluster, followers, clients } = crowdedCluster();
+    cluster.stop(followers[0], 5_000, () => undefined);
+
+    cluster.retire(followers[0]);
+    cluster.time.advance(100);
+
+    expect([cluster.isAlive(followers[0]), ...countsAt(clients, [followers[0]])]).toEqual([false, 0]);
+  });
+
+  it('does not wait with few clients', () => {
+    const { cluster, followers } = readyCluster();
+    fleetAt(cluster, 60);
+
+    cluster.stop(followers[0], 5_000, () => undefined);
+    cluster.time.advance(100);
+
+    expect(cluster.isAlive(followers[0])).toBe(false);
+  });
+
+  it('does not wait if its clients have no other node', () => {
+    const cluster = new SimulatedCluster(['a']);
+    cluster.startAll();
+    const leader = cluster.untilReady();
+    fleetAt(cluster, 200);
+
+    cluster.stop(leader, 5_000, () => undefined);
+    cluster.time.advance(100);
+
+    expect(cluster.isAlive(leader)).toBe(false);
+  });
+});
+
+describe('the many clients of a node', () => {
+  it('learn of a new leader ahead of their next answer, and otherwise one after the other', () => {
+    const { cluster, leader, followers, clients } = crowdedCluster();
+    const staying = clients.filter(({ node }) => node() !== leader);
+    const links = dialsOf(staying).filter(({ endpoint, isOpen }) => isOpen && !endpoint.startsWith(leader));
+    const told = () => links.filter(({ frames }) => frames.flat().includes('cluster')).length;
+
+    cluster.kill(leader);
+    forgetMessages(clients);
+    cluster.time.until(
+      () => followers.every((id) => cluster.runtime(id).isReady && cluster.leader() !== undefined),
+      3_000,
+      'a leader',
+    );
+    const toldAtOnce = told();
+    cluster.time.advance(6_000);
+
+    expect(toldAtOnce).toBeLessThan(links.length / 4);
+    expect(told()).toBe(links.length);
+    expect(links.filter(({ frames }) => frames[0]?.[0] !== 'cluster')).toEqual([]);
+    expect(staying.filter(({ gateway }) => gateway.view?.leader !== cluster.leader())).toEqual([]);
+  });
+
+  it('send no pings and no more heartbeats during an election', () => {
+    const { cluster, leader, clients } = crowdedCluster();
+    const staying = clients.filter(({ node }) => node() !== leader);
+
+    cluster.kill(leader);
+    forgetMessages(clients);
+    cluster.time.advance(4_000);
+
+    expect([sentBy(staying, 'ping'), sentBy(staying, 'beat')]).toEqual([0, 2 * staying.length]);
+  });
+
+  it('do not send heartbeats twice as often while those are not acknowledged', () => {
+    const { cluster, clients } = crowdedCluster();
+
+    for (const id of three) cluster.isolate(id);
+    forgetMessages(clients);
+    cluster.time.advance(6_000);
+
+    expect(sentBy(clients, 'beat')).toBe(3 * clients.length);
+  });
+
+  it.each(['is cut off', 'is frozen'])('keep their locks when it %s', (fault) => {
+    const { cluster, followers, clients } = crowdedCluster();
+
+    if (fault === 'is frozen') cluster.pause(followers[0]);
+    else for (const id of three) cluster.cut(followers[0], id);
+    cluster.time.advance(5_500);
+    const left = countsAt(clients, [followers[0]]);
+    cluster.time.advance(10_000);
+
+    expect([...left, holders(clients)]).toEqual([0, 300]);
+  });
+});
+
+describe('a heartbeat that finds no leader', () => {
+  it.each([0, 1] as const)('is acknowledged by the next one, at follower %i', (at) => {
+    const { cluster, leader, followers } = readyCluster();
+    const client = openOn(cluster, followers[at], 1);
+
+    cluster.kill(leader);
+    client.beat(7);
+    cluster.time.advance(2_000);
+
+    expect(client.acknowledged).toEqual([7]);
+  });
+
+  it('is not repeated when it is old, because its sender may be dead', () => {
+    const { cluster, followers } = readyCluster();
+    const client = openOn(cluster, followers[0], 1);
+    cluster.isolate(followers[0]);
+    cluster.time.until(() => !cluster.runtime(followers[0]).isReady, 5_000, 'the node knows no leader');
+
+    client.beat(7);
+    cluster.time.advance(2_100);
+    cluster.heal();
+    cluster.time.until(() => cluster.runtime(followers[0]).isReady, 5_000, 'the node knows the leader');
+    cluster.time.advance(1_000);
+
+    expect([client.acknowledged, client.ended_]).toEqual([[], undefined]);
+  });
+});
+
+it('a pacer does each item once and in order, never ahead of an even pace, and all in time', () => {
+  const property = fc.property(fc.integer({ min: 1, max: 500 }), fc.integer({ min: 1, max: 5_000 }), (count, ms) => {
+    const clock = new VirtualClock();
+    const start = clock.now();
+    const done: { item: number; at: number }[] = [];
+    const items = Array.from({ length: count }, (_, item) => item);
+
+    new Pacer<number>(clock, (item) => done.push({ item, at: clock.now() - start })).add(items, ms);
+    clock.pass(ms);
+
+    expect(done.map(({ item }) => item)).toEqual(items);
+    expect(done.filter(({ item, at }) => at + 1e-6 < ((item + 1) / count) * ms)).toEqual([]);
+  });
+  fc.assert(property);
+});

@@ -1,0 +1,41 @@
+import type { Dial } from '../../../src/client/index.ts';
+import {
+  type ClusterView,
+  isCrowded,
+  messagesOf,
+  parseClientMessage,
+  parseServerMessage,
+} from '../../../src/protocol/index.ts';
+import type { CountedEvent } from '../invariant-checker.ts';
+
+/** Counts what happens on the streams of a client when nodes have many clients. */
+export function countingStreamEvents(dial: Dial, count: (event: CountedEvent) => void): Dial {
+  return (options) => {
+    let view: ClusterView | undefined;
+    /** The last heartbeat, and the leader that the client knew then. */
+    let sent: { readonly counter: number; readonly leader: string | undefined } | undefined;
+    const receive: typeof options.handlers.receive = (frame) => {
+      const messages = (messagesOf(frame) ?? []).map(parseServerMessage);
+      for (const message of messages) {
+        if (message.kind === 'later' && message.retryAfterMs !== undefined) count('shed requests');
+        if (message.kind === 'cluster' && isCrowded(view) && messages.length > 1) count('views with other messages');
+        if (message.kind === 'cluster') view = message.view;
+        if (message.kind === 'beat' && message.counter === sent?.counter && sent.leader === undefined) {
+          count('heartbeats that a new leader acknowledges');
+        }
+      }
+      options.handlers.receive(frame);
+    };
+    const closed: typeof options.handlers.closed = (reason) => {
+      if (isCrowded(view) && reason.text.includes('ended the stream')) count('clients that a crowded node sends away');
+      options.handlers.closed(reason);
+    };
+    const channel = dial({ ...options, handlers: { ...options.handlers, receive, closed } });
+    const send: typeof channel.send = (frame) => {
+      const beat = (messagesOf(frame) ?? []).map(parseClientMessage).find((message) => message.kind === 'beat');
+      if (beat?.kind === 'beat') sent = { counter: beat.counter, leader: view?.leader };
+      return channel.send(frame);
+    };
+    return { ...channel, send };
+  };
+}
