@@ -142,8 +142,8 @@ export class Cluster {
 
   /** Waits until the clients have this part of two connections each. Returns false if they should have by now. */
   async awaitSpares(clients: number, part: number): Promise<boolean> {
-    // The second connections are spread over 7 ms for each client, and a second.
-    const giveUpAt = nowMs() + 7 * clients + 3_000;
+    // The second connections are spread over up to 20 ms for each client, and a second.
+    const giveUpAt = nowMs() + 20 * clients + 3_000;
     while (this.#openFiles - this.#filesAtStart < part * 2 * clients) {
       if (nowMs() > giveUpAt) return false;
       await pause(askEveryMs);

@@ -63,12 +63,12 @@ export const failover: Part = async (run) => {
 function measure(run: Run, service: Service): Promise<Result> {
   const { name } = service;
   const { clients, runs, otherRuns } = run.sizes;
+  const active = Math.ceil(clients / 10);
   return Cluster.with(service, run.folder, (cluster) =>
-    Fleet.with(cluster, processesFor(run, clients), async (fleet) => {
+    Fleet.with(cluster, 1 + processesFor(run, clients - active), async (fleet) => {
       const scene = { run, name, cluster, fleet };
       run.say(`${name}: connecting ${countText(clients)} clients`);
-      await fleet.connect(clients, true);
-      await fleet.ask('activate', {});
+      await fleet.connectAndActivate(clients, active);
       await settle(run, cluster, clients);
       const calm = await measureCalm(scene);
       const { lost } = await fleet.audit();

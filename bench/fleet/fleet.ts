@@ -59,6 +59,19 @@ export class Fleet {
     await this.askShares('connect', clients, (count) => ({ count, holds }));
   }
 
+  /**
+   * Connects holders, of which `active` make pairs from then on. These have the first process to themselves: real clients
+   * do not wait for an event loop that serves a thousand others.
+   */
+  async connectAndActivate(clients: number, active: number): Promise<void> {
+    const [first, ...others] = this.#generators;
+    await Promise.all([
+      first?.ask('connect', { count: active, holds: true }, workMsMax),
+      new Fleet(others).connect(clients - active, true),
+    ]);
+    await first?.ask('activate', {}, workMsMax);
+  }
+
   /** See `Commands['confirm']`. Returns the number of undecided holders. */
   async confirm(sinceMs: number): Promise<number> {
     return sum((await this.ask('confirm', { sinceMs })).map(({ undecided }) => undecided));

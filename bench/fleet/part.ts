@@ -57,7 +57,7 @@ export const processesFor = ({ sizes }: Run, clients: number): number => Math.ce
  * Waits until the clients have their connections. Those with second connections also move now and then, so the numbers
  * never become quite steady: `part` of all connections is enough.
  */
-export async function settle({ sizes, say }: Run, cluster: Cluster, clients: number, part = 0.9): Promise<void> {
+export async function settle({ sizes, say }: Run, cluster: Cluster, clients: number, part = 0.98): Promise<void> {
   const isSettled = await (cluster.hasSpares
     ? cluster.awaitSpares(clients, part)
     : cluster.settle(clients, sizes.steadyMs));

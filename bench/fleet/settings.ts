@@ -39,7 +39,7 @@ export const fullSizes: Sizes = {
   windowMs: 3_333,
   steadyMs: 1_500,
   pauseMs: 0,
-  clientsPerProcess: 1_500,
+  clientsPerProcess: 1_000,
   warmPairs: 20_000,
 };
 

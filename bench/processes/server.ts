@@ -21,7 +21,7 @@ export type GuardReport =
   | { readonly kind: 'started'; readonly pid: number }
   | { readonly kind: 'failed'; readonly text: string };
 
-const stopTimeoutMs = 10_000;
+const stopTimeoutMs = 60_000;
 
 /** A server process, under a guard that takes it along when the bench ends. */
 export class Server {

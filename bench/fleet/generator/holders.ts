@@ -6,8 +6,6 @@ import { inParallel, retried, undecidedOf } from './waiting.ts';
 /** Clients of one process that connect at the same time. */
 const width = 8;
 
-const activeOneIn = 10;
-
 interface Holder {
   readonly name: string;
   client: FleetClient;
@@ -38,9 +36,7 @@ export class Holders {
   }
 
   activate(pairs: PairMaker): void {
-    for (const [at, holder] of this.#holders.entries()) {
-      if (at % activeOneIn === 0) void pairs.run(holder, `${this.#prefix}/pair/${at}`);
-    }
+    for (const [at, holder] of this.#holders.entries()) void pairs.run(holder, `${this.#prefix}/pair/${at}`);
   }
 
   /** See `Commands['confirm']`. Returns the number of undecided holders. */

@@ -29,7 +29,7 @@ type Nothing = Record<string, never>;
 export interface Commands {
   /** Connects more clients. With `holds`, each takes a lock. */
   readonly connect: { readonly count: number; readonly holds: boolean };
-  /** From now on, every tenth client makes about one pair a second. */
+  /** From now on, each client makes about one pair a second. */
   readonly activate: Nothing;
   /** Waits until each holder has lost its lock, or has had a heartbeat acknowledged that it sent after `sinceMs`. */
   readonly confirm: { readonly sinceMs: number };
