@@ -1,5 +1,6 @@
 import {
   abandonLevel,
+  ChurnMap,
   firstLevel,
   type HoldName,
   levelToSend,
@@ -408,7 +409,7 @@ class RemoteSession {
   readonly nonce: string;
   readonly listener: SessionListener;
   /** Requests without a final answer, in the order in which they were made. */
-  readonly open: Map<Sequence, SessionRequest> = new Map();
+  readonly open: ChurnMap<Sequence, SessionRequest> = new ChurnMap();
   /** By token: holds whose handles listen for `contended`. */
   readonly watched: Map<number, HoldName> = new Map();
   /** Whether the session is attached to the node that serves this client. */

@@ -13,6 +13,7 @@ export {
 } from './answer-formats.ts';
 export * as answers from './answers.ts';
 export { type Answer, queueFull } from './answers.ts';
+export { ChurnMap, ChurnSet } from './churn-map.ts';
 export type {
   Abandon,
   Acquire,

@@ -1,3 +1,4 @@
+import { ChurnMap } from '../commands/index.ts';
 import type { Clock } from '../platform/index.ts';
 
 export interface PendingRelease {
@@ -10,7 +11,7 @@ export class PendingReleases {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   /** When each is due, on the monotonic clock, the earliest first. */
-  readonly #due = new Map<PendingRelease, number>();
+  readonly #due = new ChurnMap<PendingRelease, number>();
   #isArmed = false;
 
   constructor(clock: Clock, timeoutMs: number) {

@@ -1,4 +1,4 @@
-import type { SessionId } from '../commands/index.ts';
+import { ChurnSet, type SessionId } from '../commands/index.ts';
 import {
   type LockError,
   type LockOutcome,
@@ -61,7 +61,7 @@ const retiring = 'this node or client is closing: it grants no more locks';
 export class SessionPool implements OutageSource {
   readonly metrics: LockMetrics;
   readonly #options: SessionPoolOptions;
-  readonly #waiting = new Set<SessionWaiter>();
+  readonly #waiting = new ChurnSet<SessionWaiter>();
   /** Sessions that may still exist in the cluster. */
   readonly #known = new Set<Session>();
   #current: Session | undefined;

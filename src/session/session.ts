@@ -1,5 +1,7 @@
 import {
   type Answer,
+  ChurnMap,
+  ChurnSet,
   type OperatorAction,
   type RequestBody,
   type Sequence,
@@ -47,8 +49,8 @@ export class Session implements AcquiringSession {
   readonly #lifecycle: SessionLifecycleListener;
   readonly #lease: SessionLease;
   readonly #sequences = new SequenceTracker();
-  readonly #handlers = new Map<Sequence, ReplyHandler>();
-  readonly #parked = new Set<ParkedRequest>();
+  readonly #handlers = new ChurnMap<Sequence, ReplyHandler>();
+  readonly #parked = new ChurnSet<ParkedRequest>();
   /** 0 until the cluster has opened the session. */
   #id: SessionId = 0;
   #clusterId: string | undefined;

@@ -1,4 +1,5 @@
 import type { RowCell } from '../commands/index.ts';
+import { ChurnSet } from '../commands/index.ts';
 
 /**
  * One stored row; a value of `undefined` deletes it. Keys are ASCII, so the order of code units is the order of bytes.
@@ -27,7 +28,7 @@ export interface RowForm<T> {
  */
 export class ChangedRows<T extends Persisted> {
   readonly #form: RowForm<T>;
-  readonly #changed = new Set<T>();
+  readonly #changed = new ChurnSet<T>();
   #gone: string[] = [];
 
   constructor(form: RowForm<T>) {

@@ -1,5 +1,6 @@
 import {
   type Answer,
+  ChurnMap,
   type HoldOptions,
   isSameBody,
   type LockKind,
@@ -106,9 +107,9 @@ export class Session {
    * Results by sequence. Includes all requests above the mark. At or below it, only acquires that still wait, or that
    * were granted after the mark had passed them.
    */
-  readonly requests: Map<Sequence, RequestRecord> = new Map();
+  readonly requests: ChurnMap<Sequence, RequestRecord> = new ChurnMap();
   /** By token, in the order of grants. */
-  readonly holds: Map<number, LockRecord> = new Map();
+  readonly holds: ChurnMap<number, LockRecord> = new ChurnMap();
   /** Revoked holds by token, until the session releases them. In no particular order. */
   readonly losses: Map<number, Revocation> = new Map();
   /** By sequence, in order of arrival. */

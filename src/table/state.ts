@@ -1,4 +1,5 @@
 import {
+  ChurnMap,
   firstLevel,
   type HoldName,
   type MemberSettings,
@@ -57,7 +58,7 @@ export interface TableState {
   memberSettings: MemberSettings | undefined;
   /** Undefined if the cluster was founded with the option `members`. */
   founders: RecordedFounders | undefined;
-  readonly locks: Map<string, Lock>;
+  readonly locks: ChurnMap<string, Lock>;
   /** In order of their ids. */
   readonly sessions: Map<SessionId, Session>;
   readonly sessionsByNonce: Map<string, Session>;
@@ -117,7 +118,7 @@ export const newState = (limits: TableLimits): TableState => ({
   level: firstLevel,
   memberSettings: undefined,
   founders: undefined,
-  locks: new Map(),
+  locks: new ChurnMap(),
   sessions: new Map(),
   sessionsByNonce: new Map(),
   orphanSession: new Session({ id: noSessionId, nonce: '', ttlMs: 0, home: undefined, label: '', openedAt: 0 }),

@@ -1,5 +1,6 @@
 import {
   type Answer,
+  ChurnMap,
   type Command,
   levelToSend,
   type OpenSession,
@@ -35,7 +36,7 @@ export interface PendingRequest {
 interface Attachment {
   readonly nonce: string;
   listener: SessionListener;
-  readonly open: Map<Sequence, PendingRequest>;
+  readonly open: ChurnMap<Sequence, PendingRequest>;
   /** The command that closes the session, once that was requested. */
   closeRequest: PendingRequest | undefined;
   /** The counter of the last heartbeat until it is acknowledged, and when that heartbeat arrived. */
@@ -112,7 +113,7 @@ export class PendingRequests {
   attach(session: SessionId, nonce: string, listener: SessionListener): void {
     const known = this.#attached.get(session);
     if (known === undefined) {
-      const open = new Map<Sequence, PendingRequest>();
+      const open = new ChurnMap<Sequence, PendingRequest>();
       this.#attached.set(session, { nonce, listener, open, closeRequest: undefined, beat: undefined, beatAt: 0 });
       return;
     }

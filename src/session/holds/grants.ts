@@ -1,4 +1,4 @@
-import type { HoldName, HoldTerms, RevokedHold, Sequence } from '../../commands/index.ts';
+import { ChurnMap, type HoldName, type HoldTerms, type RevokedHold, type Sequence } from '../../commands/index.ts';
 import { type AcquireRequest, partsOf } from '../requests/acquire-request.ts';
 import type { RequestSession } from '../requests/request-session.ts';
 import type { SequenceTracker } from '../requests/sequence-tracker.ts';
@@ -21,7 +21,7 @@ export type GrantTerms = Omit<HoldTerms, 'options'> & { readonly options: HoldTe
 export class Grants implements GrantRegistry {
   readonly #session: RequestSession;
   readonly #sequences: Pick<SequenceTracker, 'mark' | 'last'>;
-  readonly #byToken = new Map<number, Grant>();
+  readonly #byToken = new ChurnMap<number, Grant>();
   /** The grants that are held and that their owner can enter again, by name. */
   readonly #enterable = new Map<string, Grant>();
   /** Grants without reentries, each with the last request that can have entered it. In the order of those requests. */
