@@ -128,7 +128,8 @@ export class HoldfastNode extends Provider {
     if (options.leave === true) this.#isLeaving = true;
     // During a grace period, clients still use the node.
     if (this.allowsGrace(options)) this.#host.drain();
-    else this.#host.retire();
+    // A node that has left cannot serve its last clients.
+    else this.#host.retire(this.#isLeaving ? 0 : this.#settings.closeTimeout);
     return super.close(options);
   }
 

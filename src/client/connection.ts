@@ -397,11 +397,12 @@ export class Connection {
   #adoptSpare(): void {
     const link = this.#spare.take();
     if (link?.view === undefined) return;
-    const former = this.#link === undefined ? 'has ended' : this.#needsNode ? 'does not serve' : 'is worse';
+    const isByChoice = !this.#needsNode;
+    const former = isByChoice ? 'is worse' : this.#link === undefined ? 'has ended' : 'does not serve';
     this.#options.logger.debug({ endpoint: link.endpoint }, `the spare link takes over: the other one ${former}`);
     this.#endpoints.learn(link.view, link.endpoint);
     this.#adopt(link, link.view);
-    if (former === 'is worse') this.#spare.moved();
+    if (isByChoice) this.#spare.moved();
   }
 
   #adopt(link: Link, view: ClusterView): void {

@@ -34,7 +34,7 @@ export type Dial = (options: ConnectOptions) => ClientChannel;
 export interface LinkEvents {
   /** The node has accepted the connection. `clusterId`: undefined if the node belongs to no cluster. */
   accepted(link: Link, clusterId: string | undefined): void;
-  /** The node reports the status of the cluster: first after it has accepted the connection, then after each change. */
+  /** The node reports the status of the cluster: first after it has accepted the connection, then after changes. */
   viewed(link: Link, view: ClusterView): void;
   /** The node has answered the query for its status, which is the first message of each link. */
   described(link: Link): void;

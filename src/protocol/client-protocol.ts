@@ -73,7 +73,7 @@ export type ServerMessage =
   | { readonly kind: 'pong'; readonly id: number }
   | { readonly kind: 'cluster'; readonly view: ClusterView };
 
-/** The state of the cluster. A node sends it at first and after every change. */
+/** The state of the cluster. A node sends it at first and after a change, at the latest ahead of its next message. */
 export interface ClusterView {
   readonly nodeId: string;
   readonly role: NodeStatus['role'];
@@ -97,7 +97,8 @@ export interface ClusterView {
 
 /**
  * Whether the node has so many clients that anything they all do at once delays heartbeats and elections. Node and clients
- * then add no messages when answers are late. That is the case from 129 connections on.
+ * then add no messages when answers are late. With the times of `ClientLoad`, a node becomes crowded at 129
+ * connections, and stays so until it has fewer than 64.
  */
 export const isCrowded = (view: Pick<ClusterView, 'spreadMs'> | undefined): boolean => (view?.spreadMs ?? 0) > 2_000;
 

@@ -120,6 +120,8 @@ export class ClientStream {
   receive(frame: Value): void {
     const bodies = messagesOf(frame);
     if (bodies === undefined) return this.#disconnect('a frame is a list of messages');
+    // Without a leader, no answer would carry the view.
+    if (this.#deps.views.current?.isReady === false) this.sendView();
     for (const body of bodies) {
       if (this.#isClosed || this.#isDisconnected) return;
       const message = parseClientMessage(body);

@@ -104,19 +104,20 @@ export class LockService implements ClientAcceptor {
   }
 
   /**
-   * Refuses new clients, and ends all streams. A crowded node ends them one after the other, and serves the rest meanwhile,
+   * Refuses new clients, and ends all streams. A crowded node that serves ends them one after the other, and serves the rest meanwhile,
    * so that its clients do not all connect to other nodes at once. `stopMs`: the time in which the node has to stop. A
    * later call can shorten it.
    */
   close(stopMs = 0, done: () => void = () => undefined): void {
     const now = this.#options.clock.now();
     this.announce();
-    const hasOtherNodes = (this.#views.current?.members.length ?? 0) > 1;
-    const pacedMs = isCrowded(this.#views.current) && hasOtherNodes ? this.#load.spreadMs : 0;
+    const view = this.#views.current;
+    const isWorthWaiting = isCrowded(view) && view?.isReady === true && view.members.length > 1;
+    const pacedMs = isWorthWaiting ? this.#load.spreadMs : 0;
     const ownEnd = this.#closesAt ?? now + pacedMs;
     this.#closesAt = Math.min(ownEnd, now + stopMs * dismissalShare);
     this.#closeWaiters.push(done);
-    this.#dismissals.add(mixed([...this.#streams.keys()]), Math.max(0, this.#closesAt - now));
+    this.#dismissals.add(inDismissalOrder([...this.#streams.keys()]), Math.max(0, this.#closesAt - now));
     if (this.#streams.size === 0) this.#allGone();
   }
 
@@ -215,7 +216,7 @@ export class LockService implements ClientAcceptor {
 }
 
 /** Spreads the streams with sessions evenly among the others. They tend to be older, and would all be sent away early. */
-function mixed(streams: readonly ClientStream[]): readonly ClientStream[] {
+function inDismissalOrder(streams: readonly ClientStream[]): readonly ClientStream[] {
   const placesOf = (hasSessions: boolean): readonly { readonly stream: ClientStream; readonly place: number }[] =>
     streams
       .filter((stream) => stream.hasSessions === hasSessions)

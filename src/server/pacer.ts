@@ -30,12 +30,6 @@ export class Pacer<T> {
     this.#waiting.delete(item);
   }
 
-  clear(): void {
-    this.#waiting.clear();
-    this.#timer?.cancel();
-    this.#timer = undefined;
-  }
-
   #step(): void {
     this.#timer?.cancel();
     this.#timer = undefined;

@@ -63,9 +63,8 @@ export class ViewFeed {
 
   #spread(view: ClusterView): void {
     if (!isCrowded(view)) return this.#pacer.add(this.#readers, 0);
-    // Only those who ask meanwhile learn of an outage. They are about to leave, so they must learn of its end at once.
-    if (!view.isReady) return this.#pacer.clear();
-    for (const reader of this.#readers) if (reader.awaitsReadiness) reader.sendView();
+    // Those who know of an outage are about to leave, so they must learn of its end at once.
+    if (view.isReady) for (const reader of this.#readers) if (reader.awaitsReadiness) reader.sendView();
     this.#pacer.add(this.#readers, this.#load.spreadMs);
   }
 }

@@ -301,7 +301,8 @@ export class Session implements AcquiringSession {
       if (!this.isOpen) return;
       if (!this.#lease.isAnswered) this.#setJeopardy(true);
       this.#beat();
-      // Heartbeats are sent twice as often while they are not acknowledged, as little time is left.
+      // Heartbeats are sent twice as often while they are not acknowledged, as little time is left. A crowded node would
+      // only answer later still.
       const isUrgent = this.#isInJeopardy && this.deps.gateway.isCrowded !== true;
       this.#scheduleBeat(isUrgent ? this.#lease.intervalMs / 2 : this.#lease.intervalMs);
     });

@@ -261,9 +261,9 @@ export class SimulatedCluster {
     for (const breaks of process.clients) breaks(false);
   }
 
-  /** The node is about to stop, so its clients change to another node. */
-  retire(nodeId: string): void {
-    this.#process(nodeId).service.close();
+  /** The node is about to stop within `stopMs`, so its clients change to another node. */
+  retire(nodeId: string, stopMs = 0): void {
+    this.#process(nodeId).service.close(stopMs);
   }
 
   /** Stops a node gracefully, as SIGTERM does. Calls `done` when the process has ended. */

@@ -50,8 +50,8 @@ export class SimulatedHost implements NodeEnvironment {
   /** Simulated nodes have no health port. */
   drain(): void {}
 
-  retire(): void {
-    if (this.#isRunning) this.#cluster.retire(this.#nodeId);
+  retire(stopMs: number): void {
+    if (this.#isRunning) this.#cluster.retire(this.#nodeId, stopMs);
   }
 
   shutDown(leftMs: number): Promise<void> {

@@ -95,7 +95,7 @@ export class Threads implements HostWrappers {
         thread.onFailed = listener;
       },
       drain: () => host.drain(),
-      retire: () => thread.tellThread(() => host.retire()),
+      retire: (stopMs) => thread.tellThread(() => host.retire(stopMs)),
       reload: () => host.reload(),
       shutDown: (leftMs) => thread.shutDown(leftMs, () => host.shutDown(leftMs)),
     };

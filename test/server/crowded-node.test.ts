@@ -1,7 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { HoldfastNode } from '../../src/holdfast.ts';
+import { silentLogger } from '../../src/platform/index.ts';
 import { Pacer } from '../../src/server/pacer.ts';
 import { SimulatedCluster } from '../../src/testing/index.ts';
+import { SimulatedHost } from '../../src/testing/simulated-host.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
 import { type Client, countsAt, dialsOf, fleetAt, holders } from '../client/many-clients.ts';
 import { openOn, readyCluster, three } from '../node/client.ts';
@@ -40,7 +43,11 @@ describe('a node that stops', () => {
   });
 
   it('has sent them all away and handed over within its time limit', () => {
-    const { cluster, leader, clients } = crowdedCluster();
+    const { cluster, leader, followers, clients } = crowdedCluster();
+    let roleAtEnd: string | undefined;
+    cluster.runtime(leader).watchStatus(() => {
+      roleAtEnd ??= cluster.runtime(leader).status().role === 'follower' ? 'follower' : undefined;
+    });
 
     cluster.stop(leader, 1_000, () => undefined);
     cluster.time.advance(600);
@@ -48,7 +55,7 @@ describe('a node that stops', () => {
     cluster.time.advance(400);
 
     expect([isStillServing, cluster.isAlive(leader), ...countsAt(clients, [leader])]).toEqual([true, false, 0]);
-    expect(three).toContain(cluster.leader());
+    expect([roleAtEnd, followers.includes(cluster.leader() ?? '')]).toEqual(['follower', true]);
   });
 
   it('sends the rest away at once if its time is cut short', () => {
@@ -61,9 +68,37 @@ describe('a node that stops', () => {
     expect([cluster.isAlive(followers[0]), ...countsAt(clients, [followers[0]])]).toEqual([false, 0]);
   });
 
+  it.each([
+    [false, true],
+    [true, false],
+  ])('through close({ leave: %s }) serves its clients for a while: %s', (leave, isServing) => {
+    const { cluster, followers } = readyCluster();
+    cluster.kill(followers[0]);
+    const settings = { nodeId: followers[0], sessionTtl: 10_000, closeTimeout: 5_000, logger: silentLogger };
+    const node = new HoldfastNode(new SimulatedHost(cluster, followers[0]), settings);
+    cluster.untilReady();
+    const clients = fleetAt(cluster, 300);
+
+    void node.close({ leave });
+    cluster.time.advance(500);
+
+    expect(countsAt(clients, [followers[0]])[0] !== 0).toBe(isServing);
+  });
+
   it('does not wait with few clients', () => {
     const { cluster, followers } = readyCluster();
     fleetAt(cluster, 60);
+
+    cluster.stop(followers[0], 5_000, () => undefined);
+    cluster.time.advance(100);
+
+    expect(cluster.isAlive(followers[0])).toBe(false);
+  });
+
+  it('does not wait if it cannot serve', () => {
+    const { cluster, followers } = crowdedCluster();
+    for (const id of three) cluster.cut(followers[0], id);
+    cluster.time.until(() => !cluster.runtime(followers[0]).isReady, 5_000, 'the node knows no leader');
 
     cluster.stop(followers[0], 5_000, () => undefined);
     cluster.time.advance(100);
@@ -126,6 +161,41 @@ describe('the many clients of a node', () => {
     cluster.time.advance(6_000);
 
     expect(sentBy(clients, 'beat')).toBe(3 * clients.length);
+  });
+
+  it('leave it within a heartbeat interval and a second when it knows no leader', () => {
+    const { cluster, followers, clients } = crowdedCluster();
+    for (const id of three) cluster.cut(followers[0], id);
+    cluster.time.until(() => !cluster.runtime(followers[0]).isReady, 5_000, 'the node knows no leader');
+
+    cluster.time.advance(3_100);
+
+    expect(countsAt(clients, [followers[0]])).toEqual([0]);
+  });
+
+  it('do not leave it because of an election', () => {
+    const { cluster, leader, clients } = crowdedCluster();
+    cluster.time.advance(20_000);
+    const staying = clients.filter(({ node }) => node() !== leader);
+
+    cluster.kill(leader);
+    forgetMessages(clients);
+    cluster.time.advance(1_900);
+
+    expect(sentBy(staying, 'attach')).toBe(0);
+  });
+
+  it('open a spare link soon after they have moved home', () => {
+    const { cluster, followers, clients } = crowdedCluster();
+    cluster.kill(followers[0]);
+    cluster.time.advance(3_000);
+    cluster.start(followers[0]);
+    cluster.time.until(() => (countsAt(clients, [followers[0]])[0] ?? 0) >= 20, 30_000, 'clients return');
+    const returned = clients.filter(({ node }) => node() === followers[0]);
+
+    cluster.time.advance(1_100);
+
+    expect(returned.filter(({ open }) => open().length < 2)).toEqual([]);
   });
 
   it.each(['is cut off', 'is frozen'])('keep their locks when it %s', (fault) => {

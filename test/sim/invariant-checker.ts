@@ -87,7 +87,7 @@ export type CountedEvent =
   | 'moves to a better node'
   | 'shed requests'
   | 'views with other messages'
-  | 'clients that a crowded node sends away'
+  | 'streams that a crowded node ends'
   | 'heartbeats that a new leader acknowledges'
   | 'heartbeats of clients after revocations'
   | 'raised levels'

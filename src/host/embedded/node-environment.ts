@@ -19,8 +19,8 @@ export interface NodeEnvironment {
   set onFailed(listener: (failure: Failure) => void);
   /** Lets health checks report that the node is about to close. Clients stay. */
   drain(): void;
-  /** Announces that the node is about to close. */
-  retire(): void;
+  /** Announces that the node closes within `stopMs`, and begins to send its clients away. */
+  retire(stopMs: number): void;
   /** Reads the files of certificates and permissions again. Never rejects. */
   reload(): Promise<void>;
   /** Hands over leadership and closes everything, shortly after `leftMs` at the latest. Never rejects. */

@@ -210,14 +210,14 @@ export class NodeHost implements NodeEnvironment {
   }
 
   /** Announces that the node is about to close: health checks report it, and clients change to another node. */
-  retire(): void {
+  retire(stopMs: number): void {
     this.#health?.retire();
-    this.#service.close(this.stoppedBy === undefined ? this.#settings.closeTimeout : 0);
+    this.#service.close(stopMs);
   }
 
   /** Hands over leadership and closes everything, shortly after `leftMs` at the latest. Never rejects. */
   async shutDown(leftMs: number): Promise<void> {
-    this.retire();
+    this.drain();
     for (const watch of this.#fileWatches) watch?.cancel();
     this.#isClosing = true;
     const until = this.clock.now() + leftMs;

@@ -28,7 +28,7 @@ export const fleetHostOf = (host: ThreadHost): FleetHost => ({
   connection: fleetConnectionOf(host),
   reload: () => host.reload(),
   drain: () => host.drain(),
-  retire: () => host.retire(),
+  retire: () => host.retire(0),
   close: (leftMs) => host.shutDown(leftMs),
 });
 

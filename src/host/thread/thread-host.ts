@@ -159,8 +159,8 @@ export class ThreadHost implements NodeEnvironment {
     this.#calls.tell('drain');
   }
 
-  retire(): void {
-    this.#calls.tell('retire');
+  retire(stopMs: number): void {
+    this.#calls.tell('retire', stopMs);
   }
 
   reload(): Promise<void> {

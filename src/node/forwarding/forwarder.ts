@@ -90,7 +90,7 @@ export class Forwarder {
 
   /**
    * Forwards the new requests and heartbeats of this node, unless it leads. Without a leader they are dropped, and
-   * `PendingRequests` repeats the requests.
+   * `PendingRequests` repeats them.
    */
   flush(_now: number, { role, leader }: Pick<CoreStatus, 'role' | 'leader'>): void {
     if (role === 'leader') return;

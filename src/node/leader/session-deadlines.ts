@@ -32,12 +32,21 @@ export class SessionDeadlines implements Duty {
   /** Heartbeats that wait for the answer of a quorum. */
   readonly #groups = new Set<Group>();
   #gathering: Group = { beats: [], handlers: [] };
+  #waitingSince: number | undefined;
   #sweptAt = 0;
   /** No deadline is earlier, so that most sweeps need not look at them. */
   #earliest = Number.POSITIVE_INFINITY;
 
   constructor(deps: SessionDeadlinesDeps) {
     this.#deps = deps;
+  }
+
+  /** Heartbeats wait until this leader has caught up. That can take very long, so they are dropped now and then. */
+  catchingUp(now: number): void {
+    this.#waitingSince ??= now;
+    if (now - this.#waitingSince < this.#deps.electionTimeoutMs) return;
+    this.#waitingSince = now;
+    this.#gathering = { beats: [], handlers: [] };
   }
 
   caughtUp(now: number): void {

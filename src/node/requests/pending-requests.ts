@@ -151,7 +151,7 @@ export class PendingRequests {
     attachment.open.set(request.sequence, this.#issue(request));
   }
 
-  /** Heartbeats are sent in the next turn, and again only to a new leader. */
+  /** Heartbeats are sent in the next turn, and again only when a leader is found. */
   beat(beat: SessionHeartbeat): void {
     this.#beats.push(beat);
     const attachment = this.#attached.get(beat.session);

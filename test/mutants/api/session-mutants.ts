@@ -52,7 +52,7 @@ export const sessionMutants: readonly Mutant[] = [
     id: 'failing-node-ends-sessions',
     guard: 'a node that stops sends its clients to another one, instead of telling them that their sessions ended',
     in: 'ClientStream',
-    find: "    if (end === 'unknown') {\n      this.#batcher.flush();\n      return this.#deps.channel.close();\n    }\n",
+    find: "    if (end === 'unknown') return this.dismiss();\n",
     plant: '',
     killer: clients,
   },

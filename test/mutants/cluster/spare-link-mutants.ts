@@ -91,8 +91,8 @@ export const spareLinkMutants: readonly Mutant[] = [
     id: 'crowd-sent-away-at-once',
     guard: 'a crowded node that stops sends its clients away one after the other',
     in: 'LockService',
-    find: '&& hasOtherNodes ?',
-    plant: '&& !hasOtherNodes ?',
+    find: 'isWorthWaiting ? this.#load.spreadMs : 0',
+    plant: 'isWorthWaiting ? 1 : 0',
     killer: crowd,
   },
   {

@@ -7,7 +7,7 @@ const ttlMs = 5_000;
 const beat = { session: 1, counter: 7 };
 
 /** The deadlines of a leader whose table knows session 1. */
-function leading() {
+function leading(hasCaughtUp = true) {
   const table = new Table(defaultTableLimits);
   table.apply(1, 1, { kind: 'open', nonce: 'a'.repeat(32), ttlMs, home: undefined, label: 'x' }, () => {});
   const expiries: (() => void)[] = [];
@@ -22,7 +22,7 @@ function leading() {
     wake: () => undefined,
     propose: (_command, refused) => expiries.push(refused),
   });
-  deadlines.caughtUp(0);
+  if (hasCaughtUp) deadlines.caughtUp(0);
   const acknowledged: unknown[] = [];
   const heard = (now: number): void => {
     deadlines.beat([beat], (beats) => acknowledged.push(...beats));
@@ -40,6 +40,22 @@ function leading() {
 }
 
 describe('a heartbeat', () => {
+  it.each([
+    [1_999_999, [beat]],
+    [2_000_000, []],
+  ])('waits for a leader that catches up, but not for an election timeout: %i ms', (ms, expected) => {
+    const { deadlines, confirm, acknowledged } = leading(false);
+    deadlines.catchingUp(0);
+    deadlines.beat([beat], (beats) => acknowledged.push(...beats));
+
+    deadlines.catchingUp(ms);
+    deadlines.caughtUp(ms);
+    deadlines.flush(ms);
+    confirm(ms);
+
+    expect(acknowledged).toEqual(expected);
+  });
+
   it('is acknowledged once the round that was sent after it is answered', () => {
     const { confirm, acknowledged, heard } = leading();
 

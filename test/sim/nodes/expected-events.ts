@@ -96,7 +96,7 @@ export const rareEvents: readonly CountedEvent[] = [
   'spare links after silence',
   'shed requests',
   'views with other messages',
-  'clients that a crowded node sends away',
+  'streams that a crowded node ends',
   'heartbeats that a new leader acknowledges',
   'heartbeats of clients after revocations',
   'revocations behind a blocked loop',

@@ -27,7 +27,7 @@ export function countingStreamEvents(dial: Dial, count: (event: CountedEvent) =>
       options.handlers.receive(frame);
     };
     const closed: typeof options.handlers.closed = (reason) => {
-      if (isCrowded(view) && reason.text.includes('ended the stream')) count('clients that a crowded node sends away');
+      if (isCrowded(view) && reason.text.includes('ended the stream')) count('streams that a crowded node ends');
       options.handlers.closed(reason);
     };
     const channel = dial({ ...options, handlers: { ...options.handlers, receive, closed } });

@@ -52,7 +52,7 @@ export interface ThreadCalls {
   /** Answers through `viewPort`, because the application waits without a turn of its event loop. */
   view(withFigures: boolean): void;
   drain(): void;
-  retire(): void;
+  retire(stopMs: number): void;
   reload(): Promise<void>;
   /** Closes everything. The thread then ends. */
   shutDown(leftMs: number): void;

@@ -12,7 +12,7 @@ export interface Hosted extends RelayedGateway {
   /** The node, if this thread has one at the moment. */
   node(): Pick<HostedNode, 'status' | 'figures'> | undefined;
   drain?(): void;
-  retire?(): void;
+  retire?(stopMs: number): void;
   reload?(): Promise<void>;
   shutDown(leftMs: number): Promise<void> | void;
 }
@@ -48,7 +48,7 @@ export const openHosted: Readonly<Record<ThreadKind, (deps: HostedDeps) => Promi
       stoppedBy: () => stoppedBy,
       node: () => node,
       drain: () => host.drain(),
-      retire: () => host.retire(),
+      retire: (stopMs) => host.retire(stopMs),
       reload: () => host.reload(),
       shutDown: (leftMs) => host.shutDown(leftMs),
     };

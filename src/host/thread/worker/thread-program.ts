@@ -37,7 +37,7 @@ export class ThreadProgram {
       abort: () => this.#opening.abort(),
       view: (withFigures) => this.#view({ withFigures, isLast: false }),
       drain: () => this.#hosted?.drain?.(),
-      retire: () => this.#hosted?.retire?.(),
+      retire: (stopMs) => this.#hosted?.retire?.(stopMs),
       reload: async () => await this.#hosted?.reload?.(),
       shutDown: (leftMs) => void this.#shutDown(leftMs),
     };
