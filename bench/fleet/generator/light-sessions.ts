@@ -1,10 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { openGateway } from '../../../src/api/provider/open-client.ts';
-import type { RemoteGateway } from '../../../src/client/index.ts';
+import { type Dial, RemoteGateway } from '../../../src/client/index.ts';
 import type { SessionId } from '../../../src/commands/index.ts';
 import type { SessionListener } from '../../../src/gateway/index.ts';
+import { systemClock, systemRandom } from '../../../src/platform/index.ts';
+import { FrameBatcher, messagesOf } from '../../../src/protocol/index.ts';
 import { heartbeatIntervalOf } from '../../../src/session/session-lease.ts';
 import { checkClientOptions } from '../../../src/settings.ts';
+import { connectClient } from '../../../src/transport/index.ts';
 import { nowMs } from '../../clock.ts';
 import { type Commands, type SessionsReport, ttlMs } from './messages.ts';
 import { inParallel, retried, undecidedOf } from './waiting.ts';
@@ -22,6 +24,19 @@ const deaf: SessionListener = {
   revokeRequested: nothing,
   contended: nothing,
   ended: nothing,
+};
+
+/** A client sends each heartbeat in a frame of its own, which would measure frames here, and not sessions. */
+const dialWithSharedFrames: Dial = (options) => {
+  const channel = connectClient(options);
+  const batcher = new FrameBatcher(channel, options.clock);
+  return {
+    send: (frame) => {
+      for (const message of messagesOf(frame) ?? []) batcher.send(message);
+      return true;
+    },
+    close: () => channel.close(),
+  };
 };
 
 interface LightSession {
@@ -72,8 +87,21 @@ export class LightSessions {
     return { ended: this.#sessions.filter(({ hasEnded }) => hasEnded).length, undecided, longestGapMs };
   }
 
-  async #connect(): Promise<RemoteGateway> {
-    return (await openGateway(checkClientOptions({ endpoints: this.#endpoints }))).gateway;
+  #connect(): Promise<RemoteGateway> {
+    const { endpoints, label, logger } = checkClientOptions({ endpoints: this.#endpoints });
+    const gateway = new RemoteGateway({
+      endpoints,
+      label,
+      logger,
+      insecure: false,
+      clusterId: undefined,
+      requireLeader: true,
+      clock: systemClock,
+      random: systemRandom,
+      pingIntervalMs: ttlMs / 10,
+      dial: dialWithSharedFrames,
+    });
+    return new Promise((resolve) => gateway.start(() => resolve(gateway)));
   }
 
   /** The sessions of a connection send their heartbeats together, and each connection has a phase of its own. */
