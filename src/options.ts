@@ -79,7 +79,7 @@ export interface HoldfastOptions {
    * afterwards.
    */
   readonly signal?: AbortSignal | undefined;
-  /** How long `close` may take to release locks and to hand over leadership, 0 to 600,000. Default 5,000. */
+  /** How long `close` may take to release locks, send clients away and hand over leadership, 0 to 600,000. Default 5,000. */
   readonly closeTimeout?: number | undefined;
   /** A leader steps down if a single disk write takes longer than this, 10 to 600,000. Default: `electionTimeout`. */
   readonly diskStallTimeout?: number | undefined;

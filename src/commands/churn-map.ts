@@ -47,6 +47,11 @@ export class ChurnMap<K, V> {
     return this.#iterate((map) => map.keys());
   }
 
+  /** Faster than `keys`, for a function that reads many of them at once, and does not change this map. */
+  readKeys<T>(read: (keys: Iterable<K>) => T): T {
+    return read(this.#map.keys());
+  }
+
   values(): IterableIterator<V> {
     return this.#iterate((map) => map.values());
   }

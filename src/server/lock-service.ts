@@ -55,7 +55,7 @@ export class LockService implements ClientAcceptor {
   #endWatch: (() => void) | undefined;
   /** When each kind of denial was logged last. */
   readonly #deniedAt = new BoundedMap<string, number>(denialsMax);
-  /** Set by `close`: when the last client is sent away. */
+  /** Set by `retire`: when the last client is sent away. */
   #closesAt: number | undefined;
   readonly #closeWaiters: (() => void)[] = [];
   #noticedAt = Number.NEGATIVE_INFINITY;
@@ -104,21 +104,28 @@ export class LockService implements ClientAcceptor {
   }
 
   /**
-   * Refuses new clients, and ends all streams. A crowded node that serves ends them one after the other, and serves the rest meanwhile,
-   * so that its clients do not all connect to other nodes at once. `stopMs`: the time in which the node has to stop. A
-   * later call can shorten it.
+   * Refuses new clients, and begins to end all streams. A crowded node that serves ends them one after the other, and serves
+   * the rest meanwhile, so that its clients do not all connect to other nodes at once. `stopMs`: the time in which the node
+   * has to stop. A later call can shorten it.
    */
-  close(stopMs = 0, done: () => void = () => undefined): void {
+  retire(stopMs: number): void {
     const now = this.#options.clock.now();
     this.announce();
     const view = this.#views.current;
     const isWorthWaiting = isCrowded(view) && view?.isReady === true && view.members.length > 1;
     const pacedMs = isWorthWaiting ? this.#load.spreadMs : 0;
-    const ownEnd = this.#closesAt ?? now + pacedMs;
-    this.#closesAt = Math.min(ownEnd, now + stopMs * dismissalShare);
-    this.#closeWaiters.push(done);
+    this.#closesAt = Math.min(this.#closesAt ?? now + pacedMs, now + stopMs * dismissalShare);
     this.#dismissals.add(inDismissalOrder([...this.#streams.keys()]), Math.max(0, this.#closesAt - now));
     if (this.#streams.size === 0) this.#allGone();
+  }
+
+  /**
+   * Calls `done` when all streams have ended. They end at once, because the node may have to stop granting locks. Only
+   * after `retire` do they get the rest of their time, within `leftMs`.
+   */
+  close(leftMs = 0, done: () => void = () => undefined): void {
+    this.#closeWaiters.push(done);
+    this.retire(this.#closesAt === undefined ? 0 : leftMs);
   }
 
   #serve(
@@ -182,6 +189,7 @@ export class LockService implements ClientAcceptor {
     if (this.#early.size > 0 && status.clusterId !== undefined) this.#endEarly();
     if (this.#hasClientsOfPlainCluster && node.fleetTtlMs !== undefined) this.#announceFounders();
     this.#views.update(node, status);
+    if (this.#closesAt !== undefined && status.role === 'failed') this.retire(0);
   }
 
   /** A client asks for the founders once on each connection, and its sessions lapse only if it knows of them. */

@@ -110,7 +110,7 @@ export class TableReader {
     const isSingle = limit === 0 && prefix !== '';
     const count = isSingle ? 1 : pageSize(limit);
     // One name more, in case the hold of the feature level is among them. It is stored as a semaphore, but is no lock.
-    const names = isSingle ? [prefix] : firstNames(locks.keys(), rangeOf(prefix, after), count + 1);
+    const names = isSingle ? [prefix] : locks.readKeys((all) => firstNames(all, rangeOf(prefix, after), count + 1));
     const summaries = names.flatMap((name) => {
       const lock = locks.get(name);
       return lock === undefined ? [] : [summaryOf(lock, present)];

@@ -263,7 +263,7 @@ export class SimulatedCluster {
 
   /** The node is about to stop within `stopMs`, so its clients change to another node. */
   retire(nodeId: string, stopMs = 0): void {
-    this.#process(nodeId).service.close(stopMs);
+    this.#process(nodeId).service.retire(stopMs);
   }
 
   /** Stops a node gracefully, as SIGTERM does. Calls `done` when the process has ended. */

@@ -25,13 +25,27 @@ function forgetMessages(clients: readonly Client[]): void {
 const sentBy = (clients: readonly Client[], kind: string): number =>
   dialsOf(clients).flatMap(({ sent }) => sent.filter((each) => each === kind)).length;
 
+function stopGracefully(cluster: SimulatedCluster, nodeId: string, ms: number): void {
+  cluster.retire(nodeId, ms);
+  cluster.stop(nodeId, ms, () => undefined);
+}
+
 describe('a node that stops', () => {
+  it('without notice serves nobody any more, however many clients it has', () => {
+    const { cluster, followers, clients } = crowdedCluster();
+
+    cluster.stop(followers[0], 5_000, () => undefined);
+    cluster.time.advance(10);
+
+    expect(countsAt(clients, [followers[0]])).toEqual([0]);
+  });
+
   it('sends many clients away one after the other, and they keep their locks', () => {
     const { cluster, followers, clients } = crowdedCluster();
     const left = () => countsAt(clients, [followers[0]])[0] ?? 0;
     const before = left();
 
-    cluster.stop(followers[0], 5_000, () => undefined);
+    stopGracefully(cluster, followers[0], 5_000);
     cluster.time.advance(1_280);
     const halfway = left();
     cluster.time.advance(1_400);
@@ -49,7 +63,7 @@ describe('a node that stops', () => {
       roleAtEnd ??= cluster.runtime(leader).status().role === 'follower' ? 'follower' : undefined;
     });
 
-    cluster.stop(leader, 1_000, () => undefined);
+    stopGracefully(cluster, leader, 1_000);
     cluster.time.advance(600);
     const isStillServing = countsAt(clients, [leader])[0] !== 0;
     cluster.time.advance(400);
@@ -60,7 +74,7 @@ describe('a node that stops', () => {
 
   it('sends the rest away at once if its time is cut short', () => {
     const { cluster, followers, clients } = crowdedCluster();
-    cluster.stop(followers[0], 5_000, () => undefined);
+    stopGracefully(cluster, followers[0], 5_000);
 
     cluster.retire(followers[0]);
     cluster.time.advance(100);
@@ -89,7 +103,7 @@ describe('a node that stops', () => {
     const { cluster, followers } = readyCluster();
     fleetAt(cluster, 60);
 
-    cluster.stop(followers[0], 5_000, () => undefined);
+    stopGracefully(cluster, followers[0], 5_000);
     cluster.time.advance(100);
 
     expect(cluster.isAlive(followers[0])).toBe(false);
@@ -100,7 +114,7 @@ describe('a node that stops', () => {
     for (const id of three) cluster.cut(followers[0], id);
     cluster.time.until(() => !cluster.runtime(followers[0]).isReady, 5_000, 'the node knows no leader');
 
-    cluster.stop(followers[0], 5_000, () => undefined);
+    stopGracefully(cluster, followers[0], 5_000);
     cluster.time.advance(100);
 
     expect(cluster.isAlive(followers[0])).toBe(false);
@@ -112,7 +126,7 @@ describe('a node that stops', () => {
     const leader = cluster.untilReady();
     fleetAt(cluster, 200);
 
-    cluster.stop(leader, 5_000, () => undefined);
+    stopGracefully(cluster, leader, 5_000);
     cluster.time.advance(100);
 
     expect(cluster.isAlive(leader)).toBe(false);

@@ -207,7 +207,6 @@ function localNode(host: NodeHost): LocalNode {
     },
     status: () => host.runtime.status(),
     figures: host.figures,
-    dismissClients: () => host.retire(0),
     stop: (leftMs, done) => void host.shutDown(leftMs).then(done),
   };
 }

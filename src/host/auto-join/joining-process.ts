@@ -167,11 +167,7 @@ export class JoiningProcess {
     if (isFounder || !mayBeMember || leftMs === 0) return this.#closeNode(leftMs, done);
     const until = clock.now() + leftMs;
     const leaving = { nodeId, gateway: connection.gateway, outage: () => connection.gateway.outage, clock, logger };
-    leaveCluster(leaving, leftMs / 2, () => {
-      // A node that has left cannot serve its last clients.
-      this.#hosting?.node?.dismissClients();
-      this.#closeNode(Math.max(0, until - clock.now()), done);
-    });
+    leaveCluster(leaving, leftMs / 2, () => this.#closeNode(Math.max(0, until - clock.now()), done));
   }
 
   #closeNode(leftMs: number, done: () => void): void {

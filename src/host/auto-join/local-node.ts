@@ -5,8 +5,6 @@ import type { CheckedNode } from '../embedded/index.ts';
 /** A node in this process, from its start on. */
 export interface LocalNode extends HostedNode {
   readonly runtime: Pick<Runtime, keyof CheckedNode | 'otherClustersAt' | 'isUnused' | 'refusalOfFounders'>;
-  /** Ends the streams of all clients at once. */
-  dismissClients(): void;
   /** Hands leadership over and closes everything. Calls `done` shortly after `leftMs` at the latest. */
   stop(leftMs: number, done: () => void): void;
 }

@@ -212,7 +212,7 @@ export class NodeHost implements NodeEnvironment {
   /** Announces that the node is about to close: health checks report it, and clients change to another node. */
   retire(stopMs: number): void {
     this.#health?.retire();
-    this.#service.close(stopMs);
+    this.#service.retire(stopMs);
   }
 
   /** Hands over leadership and closes everything, shortly after `leftMs` at the latest. Never rejects. */

@@ -92,8 +92,6 @@ export class HostTerm implements HostedNode {
   /** Sends the other processes away, hands over leadership, and unlocks the directory at the end. Never rejects. */
   close(leftMs: number): Promise<void> {
     this.service.close();
-    // The other processes of this machine wait for the directory, so remote clients get no time either.
-    this.#host.retire(0);
     return this.#host.shutDown(leftMs);
   }
 

@@ -96,6 +96,14 @@ export const spareLinkMutants: readonly Mutant[] = [
     killer: crowd,
   },
   {
+    id: 'crowd-served-after-stop',
+    guard: 'a node that has to stop, such as beside a rival cluster, serves no client any more',
+    in: 'LockService',
+    find: 'this.#closesAt === undefined ? 0 : leftMs',
+    plant: 'leftMs',
+    killer: crowd,
+  },
+  {
     id: 'old-heartbeat-repeated',
     guard: 'an old heartbeat does not renew the session of a client that may be dead',
     in: 'PendingRequests',

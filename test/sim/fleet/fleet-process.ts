@@ -202,7 +202,6 @@ export class FleetProcess implements LockUser {
       },
       status: () => runtime.status(),
       figures: () => undefined,
-      dismissClients: () => process.service.close(),
       stop: (leftMs, stopped) => cluster.stop(name, leftMs, () => this.clock.soon(stopped)),
     };
     this.clock.soon(() => done({ ok: true, node }));

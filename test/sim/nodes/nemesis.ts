@@ -162,7 +162,9 @@ export class NodeNemesis {
     this.#simulation.count('stops');
     this.#simulation.trace(victim, 'is asked to stop');
     this.#stopping.add(victim);
-    cluster.stop(victim, conditions.timings.electionTimeoutMs * 2, () => {
+    const stopMs = conditions.timings.electionTimeoutMs * 2;
+    cluster.retire(victim, stopMs);
+    cluster.stop(victim, stopMs, () => {
       if (this.#isOver) return;
       this.#stopping.delete(victim);
       this.#simulation.forgetWorker(victim);
