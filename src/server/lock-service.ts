@@ -173,6 +173,7 @@ export class LockService implements ClientAcceptor {
     this.#views.delete(stream);
     this.#dismissals.delete(stream);
     if (this.#streams.delete(stream) && this.#streams.size === 0) this.#allGone();
+    if (this.#closesAt === undefined && this.#load.spreadMs !== this.#views.current?.spreadMs) this.announce();
   }
 
   #allGone(): void {

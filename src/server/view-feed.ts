@@ -39,6 +39,7 @@ export class ViewFeed {
   delete(reader: Reader): void {
     this.#readers.delete(reader);
     this.#pacer.delete(reader);
+    this.#load.count(this.#readers.size);
   }
 
   update(node: ServingNode, { nodeId, role, leader, members }: NodeStatus): void {

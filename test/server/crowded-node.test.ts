@@ -199,6 +199,18 @@ describe('the many clients of a node', () => {
     expect(sentBy(staying, 'attach')).toBe(0);
   });
 
+  it('learn that it is not crowded any more when most of them have left', () => {
+    const { cluster, clients } = crowdedCluster();
+    const [staying, leaving] = [clients.slice(0, 10), clients.slice(10)];
+    const areCrowded = () => [...new Set(staying.map(({ gateway }) => gateway.isCrowded))];
+    const before = areCrowded();
+
+    for (const { gateway } of leaving) gateway.close();
+    cluster.time.advance(100);
+
+    expect([before, areCrowded()]).toEqual([[true], [false]]);
+  });
+
   it('open a spare link soon after they have moved home', () => {
     const { cluster, followers, clients } = crowdedCluster();
     cluster.kill(followers[0]);
