@@ -78,7 +78,8 @@ export class LockService implements ClientAcceptor {
     const node = this.#options.node();
     const isClosing = this.#closesAt !== undefined;
     if (isClosing || node === undefined) {
-      return { code: isClosing ? 'SHUTTING_DOWN' : 'NOT_READY', text: 'this node does not serve clients now' };
+      const text = 'this node does not serve clients now';
+      return { code: isClosing ? 'SHUTTING_DOWN' : 'NOT_READY', text, isExpected: true };
     }
     const { proof } = hello;
     const isUnknown = proof !== undefined && this.#access.identify(proof) === undefined;
@@ -114,6 +115,7 @@ export class LockService implements ClientAcceptor {
     const view = this.#views.current;
     const isWorthWaiting = isCrowded(view) && view?.isReady === true && view.members.length > 1;
     const pacedMs = isWorthWaiting ? this.#load.spreadMs : 0;
+    if (this.#closesAt === undefined && pacedMs > 0 && stopMs > 0) this.#handOver();
     this.#closesAt = Math.min(this.#closesAt ?? now + pacedMs, now + stopMs * dismissalShare);
     this.#dismissals.add(inDismissalOrder([...this.#streams.keys()]), Math.max(0, this.#closesAt - now));
     if (this.#streams.size === 0) this.#allGone();
@@ -162,6 +164,17 @@ export class LockService implements ClientAcceptor {
         this.#forget(stream);
       },
     };
+  }
+
+  /**
+   * Clients that want the leader, such as all those of earlier releases, would dial this node again and again, and then have
+   * to move a second time. If this attempt fails, the node makes another one when it stops.
+   */
+  #handOver(): void {
+    const node = this.#options.node();
+    const status = node?.status();
+    if (status?.role === 'leader')
+      node?.administer({ kind: 'transfer', term: status.term, to: undefined }, () => undefined);
   }
 
   #dismiss(stream: ClientStream): void {

@@ -56,20 +56,18 @@ describe('a node that stops', () => {
     expect(holders(clients)).toBe(300);
   });
 
-  it('has sent them all away and handed over within its time limit', () => {
-    const { cluster, leader, followers, clients } = crowdedCluster();
-    let roleAtEnd: string | undefined;
-    cluster.runtime(leader).watchStatus(() => {
-      roleAtEnd ??= cluster.runtime(leader).status().role === 'follower' ? 'follower' : undefined;
-    });
+  it('hands leadership over first, and has sent all clients away within its time limit', () => {
+    const { cluster, leader, clients } = crowdedCluster();
 
     stopGracefully(cluster, leader, 1_000);
-    cluster.time.advance(600);
+    cluster.time.advance(200);
+    const { role, leader: successor } = cluster.runtime(leader).status();
+    cluster.time.advance(400);
     const isStillServing = countsAt(clients, [leader])[0] !== 0;
     cluster.time.advance(400);
 
+    expect([role, successor]).toEqual(['follower', cluster.leader()]);
     expect([isStillServing, cluster.isAlive(leader), ...countsAt(clients, [leader])]).toEqual([true, false, 0]);
-    expect([roleAtEnd, followers.includes(cluster.leader() ?? '')]).toEqual(['follower', true]);
   });
 
   it('sends the rest away at once if its time is cut short', () => {
