@@ -216,7 +216,9 @@ export class PendingRequests {
       if (pending.due !== Number.POSITIVE_INFINITY) this.#resend(pending);
     }
     const since = this.#clock.now() - beatRepeatMs;
-    for (const [session, { beat, beatAt }] of this.#attached) {
+    for (const [session, { beat, beatAt, closeRequest }] of this.#attached) {
+      // Below `abandonLevel`, a session that its holder has given up can only expire, and a heartbeat would delay that.
+      if (closeRequest !== undefined) continue;
       if (beat !== undefined && beatAt >= since) this.#beats.push({ session, counter: beat });
     }
   }
