@@ -105,10 +105,9 @@ function holdersOf({ name, holders, holding, lockDelay, together }: LongWait, as
 }
 
 /** Whether the session of a holder exists. If its process is dead, the session ends within its TTL. */
-export const lifeOf = ({ session, ttlMs }: Holder, { staleSince }: AsOf): HTMLElement => {
+export const lifeOf = ({ session }: Holder, { staleSince }: AsOf): HTMLElement => {
   if (session === 0) return element('span', { class: 'mark bad' }, 'session ended, lock is sticky');
   if (staleSince !== null) return element('span', { class: 'mark warning' }, 'session not checked: no leader');
-  if (ttlMs === null) return element('span', { class: 'mark warning' }, 'session not found');
   return element('span', { class: 'mark good' }, 'session lives');
 };
 

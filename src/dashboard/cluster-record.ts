@@ -4,9 +4,9 @@ import type { Contention } from './answers.ts';
 import { ContentionSketch } from './contention-sketch.ts';
 import { EventFeed } from './event-feed.ts';
 import { Incidents } from './incidents.ts';
+import { KnownSessions } from './known-sessions.ts';
 import { LockHistory } from './lock-history.ts';
 import { OpenWaits } from './open-waits.ts';
-import { SessionNames } from './session-names.ts';
 import { StatusWatch } from './status-watch.ts';
 import { type ScanResult, scanWaits } from './wait-scan.ts';
 import type { WatchedProvider } from './watched-provider.ts';
@@ -24,9 +24,9 @@ const scanDutyMax = 0.05;
 
 /** What the page knows of the past: everything that results from events and from changes of the leader. */
 export class ClusterRecord {
-  readonly names: SessionNames = new SessionNames();
-  readonly incidents: Incidents = new Incidents(this.names);
-  readonly history: LockHistory = new LockHistory(this.names);
+  readonly sessions: KnownSessions = new KnownSessions();
+  readonly incidents: Incidents = new Incidents(this.sessions);
+  readonly history: LockHistory = new LockHistory(this.sessions);
   readonly waits: OpenWaits = new OpenWaits();
   readonly status: StatusWatch;
   readonly #contention = new ContentionSketch();
@@ -92,7 +92,7 @@ export class ClusterRecord {
   #take(event: ClusterEvent): void {
     if (this.#lastEventAt === undefined) this.#knownSince = Math.min(event.time, this.#knownSince);
     this.#lastEventAt = event.time;
-    if (event.kind === 'session-opened') this.names.set(event.session, event.label);
+    if (event.kind === 'session-opened') this.sessions.add(event);
     if (event.kind === 'queued') this.#contention.queued(event.name, event.time);
     if (event.kind === 'cancelled') this.#contention.cancelled(event.name, event.time);
     this.waits.take(event);

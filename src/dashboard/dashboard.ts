@@ -27,10 +27,6 @@ const eventsMax = 50;
 
 const local = { consistency: 'local' } as const;
 
-interface KnownSessions extends SessionList {
-  readonly ttls: SessionTtls;
-}
-
 /** Answers the queries of the page. */
 export class Dashboard {
   readonly #provider: WatchedProvider;
@@ -38,7 +34,7 @@ export class Dashboard {
   readonly #canOperate: boolean;
   readonly #record: ClusterRecord;
   readonly #overview: FreshValue<Overview>;
-  readonly #sessions: FreshValue<KnownSessions>;
+  readonly #sessions: FreshValue<SessionList>;
 
   constructor(provider: WatchedProvider, clock: Clock, options: { readonly canOperate: boolean }) {
     this.#provider = provider;
@@ -100,14 +96,15 @@ export class Dashboard {
   async sessions(search: string): Promise<SessionPage> {
     const [{ sessions, appliedIndex }] = await Promise.all([this.#sessions.get(), this.#record.status.read()]);
     const searchText = search.toLowerCase();
-    const matching = sessions.filter(({ session, label, node }) =>
-      [String(session), label, node ?? ''].some((text) => text.toLowerCase().includes(searchText)),
-    );
-    const shown = matching.toSorted((a, b) => b.waiters - a.waiters || b.holds - a.holds || a.session - b.session);
+    const hasText = (text: string | null): boolean => text?.toLowerCase().includes(searchText) === true;
+    const matching =
+      search === ''
+        ? sessions
+        : sessions.filter(({ session, label, node }) => hasText(label) || hasText(node) || hasText(String(session)));
     return {
       asOf: this.#record.status.asOf(appliedIndex),
       canOperate: this.#canOperate,
-      sessions: shown.slice(0, pageMax),
+      sessions: matching.slice(0, pageMax),
       matching: matching.length,
     };
   }
@@ -133,20 +130,31 @@ export class Dashboard {
     };
   }
 
-  async #readSessions(): Promise<KnownSessions> {
+  /** Those that wait most come first, then those that hold most. */
+  async #readSessions(): Promise<SessionList> {
     const list = await this.#provider.sessions(local);
-    for (const { session, label } of list.sessions) this.#record.names.set(session, label);
-    return { ...list, ttls: new Map(list.sessions.map(({ session, ttlMs }) => [session, ttlMs])) };
+    for (const session of list.sessions) this.#record.sessions.add(session);
+    const sessions = list.sessions.toSorted(
+      (a, b) => b.waiters - a.waiters || b.holds - a.holds || a.session - b.session,
+    );
+    return { ...list, sessions };
   }
 
-  /** The TTLs of the sessions that hold these locks. A session may be younger than the list that was read last. */
+  /**
+   * Finds the TTLs of the sessions that hold these locks. Events tell most of them. The others are in the list of all
+   * sessions, which is slow to read in a large fleet, and may be older than a session.
+   */
   async #ttlsFor(locks: readonly Pick<LockInspection, 'holders'>[]): Promise<SessionTtls> {
-    const holding = locks.flatMap(({ holders }) => holders.filter(({ session }) => session !== 0));
-    if (holding.length === 0) return new Map();
-    const { ttls } = await this.#sessions.get();
-    if (ttls.size > rereadSessionsMax || holding.every(({ session }) => ttls.has(session))) return ttls;
+    const known = this.#record.sessions;
+    const holders = locks.flatMap((lock) => lock.holders);
+    const areAllKnown = (): boolean =>
+      holders.every(({ session }) => session === 0 || known.ttlMsOf(session) !== undefined);
+    if (areAllKnown()) return known;
+    const { sessions } = await this.#sessions.get();
+    if (sessions.length > rereadSessionsMax || areAllKnown()) return known;
     this.#sessions.expire();
-    return (await this.#sessions.get()).ttls;
+    await this.#sessions.get();
+    return known;
   }
 
   /** A quorum confirms the answer if there is one. */

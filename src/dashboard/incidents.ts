@@ -1,7 +1,7 @@
 import type { ClusterEvent } from '../gateway/index.ts';
 import type { Incident, TextPart } from './answers.ts';
+import type { KnownSessions } from './known-sessions.ts';
 import { Ring } from './ring.ts';
-import type { SessionNames } from './session-names.ts';
 
 /** The most incidents that are kept. */
 const incidentsMax = 500;
@@ -21,15 +21,15 @@ interface Losses {
 
 /** What an operator should know of: lost locks, forced releases, changes of leader and members, and missing events. */
 export class Incidents {
-  readonly #names: SessionNames;
+  readonly #sessions: KnownSessions;
   readonly #kept = new Ring<Incident>(incidentsMax);
   #nextId = 1;
   #losses: Losses | undefined;
   #members: string | undefined;
   #gapId: number | undefined;
 
-  constructor(names: SessionNames) {
-    this.#names = names;
+  constructor(sessions: KnownSessions) {
+    this.#sessions = sessions;
   }
 
   /** The newest by time first. */
@@ -137,7 +137,7 @@ export class Incidents {
   }
 
   #who(session: number): TextPart {
-    return { name: this.#names.of(session) };
+    return { name: this.#sessions.nameOf(session) };
   }
 
   #add(time: number, level: Incident['level'], text: readonly TextPart[]): void {

@@ -1,7 +1,7 @@
 import type { ClusterEvent } from '../gateway/index.ts';
 import type { LockEvent, TextPart } from './answers.ts';
+import type { KnownSessions } from './known-sessions.ts';
 import { Ring } from './ring.ts';
-import type { SessionNames } from './session-names.ts';
 
 /** The most events that are kept, of all locks together. */
 const eventsMax = 10_000;
@@ -10,11 +10,11 @@ type EventOfLock = Extract<ClusterEvent, { readonly name: string }>;
 
 /** The newest events of all locks, in bounded memory. */
 export class LockHistory {
-  readonly #names: SessionNames;
+  readonly #sessions: KnownSessions;
   readonly #kept = new Ring<EventOfLock>(eventsMax);
 
-  constructor(names: SessionNames) {
-    this.#names = names;
+  constructor(sessions: KnownSessions) {
+    this.#sessions = sessions;
   }
 
   /** The time of the oldest event; undefined if there is none. */
@@ -40,7 +40,7 @@ export class LockHistory {
   }
 
   #textOf(event: EventOfLock): readonly TextPart[] {
-    const who = { name: this.#names.of(event.session) };
+    const who = { name: this.#sessions.nameOf(event.session) };
     switch (event.kind) {
       case 'granted':
         return ['Granted to ', who, ` with token ${event.token}`];

@@ -1,5 +1,6 @@
 import type { LockInspection } from '../api/queries/index.ts';
 import type { Holder, Party, Waiter } from './answers.ts';
+import type { KnownSessions } from './known-sessions.ts';
 
 type HolderView = LockInspection['holders'][number];
 type WaiterView = LockInspection['queue'][number];
@@ -17,13 +18,12 @@ const partyOf = (view: HolderView | WaiterView): Party => ({
   sticky: view.sticky,
 });
 
-/** The TTL of sessions that exist, in milliseconds. */
-export type SessionTtls = ReadonlyMap<number, number>;
+export type SessionTtls = Pick<KnownSessions, 'ttlMsOf'>;
 
 export const holderOf = (view: HolderView, ttls: SessionTtls): Holder => ({
   ...partyOf(view),
   token: view.token,
-  ttlMs: ttls.get(view.session) ?? null,
+  ttlMs: ttls.ttlMsOf(view.session) ?? null,
 });
 
 export const waiterOf = (view: WaiterView): Waiter => ({ ...partyOf(view), position: view.position });

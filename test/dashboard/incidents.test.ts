@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { Incidents } from '../../src/dashboard/incidents.ts';
-import { SessionNames } from '../../src/dashboard/session-names.ts';
+import { KnownSessions } from '../../src/dashboard/known-sessions.ts';
 
 it('the timeline names a node once while it is replaced', () => {
-  const incidents = new Incidents(new SessionNames());
+  const incidents = new Incidents(new KnownSessions());
   const member = (id: string, voter = true) => ({ id, address: `${id}:7400`, voter });
   const old = ['a', 'b', 'c'].map((id) => member(id));
 
