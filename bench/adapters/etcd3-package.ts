@@ -15,6 +15,10 @@ export interface Etcd3 {
   readonly maintenance: {
     status(): Promise<{ readonly leader: string; readonly header: { readonly member_id: string } }>;
   };
+  readonly leaseClient: {
+    leaseGrant(request: { readonly TTL: number }): Promise<{ readonly ID: string }>;
+    leaseRevoke(request: { readonly ID: string }): Promise<unknown>;
+  };
   lock(name: string): EtcdLock;
   lease(ttlS: number): EtcdLease;
   if(key: string, column: 'Create', comparison: '==' | '!=', value: number): EtcdTransaction;

@@ -9,6 +9,10 @@ export async function libraryAt(root: string): Promise<typeof import('holdfast')
   return await import(pathToFileURL(join(root, 'dist/src/index.js')).href);
 }
 
+export async function dashboardAt(root: string): Promise<typeof import('holdfast/dashboard')> {
+  return await import(pathToFileURL(join(root, 'dist/src/dashboard/index.js')).href);
+}
+
 /** An embedded node with the default options: every write synced, gRPC on loopback. */
 export async function openHoldfastNode(settings: HoldfastNodeSettings): Promise<LockClient> {
   const { root, nodeId, members, dataDir, limits, options } = settings;

@@ -21,7 +21,7 @@ export interface ZooKeeperClient {
   on(event: 'connected' | 'disconnected' | 'expired', listener: () => void): unknown;
   connect(): void;
   close(): void;
-  once(event: 'connected', listener: () => void): unknown;
+  once(event: 'connected' | 'disconnected', listener: () => void): unknown;
   create(path: string, content: Buffer | null, mode: number, done: Callback<readonly [path: string]>): void;
   getChildren(path: string, done: Callback<readonly [children: readonly string[]]>): void;
   exists(path: string, watcher: () => void, done: Callback<readonly [stat: object | null]>): void;

@@ -1,4 +1,4 @@
-import { libraryAt } from '../adapters/holdfast.ts';
+import { dashboardAt, libraryAt } from '../adapters/holdfast.ts';
 import { nowMs } from '../clock.ts';
 import { demanded, medianLine } from '../lines.ts';
 import { figureText } from '../text-table.ts';
@@ -81,10 +81,18 @@ async function timeQueries(run: Run, cluster: Cluster, title: string): Promise<v
   const { Holdfast } = await libraryAt(run.root);
   const metrics = urlOf((await cluster.leader()).ports[1], '/metrics');
   await using client = await Holdfast.connect({ endpoints: cluster.endpoints });
+  // The dashboard looks up the sessions of holders. One must make room for it, because the cluster may be at its limit.
+  const [first] = (await client.sessions()).sessions;
+  if (first !== undefined) await client.closeSession(first.session, { actor: 'bench', reason: 'makes room' });
+  await client.acquireLock('shown');
+  const dashboard = await (await dashboardAt(run.root)).serveUi(client, { listen: '127.0.0.1:0' });
   const queries: Readonly<Record<string, () => Promise<string>>> = {
     status: async () => `${(await client.status()).members.length} members`,
-    '/metrics of the leader': async () => `${countText((await (await fetch(metrics)).text()).length)} bytes`,
+    '/metrics of the leader': () => sizeOf(metrics),
     listing: async () => `${countText((await client.sessions()).sessions.length)} listed`,
+    'dashboard, overview': () => sizeOf(new URL('api/overview', dashboard.url)),
+    'dashboard, locks': () => sizeOf(new URL('api/locks', dashboard.url)),
+    'dashboard, search for sessions': () => sizeOf(new URL('api/sessions?search=light', dashboard.url)),
   };
   for (const [name, query] of Object.entries(queries)) {
     await attempted(run, `${title}: ${name}`, async () => {
@@ -97,4 +105,12 @@ async function timeQueries(run: Run, cluster: Cluster, title: string): Promise<v
       run.report({ ...medianLine(`${title}: ${name} [ms]`, times), detail });
     });
   }
+  await dashboard.close();
+}
+
+async function sizeOf(url: string | URL): Promise<string> {
+  const response = await fetch(url);
+  const text = await response.text();
+  if (!response.ok) throw new Error(`${url} answered with ${response.status}: ${text}`);
+  return `${countText(text.length)} bytes`;
 }

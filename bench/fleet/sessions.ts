@@ -4,31 +4,58 @@ import { median } from '../statistics.ts';
 import { figureText } from '../text-table.ts';
 import { Cluster } from './cluster.ts';
 import { Fleet, sum } from './fleet.ts';
-import { type Part, repeated } from './part.ts';
-import { holdfastService } from './service.ts';
+import { forEachService, type Part, type Run, ratioLine, repeated } from './part.ts';
+import type { Service } from './service.ts';
 
 /** Each has 16 sessions under way. */
 const connections = 16;
 
+interface Sample {
+  /** Sessions a second. */
+  readonly rate: number;
+  /** Processor time for each, in microseconds. */
+  readonly nodesUs: number;
+  readonly clientsUs: number;
+}
+
 /** Sessions that are opened and closed at once, as fast as the cluster can. */
-export const sessions: Part = (run) =>
-  Cluster.with(holdfastService('holdfast', run.root), run.folder, (cluster) =>
+export const sessions: Part = async (run) => {
+  const rates = await forEachService(run, 'sessions', (service) => measure(run, service));
+  const ours = rates.get('holdfast');
+  for (const [name, theirs] of rates) {
+    if (ours !== undefined && name !== 'holdfast') {
+      run.report(ratioLine(`relative to ${name}: sessions opened and closed`, [ours, theirs]));
+    }
+  }
+};
+
+/** Resolves to the median rate. */
+function measure(run: Run, service: Service): Promise<number> {
+  const { rounds, windowMs } = run.sizes;
+  return Cluster.with(service, run.folder, (cluster) =>
     Fleet.with(cluster, 1, async (fleet) => {
-      run.say('holdfast: opening and closing sessions');
-      const { rounds, windowMs } = run.sizes;
-      const measure = async (): Promise<{ readonly rate: number; readonly us: number }> => {
-        const [fromMs, nodesUs] = [nowMs(), cluster.cpuUs];
+      run.say(`${service.name}: opening and closing sessions`);
+      const sample = async (): Promise<Sample> => {
+        const [fromMs, nodesUs, clientsUs] = [nowMs(), cluster.cpuUs, fleet.cpuUs];
         const answers = await fleet.ask('churn', { connections, fromMs, untilMs: fromMs + windowMs });
         const closed = sum(answers.map((answer) => answer.closed));
-        return { rate: closed / (windowMs / 1_000), us: (cluster.cpuUs - nodesUs) / closed };
+        return {
+          rate: closed / (windowMs / 1_000),
+          nodesUs: (cluster.cpuUs - nodesUs) / closed,
+          clientsUs: (fleet.cpuUs - clientsUs) / closed,
+        };
       };
-      // Connects and warms up.
-      await measure();
-      const samples = await repeated(rounds, measure);
-      const rates = samples.map(({ rate }) => rate);
+      // Connects, and lets V8 or the JVM compile.
+      await repeated(rounds, sample);
+      const samples = await repeated(rounds, sample);
+      const of = (key: keyof Sample): readonly number[] => samples.map((each) => each[key]);
+      const bounds =
+        service.name === 'holdfast' ? ({ goal: 5_000, required: 1_000, better: 'higher' } as const) : undefined;
       run.report({
-        ...medianLine('sessions opened and closed [/s]', rates, { goal: 5_000, required: 1_000, better: 'higher' }),
-        detail: `${figureText(median(samples.map(({ us }) => us)))} us at the nodes for each`,
+        ...medianLine(`${service.name}: sessions opened and closed [/s]`, of('rate'), bounds),
+        detail: `for each, ${figureText(median(of('nodesUs')))} us at the nodes and ${figureText(median(of('clientsUs')))} at the clients`,
       });
+      return median(of('rate'));
     }),
   );
+}

@@ -1,31 +1,14 @@
 import type { Etcd3, Etcd3Package, EtcdLease } from '../../adapters/etcd3-package.ts';
 import { packageAt } from '../../adapters/package-at.ts';
 import { nowMs } from '../../clock.ts';
+import type { OpenAndClose } from './churn.ts';
 import type { Connect, FleetClient, FleetLock } from './client.ts';
 import { ttlMs } from './messages.ts';
 
-/**
- * Clients with one lease each. gRPC gets all addresses in a random order, and connects to the first that answers; given
- * a list, the package would connect to every server.
- */
+/** Clients with one lease each. */
 export function etcdClients(packages: string, endpoints: readonly string[]): Connect {
-  const { Etcd3 } = packageAt<Etcd3Package>(packages, 'etcd3');
-  let count = 0;
   return async () => {
-    count += 1;
-    const shuffled = endpoints.map((endpoint) => ({ endpoint, key: Math.random() })).sort((a, b) => a.key - b.key);
-    const client = new Etcd3({
-      hosts: `ipv4:${shuffled.map(({ endpoint }) => endpoint).join(',')}`,
-      grpcOptions: {
-        // Channels with equal options share their connections.
-        'grpc.primary_user_agent': `client-${count}`,
-        // Finds a frozen server in time. etcd allows a ping every five seconds.
-        'grpc.keepalive_time_ms': 5_100,
-        'grpc.keepalive_timeout_ms': 3_000,
-      },
-      // The default circuit breaker would stop all requests for five seconds after three failures.
-      faultHandling: { host: () => ({ execute: async (call) => await call() }) },
-    });
+    const client = connectTo(packages, endpoints);
     const lease = client.lease(ttlMs / 1_000);
     try {
       return new EtcdClient(client, lease, await lease.grant());
@@ -34,6 +17,39 @@ export function etcdClients(packages: string, endpoints: readonly string[]): Con
       throw error;
     }
   };
+}
+
+/** Leases are granted and revoked over one connection. */
+export function etcdChurn(packages: string, endpoints: readonly string[]): OpenAndClose {
+  const { leaseClient } = connectTo(packages, endpoints);
+  return async () => {
+    const { ID } = await leaseClient.leaseGrant({ TTL: ttlMs / 1_000 });
+    await leaseClient.leaseRevoke({ ID });
+  };
+}
+
+let connections = 0;
+
+/**
+ * gRPC gets all addresses in a random order, and connects to the first that answers; given a list, the package would
+ * connect to every server.
+ */
+function connectTo(packages: string, endpoints: readonly string[]): Etcd3 {
+  const { Etcd3 } = packageAt<Etcd3Package>(packages, 'etcd3');
+  connections += 1;
+  const shuffled = endpoints.map((endpoint) => ({ endpoint, key: Math.random() })).sort((a, b) => a.key - b.key);
+  return new Etcd3({
+    hosts: `ipv4:${shuffled.map(({ endpoint }) => endpoint).join(',')}`,
+    grpcOptions: {
+      // Channels with equal options share their connections.
+      'grpc.primary_user_agent': `client-${connections}`,
+      // Finds a frozen server in time. etcd allows a ping every five seconds.
+      'grpc.keepalive_time_ms': 5_100,
+      'grpc.keepalive_timeout_ms': 3_000,
+    },
+    // The default circuit breaker would stop all requests for five seconds after three failures.
+    faultHandling: { host: () => ({ execute: async (call) => await call() }) },
+  });
 }
 
 /** The recipe of etcd's concurrency package, without waiting: the oldest key below a name holds the lock. */

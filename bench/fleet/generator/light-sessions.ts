@@ -8,12 +8,12 @@ import { heartbeatIntervalOf } from '../../../src/session/session-lease.ts';
 import { checkClientOptions } from '../../../src/settings.ts';
 import { connectClient } from '../../../src/transport/index.ts';
 import { nowMs } from '../../clock.ts';
-import { type Commands, type SessionsReport, ttlMs } from './messages.ts';
+import { type OpenAndClose, openingsPerConnection } from './churn.ts';
+import { type SessionsReport, ttlMs } from './messages.ts';
 import { inParallel, retried, undecidedOf } from './waiting.ts';
 
-/** A node allows a connection 1,024 sessions, and 16 that are being opened. */
+/** A node allows a connection 1,024 sessions. */
 const sessionsPerConnection = 1_000;
-const openingsPerConnection = 16;
 
 const nothing = (): void => undefined;
 
@@ -49,7 +49,6 @@ interface LightSession {
 /** Many sessions on each connection, directly on the gateway: they hold nothing, and cost the generator little. */
 export class LightSessions {
   readonly #endpoints: readonly string[];
-  readonly #churning: RemoteGateway[] = [];
   readonly #sessions: LightSession[] = [];
   #longestGapMs = 0;
 
@@ -57,19 +56,9 @@ export class LightSessions {
     this.#endpoints = endpoints;
   }
 
-  /** Returns the number of sessions that were closed within the window. */
-  async churn({ connections, fromMs, untilMs }: Commands['churn']): Promise<number> {
-    while (this.#churning.length < connections) this.#churning.push(await this.#connect());
-    let closed = 0;
-    const work = async (gateway: RemoteGateway): Promise<void> => {
-      while (nowMs() < untilMs) {
-        await openAndClose(gateway);
-        if (nowMs() >= fromMs && nowMs() < untilMs) closed += 1;
-      }
-    };
-    const lanes = this.#churning.flatMap((gateway) => Array.from({ length: openingsPerConnection }, () => gateway));
-    await Promise.all(lanes.map(work));
-    return closed;
+  async connectForChurn(): Promise<OpenAndClose> {
+    const gateway = await this.#connect();
+    return () => openAndClose(gateway);
   }
 
   async open(count: number): Promise<void> {

@@ -1,13 +1,14 @@
 import { nowMs } from '../../clock.ts';
 import type { Reply } from '../../processes/command-process.ts';
+import { Churn } from './churn.ts';
 import type { Connect } from './client.ts';
-import { etcdClients } from './etcd.ts';
+import { etcdChurn, etcdClients } from './etcd.ts';
 import { Holders } from './holders.ts';
 import { holdfastClients } from './holdfast.ts';
 import type { LightSessions } from './light-sessions.ts';
 import type { Answers, Commands, GeneratorSettings, Message } from './messages.ts';
 import { PairMaker } from './pair-maker.ts';
-import { zookeeperClients } from './zookeeper.ts';
+import { zookeeperChurn, zookeeperClients } from './zookeeper.ts';
 
 // One process with many clients of one service. It executes the commands of the benchmark until it is killed.
 
@@ -34,6 +35,11 @@ const light = (): Promise<LightSessions> => {
   return loading;
 };
 
+const churn = new Churn(async () => {
+  if (target.kind === 'holdfast') return await (await light()).connectForChurn();
+  return (target.kind === 'etcd' ? etcdChurn : zookeeperChurn)(target.packages, endpoints);
+});
+
 const done = (): Record<string, never> => ({});
 
 const handlers: { readonly [K in keyof Commands]: (command: Commands[K]) => Promise<Answers[K]> } = {
@@ -46,7 +52,7 @@ const handlers: { readonly [K in keyof Commands]: (command: Commands[K]) => Prom
   activity: async () => pairs.take(),
   audit: () => holders.audit(),
   retake: () => holders.retake().then(done),
-  churn: async (command) => ({ closed: await (await light()).churn(command) }),
+  churn: async (command) => ({ closed: await churn.run(command) }),
   openSessions: async ({ count }) => (await light()).open(count).then(done),
   confirmSessions: async ({ sinceMs }) => (await light()).confirm(sinceMs),
 };

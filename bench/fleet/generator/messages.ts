@@ -39,7 +39,7 @@ export interface Commands {
   readonly audit: Nothing;
   /** Those that the last audit found without a lock take it again. */
   readonly retake: Nothing;
-  /** Opens and closes sessions over light connections, which it keeps for the next such command. */
+  /** Opens and closes sessions over connections that it keeps for the next such command. */
   readonly churn: { readonly connections: number; readonly fromMs: number; readonly untilMs: number };
   /** Opens sessions over light connections, and sends their heartbeats from then on. */
   readonly openSessions: { readonly count: number };

@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import { packageAt } from '../../adapters/package-at.ts';
 import { settle, type ZooKeeperClient, type ZooKeeperPackage } from '../../adapters/zookeeper.ts';
 import { nowMs } from '../../clock.ts';
+import type { OpenAndClose } from './churn.ts';
 import type { Connect, FleetClient, FleetLock } from './client.ts';
 import { ttlMs } from './messages.ts';
 
@@ -27,6 +28,18 @@ export function zookeeperClients(packages: string, endpoints: readonly string[])
     await connected;
     return session;
   };
+}
+
+/** A connection has exactly one session, so each session needs a new connection. The server ends it with the session. */
+export function zookeeperChurn(packages: string, endpoints: readonly string[]): OpenAndClose {
+  const zookeeper = packageAt<ZooKeeperPackage>(packages, 'node-zookeeper-client');
+  return () =>
+    new Promise((resolve) => {
+      const client = zookeeper.createClient(endpoints.join(','), { sessionTimeout: ttlMs });
+      client.once('connected', () => client.close());
+      client.once('disconnected', resolve);
+      client.connect();
+    });
 }
 
 const parentOf = (name: string): string => `/${name.replaceAll('/', '_')}`;
