@@ -76,6 +76,8 @@ export const coverage: Coverage = {
     ...each('listener for lost:', 'request again', 'release', 'close'),
     ...each('fault:', 'pause thread', 'end thread'),
     ...each('loss in a block:', 'forced', 'deadline', 'session'),
+    'views with other messages',
+    'streams that a crowded node ends',
     'held in a block beyond the TTL',
     'hung holder loses its lock',
     'maxHold in a block',

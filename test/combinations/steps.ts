@@ -15,6 +15,8 @@ export interface Scenario {
   readonly polls: boolean;
   /** If it is set, most processes have a thread, and most of those this option. 0: none has the option. */
   readonly maxEventLoopBlock?: number;
+  /** Whether the nodes treat their few clients like thousands. */
+  readonly isCrowded?: boolean;
   readonly steps: readonly Step[];
 }
 

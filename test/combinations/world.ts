@@ -1,8 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { HoldTicket } from '../../src/index.ts';
-import type { VirtualTime } from '../../src/testing/index.ts';
+import type { SimulatedCluster, VirtualTime } from '../../src/testing/index.ts';
 import { TestCluster } from '../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
+import { countingStreamEvents, crowdedSpreadMsPerClient, type StreamEvent } from '../sim/crowd.ts';
 import type { Call } from './call.ts';
 import { HeldMessages } from './held-messages.ts';
 import type { Grant, Hold } from './hold.ts';
@@ -49,21 +50,24 @@ export class World {
   #started = 0;
 
   static async start(scenario: Scenario): Promise<World> {
-    const { seed, sessionTtl, networkDelay, level } = scenario;
+    const { seed, sessionTtl, networkDelay, level, isCrowded } = scenario;
     const messages = new HeldMessages();
     const threads = new Threads(scenario);
+    let world: World | undefined;
     const cluster = await TestCluster.start({
       ...checkTestClusterOptions({ seed, sessionTtl, networkDelay }),
       wrappers: threads,
       prepare: (simulation) => {
         failIfStuck(simulation.time);
+        if (isCrowded === true) makeCrowded(simulation, (event) => world?.journal.count(event));
         simulation.arriving = (from, to, packet, deliver) => messages.arrive({ from, to, packet, deliver });
         if (level > 1)
           for (const id of Object.keys(simulation.members)) simulation.levelsOf.set(id, { min: 1, max: level });
       },
     });
     if (level > 1) await cluster.settle(cluster.node('a').raiseLevel());
-    return new World(scenario, cluster, messages, threads);
+    world = new World(scenario, cluster, messages, threads);
+    return world;
   }
 
   private constructor(scenario: Scenario, cluster: TestCluster, messages: HeldMessages, threads: Threads) {
@@ -157,6 +161,12 @@ export class World {
     const { leader, nodeIds } = this.cluster;
     return [...nodeIds.filter((id) => id === leader), ...nodeIds.filter((id) => id !== leader)];
   }
+}
+
+function makeCrowded(simulation: SimulatedCluster, count: (event: StreamEvent) => void): void {
+  const dialFrom = simulation.dialFrom.bind(simulation);
+  simulation.dialFrom = (name, clock) => countingStreamEvents(dialFrom(name, clock), count);
+  simulation.loadLimits = { spreadMsPerClient: crowdedSpreadMsPerClient };
 }
 
 /** Without a network delay, a process that repeats a request without a rest would keep the run from ever ending. */

@@ -1,15 +1,27 @@
-import type { Dial } from '../../../src/client/index.ts';
+import type { Dial } from '../../src/client/index.ts';
 import {
   type ClusterView,
   isCrowded,
   messagesOf,
   parseClientMessage,
   parseServerMessage,
-} from '../../../src/protocol/index.ts';
-import type { CountedEvent } from '../invariant-checker.ts';
+} from '../../src/protocol/index.ts';
+import { RandomStream } from '../../src/testing/index.ts';
+
+/** With this value for `LoadLimits`, a single client makes a node crowded. */
+export const crowdedSpreadMsPerClient = 600;
+
+/** Whether the nodes of this seed treat their few clients like thousands. */
+export const isCrowdedSeed = (seed: number): boolean => new RandomStream(seed, 'crowd').chance(0.4);
+
+export type StreamEvent =
+  | 'shed requests'
+  | 'views with other messages'
+  | 'streams that a crowded node ends'
+  | 'heartbeats that a new leader acknowledges';
 
 /** Counts what happens on the streams of a client when nodes have many clients. */
-export function countingStreamEvents(dial: Dial, count: (event: CountedEvent) => void): Dial {
+export function countingStreamEvents(dial: Dial, count: (event: StreamEvent) => void): Dial {
   return (options) => {
     let view: ClusterView | undefined;
     /** The last heartbeat, and the leader that the client knew then. */

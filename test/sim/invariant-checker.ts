@@ -1,5 +1,6 @@
 import type { Chain, Configuration, CoreStatus, Entry, LogIndex, MemberId, Term } from '../../raft/index.ts';
 import type { BalancerEvent } from './balancer.ts';
+import type { StreamEvent } from './crowd.ts';
 import type { LogImage } from './log-image.ts';
 import { assertRule } from './violation.ts';
 
@@ -85,10 +86,7 @@ export type CountedEvent =
   | 'spare links after a failure'
   | 'spare links after silence'
   | 'moves to a better node'
-  | 'shed requests'
-  | 'views with other messages'
-  | 'streams that a crowded node ends'
-  | 'heartbeats that a new leader acknowledges'
+  | StreamEvent
   | 'heartbeats of clients after revocations'
   | 'raised levels'
   | 'removed members'

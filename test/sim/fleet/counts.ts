@@ -1,7 +1,12 @@
+import type { StreamEvent } from '../crowd.ts';
+
 /** Features and rare branches that a search must reach. Otherwise it tests less than it should. */
 export const expectedFleetEvents = [
   'grants',
   'grants to remote clients',
+  'grants by a crowded node',
+  'views with other messages',
+  'streams that a crowded node ends',
   'rolling updates with disks',
   'rolling updates without disks',
   'rollouts with surge',
@@ -55,4 +60,4 @@ type RareEvent =
   | 'clients refused for good'
   | 'exceptions of the guarantees';
 
-export type FleetEvent = (typeof expectedFleetEvents)[number] | RareEvent;
+export type FleetEvent = (typeof expectedFleetEvents)[number] | RareEvent | StreamEvent;

@@ -1,5 +1,6 @@
 import { fleetTtlMsMax } from '../../../src/commands/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
+import { isCrowdedSeed } from '../crowd.ts';
 import type { FleetOptions, FleetSimulation } from './fleet-simulation.ts';
 
 /** What a platform does to a healthy fleet. */
@@ -35,9 +36,9 @@ export type Fault = keyof typeof faultShares;
 const faults = Object.keys(faultShares).filter((name): name is Fault => name in faultShares);
 
 /** All that `--without` can switch off. */
-export const fleetFaults: readonly string[] = [...operations, ...faults, 'threads'];
+export const fleetFaults: readonly string[] = [...operations, ...faults, 'threads', 'crowd'];
 
-/** Seeds up to this one have no threads, because tests and mutants rely on their exact runs. */
+/** Seeds up to this one have neither threads nor a crowd, because tests and mutants rely on their exact runs. */
 const pinnedSeedsMax = 40;
 
 /**
@@ -52,6 +53,8 @@ export interface FleetConditions {
   readonly clients: number;
   /** Whether the connections of the clients are in threads. Either side is then paused during the faults. */
   readonly hasThreads: boolean;
+  /** Whether the nodes treat their few clients like thousands. */
+  readonly isCrowded: boolean;
   /** In their order. They come before all faults. */
   readonly operations: readonly Operation[];
   readonly gate: Gate;
@@ -84,6 +87,7 @@ export function conditionsOf(seed: number, without: readonly string[]): FleetCon
     fleet,
     clients: stream.pick([1, 2, 2, 3]),
     hasThreads: seed > pinnedSeedsMax && !without.includes('threads') && new RandomStream(seed, 'threads').chance(0.4),
+    isCrowded: seed > pinnedSeedsMax && !without.includes('crowd') && isCrowdedSeed(seed),
     operations: drawnOperations.filter((operation) => !without.includes(operation)),
     gate: stream.pick<Gate>(['readyz', 'readyz', 'role', 'status']),
     probeMs: stream.pick([5, 20, 100, 1_000]),

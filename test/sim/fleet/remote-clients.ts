@@ -4,6 +4,7 @@ import { silentLogger } from '../../../src/platform/index.ts';
 import { SessionPool } from '../../../src/session/session-pool.ts';
 import { NodeClock, RandomStream } from '../../../src/testing/index.ts';
 import { SimulatedThread } from '../../thread/simulated-thread.ts';
+import { countingStreamEvents } from '../crowd.ts';
 import { Violation } from '../violation.ts';
 import { dialOf } from './fleet-dial.ts';
 import type { FleetSimulation } from './fleet-simulation.ts';
@@ -39,7 +40,7 @@ export class RemoteClient implements LockUser {
       clusterId: undefined,
       requireLeader: true,
       pingIntervalMs: Math.min(1_000, ttlMs / 10),
-      dial: dialOf(cluster, name, clock),
+      dial: countingStreamEvents(dialOf(cluster, name, clock), (event) => journal.count(event)),
     });
     const { gateway } = this;
     const stoppedBy = (): Failure | undefined => gateway.dismissal;
@@ -159,6 +160,7 @@ export class RemoteClients {
       if (hasFollowed) fleet.journal.count('clients that followed a new cluster', name);
       servedBy = client.clusterId;
       fleet.journal.count('grants to remote clients');
+      if (client.gateway.isCrowded) fleet.journal.count('grants by a crowded node');
       fleet.oracle.granted(client, hold, fleet.cluster.time.now);
     });
     this.#running.set(name, { client, worker });

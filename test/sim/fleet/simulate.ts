@@ -1,4 +1,5 @@
 import { RandomStream } from '../../../src/testing/index.ts';
+import { crowdedSpreadMsPerClient } from '../crowd.ts';
 import type { SeedOptions, SeedResult } from '../layers.ts';
 import { assertRule, Violation } from '../violation.ts';
 import { serveWithBareMajority } from './bare-majority.ts';
@@ -38,6 +39,7 @@ export function simulateFleet(seed: number, options: SeedOptions): SeedResult {
 
 function runPhases(fleet: FleetSimulation, clients: RemoteClients, conditions: FleetConditions): void {
   applyDelays(fleet, conditions);
+  if (conditions.isCrowded) fleet.cluster.loadLimits = { spreadMsPerClient: crowdedSpreadMsPerClient };
   fleet.discover = () => fleet.names.map((name) => `${name}:7400`);
   fleet.listeners.push(new MemberCounts(fleet));
   new ClusterWatch(fleet);

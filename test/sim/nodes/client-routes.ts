@@ -2,19 +2,16 @@ import type { Dial } from '../../../src/client/index.ts';
 import type { LoadLimits } from '../../../src/server/index.ts';
 import { type ClientRoute, type NodeClock, RandomStream } from '../../../src/testing/index.ts';
 import { balancerAddress, SimulatedBalancer } from '../balancer.ts';
+import { countingStreamEvents, crowdedSpreadMsPerClient, isCrowdedSeed } from '../crowd.ts';
 import { type Distance, distant, tlsSteps } from '../distance.ts';
 import type { CountedEvent } from '../invariant-checker.ts';
 import type { NodeSimulation } from './node-simulation.ts';
-import { countingStreamEvents } from './stream-events.ts';
 
 /** The probability that a fault of this file applies to a client. */
 const clientChance = 0.7;
 
 /** The probability that nodes are easily overloaded in a run with pauses, after which many frames arrive at once. */
 const overloadChance = 0.5;
-
-/** The probability that nodes treat their few clients like thousands. */
-const crowdChance = 0.4;
 
 const takeOvers: ReadonlyMap<string, CountedEvent> = new Map([
   ['the spare link takes over: the other one has ended', 'spare links after a failure'],
@@ -57,8 +54,10 @@ export class ClientRoutes {
   drawLoadLimits(): LoadLimits {
     const { seed, faults } = this.#simulation.conditions;
     const isOverloaded = new RandomStream(seed, 'overload').chance(overloadChance) && faults.includes('pauses');
-    const isCrowded = new RandomStream(seed, 'crowd').chance(crowdChance);
-    return { turnFramesMax: isOverloaded ? 1 : undefined, spreadMsPerClient: isCrowded ? 600 : undefined };
+    return {
+      turnFramesMax: isOverloaded ? 1 : undefined,
+      spreadMsPerClient: isCrowdedSeed(seed) ? crowdedSpreadMsPerClient : undefined,
+    };
   }
 
   logged(text: string): void {
