@@ -47,7 +47,7 @@ export class ClusterRecord {
   constructor(provider: WatchedProvider, clock: Clock) {
     this.#provider = provider;
     this.#clock = clock;
-    this.status = new StatusWatch(provider, clock, this.incidents);
+    this.status = new StatusWatch(provider, clock, this.incidents, this.sessions);
     this.#feed = new EventFeed(provider, clock, {
       take: (event) => this.#take(event),
       missing: (isFirst) => this.#missing(isFirst),

@@ -12,6 +12,13 @@ interface SessionFacts {
 /** The labels and TTLs of sessions, also of some that have ended. */
 export class KnownSessions {
   readonly #facts = new BoundedMap<number, SessionFacts>(sessionsMax);
+  #clusterId: string | undefined;
+
+  /** A client can follow a restored or newly founded cluster, which numbers its sessions anew. */
+  useCluster(clusterId: string): void {
+    if (this.#clusterId !== undefined && clusterId !== this.#clusterId) this.#facts.clear();
+    this.#clusterId = clusterId;
+  }
 
   add({ session, label, ttlMs }: SessionFacts & { readonly session: number }): void {
     this.#facts.set(session, { label, ttlMs });

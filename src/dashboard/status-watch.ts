@@ -3,6 +3,7 @@ import type { Clock } from '../platform/index.ts';
 import type { AsOf } from './answers.ts';
 import { hasCode } from './error-codes.ts';
 import type { Incidents } from './incidents.ts';
+import type { KnownSessions } from './known-sessions.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
 /** How often the leader is looked up while the page is closed, in milliseconds. */
@@ -15,15 +16,17 @@ export class StatusWatch {
   readonly #provider: WatchedProvider;
   readonly #clock: Clock;
   readonly #incidents: Incidents;
+  readonly #sessions: KnownSessions;
   #leader: string | undefined;
   #formerLeader: string | undefined;
   /** The last time at which the node knew a leader. */
   #ledAt: number;
 
-  constructor(provider: WatchedProvider, clock: Clock, incidents: Incidents) {
+  constructor(provider: WatchedProvider, clock: Clock, incidents: Incidents, sessions: KnownSessions) {
     this.#provider = provider;
     this.#clock = clock;
     this.#incidents = incidents;
+    this.#sessions = sessions;
     this.startedAt = clock.wall();
     this.#ledAt = this.startedAt;
     this.#poll();
@@ -32,7 +35,8 @@ export class StatusWatch {
   /** Resolves to the status of the node that serves the provider. */
   async read(): Promise<NodeStatus> {
     const status = await this.#provider.status();
-    const { leader } = status;
+    const { leader, clusterId } = status;
+    if (clusterId !== undefined) this.#sessions.useCluster(clusterId);
     const now = this.#clock.wall();
     if (leader !== undefined) this.#ledAt = now;
     if (leader !== this.#leader) {

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { Dashboard } from '../../src/dashboard/dashboard.ts';
 import { type Clock, systemClock } from '../../src/platform/index.ts';
-import type { TestCluster } from '../../src/testing/public.ts';
-import { closeAll, startCluster } from './site.ts';
+import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
+import { closeAll, closeAtEnd, startCluster } from './site.ts';
 
 afterAll(closeAll);
 
@@ -72,4 +72,26 @@ it('of thousands of sessions, those that wait and hold most are shown first', as
   expect(matching).toBe(6_000);
   expect(sessions).toHaveLength(100);
   expect(sessions.slice(0, 3).map(({ label }) => label)).toEqual(['worker-4321', 'worker-5999', 'worker-0']);
+});
+
+it('after a change of the cluster, a session is not taken for the former one with its number', async () => {
+  const [former, next] = await Promise.all(
+    [60_000, 20_000].map(async (sessionTtl) => {
+      const each = await createTestCluster({ nodes: 1, time: 'real', seed: sessionTtl, sessionTtl });
+      closeAtEnd(() => each.close());
+      await each.client('billing').acquireLock('ledger');
+      return each.node('a');
+    }),
+  );
+  if (former === undefined || next === undefined) throw new Error('a cluster is missing');
+  let serving = former;
+  const provider = new Proxy(former, { get: (_, name) => Reflect.get(serving, name).bind(serving) });
+  const dashboard = new Dashboard(provider, systemClock, { canOperate: false });
+  const holder = async () => (await dashboard.locks('ledger', undefined)).locks[0]?.holder;
+  const before = await holder();
+
+  serving = next;
+
+  expect(before?.ttlMs).toBe(60_000);
+  expect(await holder()).toMatchObject({ session: before?.session, ttlMs: 20_000 });
 });
