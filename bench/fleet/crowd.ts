@@ -1,4 +1,3 @@
-import { dashboardAt, libraryAt } from '../adapters/holdfast.ts';
 import { nowMs } from '../clock.ts';
 import { demanded, medianLine } from '../lines.ts';
 import { figureText } from '../text-table.ts';
@@ -6,8 +5,9 @@ import { Cluster } from './cluster.ts';
 import { faults } from './faults.ts';
 import { Fleet, sum } from './fleet.ts';
 import type { SessionsReport } from './generator/messages.ts';
-import { attempted, countText, type Part, type Run, repeated, usageDuring } from './part.ts';
-import { holdfastService, urlOf } from './service.ts';
+import { countText, type Part, type Run, repeated, usageDuring } from './part.ts';
+import { timeQueries } from './queries.ts';
+import { holdfastService } from './service.ts';
 
 const sessionsPerProcess = 50_000;
 
@@ -74,43 +74,4 @@ async function killLeader(
     `holdfast, kill ${round}: ${last.ended} expired so far, oldest heartbeat ${figureText(longestGapMs / 1_000)} s`,
   );
   return { ...last, longestGapMs };
-}
-
-/** From this process, so that a long answer delays no heartbeat in a generator. */
-async function timeQueries(run: Run, cluster: Cluster, title: string): Promise<void> {
-  const { Holdfast } = await libraryAt(run.root);
-  const metrics = urlOf((await cluster.leader()).ports[1], '/metrics');
-  await using client = await Holdfast.connect({ endpoints: cluster.endpoints });
-  // The dashboard looks up the sessions of holders. One must make room for it, because the cluster may be at its limit.
-  const [first] = (await client.sessions()).sessions;
-  if (first !== undefined) await client.closeSession(first.session, { actor: 'bench', reason: 'makes room' });
-  await client.acquireLock('shown');
-  const dashboard = await (await dashboardAt(run.root)).serveUi(client, { listen: '127.0.0.1:0' });
-  const queries: Readonly<Record<string, () => Promise<string>>> = {
-    status: async () => `${(await client.status()).members.length} members`,
-    '/metrics of the leader': () => sizeOf(metrics),
-    listing: async () => `${countText((await client.sessions()).sessions.length)} listed`,
-    'dashboard, overview': () => sizeOf(new URL('api/overview', dashboard.url)),
-    'dashboard, locks': () => sizeOf(new URL('api/locks', dashboard.url)),
-    'dashboard, search for sessions': () => sizeOf(new URL('api/sessions?search=light', dashboard.url)),
-  };
-  for (const [name, query] of Object.entries(queries)) {
-    await attempted(run, `${title}: ${name}`, async () => {
-      let detail = '';
-      const times = await repeated(run.sizes.rounds, async () => {
-        const startedAt = nowMs();
-        detail = await query();
-        return nowMs() - startedAt;
-      });
-      run.report({ ...medianLine(`${title}: ${name} [ms]`, times), detail });
-    });
-  }
-  await dashboard.close();
-}
-
-async function sizeOf(url: string | URL): Promise<string> {
-  const response = await fetch(url);
-  const text = await response.text();
-  if (!response.ok) throw new Error(`${url} answered with ${response.status}: ${text}`);
-  return `${countText(text.length)} bytes`;
 }

@@ -35,6 +35,7 @@ interface Outcome extends Losses {
   readonly longestWaitS: number;
   readonly pairMs: number;
   readonly seconds: number;
+  readonly sessionsPerSecond: number;
   /** Processor time in percent of a core. */
   readonly nodes: number;
   readonly clients: number;
@@ -134,7 +135,7 @@ async function runOnce({ run, name, cluster, fleet }: Scene, fault: FaultName, r
   const seconds = elapsedS();
   const nodes = (cluster.cpuUs - nodesUs) / 1e4 / seconds;
   const clients = (fleet.cpuUs - clientsUs) / 1e4 / seconds;
-  const { pairsMs, longestWaitMs, failures } = await fleet.activity();
+  const { pairsMs, longestWaitMs, failures, sessions } = await fleet.activity();
   const losses = await fleet.audit();
   const facts = [
     `${losses.lost} lost`,
@@ -145,7 +146,8 @@ async function runOnce({ run, name, cluster, fleet }: Scene, fault: FaultName, r
     `open files ${cluster.nodes.map((node) => node.openFiles).join('/')}`,
   ];
   run.say(`${name}, ${fault} ${round}: ${facts.join(', ')}`);
-  return { ...losses, longestWaitS: longestWaitMs / 1_000, pairMs: median(pairsMs), seconds, nodes, clients };
+  const [longestWaitS, pairMs, sessionsPerSecond] = [longestWaitMs / 1_000, median(pairsMs), sessions / seconds];
+  return { ...losses, longestWaitS, pairMs, sessionsPerSecond, seconds, nodes, clients };
 }
 
 function faultLines({ run, name }: Scene, fault: FaultName, outcomes: readonly Outcome[]): readonly Line[] {
@@ -169,6 +171,7 @@ function faultLines({ run, name }: Scene, fault: FaultName, outcomes: readonly O
     { ...medianLine(`${title}: lost locks`, of('lost')), detail: `${sum(of('unnoticed'))} unnoticed by the holder` },
     medianLine(`${title}: longest wait for a grant [s]`, of('longestWaitS'), waitBounds),
     medianLine(`${title}: pair p50 [ms]`, of('pairMs')),
+    medianLine(`${title}: sessions opened and closed [/s]`, of('sessionsPerSecond')),
     usageLine('nodes'),
     usageLine('clients'),
   ];

@@ -2,7 +2,7 @@ import { CommandProcess } from '../processes/command-process.ts';
 import { cpuUsOf } from '../processes/cost.ts';
 import { share } from '../workloads/contended.ts';
 import type { Cluster } from './cluster.ts';
-import type { Activity, Answers, Commands, GeneratorSettings, Losses } from './generator/messages.ts';
+import type { Answers, Commands, GeneratorSettings, Losses } from './generator/messages.ts';
 
 /** Connecting thousands of clients can take minutes. */
 const workMsMax = 600_000;
@@ -61,7 +61,8 @@ export class Fleet {
 
   /**
    * Connects holders, of which `active` make pairs from then on. These have the first process to themselves: real clients
-   * do not wait for an event loop that serves a thousand others.
+   * do not wait for an event loop that serves a thousand others. That process also opens and closes one session a second for
+   * each hundred clients.
    */
   async connectAndActivate(clients: number, active: number): Promise<void> {
     const [first, ...others] = this.#generators;
@@ -69,7 +70,7 @@ export class Fleet {
       first?.ask('connect', { count: active, holds: true }, workMsMax),
       new Fleet(others).connect(clients - active, true),
     ]);
-    await first?.ask('activate', {}, workMsMax);
+    await first?.ask('activate', { sessionsPerSecond: Math.ceil(clients / 100) }, workMsMax);
   }
 
   /** See `Commands['confirm']`. Returns the number of undecided holders. */
@@ -77,11 +78,12 @@ export class Fleet {
     return sum((await this.ask('confirm', { sinceMs })).map(({ undecided }) => undecided));
   }
 
-  async activity(): Promise<Activity> {
+  async activity(): Promise<Answers['activity']> {
     const all = await this.ask('activity', {});
     return {
       pairsMs: all.flatMap(({ pairsMs }) => pairsMs),
       longestWaitMs: Math.max(...all.map(({ longestWaitMs }) => longestWaitMs)),
+      sessions: sum(all.map(({ sessions }) => sessions)),
       failures: sum(all.map(({ failures }) => failures)),
     };
   }

@@ -1,4 +1,3 @@
-import { nowMs } from '../clock.ts';
 import { medianLine } from '../lines.ts';
 import { median } from '../statistics.ts';
 import { figureText } from '../text-table.ts';
@@ -36,11 +35,11 @@ function measure(run: Run, service: Service): Promise<number> {
     Fleet.with(cluster, 1, async (fleet) => {
       run.say(`${service.name}: opening and closing sessions`);
       const sample = async (): Promise<Sample> => {
-        const [fromMs, nodesUs, clientsUs] = [nowMs(), cluster.cpuUs, fleet.cpuUs];
-        const answers = await fleet.ask('churn', { connections, fromMs, untilMs: fromMs + windowMs });
+        const [nodesUs, clientsUs] = [cluster.cpuUs, fleet.cpuUs];
+        const answers = await fleet.ask('churn', { connections, windowMs });
         const closed = sum(answers.map((answer) => answer.closed));
         return {
-          rate: closed / (windowMs / 1_000),
+          rate: sum(answers.map((answer) => answer.closed / (answer.elapsedMs / 1_000))),
           nodesUs: (cluster.cpuUs - nodesUs) / closed,
           clientsUs: (fleet.cpuUs - clientsUs) / closed,
         };

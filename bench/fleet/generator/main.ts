@@ -44,15 +44,16 @@ const done = (): Record<string, never> => ({});
 
 const handlers: { readonly [K in keyof Commands]: (command: Commands[K]) => Promise<Answers[K]> } = {
   connect: ({ count, holds }) => holders.add(count, holds).then(done),
-  activate: async () => {
+  activate: async ({ sessionsPerSecond }) => {
+    await churn.keepUp(sessionsPerSecond);
     holders.activate(pairs);
     return {};
   },
   confirm: async ({ sinceMs }) => ({ undecided: await holders.confirm(sinceMs) }),
-  activity: async () => pairs.take(),
+  activity: async () => ({ ...pairs.take(), sessions: churn.takeCount() }),
   audit: () => holders.audit(),
   retake: () => holders.retake().then(done),
-  churn: async (command) => ({ closed: await churn.run(command) }),
+  churn: (command) => churn.run(command),
   openSessions: async ({ count }) => (await light()).open(count).then(done),
   confirmSessions: async ({ sinceMs }) => (await light()).confirm(sinceMs),
 };

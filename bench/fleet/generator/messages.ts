@@ -29,18 +29,18 @@ type Nothing = Record<string, never>;
 export interface Commands {
   /** Connects more clients. With `holds`, each takes a lock. */
   readonly connect: { readonly count: number; readonly holds: boolean };
-  /** From now on, each client makes about one pair a second. */
-  readonly activate: Nothing;
+  /** From now on, each client makes about one pair a second, and further sessions are opened and closed. */
+  readonly activate: { readonly sessionsPerSecond: number };
   /** Waits until each holder has lost its lock, or has had a heartbeat acknowledged that it sent after `sinceMs`. */
   readonly confirm: { readonly sinceMs: number };
-  /** The pairs since the previous such command. */
+  /** The pairs, and the number of sessions that were opened and closed, since the previous such command. */
   readonly activity: Nothing;
   /** Compares what the holders believe with the locks in the cluster. */
   readonly audit: Nothing;
   /** Those that the last audit found without a lock take it again. */
   readonly retake: Nothing;
   /** Opens and closes sessions over connections that it keeps for the next such command. */
-  readonly churn: { readonly connections: number; readonly fromMs: number; readonly untilMs: number };
+  readonly churn: { readonly connections: number; readonly windowMs: number };
   /** Opens sessions over light connections, and sends their heartbeats from then on. */
   readonly openSessions: { readonly count: number };
   /** Like `confirm`, for these sessions. */
@@ -52,10 +52,10 @@ export interface Answers {
   readonly activate: Nothing;
   /** `undecided`: holders for which neither has happened in time. */
   readonly confirm: { readonly undecided: number };
-  readonly activity: Activity;
+  readonly activity: Activity & { readonly sessions: number };
   readonly audit: Losses;
   readonly retake: Nothing;
-  readonly churn: { readonly closed: number };
+  readonly churn: { readonly closed: number; readonly elapsedMs: number };
   readonly openSessions: Nothing;
   readonly confirmSessions: SessionsReport;
 }

@@ -14,6 +14,7 @@ describe('the benchmark of many clients', () => {
     const table = await tableOf('--only', 'failover', '--faults', 'kill,freeze');
 
     expect(table).toMatch(/kill: runs without a loss +[01] of 1/);
+    expect(table).toMatch(/freeze: sessions opened and closed \[\/s\] +(?!0\.00)\d/);
     expect(table).toMatch(/freeze: lost locks .* 0 unnoticed by the holder/);
   });
 
