@@ -5,6 +5,12 @@
 export class BoundedMap<K, V> extends Map<K, V> {
   readonly #sizeMax: number;
   readonly #evicted: ((value: V, key: K) => void) | undefined;
+  /**
+   * Stands before the oldest key, since all keys that it has passed were pushed out. A new iterator would have to skip
+   * the places of these. But an iterator keeps former hash tables alive, so it is dropped after `sizeMax` calls of `set`.
+   */
+  #oldestFirst: Iterator<[K, V], undefined> | undefined;
+  #sets = 0;
 
   /** `evicted` is called after a key was pushed out, but not for `delete`, `clear` or a replaced value. */
   constructor(sizeMax: number, evicted?: (value: V, key: K) => void) {
@@ -16,12 +22,18 @@ export class BoundedMap<K, V> extends Map<K, V> {
   override set(key: K, value: V): this {
     this.delete(key);
     super.set(key, value);
+    this.#sets += 1;
+    if (this.#sets >= this.#sizeMax) {
+      this.#sets = 0;
+      this.#oldestFirst = undefined;
+    }
     if (this.size > this.#sizeMax) this.#evictOldest();
     return this;
   }
 
   #evictOldest(): void {
-    const [oldest] = this;
+    this.#oldestFirst ??= this[Symbol.iterator]();
+    const oldest = this.#oldestFirst.next().value;
     if (oldest === undefined) return;
     const [key, value] = oldest;
     this.delete(key);

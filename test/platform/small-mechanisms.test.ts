@@ -1,5 +1,6 @@
 import { runInNewContext } from 'node:vm';
-import { describe, expect, it } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it, vi } from 'vitest';
 import {
   Backoff,
   BoundedMap,
@@ -61,6 +62,31 @@ describe('a bounded map', () => {
     const map = new BoundedMap<string, number>(1, (value, key) => evicted.push([key, value, map.has(key)]));
     map.set('a', 1).set('a', 2).set('b', 3).delete('b');
     expect(evicted).toEqual([['a', 2, false]]);
+  });
+
+  it('has the newest keys after any mixture of set, delete and clear', () => {
+    const step = fc.tuple(fc.constantFrom('set', 'set', 'set', 'set', 'set', 'set', 'delete', 'clear'), fc.nat(7));
+    const check = fc.property(fc.nat(5), fc.array(step, { maxLength: 300, size: 'max' }), (sizeMax, steps) => {
+      const map = new BoundedMap<number, number>(sizeMax);
+      let newest: number[] = [];
+      for (const [action, key] of steps) {
+        map[action](key, key);
+        newest = action === 'clear' ? [] : newest.filter((each) => each !== key);
+        if (action === 'set' && newest.push(key) > sizeMax) newest.shift();
+        expect([...map.keys()]).toEqual(newest);
+      }
+    });
+    fc.assert(check);
+  });
+
+  it('seldom searches for the oldest key from the start, which passes the place of each deleted key', () => {
+    const map = new BoundedMap<number, number>(1_000);
+    const search = vi.fn(map[Symbol.iterator]);
+    map[Symbol.iterator] = search;
+
+    for (let key = 0; key < 5_500; key += 1) map.set(key, key);
+
+    expect(search).toHaveBeenCalledTimes(5);
   });
 });
 
