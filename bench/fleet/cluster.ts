@@ -10,6 +10,8 @@ import type { Service } from './service.ts';
 
 const askEveryMs = 100;
 
+const voterCount = 3;
+
 /** Under a storm of connections, a server can take this long to start or to be elected. */
 const answerMsMax = 120_000;
 
@@ -92,7 +94,7 @@ export class ClusterNode {
   }
 }
 
-/** Three servers in processes of their own. */
+/** Three voters and the observers of the service, in processes of their own. */
 export class Cluster {
   readonly nodes: readonly ClusterNode[];
   readonly target: Target;
@@ -110,13 +112,18 @@ export class Cluster {
   /** Runs `work` with a new cluster, whose files are below `parent`. */
   static async with<T>(service: Service, parent: string, work: (cluster: Cluster) => Promise<T>): Promise<T> {
     const folder = await mkdtemp(join(parent, `${service.name}-`));
-    const folders = [0, 1, 2].map((at) => join(folder, `${at}`));
+    const folders = Array.from({ length: voterCount + (service.observers?.count ?? 0) }, (_, at) =>
+      join(folder, `${at}`),
+    );
     for (const each of folders) await mkdir(each);
     const all = await freeLowPorts(folders.length * service.portsEach);
     const ports = folders.map((_, at) => all.slice(at * service.portsEach, (at + 1) * service.portsEach));
     const commands = await service.commands(folders, ports);
     const nodes = commands.map((command, at) => new ClusterNode(service, command, ports[at] ?? []));
     try {
+      const voters = nodes.slice(0, voterCount);
+      await Promise.all(voters.map((node) => node.ready()));
+      await service.observers?.admit(voters.map(endpointOf));
       await Promise.all(nodes.map((node) => node.ready()));
       return await work(new Cluster(nodes, service.target(folders), service.name === 'holdfast'));
     } finally {
@@ -125,7 +132,7 @@ export class Cluster {
   }
 
   get endpoints(): readonly string[] {
-    return this.nodes.map(({ ports }) => `127.0.0.1:${ports[0]}`);
+    return this.nodes.map(endpointOf);
   }
 
   get cpuUs(): number {
@@ -178,6 +185,8 @@ export class Cluster {
     return true;
   }
 }
+
+const endpointOf = ({ ports }: ClusterNode): string => `127.0.0.1:${ports[0]}`;
 
 /** Like `until`, but so seldom that the questions cost the servers little. */
 const polled = <T>(what: string, check: () => Promise<T | false>): Promise<T> =>

@@ -202,8 +202,9 @@ function comparison(name: ServiceName, ours: Result, theirs: Result): readonly L
     const meanLost = (result: Result): number => sum(of(result, 'lost')) / of(result, 'lost').length;
     return [
       medianLine(`${title}, ${fault}: more lost locks in a run`, [meanLost(ours) - meanLost(theirs)], { goal: 0 }),
-      ratioLine(`${title}, ${fault}: processor time of nodes`, medians('nodes'), bounds),
-      ratioLine(`${title}, ${fault}: processor time of clients`, medians('clients'), bounds),
+      // No verdict, because the runs of the subjects differ in length.
+      ratioLine(`${title}, ${fault}: share of a core of nodes`, medians('nodes')),
+      ratioLine(`${title}, ${fault}: share of a core of clients`, medians('clients')),
     ];
   };
   return [

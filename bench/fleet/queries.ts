@@ -38,7 +38,7 @@ export async function timeQueries(run: Run, cluster: Cluster, title: string): Pr
   }
   for (const [name, path] of Object.entries(dashboardPaths)) {
     const figure = `${title}: dashboard, ${name}`;
-    await attempted(run, figure, () => timeDashboard(run, client, { figure, path }));
+    await attempted(run, figure, () => timeDashboard(run, cluster, { figure, path }));
   }
 }
 
@@ -51,14 +51,15 @@ async function makeWait(client: HoldfastClient): Promise<void> {
   client.acquireLock('shown').catch(() => undefined);
 }
 
-/** Each sample has a new dashboard, because a dashboard remembers what it has read. */
+/** Each sample has a new dashboard and client, because a dashboard remembers what it has read, and goes on reading. */
 async function timeDashboard(
   run: Run,
-  client: HoldfastClient,
+  { endpoints }: Cluster,
   { figure, path }: { readonly figure: string; readonly path: string },
 ): Promise<void> {
-  const { serveUi } = await dashboardAt(run.root);
+  const [{ Holdfast }, { serveUi }] = [await libraryAt(run.root), await dashboardAt(run.root)];
   const samples = await repeated(run.sizes.rounds, async () => {
+    await using client = await Holdfast.connect({ endpoints });
     const dashboard = await serveUi(client, { listen: '127.0.0.1:0' });
     const ask = (): Promise<number> => msOf(() => sizeOf(new URL(path, dashboard.url)));
     try {

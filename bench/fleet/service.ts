@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { libraryAt } from '../adapters/holdfast.ts';
 import { fourLetters } from '../adapters/zookeeper.ts';
 import type { ServerCommand } from '../processes/server.ts';
 import { etcd } from '../subjects/etcd.ts';
@@ -6,12 +7,15 @@ import { makeCertificates } from '../subjects/feature.ts';
 import type { Peer } from '../subjects/peer.ts';
 import { zookeeperPeer } from '../subjects/zookeeper.ts';
 import type { Target } from './generator/messages.ts';
+import { retried } from './generator/waiting.ts';
 
 export type ServiceName = 'holdfast' | 'other' | 'etcd' | 'zookeeper';
 
-/** How the three servers of a service are started and watched. */
+/** How the servers of a service are started and watched. The first three vote. */
 export interface Service {
   readonly name: ServiceName;
+  /** Further servers, which wait until `admit` has been called with the addresses of the voters. */
+  readonly observers?: { readonly count: number; admit(endpoints: readonly string[]): Promise<void> };
   /** Ports that each server needs; the first is for clients. */
   readonly portsEach: number;
   /** Each of `folders` and `ports` is for one server. */
@@ -23,6 +27,8 @@ export interface Service {
 }
 
 const nodeIds = ['a', 'b', 'c'] as const;
+
+const observerIds = ['d', 'e', 'f'] as const;
 
 const answerMsMax = 5_000;
 
@@ -44,8 +50,8 @@ export function holdfastService(name: ServiceName, root: string, hasTls = false)
     commands: async (folders, ports) => {
       if (hasTls) makeCertificates(certificatesOf(folders), { root, nodeIds });
       const members = nodeIds.map((id, at) => `${id}=127.0.0.1:${ports[at]?.[0]}`).join(',');
-      return nodeIds.map((id, at) => {
-        const [folder = '', [port, healthPort] = []] = [folders[at], ports[at]];
+      return folders.map((folder, at) => {
+        const [id = '', [port, healthPort] = []] = [[...nodeIds, ...observerIds][at], ports[at]];
         const flags = {
           '--node-id': id,
           '--members': members,
@@ -54,7 +60,8 @@ export function holdfastService(name: ServiceName, root: string, hasTls = false)
           '--data-dir': join(folder, 'data'),
           ...(hasTls ? { '--tls-dir': join(certificatesOf(folders), id) } : {}),
         };
-        const args = [join(root, 'dist/src/cli/main.js'), 'serve', ...Object.entries(flags).flat()];
+        const joins = at < nodeIds.length ? [] : ['--join'];
+        const args = [join(root, 'dist/src/cli/main.js'), 'serve', ...joins, ...Object.entries(flags).flat()];
         return { command: process.execPath, args, cwd: folder, log: join(folder, 'log') };
       });
     },
@@ -63,6 +70,19 @@ export function holdfastService(name: ServiceName, root: string, hasTls = false)
     isLeader: async (ports) => (await readiness(ports)).role === 'leader',
   };
 }
+
+export const holdfastWithObservers = (root: string): Service => ({
+  ...holdfastService('holdfast', root),
+  observers: {
+    count: observerIds.length,
+    admit: async (endpoints) => {
+      const { Holdfast } = await libraryAt(root);
+      await using client = await Holdfast.connect({ endpoints });
+      // It fails until the node has asked to join.
+      for (const id of observerIds) await retried(() => client.addMember(id, { observer: true }));
+    },
+  },
+});
 
 export const etcdService = (packages: string): Service => ({
   name: 'etcd',

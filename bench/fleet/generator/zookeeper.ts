@@ -3,7 +3,7 @@ import { packageAt } from '../../adapters/package-at.ts';
 import { settle, type ZooKeeperClient, type ZooKeeperPackage } from '../../adapters/zookeeper.ts';
 import { nowMs } from '../../clock.ts';
 import type { OpenAndClose } from './churn.ts';
-import type { Connect, FleetClient, FleetLock } from './client.ts';
+import type { FleetClient, FleetLock } from './client.ts';
 import { ttlMs } from './messages.ts';
 
 const watchEveryMs = 250;
@@ -12,7 +12,7 @@ const watchEveryMs = 250;
 const silenceMsMax = { connecting: ttlMs / 3, connected: (2 * ttlMs) / 3 };
 
 /** Clients with one session each, which try the servers in a random order. */
-export function zookeeperClients(packages: string, endpoints: readonly string[]): Connect {
+export function zookeeperClients(packages: string, endpoints: readonly string[]): () => Promise<ZooKeeperSession> {
   const zookeeper = packageAt<ZooKeeperPackage>(packages, 'node-zookeeper-client');
   const open = new Set<ZooKeeperSession>();
   setInterval(() => {
@@ -32,14 +32,8 @@ export function zookeeperClients(packages: string, endpoints: readonly string[])
 
 /** A connection has exactly one session, so each session needs a new connection. The server ends it with the session. */
 export function zookeeperChurn(packages: string, endpoints: readonly string[]): OpenAndClose {
-  const zookeeper = packageAt<ZooKeeperPackage>(packages, 'node-zookeeper-client');
-  return () =>
-    new Promise((resolve) => {
-      const client = zookeeper.createClient(endpoints.join(','), { sessionTimeout: ttlMs });
-      client.once('connected', () => client.close());
-      client.once('disconnected', resolve);
-      client.connect();
-    });
+  const connect = zookeeperClients(packages, endpoints);
+  return async () => (await connect()).end();
 }
 
 const parentOf = (name: string): string => `/${name.replaceAll('/', '_')}`;
@@ -116,6 +110,15 @@ class ZooKeeperSession implements FleetClient {
   async close(): Promise<void> {
     this.#closed();
     if (this.#state !== 'expired') this.#client.close();
+  }
+
+  /** Like `close`, but resolves when the connection has ended. */
+  async end(): Promise<void> {
+    await new Promise<void>((resolve) => {
+      this.#client.once('disconnected', resolve);
+      this.#client.close();
+    });
+    this.#closed();
   }
 
   #create(path: string, mode: number): Promise<string> {

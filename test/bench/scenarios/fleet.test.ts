@@ -18,10 +18,18 @@ describe('the benchmark of many clients', () => {
     expect(table).toMatch(/freeze: lost locks .* 0 unnoticed by the holder/);
   });
 
-  it('measures idle holders, and sessions that share a connection', async () => {
+  it('measures idle holders, also with observers, and sessions that share a connection', async () => {
     const table = await tableOf('--only', 'idle,sessions');
 
     expect(table).toMatch(/20 idle clients: busiest node \[% of a core\] +\d/);
+    expect(table).toMatch(/with 3 observers, 20 idle clients: all nodes .* open files (\d+\/){5}\d+/);
     expect(table).toMatch(/sessions opened and closed \[\/s\] +\d/);
+  });
+
+  it('keeps light sessions through a killed leader, and times a dashboard', async () => {
+    const table = await tableOf('--only', 'crowd');
+
+    expect(table).toMatch(/expired when the leader is killed +0 /);
+    expect(table).toMatch(/dashboard, overview, first answer \[ms\] +\d/);
   });
 });
