@@ -79,7 +79,7 @@ it('after a change of the cluster, a session is not taken for the former one wit
     [60_000, 20_000].map(async (sessionTtl) => {
       const each = await createTestCluster({ nodes: 1, time: 'real', seed: sessionTtl, sessionTtl });
       closeAtEnd(() => each.close());
-      await each.client('billing').acquireLock('ledger');
+      await each.client(`billing-${sessionTtl}`).acquireLock('ledger');
       return each.node('a');
     }),
   );
@@ -92,6 +92,6 @@ it('after a change of the cluster, a session is not taken for the former one wit
 
   serving = next;
 
-  expect(before?.ttlMs).toBe(60_000);
-  expect(await holder()).toMatchObject({ session: before?.session, ttlMs: 20_000 });
+  expect(before).toMatchObject({ ttlMs: 60_000, label: 'billing-60000' });
+  expect(await holder()).toMatchObject({ session: before?.session, ttlMs: 20_000, label: 'billing-20000' });
 });
