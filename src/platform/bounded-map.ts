@@ -7,7 +7,8 @@ export class BoundedMap<K, V> extends Map<K, V> {
   readonly #evicted: ((value: V, key: K) => void) | undefined;
   /**
    * Stands before the oldest key, since all keys that it has passed were pushed out. A new iterator would have to skip
-   * the places of these. But an iterator keeps former hash tables alive, so it is dropped after `sizeMax` calls of `set`.
+   * the places of these. But an iterator keeps former hash tables and their values alive, so it is dropped after
+   * `sizeMax` calls of `set`, and when the map is at most half full.
    */
   #oldestFirst: Iterator<[K, V], undefined> | undefined;
   #sets = 0;
@@ -20,7 +21,7 @@ export class BoundedMap<K, V> extends Map<K, V> {
   }
 
   override set(key: K, value: V): this {
-    this.delete(key);
+    super.delete(key);
     super.set(key, value);
     this.#sets += 1;
     if (this.#sets >= this.#sizeMax) {
@@ -29,6 +30,17 @@ export class BoundedMap<K, V> extends Map<K, V> {
     }
     if (this.size > this.#sizeMax) this.#evictOldest();
     return this;
+  }
+
+  override delete(key: K): boolean {
+    const existed = super.delete(key);
+    if (this.size <= this.#sizeMax / 2) this.#oldestFirst = undefined;
+    return existed;
+  }
+
+  override clear(): void {
+    super.clear();
+    this.#oldestFirst = undefined;
   }
 
   #evictOldest(): void {

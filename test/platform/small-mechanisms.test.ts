@@ -1,3 +1,5 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
@@ -87,6 +89,20 @@ describe('a bounded map', () => {
     for (let key = 0; key < 5_500; key += 1) map.set(key, key);
 
     expect(search).toHaveBeenCalledTimes(5);
+  });
+
+  it.each(['delete', 'clear'] as const)('keeps no value alive after it was emptied with %s', async (action) => {
+    setFlagsFromString('--expose-gc');
+    const map = new BoundedMap<number, object>(64);
+    const fill = () => Array.from({ length: 70 }, (_, key) => new WeakRef(map.set(key, {}).get(key) ?? map));
+    const values = fill();
+
+    for (let key = 0; key < 70; key += 1) map[action](key);
+    await nextTurn();
+    runInNewContext('gc')();
+
+    expect(values.filter((value) => value.deref() !== undefined)).toHaveLength(0);
+    expect(map.size).toBe(0);
   });
 });
 
