@@ -1,3 +1,4 @@
+import { libraryAt } from '../adapters/holdfast.ts';
 import { nowMs } from '../clock.ts';
 import { demanded, medianLine } from '../lines.ts';
 import { figureText } from '../text-table.ts';
@@ -6,20 +7,22 @@ import { faults } from './faults.ts';
 import { Fleet, sum } from './fleet.ts';
 import type { SessionsReport } from './generator/messages.ts';
 import { countText, type Part, type Run, repeated, usageDuring } from './part.ts';
-import { timeQueries } from './queries.ts';
+import { makeWait, timeQueries } from './queries.ts';
 import { holdfastService } from './service.ts';
 
 const sessionsPerProcess = 50_000;
 
-/** Very many light sessions, through a killed leader. */
+/** Very many light sessions and that of an operator, through a killed leader. */
 export const crowd: Part = (run) => {
   const { sessions, rounds, windowMs } = run.sizes;
   const title = `${countText(sessions)} sessions`;
   return Cluster.with(holdfastService('holdfast', run.root), run.folder, (cluster) =>
     Fleet.with(cluster, Math.ceil(sessions / sessionsPerProcess), async (fleet) => {
+      await using operator = await (await libraryAt(run.root)).Holdfast.connect({ endpoints: cluster.endpoints });
+      const shown = await makeWait(operator);
       run.say(`holdfast: opening ${title}`);
       const [startedAt, emptyMiB] = [nowMs(), cluster.residentMiB];
-      await fleet.askShares('openSessions', sessions, (count) => ({ count }));
+      await fleet.askShares('openSessions', sessions - 1, (count) => ({ count }));
       run.say(`holdfast: opened them in ${figureText((nowMs() - startedAt) / 1_000)} s`);
       await confirm(fleet);
       // Four seconds by default, which is a multiple of the heartbeat interval.
@@ -36,7 +39,8 @@ export const crowd: Part = (run) => {
         },
       );
       const reports = await repeated(rounds, (round) => killLeader(run, { cluster, fleet, round }));
-      const { ended = 0, undecided = 0 } = reports.at(-1) ?? {};
+      const { ended: lightEnded = 0, undecided = 0 } = reports.at(-1) ?? {};
+      const ended = lightEnded + (shown.isHeld ? 0 : 1);
       const gaps = reports.map(({ longestGapMs }) => longestGapMs / 1_000);
       run.report(
         {
@@ -47,7 +51,7 @@ export const crowd: Part = (run) => {
         },
         { ...medianLine(`${title}: oldest heartbeat [s]`, gaps), detail: 'a holder gives up at 9' },
       );
-      await timeQueries(run, cluster, title);
+      await timeQueries(run, cluster, operator, title);
     }),
   );
 };

@@ -1,4 +1,4 @@
-import type { HoldfastClient } from 'holdfast';
+import type { HoldfastClient, LockHandle } from 'holdfast';
 import { dashboardAt, libraryAt } from '../adapters/holdfast.ts';
 import { nowMs } from '../clock.ts';
 import { medianLine } from '../lines.ts';
@@ -14,12 +14,17 @@ const dashboardPaths = {
   'search for sessions': 'api/sessions?search=light',
 } as const;
 
+/** Gives the dashboard a holder and a waiter to show. That takes a session, so the cluster must not be at its limit. */
+export async function makeWait(client: HoldfastClient): Promise<LockHandle> {
+  const handle = await client.acquireLock('shown');
+  // It rejects when the client closes.
+  client.acquireLock('shown').catch(() => undefined);
+  return handle;
+}
+
 /** Times what operators ask. It asks from this process, so that a long answer delays no heartbeat in a generator. */
-export async function timeQueries(run: Run, cluster: Cluster, title: string): Promise<void> {
-  const { Holdfast } = await libraryAt(run.root);
+export async function timeQueries(run: Run, cluster: Cluster, client: HoldfastClient, title: string): Promise<void> {
   const metrics = urlOf((await cluster.leader()).ports[1], '/metrics');
-  await using client = await Holdfast.connect({ endpoints: cluster.endpoints });
-  await makeWait(client);
   const queries: Readonly<Record<string, () => Promise<string>>> = {
     status: async () => `${(await client.status()).members.length} members`,
     '/metrics of the leader': () => sizeOf(metrics),
@@ -40,15 +45,6 @@ export async function timeQueries(run: Run, cluster: Cluster, title: string): Pr
     const figure = `${title}: dashboard, ${name}`;
     await attempted(run, figure, () => timeDashboard(run, cluster, { figure, path }));
   }
-}
-
-/** Gives the dashboard a holder and a waiter to show. Another session makes room, because the cluster may be at its limit. */
-async function makeWait(client: HoldfastClient): Promise<void> {
-  const [first] = (await client.sessions()).sessions;
-  if (first !== undefined) await client.closeSession(first.session, { actor: 'bench', reason: 'makes room' });
-  await client.acquireLock('shown');
-  // It rejects when the client closes.
-  client.acquireLock('shown').catch(() => undefined);
 }
 
 /** Each sample has a new dashboard and client, because a dashboard remembers what it has read, and goes on reading. */

@@ -1,5 +1,5 @@
 import { nowMs } from '../../clock.ts';
-import { type Answers, type Commands, ttlMs } from './messages.ts';
+import type { Answers, Commands } from './messages.ts';
 
 /** Opens a session, and resolves when the cluster has confirmed its end. */
 export type OpenAndClose = () => Promise<void>;
@@ -33,13 +33,9 @@ export class Churn {
     return { closed, elapsedMs: nowMs() - startedAt };
   }
 
-  /**
-   * At a steady rate from now on, also through faults. While the sessions of a third of a TTL are under way, further
-   * ones are left out. A client of ZooKeeper waits that long for a frozen server.
-   */
-  async keepUp(perSecond: number): Promise<void> {
+  /** At a steady rate from now on, also through faults. While `underWayMax` are under way, further ones are left out. */
+  async keepUp(perSecond: number, underWayMax: number): Promise<void> {
     const openAndClose = await this.#connect();
-    const underWayMax = (perSecond * ttlMs) / 3_000;
     let underWay = 0;
     const ended = (isClosed: boolean): void => {
       underWay -= 1;

@@ -1,12 +1,12 @@
 import { nowMs } from '../../clock.ts';
 import type { Reply } from '../../processes/command-process.ts';
-import { Churn } from './churn.ts';
+import { Churn, openingsPerConnection } from './churn.ts';
 import type { Connect } from './client.ts';
 import { etcdChurn, etcdClients } from './etcd.ts';
 import { Holders } from './holders.ts';
 import { holdfastClients } from './holdfast.ts';
 import type { LightSessions } from './light-sessions.ts';
-import type { Answers, Commands, GeneratorSettings, Message } from './messages.ts';
+import { type Answers, type Commands, type GeneratorSettings, type Message, ttlMs } from './messages.ts';
 import { PairMaker } from './pair-maker.ts';
 import { zookeeperChurn, zookeeperClients } from './zookeeper.ts';
 
@@ -45,7 +45,9 @@ const done = (): Record<string, never> => ({});
 const handlers: { readonly [K in keyof Commands]: (command: Commands[K]) => Promise<Answers[K]> } = {
   connect: ({ count, holds }) => holders.add(count, holds).then(done),
   activate: async ({ sessionsPerSecond }) => {
-    await churn.keepUp(sessionsPerSecond);
+    // A client of ZooKeeper waits a third of a TTL for a frozen server.
+    const underWayMax = target.kind === 'holdfast' ? openingsPerConnection : (sessionsPerSecond * ttlMs) / 3_000;
+    await churn.keepUp(sessionsPerSecond, underWayMax);
     holders.activate(pairs);
     return {};
   },
