@@ -76,8 +76,7 @@ export function cpuUsOf(pid: number): number {
 
 function childrenOf(pid: number): readonly number[] {
   const folder = `/proc/${pid}/task`;
-  if (!existsSync(folder)) return [];
-  return readdirSync(folder).flatMap((task) =>
+  return (ifReadable(() => readdirSync(folder)) ?? []).flatMap((task) =>
     (textOf(`${folder}/${task}/children`) ?? '').split(' ').filter(Boolean).map(Number),
   );
 }
@@ -98,11 +97,13 @@ function flushesOf(folder: string): number | undefined {
   return Number.isFinite(flushes) ? flushes : undefined;
 }
 
-function textOf(path: string): string | undefined {
+const textOf = (path: string): string | undefined => ifReadable(() => readFileSync(path, 'utf8'));
+
+/** A file in `/proc` is missing on other systems, and vanishes when its process ends. */
+function ifReadable<T>(read: () => T): T | undefined {
   try {
-    return readFileSync(path, 'utf8');
+    return read();
   } catch {
-    // The process ended, or this is no Linux: both mean that there is nothing to count.
     return undefined;
   }
 }

@@ -1,5 +1,8 @@
-import { describe, expect, it } from 'vitest';
-import { costBetween, machineTimes } from '../../bench/processes/cost.ts';
+import { readdirSync } from 'node:fs';
+import { describe, expect, it, vi } from 'vitest';
+import { costBetween, cpuUsOf, machineTimes } from '../../bench/processes/cost.ts';
+
+vi.mock('node:fs', { spy: true });
 
 describe('the processor time of the machine', () => {
   it('includes interrupts, but neither idle time nor steal time', () => {
@@ -13,4 +16,12 @@ describe('the processor time of the machine', () => {
 
     expect([machineUs, stealUs]).toEqual([undefined, undefined]);
   });
+});
+
+it.runIf(process.platform === 'linux')('counts the time of a process that ends while it is being read', () => {
+  vi.mocked(readdirSync).mockImplementationOnce(() => {
+    throw Object.assign(new Error('no such file or directory'), { code: 'ENOENT' });
+  });
+
+  expect(cpuUsOf(process.pid)).toBeGreaterThan(0);
 });
