@@ -7,7 +7,7 @@ import { freePorts } from '../../src/cli/demo/free-ports.ts';
 import { temporaryDirectory } from '../api/real-cluster.ts';
 import { until } from '../e2e/waiting.ts';
 import { project } from './install.ts';
-import { bun, deno, newestLts, offline, programOf, type Runtime } from './runtimes.ts';
+import { bun, deno, newestLts, offline, poisonedMemory, programOf, type Runtime } from './runtimes.ts';
 
 const pinned = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')).optionalDependencies;
 
@@ -20,7 +20,7 @@ class Process {
 
   constructor(runtime: Runtime, method: 'open' | 'connect', options: object) {
     const args = [...runtime.flags, 'process.mjs', method, JSON.stringify(options)];
-    const env = { ...process.env, ...offline };
+    const env = { ...process.env, ...offline, ...poisonedMemory };
     this.#child = spawn(programOf(runtime), args, { cwd: project, env });
     const note = (problem: unknown): void => {
       this.#stderr += String(problem);

@@ -36,3 +36,9 @@ export const programOf = ({ source, program }: Runtime): string => join(project,
 
 /** Without these variables, Deno looks for updates, and Bun reports its crashes. */
 export const offline: NodeJS.ProcessEnv = { DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' };
+
+/** With these variables, glibc overwrites all memory that is freed. A later use then crashes at once, and not only rarely. */
+export const poisonedMemory: NodeJS.ProcessEnv = {
+  MALLOC_PERTURB_: '165',
+  GLIBC_TUNABLES: 'glibc.malloc.tcache_count=0',
+};

@@ -16,6 +16,7 @@ import { bulkByte } from '../bulk/frames.ts';
 import { TransportError } from '../errors.ts';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
+import { guardDenoSession, isDeno } from '../streams/deno-http2.ts';
 import { serverOptions } from '../streams/grpc.ts';
 import type { ReceiveWindows } from '../streams/receive-windows.ts';
 import {
@@ -111,6 +112,7 @@ export class ConnectionListener {
     });
     this.#injector = this.server.createConnectionInjector(serverCredentials());
     for (const server of http2ServersOf(this.server)) {
+      if (isDeno) server.on('session', guardDenoSession);
       options.windows.attach(server);
       server.on('session', (session) => new SilenceWatch(session, this.#clock, this.#timing.inboundKeepaliveMs));
     }

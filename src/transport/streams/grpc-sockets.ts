@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { type ChannelCredentials, type ChannelOptions, Client } from '@grpc/grpc-js';
 import type { Clock } from '../../platform/index.ts';
+import { guardDenoSession, isDeno } from './deno-http2.ts';
 
 export interface SocketWatch {
   readonly clock: Clock;
@@ -42,6 +43,7 @@ export class ClosingClient extends Client {
       },
       secured: () => watch.progressed?.(),
     });
+    if (isDeno) watchSessions(this, guardDenoSession);
     if (ready === undefined) return;
     this.#add(ready);
     if (isWatched) handOver(this, ready);
@@ -94,20 +96,41 @@ function watchSockets(credentials: ChannelCredentials, ready: Socket | undefined
 }
 
 /**
- * Lets gRPC take `socket` where it would make a TCP connection, for which it has no option. The client must have a pool of
- * its own. If a later version is built differently, it connects by itself with all checks, and a test fails.
+ * Lets gRPC take `socket` where it would make a TCP connection, for which it has no option. If a later version is built
+ * differently, it connects by itself with all checks, and a test fails.
  */
 function handOver(client: Client, socket: Socket): void {
-  const pool = partOf(partOf(client.getChannel(), 'internalChannel'), 'subchannelPool');
-  const subchannelOf = partOf(pool, 'getOrCreateSubchannel');
-  if (pool === undefined || typeof subchannelOf !== 'function') return;
   const unused = [socket];
   const tcpConnect = async (): Promise<Socket> => unused.pop() ?? Promise.reject(new Error('the connection has ended'));
-  Reflect.set(pool, 'getOrCreateSubchannel', (...target: readonly unknown[]): unknown => {
-    const subchannel: unknown = Reflect.apply(subchannelOf, pool, target);
+  watchConnectors(client, (connector) => Reflect.set(connector, 'tcpConnect', tcpConnect));
+}
+
+/** Reports each HTTP/2 session of `client` before it reads. If a later version of gRPC is built differently, a test fails. */
+function watchSessions(client: Client, created: (session: object) => void): void {
+  watchConnectors(client, (connector) =>
+    afterEachCall(connector, 'createSession', () => {
+      const session = partOf(connector, 'session');
+      if (session !== undefined) created(session);
+    }),
+  );
+}
+
+/** Reports the objects with which gRPC connects, before it uses them. The client must have a pool of its own. */
+function watchConnectors(client: Client, found: (connector: object) => void): void {
+  const pool = partOf(partOf(client.getChannel(), 'internalChannel'), 'subchannelPool');
+  afterEachCall(pool, 'getOrCreateSubchannel', (subchannel) => {
     const connector = partOf(subchannel, 'connector');
-    if (connector !== undefined) Reflect.set(connector, 'tcpConnect', tcpConnect);
-    return subchannel;
+    if (connector !== undefined) found(connector);
+  });
+}
+
+function afterEachCall(owner: object | undefined, name: string, returned: (result: unknown) => void): void {
+  const method = partOf(owner, name);
+  if (owner === undefined || typeof method !== 'function') return;
+  Reflect.set(owner, name, (...args: readonly unknown[]): unknown => {
+    const result: unknown = Reflect.apply(method, owner, args);
+    returned(result);
+    return result;
   });
 }
 
