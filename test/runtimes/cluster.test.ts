@@ -1,56 +1,14 @@
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../../src/cli/demo/free-ports.ts';
 import { temporaryDirectory } from '../api/real-cluster.ts';
 import { until } from '../e2e/waiting.ts';
 import { project } from './install.ts';
-import { bun, deno, newestLts, offline, poisonedMemory, programOf, type Runtime } from './runtimes.ts';
+import { Process } from './process.ts';
+import { bun, deno, newestLts } from './runtimes.ts';
 
 const pinned = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')).optionalDependencies;
-
-/** A run of `project/process.mjs`. It is killed at the end of the test. */
-class Process {
-  readonly #child: ChildProcessWithoutNullStreams;
-  readonly #lines: AsyncIterator<string>;
-  readonly #ended: Promise<number | null>;
-  #stderr = '';
-
-  constructor(runtime: Runtime, method: 'open' | 'connect', options: object) {
-    const args = [...runtime.flags, 'process.mjs', method, JSON.stringify(options)];
-    const env = { ...process.env, ...offline, ...poisonedMemory };
-    this.#child = spawn(programOf(runtime), args, { cwd: project, env });
-    const note = (problem: unknown): void => {
-      this.#stderr += String(problem);
-    };
-    this.#child.on('error', note);
-    this.#child.stdin.on('error', note);
-    this.#child.stderr.on('data', note);
-    this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
-    this.#ended = new Promise((resolve) => this.#child.once('close', resolve));
-    onTestFinished(() => this.kill());
-  }
-
-  async ask(command: string): Promise<unknown> {
-    this.#child.stdin.write(`${command}\n`);
-    const { done, value } = await this.#lines.next();
-    if (done) throw new Error(`the process ended with ${await this.#ended} during "${command}": ${this.#stderr}`);
-    return JSON.parse(value);
-  }
-
-  async kill(): Promise<void> {
-    this.#child.kill('SIGKILL');
-    await this.#ended;
-  }
-
-  /** Lets it close Holdfast, and waits until it exits by itself. */
-  async close(): Promise<{ readonly code: number | null; readonly stderr: string }> {
-    this.#child.stdin.end();
-    return { code: await this.#ended, stderr: this.#stderr };
-  }
-}
 
 const leaderOf = (nodes: readonly Process[]): Promise<Process> =>
   until('a leader', async () => {
