@@ -21,12 +21,12 @@ it.for([newestLts, bun, deno])('on $name, a client tries again after a GOAWAY wi
   const endpoints = [`127.0.0.1:${(server.address() as AddressInfo).port}`];
 
   const client = new Process(runtime, 'connect', { endpoints, readyTimeout: 120_000 });
-  await until('three attempts, or a crash', () => attempts >= 3 || !client.isRunning);
+  await until('three attempts, or a crash', () => attempts >= 3 || client.end !== undefined);
 
-  expect(client.isRunning).toBe(true);
+  expect(client.end).toBeUndefined();
 });
 
-it('keeps Deno from sending while it reads, and loses no frame by that', async () => {
+it('makes Deno send a ping after the read during which it was asked for', async () => {
   const guard = new URL('../../src/transport/streams/deno-http2.ts', import.meta.url).href;
   const args = [...deno.flags, 'deno-http2.mjs', guard];
   const env = { ...process.env, ...offline, ...poisonedMemory };

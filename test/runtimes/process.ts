@@ -33,8 +33,10 @@ export class Process {
     return JSON.parse(value);
   }
 
-  get isRunning(): boolean {
-    return this.#child.exitCode === null && this.#child.signalCode === null;
+  /** How it has ended. Undefined while it runs. */
+  get end(): string | undefined {
+    const cause = this.#child.exitCode ?? this.#child.signalCode;
+    return cause === null ? undefined : `${cause}: ${this.#stderr}`;
   }
 
   async kill(): Promise<void> {

@@ -18,8 +18,8 @@ export const isDeno: boolean = 'deno' in process.versions;
  * 2. That closes the session, and Deno frees its memory.
  * 3. nghttp2 goes on with the freed memory, so the process may crash.
  *
- * Frames that are held back are not lost, because Deno sends after each read. Call this before the first read. It does
- * nothing if a later version is built differently.
+ * Deno sends the frames that were held back after the read, unless their stream was reset meanwhile. Call this before the
+ * first read. It does nothing if a later version is built differently.
  */
 export function guardDenoSession(session: object): void {
   const native = nativeOf(session);
