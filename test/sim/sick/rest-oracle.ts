@@ -57,8 +57,9 @@ export function checkRest(
     !triedLeader.has(client) &&
     endpoint.startsWith(`${cluster.leader()}:`) &&
     longestPairMs() + watchMs >= lastResortIntervals * pingIntervalMs;
+  const returns = new Returns();
   simulation.onDial = (client, endpoint) => {
-    if (!mustRest()) return;
+    if (!mustRest() || returns.allowsDial(client, endpoint)) return;
     // It needs a new spare link after each move, and another one to try its former node.
     if (client === unlucky && ++unluckyDials <= 2 * unluckyMovesMax) return;
     if (isLastResort(client, endpoint)) triedLeader.add(client);
@@ -69,13 +70,38 @@ export function checkRest(
     gateway.whenServed = () => {
       const nodeId = gateway.view?.nodeId;
       const client = `c${at + 1}`;
-      if (nodeId !== home && mustRest()) {
+      const isReturn = nodeId !== home && returns.moved(client, home, nodeId, !mustRest());
+      if (nodeId !== home && !isReturn && mustRest()) {
         if (unevenMsOf(sickness) >= unevenMsMin) unlucky ??= client;
         unluckyMoves += 1;
         if (client !== unlucky || unluckyMoves > unluckyMovesMax) journal.violate('H5', `${client} leaves ${home}`);
       }
       home = nodeId;
     };
+  }
+}
+
+/**
+ * A client that leaves a node while it may search avoids that node for half a minute or more, and goes back only then. For that
+ * it needs one dial to the node, one move, and one dial for its next spare link.
+ */
+class Returns {
+  /** As `client node`. */
+  readonly #moves = new Set<string>();
+  readonly #dials = new Set<string>();
+  readonly #needsSpare = new Set<string>();
+
+  allowsDial(client: string, endpoint: string): boolean {
+    return this.#dials.delete(`${client} ${endpoint.split(':')[0]}`) || this.#needsSpare.delete(client);
+  }
+
+  /** Returns whether the client has gone back. */
+  moved(client: string, from: string | undefined, to: string | undefined, isSearching: boolean): boolean {
+    if (isSearching) for (const allowed of [this.#moves, this.#dials]) allowed.add(`${client} ${from}`);
+    this.#dials.delete(`${client} ${to}`);
+    const isReturn = this.#moves.delete(`${client} ${to}`);
+    if (isReturn && !isSearching) this.#needsSpare.add(client);
+    return isReturn;
   }
 }
 
