@@ -12,6 +12,9 @@ export interface LoadLimits {
 /** After 1,000 frames, a node is about a tenth of a second behind. */
 const defaultLimits = { turnFramesMax: 1_000, spreadMsPerClient: 10 };
 
+/** A connection with TLS costs several times the processor time, so a crowd gets this many times as long for new ones. */
+const tlsFactor = 3;
+
 /** How long an overloaded node sheds new work, and when that may be tried again, in milliseconds. */
 const sheddingMs = 250;
 const retryAfterMs = 500;
@@ -35,21 +38,24 @@ export class ClientLoad {
   readonly #clock: Clock;
   readonly #turnFramesMax: number;
   readonly #spreadMsPerClient: number;
+  readonly #costFactor: number;
   #turnFrames = 0;
   #shedsUntil: number | undefined;
   /** A power of two that is at least the number of clients. It changes rarely, because all of them are told. */
   #clientsMax = clientsMin;
   #exemptions: readonly Exemption[] = [];
 
-  constructor(clock: Clock, limits: LoadLimits = {}) {
+  constructor(clock: Clock, limits: LoadLimits = {}, hasTls = false) {
     this.#clock = clock;
+    this.#costFactor = hasTls ? tlsFactor : 1;
     this.#turnFramesMax = limits.turnFramesMax ?? defaultLimits.turnFramesMax;
     this.#spreadMsPerClient = limits.spreadMsPerClient ?? defaultLimits.spreadMsPerClient;
   }
 
-  /** See `ClusterView`. */
+  /** See `ClusterView`. TLS does not change from how many clients on a node is crowded. */
   get spreadMs(): number {
-    return this.#clientsMax * this.#spreadMsPerClient;
+    const spreadMs = this.#clientsMax * this.#spreadMsPerClient;
+    return isCrowded({ spreadMs }) ? spreadMs * this.#costFactor : spreadMs;
   }
 
   /** While the node is overloaded: after how many milliseconds new sessions and acquires may be tried again. */
@@ -60,7 +66,7 @@ export class ClientLoad {
 
   /** The time that so many clients need for connections that can wait, in milliseconds. Unlike `spreadMs`, it is not rounded. */
   msFor(clients: number): number {
-    return clients * this.#spreadMsPerClient;
+    return clients * this.#spreadMsPerClient * this.#costFactor;
   }
 
   /** The node has so many clients now. */

@@ -27,6 +27,8 @@ export interface LockServiceOptions {
   /** Returns the node. It is called at each use, because the node is created after the service. */
   readonly node: () => ServingNode | undefined;
   readonly loadLimits?: LoadLimits | undefined;
+  /** Whether clients connect with TLS. Default: false. */
+  readonly hasTls?: boolean | undefined;
 }
 
 /** The times for `dismissLargeCrowd`, in milliseconds. */
@@ -88,7 +90,7 @@ export class LockService implements ClientAcceptor {
   constructor(options: LockServiceOptions) {
     this.#options = options;
     this.#access = options.access ?? new AccessControl(undefined);
-    this.#load = new ClientLoad(options.clock, options.loadLimits);
+    this.#load = new ClientLoad(options.clock, options.loadLimits, options.hasTls);
     this.#views = new ViewFeed(options.clock, this.#load);
     this.#dismissals = new Pacer(options.clock, (stream) => this.#dismiss(stream));
     this.#heartbeats = new HeartbeatBatcher(options.clock, (session, counter) =>

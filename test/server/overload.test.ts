@@ -83,6 +83,17 @@ describe('the load of a node', () => {
 
     expect([1, 1_024, 1_025, 1_024, 600, 100].map(spreadFor)).toEqual([40, 10_240, 20_480, 20_480, 20_480, 2_560]);
   });
+
+  it('gives a crowd three times as long with TLS, and is crowded from the same number of clients on', () => {
+    const load = new ClientLoad(new VirtualClock(), {}, true);
+    const spreadFor = (clients: number): number => {
+      load.count(clients);
+      return load.spreadMs;
+    };
+
+    expect([128, 129, 1_024].map(spreadFor)).toEqual([1_280, 7_680, 30_720]);
+    expect(load.msFor(200)).toBe(6_000);
+  });
 });
 
 it('the first heartbeat after a pause is passed on at once, and later ones together, the last of each session', () => {

@@ -91,7 +91,8 @@ export class NodeHost implements NodeEnvironment {
     this.#listen = listen;
     this.#trace = journal;
     this.#watch = new ProcessWatch({ clock, logger, pauseMs: timings.electionTimeoutMs });
-    this.#service = new LockService({ clock, logger, access: settings.access, node: () => this.runtime });
+    const hasTls = settings.tls !== undefined;
+    this.#service = new LockService({ clock, logger, access: settings.access, hasTls, node: () => this.runtime });
     this.runtime = new Runtime({
       nodeId,
       store: new LevelDbStore({
