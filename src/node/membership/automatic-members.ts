@@ -15,6 +15,7 @@ import type { JoinRequest } from '../peers/join-requests.ts';
 import { votersMax } from './founder-rule.ts';
 import type { MembershipDeps } from './member-proposals.ts';
 import type { Replacements } from './replacements.ts';
+import { silentOthersIn } from './silent-others.ts';
 
 /** How many standbys a cluster should have. */
 const standbysWanted = 2;
@@ -32,6 +33,9 @@ const pauseMs = 200;
 /** A standby that could get a vote is forgotten when it has been silent for so many times `deadAfter`. */
 const forgetFactor = 10;
 
+/** For how long after a call has needed a higher feature level silent standbys make way for it, in milliseconds. */
+const levelNeededMs = 5_000;
+
 /**
  * Lets processes join by themselves, at the leader of a cluster that has recorded its founders. Processes ask for a place
  * first, so that only those start a node that the cluster needs. Also replaces members that have lost their disks.
@@ -46,6 +50,7 @@ export class AutomaticMembers implements Duty {
   /** The new incarnations whose replacements are under way. */
   readonly #replacing = new Set<MemberId>();
   #triedAt = 0;
+  #levelNeededAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: MembershipDeps, replacements: Replacements) {
     this.#deps = deps;
@@ -82,6 +87,11 @@ export class AutomaticMembers implements Duty {
     this.#places.delete(nodeId);
   }
 
+  /** A member that is not connected keeps the feature level from rising, and a standby that is no founder may never return. */
+  levelNeeded(level: number, now: number): void {
+    if (this.#deps.table().level < level) this.#levelNeededAt = now;
+  }
+
   sweep(now: number): void {
     const { status: statusOf, founders, options, proposals } = this.#deps;
     const status = statusOf();
@@ -110,7 +120,7 @@ export class AutomaticMembers implements Duty {
       this.#places.set(nodeIdOf(lost.id), now + placeMs);
       return { kind: 'remove-learner', member: lost.id };
     }
-    const forgotten = learners.find(({ id }) => !this.#isObserver(id) && this.#isForgotten(id, now));
+    const forgotten = learners.find((each) => !this.#isObserver(each.id) && this.#isForgotten(each, now));
     if (forgotten !== undefined) return { kind: 'remove-learner', member: forgotten.id };
     const members = [...voters, ...learners];
     for (const nodeId of this.#places.keys()) {
@@ -191,11 +201,13 @@ export class AutomaticMembers implements Duty {
     return this.#deps.members.introductionOf(member) !== undefined;
   }
 
-  /** A member that is not connected keeps the feature level from rising, so one that can never vote is not waited for. */
-  #isForgotten(member: MemberId, now: number): boolean {
+  /** A standby that can never vote is not waited for as long, and one that holds the feature level back only for seconds. */
+  #isForgotten(standby: Member, now: number): boolean {
     const { founders, silence, settings, options } = this.#deps;
-    const couldVote = options.onlyFoundersVote !== true || founders()?.nodeIds.includes(nodeIdOf(member)) === true;
-    return silence.msOf(member, now) >= (couldVote ? forgetFactor : 1) * settings().deadAfterMs;
+    const holdsLevelBack = now - this.#levelNeededAt < levelNeededMs && !this.#isConnected(standby.id);
+    if (holdsLevelBack && silentOthersIn([standby], this.#deps, now).length > 0) return true;
+    const couldVote = options.onlyFoundersVote !== true || founders()?.nodeIds.includes(nodeIdOf(standby.id)) === true;
+    return silence.msOf(standby.id, now) >= (couldVote ? forgetFactor : 1) * settings().deadAfterMs;
   }
 
   #isGone(member: MemberId, now: number): boolean {

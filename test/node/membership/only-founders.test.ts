@@ -54,16 +54,15 @@ describe('with the option onlyFoundersVote', () => {
     expect(grantedTo(cluster, openOn(cluster, 'c', 1, { isHome: false, ttlMs: ttlMax }), 'x')).toBeGreaterThan(0);
   });
 
-  it('a dead standby keeps the feature level from rising for only a minute', () => {
+  it('a dead standby is forgotten after only a minute', () => {
     const cluster = foundedWithOption();
     cluster.kill('d');
     cluster.time.advance(50_000);
-    const before = ask(cluster, { kind: 'need-level', level: 5 });
+    const before = membersOf(cluster);
 
-    cluster.time.advance(10_000);
+    cluster.time.advance(11_000);
 
-    expect(before).toMatchObject({ failure: { code: 'UPGRADE_PENDING' } });
-    expect(ask(cluster, { kind: 'need-level', level: 5 })).toEqual({ ok: true });
+    expect([before, membersOf(cluster)]).toEqual(['(d) (e) a b c', '(e) a b c']);
   });
 
   it('no standby takes the vote of a dead founder', () => {
