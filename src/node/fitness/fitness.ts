@@ -77,6 +77,10 @@ export class Fitness {
     this.#isStopping = true;
   }
 
+  get isStopping(): boolean {
+    return this.#isStopping;
+  }
+
   /** This node has handled so many commands, or heartbeats of sessions. */
   worked(count: number): void {
     if (this.#relieved !== undefined) this.#relieved.work += count;
@@ -173,7 +177,7 @@ export class Fitness {
     return this.#brokenLinkProbation('equallySlow', now) === undefined ? undefined : this.#brokenLink?.nodeId;
   }
 
-  /** Answers a leader that looks for a successor. A refusal says why. */
+  /** Answers a leader that looks for a successor. A refusal says why, and has the code `SHUTTING_DOWN` if this node stops. */
   answer({ mayAvoid, delayMax }: Demand): AdminOutcome {
     const { nodeId, avoidsLeadership, clock } = this.#deps.options;
     const now = clock.now();
@@ -181,7 +185,8 @@ export class Fitness {
     const reason = isUnwilling
       ? 'has the option avoidLeadership (--avoid-leadership)'
       : (this.#inability(now) ?? this.#delayAbove(delayMax, now));
-    if (reason !== undefined) return { ok: false, failure: { code: 'NOT_READY', text: `${nodeId} ${reason}` } };
+    const code = this.#isStopping ? 'SHUTTING_DOWN' : 'NOT_READY';
+    if (reason !== undefined) return { ok: false, failure: { code, text: `${nodeId} ${reason}` } };
     // Of the demands of a slow leader, the one with `mayAvoid` tells its delay.
     if (mayAvoid && typeof delayMax === 'object' && delayMax.cause === 'loop') {
       this.#relieved = { ms: fasterBy * delayMax.ms, at: now, work: 0 };

@@ -9,6 +9,7 @@ import type {
 } from '../../gateway/index.ts';
 import type { Bootstrap } from '../bootstrap/bootstrap.ts';
 import type { Duty, DutyDeps, LeadershipEnd } from '../duty.ts';
+import type { Fitness } from '../fitness/fitness.ts';
 import { LevelledChanges, type LevelledRequest } from '../levels/levelled-changes.ts';
 import { type AddressPauses, AddressWriter } from '../membership/address-writer.ts';
 import { AutomaticMembers } from '../membership/automatic-members.ts';
@@ -26,7 +27,8 @@ import { ResultTimers } from './result-timers.ts';
 import { SessionDeadlines } from './session-deadlines.ts';
 
 /** All of this outlives a term. */
-export interface LeaderDutiesDeps extends DutyDeps, Pick<LeaderTransfersDeps, 'fitness' | 'handTo'> {
+export interface LeaderDutiesDeps extends DutyDeps, Pick<LeaderTransfersDeps, 'handTo'> {
+  readonly fitness: Fitness;
   readonly core: Pick<Core, 'term' | 'leads'>;
   readonly reads: ReadBarriers;
   readonly members: PeerRegistry;
@@ -47,6 +49,7 @@ export class LeaderDuties {
   readonly #deadlines: SessionDeadlines;
   readonly #levelled: LevelledChanges;
   readonly #leaves: LeaveRequests;
+  readonly #keeper: VoterKeeper;
   readonly #automatic: AutomaticMembers;
   readonly #changes: MemberChanges;
   readonly #duties: readonly Duty[];
@@ -69,6 +72,7 @@ export class LeaderDuties {
     this.#deadlines = new SessionDeadlines({ ...deps, serves: (session) => bootstrap.serves(session) });
     this.#levelled = new LevelledChanges(deps);
     this.#leaves = new LeaveRequests(membership);
+    this.#keeper = new VoterKeeper(membership);
     this.#automatic = new AutomaticMembers(membership, deps.replacements);
     this.#changes = new MemberChanges(membership, this.#levelled);
     // Duties are called in this order, and closed in the reverse order.
@@ -80,7 +84,7 @@ export class LeaderDuties {
       // Before the duties that ask it.
       silence,
       this.#leaves,
-      new VoterKeeper(membership),
+      this.#keeper,
       this.#automatic,
       // Only one change of members can be proposed at a time. An administrator's request that is refused again and again
       // would keep out the automatic changes, so it comes after them.
@@ -96,8 +100,10 @@ export class LeaderDuties {
   administer(request: DutyRequest, done: (outcome: AdminOutcome) => void): void {
     const now = this.#deps.clock.now();
     switch (request.kind) {
-      case 'level':
       case 'need-level':
+        this.#automatic.levelNeeded(request.level, now);
+        return this.#levelled.start(request, done);
+      case 'level':
       case 'tokens':
       case 'seal':
       case 'unseal':
@@ -119,10 +125,17 @@ export class LeaderDuties {
         this.#leaves.start(request.nodeId, now, done);
         return this.#deps.wake();
       case 'transfer':
+        this.#keeper.beforeHandover(now);
         return this.transfers.request(request, now, done);
       default:
         request satisfies never;
     }
+  }
+
+  /** See `LeaderTransfers.resign`. */
+  resign(askMs: number): void {
+    this.#keeper.beforeHandover(this.#deps.clock.now());
+    this.transfers.resign(askMs);
   }
 
   /** While this leader catches up, heartbeats wait: their round begins in `flush`. */

@@ -149,7 +149,7 @@ export class LeaderServices {
   /** See `LeaderTransfers.resign`. */
   resign(askMs: number): void {
     this.fitness.retire();
-    this.#followRole()?.transfers.resign(askMs);
+    this.#followRole()?.resign(askMs);
   }
 
   /** Fails the requests of administrators that are under way. */

@@ -3,8 +3,8 @@ import type { AdminOutcome } from '../../gateway/index.ts';
 import { type Duty, failureAtEnd, type LeadershipEnd } from '../duty.ts';
 import { fleetVotersMin } from './founder-rule.ts';
 import type { MembershipDeps } from './member-proposals.ts';
-import { isSettled, readyStandbysIn, setVoters, standbysIn } from './member-view.ts';
-import { dropsMaxOf, silentOthersIn } from './silent-others.ts';
+import { isSettled, namesOf, readyStandbysIn, setVoters, standbysIn, type View } from './member-view.ts';
+import { withoutSilentOthers } from './silent-others.ts';
 
 interface LeaveRequest {
   readonly nodeId: string;
@@ -12,6 +12,12 @@ interface LeaveRequest {
   readonly members: readonly MemberId[];
   readonly startedAt: number;
   readonly done: (outcome: AdminOutcome) => void;
+}
+
+interface Step {
+  readonly change: MemberChange;
+  /** For the log, if the change concerns other members too. */
+  readonly notice?: string;
 }
 
 /** How long a request may take, in milliseconds. */
@@ -96,21 +102,24 @@ export class LeaveRequests implements Duty {
   #remove(member: Member, request: LeaveRequest, now: number): boolean {
     const { status, settings, founders, silence, electionTimeoutMs } = this.#deps;
     const { voters, learners } = status().configuration;
-    if (!voters.includes(member)) return this.#propose([{ kind: 'remove-learner', member: member.id }]) === 'proposed';
+    if (!voters.includes(member))
+      return this.#propose([{ change: { kind: 'remove-learner', member: member.id } }]) === 'proposed';
     // The replacement of a lost disk blocks all other changes. It may be that of a node that leaves.
     if (learners.some(({ replaces }) => replaces !== undefined)) return false;
     const stays = (standby: Member): boolean => this.#requestOf(standby) === undefined;
     const others = voters.filter((voter) => voter !== member);
     const ready = readyStandbysIn(status(), settings());
-    const changes = ready.filter(stays).map((standby) => setVoters([...others, standby]));
+    const staying = ready.filter(stays);
+    const view: View = { ...status(), now };
+    const stepTo = (next: readonly Member[]): Step => this.#stepTo(next, { request, staying, view });
+    const steps = staying.map((standby) => stepTo([...others, standby]));
     const isCatchingUp = (standby: Member): boolean =>
       stays(standby) && !ready.includes(standby) && silence.msOf(standby.id, now) < electionTimeoutMs;
     const expectsStandby = standbysIn(status(), settings()).some(isCatchingUp);
     // An even number of voters survives no more failures than the odd number below it. But a fleet grows again by itself.
     const areEnough = others.length % 2 === 1 || (founders() !== undefined && others.length >= fleetVotersMin);
-    if (areEnough && (!expectsStandby || now - request.startedAt >= electionTimeoutMs / 2))
-      changes.push(setVoters(this.#withoutSilentOthers(others, now)));
-    const proposed = this.#propose(changes);
+    if (areEnough && (!expectsStandby || now - request.startedAt >= electionTimeoutMs / 2)) steps.push(stepTo(others));
+    const proposed = this.#propose(steps);
     if (proposed === undefined && !expectsStandby) {
       const remedy = 'add another node first, or remove it with "holdfast members remove"';
       this.#refuse(request, `without it the cluster would survive fewer failures: ${remedy}`);
@@ -118,17 +127,33 @@ export class LeaveRequests implements Duty {
     return proposed === 'proposed';
   }
 
-  /** If they stayed, the change could need every other voter, and would never end if a founder stopped at the same time. */
-  #withoutSilentOthers(voters: readonly Member[], now: number): readonly Member[] {
-    const dropped = silentOthersIn(voters, this.#deps, now).slice(0, dropsMaxOf(voters, this.#deps));
-    return voters.filter((voter) => !dropped.includes(voter));
+  /**
+   * Silent voters that are no founders lose their votes in the same change. If they stayed, it could need every other voter, and
+   * would never end if a founder stopped at the same time.
+   */
+  #stepTo(
+    next: readonly Member[],
+    {
+      request,
+      staying,
+      view,
+    }: { readonly request: LeaveRequest; readonly staying: readonly Member[]; readonly view: View },
+  ): Step {
+    const standbys = staying.filter((standby) => !next.includes(standby));
+    const { voters, silent } = withoutSilentOthers({ voters: next, standbys }, view, this.#deps);
+    const change = setVoters(voters);
+    if (silent.length === 0) return { change };
+    const why = `${request.nodeId} left while ${namesOf(silent)} did not answer`;
+    return { change, notice: `the voters are ${namesOf(voters)} now: ${why}` };
   }
 
   /** Proposes the first change that the rules allow. Undefined if they allow none. */
-  #propose(changes: readonly MemberChange[]): 'proposed' | 'busy' | undefined {
-    for (const change of changes) {
-      const proposed = this.#deps.proposals.propose(change, (answer) => {
+  #propose(steps: readonly Step[]): 'proposed' | 'busy' | undefined {
+    const { proposals, logger } = this.#deps;
+    for (const { change, notice } of steps) {
+      const proposed = proposals.propose(change, (answer) => {
         this.#isPaused = answer.kind !== 'accepted';
+        if (answer.kind === 'accepted' && notice !== undefined) logger.info({ index: answer.index }, notice);
       });
       if (typeof proposed === 'string') return proposed;
     }

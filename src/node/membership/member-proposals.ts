@@ -2,6 +2,7 @@ import { type Input, type MemberChange, membersOf, type ProposalAnswer } from '.
 import type { Founders, MemberSettings } from '../../commands/index.ts';
 import type { Failure } from '../../gateway/index.ts';
 import type { DutyDeps } from '../duty.ts';
+import type { Fitness } from '../fitness/fitness.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
 import { areEnoughFounders, refusalOfOthers, tooFewFounders } from './founder-rule.ts';
 import { isSettled } from './member-view.ts';
@@ -13,6 +14,7 @@ export interface MembershipDeps extends DutyDeps {
   readonly founders: () => Founders | undefined;
   readonly members: Pick<PeerRegistry, 'joinRequestOf' | 'introductionOf' | 'moved'>;
   readonly silence: PeerSilence;
+  readonly fitness: Pick<Fitness, 'isStopping' | 'sickness'>;
   readonly proposals: MemberProposals;
   /** Checks no rule, so it is only for changes that keep the names of the voters. Others go through `proposals`. */
   readonly proposeChange: ProposeChange;

@@ -10,7 +10,8 @@ import type { Duty } from '../duty.ts';
 import { areEnoughFounders, chooseVoters, fleetVotersMin, isFounder, votersMax } from './founder-rule.ts';
 import type { MembershipDeps } from './member-proposals.ts';
 import { byPreference, namesOf, readyStandbysIn, setVoters, type View } from './member-view.ts';
-import { dropsMaxOf, silentOthersIn } from './silent-others.ts';
+import { withoutSilentOthers } from './silent-others.ts';
+import { StoppingVoters } from './stopping-voters.ts';
 
 /** The shortest time between two changes, and between an election and the first one, in milliseconds. */
 const pauseMs = 60_000;
@@ -36,6 +37,7 @@ interface Plan {
  */
 export class VoterKeeper implements Duty {
   readonly #deps: MembershipDeps;
+  readonly #stopping: StoppingVoters;
   /** When this node began to lead, or last changed the voters. */
   #changedAt: number | undefined;
   #retryAt = 0;
@@ -44,10 +46,11 @@ export class VoterKeeper implements Duty {
 
   constructor(deps: MembershipDeps) {
     this.#deps = deps;
+    this.#stopping = new StoppingVoters(deps);
   }
 
   sweep(now: number): void {
-    const { status, proposals, founders, logger } = this.#deps;
+    const { status, proposals, founders } = this.#deps;
     this.#changedAt ??= now;
     if (!proposals.isIdle) return;
     const view: View = { ...status(), now };
@@ -56,7 +59,29 @@ export class VoterKeeper implements Duty {
     this.#newcomer = undefined;
     if (now < this.#retryAt) return;
     const hasPaused = now - this.#changedAt >= (founders() === undefined ? pauseMs : automaticPauseMs);
-    for (const { change, reason } of this.#plans(view, hasPaused)) {
+    this.#proposeFirst(this.#plans(view, hasPaused), now);
+  }
+
+  /**
+   * Call it before this leader hands leadership over. If it stops, it takes the votes of silent voters now, because its successor
+   * would first have to listen to them. The core completes that change before the transfer.
+   */
+  beforeHandover(now: number): void {
+    const { status, settings } = this.#deps;
+    if (!this.#isStoppingInGoodHealth) return;
+    const view: View = { ...status(), now };
+    this.#proposeFirst(this.#withoutSilentOthers(view, readyStandbysIn(view, settings())), now);
+  }
+
+  /** A change would delay the handover of a sick leader. */
+  get #isStoppingInGoodHealth(): boolean {
+    const { fitness } = this.#deps;
+    return fitness.isStopping && fitness.sickness === undefined;
+  }
+
+  #proposeFirst(plans: Iterable<Plan>, now: number): void {
+    const { proposals, logger } = this.#deps;
+    for (const { change, reason } of plans) {
       const proposed = proposals.propose(change, (answer) => {
         if (answer.kind !== 'accepted') {
           this.#retryAt = now + retryMs;
@@ -96,22 +121,23 @@ export class VoterKeeper implements Duty {
 
   /**
    * Silent voters that are no founders must not make a fleet weaker than its founders alone. If the next stop would end the
-   * majority, they all lose their votes in one change: to standbys, or else without a successor. Only silent voters go, so
-   * those that answer stay a majority.
+   * majority, or a voter is about to stop, they all lose their votes in one change.
    */
   *#withoutSilentOthers(view: View, standbys: readonly Member[]): Generator<Plan> {
-    const { voters } = view.configuration;
-    const silent = silentOthersIn(voters, this.#deps, view.now);
-    if (silent.length === 0 || this.#canSpareVoter(view)) return;
-    // A standby whose disk has just begun to hang still counts as ready, and would be of no more use than a silent voter.
-    const isUpToDate = ({ id }: Member): boolean =>
-      view.progress.some((peer) => peer.id === id && peer.match >= view.commitIndex);
-    const successors = standbys.filter(isUpToDate).slice(0, silent.length);
-    const leaving = silent.slice(0, successors.length + dropsMaxOf(voters, this.#deps));
-    if (leaving.length === 0) return;
-    const chosen = [...voters.filter((voter) => !leaving.includes(voter)), ...successors];
-    const why = `no voter could be spared while ${namesOf(leaving)} did not answer`;
-    yield { change: setVoters(chosen), reason: `the voters are ${namesOf(chosen)} now: ${why}` };
+    const { voters, silent } = withoutSilentOthers({ voters: view.configuration.voters, standbys }, view, this.#deps);
+    if (silent.length === 0) return;
+    const urgency = this.#urgency(view);
+    if (urgency === undefined) return this.#stopping.ask(view.configuration.voters);
+    const why = `${urgency} while ${namesOf(silent)} did not answer`;
+    yield { change: setVoters(voters), reason: `the voters are ${namesOf(voters)} now: ${why}` };
+  }
+
+  /** Why the fleet cannot wait for silent voters; undefined if it can. */
+  #urgency(view: View): string | undefined {
+    if (!this.#canSpareVoter(view)) return 'no voter could be spared';
+    const { self, configuration, now } = view;
+    const stopping = this.#isStoppingInGoodHealth ? self : this.#stopping.findIn(configuration.voters, now)?.id;
+    return stopping && `${nodeIdOf(stopping)} was about to stop`;
   }
 
   /** Whether a majority is left if one more voter stops. One that is stopping closes its connections before it is silent. */

@@ -32,8 +32,8 @@ export const fleetMutants: readonly Mutant[] = [
     id: 'waiting-request-blocks-policy',
     guard: 'a request that is refused again and again does not keep out automatic changes',
     in: 'LeaderDuties',
-    find: 'new VoterKeeper(membership),',
-    plant: 'this.#changes, new VoterKeeper(membership),',
+    find: 'this.#keeper,',
+    plant: 'this.#changes, this.#keeper,',
     killer: unfinished,
   },
   {

@@ -93,6 +93,131 @@ describe('silent voters that are no founders', () => {
   });
 });
 
+describe('a voter that is about to stop beside a silent one that is no founder', () => {
+  /** The founder `a` leads, and `d` has been silent for so many election timeouts. */
+  function fleetWithoutD(others: readonly string[], timeouts = 10): SimulatedCluster {
+    const cluster = fleetOf('d', 'e', ...others);
+    ask(cluster, { kind: 'transfer', term: cluster.runtime('a').status().term, to: 'a' });
+    cluster.time.advance(electionTimeoutMs);
+    killFor(cluster, timeouts, 'd');
+    return cluster;
+  }
+
+  /** Stops the leader `a`, and returns how long it took until another node led. */
+  function stopLeader(cluster: SimulatedCluster): number {
+    const start = cluster.time.now;
+    cluster.stop('a', 5_000, () => {});
+    cluster.time.until(() => ![undefined, 'a'].includes(cluster.leader()), 10_000, 'another leader');
+    return cluster.time.now - start;
+  }
+
+  it.each(['a', 'c', 'e'])('makes the leader pass that vote to a standby while it still runs: %s', (nodeId) => {
+    const cluster = fleetWithoutD(['f']);
+
+    cluster.runtime(nodeId).retire();
+    cluster.time.advance(electionTimeoutMs / 2);
+
+    expect(membersOf(cluster)).toBe('(d) a b c e f');
+  });
+
+  it.each([
+    ['after a short silence', 'c', 2, {}],
+    ['without replaceDead', 'c', 10, { replacesDead: false }],
+    ['if it is only a standby', 'f', 10, {}],
+  ])('changes nothing %s', (_, nodeId, timeouts, settings) => {
+    const cluster = fleetWithoutD(['f'], timeouts);
+    ask(cluster, policy(settings));
+
+    cluster.runtime(nodeId).retire();
+    cluster.time.advance(electionTimeoutMs / 2);
+
+    expect(votersOf(cluster)).toBe('a b c d e');
+  });
+
+  it('takes that vote before it hands leadership over, so that another voter can leave', () => {
+    const cluster = fleetWithoutD([]);
+
+    const tookMs = stopLeader(cluster);
+    cluster.time.advance(electionTimeoutMs / 2);
+    const outcome = ask(cluster, { kind: 'leave', nodeId: 'e' });
+    killFor(cluster, 5, 'e');
+
+    expect(tookMs).toBeLessThan(electionTimeoutMs / 5);
+    expect([outcome, membersOf(cluster)]).toEqual([{ ok: true }, 'a b c']);
+  });
+
+  it('does so too if it hands leadership over early, as a node with many clients does', () => {
+    const cluster = fleetWithoutD([]);
+    const leader = cluster.runtime('a');
+
+    leader.retire();
+    const outcome = ask(cluster, { kind: 'transfer', term: leader.status().term, to: undefined });
+    cluster.time.advance(electionTimeoutMs / 2);
+
+    expect([outcome, cluster.leader() === 'a', membersOf(cluster)]).toEqual([{ ok: true }, false, 'a b c e']);
+  });
+
+  it('ends within an election timeout if it leads and the change cannot be committed', () => {
+    const cluster = fleetWithoutD([]);
+    cluster.isolate('a');
+
+    cluster.stop('a', 5_000, () => {});
+    cluster.time.advance(1.1 * electionTimeoutMs);
+
+    expect(cluster.isAlive('a')).toBe(false);
+  });
+
+  it('leaves that vote to its successor if it leads and is sick', () => {
+    const cluster = fleetWithoutD([]);
+    Object.assign(cluster.disks.get('a') ?? {}, { bytesFree: 1 });
+
+    expect(stopLeader(cluster)).toBeLessThan(electionTimeoutMs / 5);
+    expect(votersOf(cluster)).toBe('a b c d e');
+  });
+
+  it.each([
+    [[], 'a b c'],
+    [['f'], 'a b c f'],
+    [['f', 'g'], 'a b c f g'],
+  ])('takes that vote with it when it leaves, and the leader logs that, with the standbys %j', (standbys, expected) => {
+    const cluster = fleetWithoutD(standbys);
+    const lines: string[] = [];
+    cluster.logged = (_, text) => lines.push(text);
+
+    ask(cluster, { kind: 'leave', nodeId: 'e' });
+
+    expect(votersOf(cluster)).toBe(expected);
+    expect(lines).toContainEqual(expect.stringMatching(/^the voters are .* now: e left while d did not answer$/));
+  });
+});
+
+describe('a call that needs a higher feature level', () => {
+  const needLevel = { kind: 'need-level', level: 5 } as const;
+
+  it('makes the leader forget silent standbys that are no founders, and succeeds', () => {
+    const cluster = fleetOf('d', 'e', 'f', 'g');
+    killFor(cluster, 10, 'f', 'g');
+    const before = membersOf(cluster);
+
+    const outcome = ask(cluster, needLevel);
+
+    expect([before, outcome, membersOf(cluster)]).toEqual(['(f) (g) a b c d e', { ok: true }, 'a b c d e']);
+  });
+
+  it.each([
+    ['after a short silence', 0.5, {}],
+    ['without replaceDead', 10, { replacesDead: false }],
+  ])('fails beside a silent standby %s', (_, timeouts, settings) => {
+    const cluster = fleetOf('d', 'e', 'f');
+    ask(cluster, policy(settings));
+    killFor(cluster, timeouts, 'f');
+
+    const outcome = ask(cluster, needLevel);
+
+    expect([outcome, membersOf(cluster)]).toMatchObject([{ failure: { code: 'UPGRADE_PENDING' } }, '(f) a b c d e']);
+  });
+});
+
 it('a silent founder keeps its vote although no voter can be spared', () => {
   const cluster = fleetOf('d');
 

@@ -1,0 +1,39 @@
+import type { Member, MemberId } from '../../../raft/index.ts';
+import { answersLeadQuestions } from '../levels/level-support.ts';
+import type { MembershipDeps } from './member-proposals.ts';
+
+/**
+ * Finds out which other voters are about to stop. The leader asks whether they can lead, which such a voter refuses with
+ * `SHUTTING_DOWN`. One of release 0.3.0 does not, so the leader notices its stop only when its connections close.
+ */
+export class StoppingVoters {
+  readonly #deps: MembershipDeps;
+  readonly #unanswered = new Set<MemberId>();
+  #last: { readonly id: MemberId; readonly at: number } | undefined;
+
+  constructor(deps: MembershipDeps) {
+    this.#deps = deps;
+  }
+
+  /** One of these voters that has lately said that it is about to stop. */
+  findIn(voters: readonly Member[], now: number): Member | undefined {
+    const last = this.#last;
+    if (last === undefined || now - last.at >= this.#deps.electionTimeoutMs) return undefined;
+    return voters.find(({ id }) => id === last.id);
+  }
+
+  /** Asks those of these voters that are connected and owe no answer. */
+  ask(voters: readonly Member[]): void {
+    const { members, askMember, clock, status } = this.#deps;
+    const { self } = status();
+    for (const { id } of voters) {
+      const hello = id === self ? undefined : members.introductionOf(id);
+      if (hello === undefined || !answersLeadQuestions(hello) || this.#unanswered.has(id)) continue;
+      this.#unanswered.add(id);
+      askMember(id, { kind: 'can-lead', mayAvoid: true }, (answer) => {
+        this.#unanswered.delete(id);
+        if (!answer.ok && answer.failure.code === 'SHUTTING_DOWN') this.#last = { id, at: clock.now() };
+      });
+    }
+  }
+}
