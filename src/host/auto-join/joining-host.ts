@@ -103,6 +103,7 @@ export class JoiningHost {
 
   drain(): void {
     this.#health?.retire();
+    this.#joining.drain();
   }
 
   retire(): void {

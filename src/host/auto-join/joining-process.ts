@@ -105,6 +105,7 @@ export class JoiningProcess {
   /** Undefined unless this process waits for a cluster that it must not found. */
   #adviseAt: number | undefined;
   #refused: (failure: Failure) => void = () => undefined;
+  #isDrained = false;
   #isClosed = false;
 
   constructor(deps: JoiningProcessDeps) {
@@ -156,6 +157,12 @@ export class JoiningProcess {
     };
   }
 
+  /** This process is about to stop. Its node goes on serving, but tells the leader so, and does not take leadership over. */
+  drain(): void {
+    this.#isDrained = true;
+    this.node?.runtime.retire();
+  }
+
   /**
    * Stops the node of this process, if it has one. Shortly after `leftMs`, `done` is called at the latest. Many clients are
    * sent away first, because a node that has left cannot serve them.
@@ -169,13 +176,15 @@ export class JoiningProcess {
     if (node === undefined) return this.#leaveAndClose(leftMs, done);
     const until = clock.now() + leftMs;
     this.#watchForRivals(node);
-    node.service.dismissCrowd(isFounder ? leftMs : leftMs / 2, () => {
-      this.#timer?.cancel();
-      this.#leaveAndClose(Math.max(0, until - clock.now()), done);
-    });
+    node.service.dismissCrowd(isFounder ? leftMs : leftMs / 2, () =>
+      this.#leaveAndClose(Math.max(0, until - clock.now()), done),
+    );
   }
 
-  /** A node that meets another cluster may belong to the one that must stop granting, so its clients cannot take their time. */
+  /**
+   * A node that meets another cluster may belong to the one that must stop granting, so its clients cannot take their time. The
+   * watch lasts until the node is stopped, because few clients stay connected while it leaves the cluster.
+   */
   #watchForRivals(node: LocalNode): void {
     this.#timer = this.#deps.clock.after(pollMs, () => {
       if (node.runtime.otherClustersAt.length > 0) node.service.dismissCrowdNow();
@@ -195,6 +204,7 @@ export class JoiningProcess {
   }
 
   #closeNode(leftMs: number, done: () => void): void {
+    this.#timer?.cancel();
     const hosting = this.#hosting;
     if (hosting === undefined) return void this.#deps.clock.soon(done);
     if (hosting.node !== undefined) return hosting.node.stop(leftMs, done);
@@ -248,6 +258,7 @@ export class JoiningProcess {
 
   /** The node can serve, so this process uses it. */
   #serve(node: LocalNode): void {
+    if (this.#isDrained) node.runtime.retire();
     const { refusalOfFounders } = node.runtime;
     if (refusalOfFounders !== undefined) this.#refused(refusalOfFounders);
     const { role, clusterId, members } = node.status();

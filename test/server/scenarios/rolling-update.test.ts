@@ -227,18 +227,24 @@ describe('a served node with very many clients', () => {
   }, 120_000);
 });
 
+/** The founders p0 to p2 and the standby p3. Eight clients use the node `name`. */
+function fleetWithClientsAt(name: string, isCrowded = true) {
+  const fleet = new FleetSimulation({ seed: 1, processes: 4, founders: 3, ttlMs: 10_000, locks: 1, userShare: 0 });
+  const { cluster } = fleet;
+  if (isCrowded) cluster.loadLimits = { spreadMsPerClient };
+  for (const each of fleet.names) fleet.start(each);
+  fleet.run(60_000, () => cluster.isAlive('p3') && cluster.runtime('p3').isReady);
+  const clients = fleetAt(cluster, 8, { endpoints: [`${name}:7400`] });
+  const connected = () => clients.filter(({ open }) => open().includes(name)).length;
+  return { fleet, cluster, clients, connected };
+}
+
 describe('a process of a fleet with many clients', () => {
   it.each([
     ['p0', true],
     ['p3', false],
   ])('sends them away gradually within its time limit: %s, stays a member: %s', (name, isFounder) => {
-    const fleet = new FleetSimulation({ seed: 1, processes: 4, founders: 3, ttlMs: 10_000, locks: 1, userShare: 0 });
-    const { cluster } = fleet;
-    cluster.loadLimits = { spreadMsPerClient };
-    for (const each of fleet.names) fleet.start(each);
-    fleet.run(60_000, () => cluster.isAlive('p3') && cluster.runtime('p3').isReady);
-    const clients = fleetAt(cluster, 8, { endpoints: [`${name}:7400`] });
-    const connected = () => clients.filter(({ open }) => open().includes(name)).length;
+    const { fleet, cluster, clients, connected } = fleetWithClientsAt(name);
     const before = connected();
 
     fleet.processes.get(name)?.stop();
@@ -252,13 +258,7 @@ describe('a process of a fleet with many clients', () => {
   });
 
   it.each(['p0', 'p3'])('sends the rest away and stops at once when it meets another cluster: %s', (name) => {
-    const fleet = new FleetSimulation({ seed: 1, processes: 4, founders: 3, ttlMs: 10_000, locks: 1, userShare: 0 });
-    const { cluster } = fleet;
-    cluster.loadLimits = { spreadMsPerClient };
-    for (const each of fleet.names) fleet.start(each);
-    fleet.run(60_000, () => cluster.isAlive('p3') && cluster.runtime('p3').isReady);
-    const clients = fleetAt(cluster, 8, { endpoints: [`${name}:7400`] });
-    const connected = () => clients.filter(({ open }) => open().includes(name)).length;
+    const { fleet, cluster, connected } = fleetWithClientsAt(name);
     fleet.processes.get(name)?.stop();
     fleet.run(600);
     const before = connected();
@@ -272,4 +272,17 @@ describe('a process of a fleet with many clients', () => {
       .members.some(({ id }) => id === name);
     expect([before > 2, connected(), cluster.isAlive(name), isMember]).toEqual([true, 0, false, name === 'p0']);
   });
+});
+
+it('a process of a fleet sends its few clients away if it meets another cluster while its leave is unanswered', () => {
+  const { fleet, cluster, connected } = fleetWithClientsAt('p3', false);
+  Object.defineProperty(cluster.runtime('p3'), 'administer', { value: () => undefined });
+  fleet.processes.get('p3')?.stop();
+  fleet.run(600);
+  const before = connected();
+
+  Object.defineProperty(cluster.runtime('p3'), 'otherClustersAt', { value: ['rival:7400'] });
+  fleet.run(500);
+
+  expect([before, connected()]).toEqual([8, 0]);
 });
