@@ -17,6 +17,8 @@ export const expectedFleetEvents = [
   'drained machines',
   'forced deletions',
   'evictions under a budget',
+  'votes taken before a leader stops',
+  'votes taken before a follower stops',
   'machines lost while only founders vote',
   'failed machines',
   'machines lost with their disks',

@@ -14,7 +14,10 @@ const readyMs = 60_000;
 /** How long a leader may take to notice silent voters and to take their votes, in election timeouts. */
 const repairTimeouts = 5;
 
-/** Kills processes of a healthy fleet as a platform does, and checks the rules D1 to D3 of README.md. */
+/** How long a fleet may take to give votes to its standbys, in virtual milliseconds. */
+const growthMs = 20_000;
+
+/** Kills processes of a healthy fleet as a platform does, and checks the rules D1 to D4 of README.md. */
 export class Disruptions {
   readonly #fleet: FleetSimulation;
   readonly #stream: RandomStream;
@@ -29,7 +32,8 @@ export class Disruptions {
     if (cluster === undefined) return;
     this.#untilAllAreReady();
     if (disruption === 'evictions') this.#evict(cluster);
-    else this.#loseMachine(cluster);
+    else if (disruption === 'machine-loss') this.#loseMachine(cluster);
+    else this.#stopBesideDead(cluster);
     this.#untilAllAreReady();
   }
 
@@ -57,6 +61,42 @@ export class Disruptions {
       this.#requireGrant();
       this.#restart([founder]);
     }
+  }
+
+  /** One of five voters dies, which the fleet can spare. Then a founder stops, and soon afterwards a voter that is none. */
+  #stopBesideDead(cluster: ClusterHistory): void {
+    const fleet = this.#fleet;
+    const { electionTimeoutMs } = fleet.options.timings ?? simulatedTimings;
+    const voters = (): readonly string[] => cluster.voters.map(({ id }) => nodeIdOf(id));
+    while (fleet.names.length < 5) fleet.add();
+    fleet.run(growthMs, () => voters().length >= 5);
+    const [dead, leaving] = voters().filter((name) => !fleet.isFounder(name));
+    if (dead === undefined || voters().length < 5 || !voters().every((name) => fleet.isUp(name))) return;
+    fleet.kill(dead);
+    fleet.retire(dead);
+    fleet.run(2 * repairTimeouts * electionTimeoutMs);
+    const leader = fleet.leader() ?? '';
+    const founders = voters().filter((name) => fleet.isFounder(name));
+    const founder = founders.includes(leader) && this.#stream.chance(0.4) ? leader : this.#stream.pick(founders);
+    const process = fleet.processes.get(founder);
+    const hadVote = voters().includes(dead);
+    // Without `drain`, a follower can be gone before the leader has asked it. It then counts as missing.
+    const isDrained = this.#stream.chance(0.7);
+    if (isDrained) process?.drain();
+    else process?.stop();
+    fleet.run(2 * electionTimeoutMs, () => !voters().includes(dead), 10);
+    assertRule(!voters().includes(dead), 'D4', () => `${dead} still votes: ${describe(cluster.committed)}`);
+    if (hadVote && process?.isAlive === true) {
+      fleet.journal.count(`votes taken before a ${founder === leader ? 'leader' : 'follower'} stops`, dead);
+    }
+    if (isDrained) process?.stop();
+    fleet.run(this.#stream.between(0, electionTimeoutMs));
+    if (leaving !== undefined) fleet.processes.get(leaving)?.stop();
+    fleet.run(closeTimeoutMs);
+    if (leaving !== undefined) replaceByForce(fleet, [leaving]);
+    this.#requireGrant();
+    this.#restart([founder]);
+    fleet.add();
   }
 
   #loseMachine(cluster: ClusterHistory): void {

@@ -9,7 +9,7 @@ export const operations = ['rolling-update', 'empty-update', 'surge', 'scale-up'
 export type Operation = (typeof operations)[number];
 
 /** What else happens to a healthy fleet on a platform. Unlike operations, these kill processes. */
-export const disruptions = ['evictions', 'machine-loss'] as const;
+export const disruptions = ['evictions', 'machine-loss', 'stops-beside-dead'] as const;
 
 export type Disruption = (typeof disruptions)[number];
 
@@ -101,7 +101,11 @@ export function conditionsOf(seed: number, without: readonly string[]): FleetCon
   if (machines.chance(0.3) && hasFaults) drawnFaults.push('machines');
   const drawnShare = machines.pick([0, 0, 0, 0, 0, 0, 0, 0.5, 1, 1]);
   const onlyFoundersShare = without.includes('only-founders') ? 0 : drawnShare;
-  const isDrawn = { evictions: machines.chance(0.5), 'machine-loss': onlyFoundersShare === 1 };
+  const isDrawn = {
+    evictions: machines.chance(0.5),
+    'machine-loss': onlyFoundersShare === 1,
+    'stops-beside-dead': onlyFoundersShare === 0,
+  };
   const nearMs = stream.logUniform(0.2, 10);
   return {
     fleet: { ...fleet, onlyFoundersShare },

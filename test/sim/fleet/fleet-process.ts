@@ -134,6 +134,12 @@ export class FleetProcess implements LockUser {
     this.clock.soon(() => this.#failed(failure));
   }
 
+  /** Announces the stop. The process goes on serving. */
+  drain(): void {
+    this.isStopping = true;
+    this.#joining.drain();
+  }
+
   /** Ends the process as a signal does: first its sessions, and then its node. */
   stop(): void {
     const { clock } = this;
@@ -143,7 +149,7 @@ export class FleetProcess implements LockUser {
       if (!isClosing) this.close(until - clock.now());
       isClosing = true;
     };
-    this.isStopping = true;
+    this.drain();
     clock.after(this.pool.isIdle ? sessionCloseMs.idle : sessionCloseMs.busy, close);
     this.pool.close(close);
   }
