@@ -73,7 +73,7 @@ export class LeaderDuties {
     this.#levelled = new LevelledChanges(deps);
     this.#leaves = new LeaveRequests(membership);
     this.#keeper = new VoterKeeper(membership);
-    this.#automatic = new AutomaticMembers(membership, deps.replacements);
+    this.#automatic = new AutomaticMembers(membership, deps.replacements, this.#levelled);
     this.#changes = new MemberChanges(membership, this.#levelled);
     // Duties are called in this order, and closed in the reverse order.
     this.#duties = [

@@ -11,6 +11,7 @@ import {
 } from '../../../raft/index.ts';
 import { type Failure, membersMax } from '../../gateway/index.ts';
 import type { Duty } from '../duty.ts';
+import type { LevelledChanges } from '../levels/levelled-changes.ts';
 import type { JoinRequest } from '../peers/join-requests.ts';
 import { votersMax } from './founder-rule.ts';
 import type { MembershipDeps } from './member-proposals.ts';
@@ -43,6 +44,7 @@ const levelNeededMs = 5_000;
 export class AutomaticMembers implements Duty {
   readonly #deps: MembershipDeps;
   readonly #replacements: Replacements;
+  readonly #levelled: Pick<LevelledChanges, 'membersInWayOf'>;
   /** Places for nodes that are about to join: until when, by node id. */
   readonly #places = new Map<string, number>();
   /** When a blank node tried to connect last. */
@@ -50,11 +52,13 @@ export class AutomaticMembers implements Duty {
   /** The new incarnations whose replacements are under way. */
   readonly #replacing = new Set<MemberId>();
   #triedAt = 0;
-  #levelNeededAt = Number.NEGATIVE_INFINITY;
+  /** The feature level that a call has last had to wait for, and when. */
+  #needed: { readonly level: number; readonly at: number } | undefined;
 
-  constructor(deps: MembershipDeps, replacements: Replacements) {
+  constructor(deps: MembershipDeps, replacements: Replacements, levelled: Pick<LevelledChanges, 'membersInWayOf'>) {
     this.#deps = deps;
     this.#replacements = replacements;
+    this.#levelled = levelled;
   }
 
   /** Returns why this node has no place in the cluster; undefined if it has one now. */
@@ -89,7 +93,7 @@ export class AutomaticMembers implements Duty {
 
   /** A member that is not connected keeps the feature level from rising, and a standby that is no founder may never return. */
   levelNeeded(level: number, now: number): void {
-    if (this.#deps.table().level < level) this.#levelNeededAt = now;
+    if (this.#levelled.membersInWayOf(level).length > 0) this.#needed = { level, at: now };
   }
 
   sweep(now: number): void {
@@ -120,7 +124,8 @@ export class AutomaticMembers implements Duty {
       this.#places.set(nodeIdOf(lost.id), now + placeMs);
       return { kind: 'remove-learner', member: lost.id };
     }
-    const forgotten = learners.find((each) => !this.#isObserver(each.id) && this.#isForgotten(each, now));
+    const standbys = learners.filter(({ id }) => !this.#isObserver(id));
+    const forgotten = standbys.find(({ id }) => this.#isForgotten(id, now)) ?? this.#standbyInWayOfLevel(standbys, now);
     if (forgotten !== undefined) return { kind: 'remove-learner', member: forgotten.id };
     const members = [...voters, ...learners];
     for (const nodeId of this.#places.keys()) {
@@ -136,6 +141,15 @@ export class AutomaticMembers implements Duty {
     }
     const surplus = this.#surplusStandby(configuration, now);
     return surplus && { kind: 'remove-learner', member: surplus.id };
+  }
+
+  /** A removed standby must fetch all data again if it returns. So silent ones make way only if nothing else holds the level back. */
+  #standbyInWayOfLevel(standbys: readonly Member[], now: number): Member | undefined {
+    const needed = this.#needed;
+    if (needed === undefined || now - needed.at >= levelNeededMs) return undefined;
+    const silent = silentOthersIn(standbys, this.#deps, now).filter(({ id }) => !this.#isConnected(id));
+    // All that are not connected are in the way, so equal numbers mean that no other member is.
+    return this.#levelled.membersInWayOf(needed.level).length === silent.length ? silent[0] : undefined;
   }
 
   /** Voters that were replaced come back as standbys, and must not fill the places that founders need. */
@@ -201,13 +215,11 @@ export class AutomaticMembers implements Duty {
     return this.#deps.members.introductionOf(member) !== undefined;
   }
 
-  /** A standby that can never vote is not waited for as long, and one that holds the feature level back only for seconds. */
-  #isForgotten(standby: Member, now: number): boolean {
+  /** A standby that can never vote is not waited for as long. */
+  #isForgotten(member: MemberId, now: number): boolean {
     const { founders, silence, settings, options } = this.#deps;
-    const holdsLevelBack = now - this.#levelNeededAt < levelNeededMs && !this.#isConnected(standby.id);
-    if (holdsLevelBack && silentOthersIn([standby], this.#deps, now).length > 0) return true;
-    const couldVote = options.onlyFoundersVote !== true || founders()?.nodeIds.includes(nodeIdOf(standby.id)) === true;
-    return silence.msOf(standby.id, now) >= (couldVote ? forgetFactor : 1) * settings().deadAfterMs;
+    const couldVote = options.onlyFoundersVote !== true || founders()?.nodeIds.includes(nodeIdOf(member)) === true;
+    return silence.msOf(member, now) >= (couldVote ? forgetFactor : 1) * settings().deadAfterMs;
   }
 
   #isGone(member: MemberId, now: number): boolean {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { knownLevels, levelHold } from '../../../src/commands/index.ts';
 import { type SimulatedCluster, simulatedTimings } from '../../../src/testing/index.ts';
 import { grantedTo, openOn } from '../client.ts';
 import { fleetOf, ttlMax } from '../founded-cluster.ts';
@@ -215,6 +216,42 @@ describe('a call that needs a higher feature level', () => {
     const outcome = ask(cluster, needLevel);
 
     expect([outcome, membersOf(cluster)]).toMatchObject([{ failure: { code: 'UPGRADE_PENDING' } }, '(f) a b c d e']);
+  });
+
+  function holdLevel(cluster: SimulatedCluster): void {
+    const admin = openOn(cluster, 'a', 1, { isHome: false, ttlMs: ttlMax });
+    admin.order({ kind: 'limit', name: levelHold.name, limit: levelHold.held });
+  }
+
+  function rollBack(cluster: SimulatedCluster): void {
+    cluster.levelsOf.set('e', { min: 1, max: 3 });
+    cluster.kill('e');
+    cluster.start('e');
+  }
+
+  it.each<[string, number, (cluster: SimulatedCluster) => void]>([
+    ['an administrator holds the level', 5, holdLevel],
+    ['a member runs an earlier release', 5, rollBack],
+    ['a voter is away', 5, (cluster) => cluster.kill('e')],
+    ['no node knows that level', knownLevels.max + 1, () => {}],
+  ])('removes no standby if it fails anyway, because %s', (_, level, prepare) => {
+    const cluster = fleetOf('d', 'e', 'f');
+    prepare(cluster);
+    killFor(cluster, 10, 'f');
+
+    const outcome = ask(cluster, { kind: 'need-level', level });
+    cluster.time.advance(electionTimeoutMs);
+
+    expect([outcome, membersOf(cluster)]).toMatchObject([{ failure: { code: 'UPGRADE_PENDING' } }, '(f) a b c d e']);
+  });
+
+  it('removes no standby that falls silent after the level has risen', () => {
+    const cluster = fleetOf('d', 'e', 'f');
+    const outcome = ask(cluster, needLevel);
+
+    killFor(cluster, 5, 'f');
+
+    expect([outcome, membersOf(cluster)]).toEqual([{ ok: true }, '(f) a b c d e']);
   });
 });
 
