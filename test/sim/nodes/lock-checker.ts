@@ -50,6 +50,8 @@ export interface RequestTime {
   readonly tokenHighest: number;
   /** The request is reentrant. */
   readonly mayEnter: boolean;
+  /** The caller uses local hand-off, so the request of an earlier caller can stand for it. */
+  readonly isShared?: true;
 }
 
 /** The result of an inspection. */
@@ -142,7 +144,7 @@ export class LockChecker implements HoldEvents {
 
   /** A caller with local hand-off can get the grant of an earlier request. Its token rises only for its own lock. */
   turnTime(name: string): RequestTime {
-    return { ...this.requestTime(name), tokenHighest: this.#highestOf.get(name) ?? 0 };
+    return { ...this.requestTime(name), tokenHighest: this.#highestOf.get(name) ?? 0, isShared: true };
   }
 
   granted(by: HolderProcess, hold: Hold, moment: RequestTime): Claim {
@@ -153,7 +155,10 @@ export class LockChecker implements HoldEvents {
     const isKnown = isEntry || hold.turn > 1;
     const isNew = isKnown || !this.#tokens.has(token);
     this.#checker.assert(isNew, 'O2', () => `token ${token} of ${name} was given out twice`);
-    const rises = isKnown || token > moment.tokenHighest;
+    // The grant for an earlier caller is on its way, the hold is revoked, another process gets the lock, and only then does this
+    // caller ask. It gets the revoked hold, as any later turn does until the revocation arrives.
+    const isRevokedTurn = moment.isShared === true && this.#forced.has(token);
+    const rises = isKnown || isRevokedTurn || token > moment.tokenHighest;
     this.#checker.assert(rises, 'O2', () => `${by.name} gets ${name} with token ${token} after ${moment.tokenHighest}`);
     this.#tokens.add(token);
     this.#tokenHighest = Math.max(this.#tokenHighest, token);

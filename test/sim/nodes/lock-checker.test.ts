@@ -1,0 +1,26 @@
+import { describe, expect, it } from 'vitest';
+import { InvariantChecker } from '../invariant-checker.ts';
+import { LockChecker } from './lock-checker.ts';
+
+/** Another process has had token 305. Only then does a caller ask, and it gets token 299. */
+function grantOlderToken({ isShared, isRevoked }) {
+  const checker = new LockChecker(new InvariantChecker([]), { isBounded: true, afterTurn: (check) => check() });
+  const by = { name: 'c1', isAlive: true, sleptMs: 0, clock: { now: () => 0, frozenSince: () => 0 } };
+  const holdWith = (token) => ({ name: 'x', mode: 'X', token, turn: 1, isHeld: true });
+  if (isRevoked) checker.forced(299);
+  checker.released(checker.granted({ ...by, name: 'n1' }, holdWith(305), checker.requestTime('x')));
+  checker.granted(by, holdWith(299), isShared ? checker.turnTime('x') : checker.requestTime('x'));
+}
+
+describe('a token that is lower than one known at the call', () => {
+  it('is tolerated in a turn of a revoked hold', () => {
+    expect(() => grantOlderToken({ isShared: true, isRevoked: true })).not.toThrow();
+  });
+
+  it.each([
+    { isShared: true, isRevoked: false },
+    { isShared: false, isRevoked: true },
+  ])('is reported otherwise: %o', (circumstances) => {
+    expect(() => grantOlderToken(circumstances)).toThrow(/O2/);
+  });
+});
