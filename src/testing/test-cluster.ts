@@ -3,6 +3,7 @@ import type { HoldfastClient, LockProvider } from '../api/provider/index.ts';
 import { NotReadyError, outOfRange, ShuttingDownError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import { systemClock } from '../platform/index.ts';
+import { awaitCondition } from './await-condition.ts';
 import { RealTimeControl } from './real-time.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 import { StandstillWatch } from './standstill-watch.ts';
@@ -160,7 +161,8 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Advances time until `condition` returns true.
+   * Advances time until `condition` returns true. If it returns a promise, time advances until that settles, and after
+   * false it is called again 10 ms later.
    *
    * @example
    * ```ts
@@ -168,12 +170,12 @@ export class TestCluster implements AsyncDisposable {
    * await cluster.until(() => cluster.leader !== undefined);
    * ```
    * @throws Rejects with {@link NotInTimeError} after `withinMs` milliseconds, by default 60,000.
-   * @throws Rejects with a TypeError or RangeError for wrong arguments.
+   * @throws Rejects with a TypeError or RangeError for wrong arguments, and with what `condition` throws.
    */
-  async until(condition: () => boolean, withinMs: number = defaultTimeoutMs): Promise<void> {
+  async until(condition: () => boolean | PromiseLike<boolean>, withinMs: number = defaultTimeoutMs): Promise<void> {
     if (typeof condition !== 'function') throw wrongType('until(condition): condition must be a function');
     const limitMs = checkMs(withinMs, 'withinMs');
-    if (await this.#timeControl.until(condition, limitMs)) return;
+    if (await awaitCondition(this.#timeControl, condition, limitMs)) return;
     throw new NotInTimeError(`not within ${limitMs} ms; the leader is ${this.leader ?? 'unknown'}`);
   }
 

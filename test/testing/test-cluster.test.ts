@@ -135,6 +135,19 @@ describe('advancing time', () => {
     await expect(cluster.until(() => false, 500)).rejects.toMatchObject({ code: 'NOT_IN_TIME' });
   });
 
+  it.each([0, 1])('awaits an async condition, with a network delay of %i ms', async (networkDelay) => {
+    const cluster = await start({ networkDelay });
+    const handle = await cluster.settle(cluster.node('a').acquireLock('x', { maxHold: 2_000 }));
+    const isFree = async () => (await cluster.node('b').inspect('x')).holders.length === 0;
+
+    await expect(cluster.until(isFree, 100)).rejects.toBeInstanceOf(NotInTimeError);
+    await cluster.until(isFree);
+
+    expect(handle.isHeld).toBe(false);
+    await expect(cluster.until(() => Promise.reject(new Error('broken')))).rejects.toThrow('broken');
+    await expect(cluster.until(() => new Promise(() => undefined), 100)).rejects.toBeInstanceOf(NotInTimeError);
+  });
+
   it('propagates the error of the awaited promise', async () => {
     const cluster = await start();
     await cluster.node('a').acquireLock('x');
