@@ -70,15 +70,23 @@ const intervalMsOf = (job: Job): number => Number(optionOf(job, 'interval') ?? 0
  */
 function slotOf(job: Job): number {
   const intervalMs = intervalMsOf(job);
-  const scheduled = scheduledTime(job).getTime();
+  const startedAt = job.currentRun()?.getTime() ?? Date.now();
+  const scheduled = scheduledTime(job, startedAt) ?? beforeFirstRun(job, startedAt, intervalMs);
+  if (scheduled === undefined) throw wrongType('oncePerTick needs a schedule that has had a time before now');
   return intervalMs > 1_000 ? scheduled - (scheduled % intervalMs) : scheduled;
 }
 
-/** Croner tells when the job started, and its runs before a time. Version 10 ignores the milliseconds of that time. */
-function scheduledTime(job: Job): Date {
-  const startedAt = job.currentRun()?.getTime() ?? Date.now();
+/** Croner tells the runs of a job before a time. Version 10 ignores the milliseconds of that time. */
+function scheduledTime(job: Job, startedAt: number): number | undefined {
   const nextSecond = (Math.floor(startedAt / 1_000) + 1) * 1_000;
-  const [scheduled] = job.previousRuns(1, new Date(nextSecond));
-  if (scheduled !== undefined) return scheduled;
-  throw wrongType('oncePerTick needs a schedule that has had a time before now');
+  return job.previousRuns(1, new Date(nextSecond))[0]?.getTime();
+}
+
+/**
+ * With an interval, croner looks back by that interval, less a second. So each run has the slot of the time before it, and
+ * the first run after `startAt` has none. Its own time is the slot of the second run, so it takes the period before.
+ */
+function beforeFirstRun(job: Job, startedAt: number, intervalMs: number): number | undefined {
+  const first = intervalMs > 1_000 ? scheduledTime(job, startedAt + intervalMs - 1_000) : undefined;
+  return first === undefined ? undefined : first - intervalMs;
 }

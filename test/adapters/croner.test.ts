@@ -1,5 +1,5 @@
 import { Cron } from 'croner';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { oncePerTick } from '../../src/adapters/croner.ts';
 import { createTestCluster } from '../../src/testing/public.ts';
 import { processWarnings } from './warnings.ts';
@@ -82,4 +82,40 @@ it('a wrong option throws when the job is made', async () => {
   const args = [cluster.node('a'), 'report', () => 0, { at: 'end', timeout: '5000' }];
 
   expect(() => Reflect.apply(oncePerTick, undefined, args)).toThrow('timeout must be a number');
+});
+
+it.each([
+  ['* * * * * *', 0],
+  ['* * * * * *', 5],
+  ['* * * * * *', 7],
+  ['*/10 * * * * *', 5],
+  ['*/10 * * * * *', 30],
+  ['0 * * * * *', 90],
+])('each run of %s with startAt and an interval of %i s has a slot of its own', async (pattern, interval) => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'], now: Date.UTC(2030, 0, 1) });
+  onTestFinished(() => void vi.useRealTimers());
+  for (const startMs of [2_000, 3_000, 3_500, 9_000, 10_000]) {
+    const [slots, errors] = [new Set<number>(), [] as unknown[]];
+    const provider: Parameters<typeof oncePerTick>[0] = {
+      async oncePerTick(_name, slot) {
+        slots.add(Number(slot));
+        return { ran: false };
+      },
+    };
+    const options = {
+      startAt: new Date(Date.now() + startMs),
+      interval,
+      maxRuns: 3,
+      catch: (error: unknown) => void errors.push(error),
+    };
+    new Cron(
+      pattern,
+      options,
+      oncePerTick(provider, 'report', () => undefined, { at: 'end' }),
+    );
+
+    await vi.advanceTimersByTimeAsync(600_000);
+
+    expect([slots.size, errors], `startAt in ${startMs} ms`).toEqual([3, []]);
+  }
 });
