@@ -247,9 +247,9 @@ export class RemoteGateway implements Gateway {
     this.#connection.send({ kind: 'unwatch-hold', session, hold });
   }
 
-  query(query: Query, done: (outcome: QueryOutcome) => void): void {
+  query(query: Query, done: (outcome: QueryOutcome) => void, signal?: AbortSignal): void {
     const failure = this.dismissal;
-    if (failure === undefined) this.#queries.ask(query, done);
+    if (failure === undefined) this.#queries.ask(query, done, signal);
     else this.#clock.soon(() => done({ ok: false, failure }));
   }
 

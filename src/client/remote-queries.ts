@@ -1,6 +1,6 @@
 import { firstLevel, levelOfMessage } from '../commands/index.ts';
-import type { Failure, Query, QueryOutcome } from '../gateway/index.ts';
-import type { Clock, Timer } from '../platform/index.ts';
+import { type Failure, type Query, type QueryOutcome, withdrawnQuery } from '../gateway/index.ts';
+import { type Clock, type Timer, whenAborted } from '../platform/index.ts';
 import { hasLongAnswer, type ServerMessage } from '../protocol/index.ts';
 import type { Connection } from './connection.ts';
 import { listAllPages, pageRowsMax } from './list-paging.ts';
@@ -15,6 +15,7 @@ interface PendingQuery {
   readonly done: Done;
   /** Fails the query when its time limit has passed. Queries for events have none. */
   readonly timer: Timer | undefined;
+  readonly forgetSignal: (() => void) | undefined;
 }
 
 export interface RemoteQueriesDeps {
@@ -32,7 +33,8 @@ const openMax = 10_000;
 
 /**
  * The most queries that are sent at a time. In total this is below the limit of a node for one client. Queries with
- * long answers are sent one by one, as the node executes them. A query for events stays open until there is one.
+ * long answers are sent one by one, as the node executes them. A query for the events after a position stays
+ * open until there is one.
  */
 const underWayMax = { short: 32, long: 1, events: 24 };
 
@@ -55,9 +57,10 @@ export class RemoteQueries {
     this.#deps = deps;
   }
 
-  ask(query: Query, done: Done): void {
-    if (query.kind !== 'list' || query.limit <= pageRowsMax) return this.#ask(query, done);
-    listAllPages(query, (page, pageDone) => this.#ask(page, pageDone), done);
+  /** See `Gateway.query`. */
+  ask(query: Query, done: Done, signal?: AbortSignal): void {
+    if (query.kind !== 'list' || query.limit <= pageRowsMax) return this.#ask(query, done, signal);
+    listAllPages(query, (page, pageDone) => this.#ask(page, pageDone, signal), done);
   }
 
   /** Another node serves this client, and has received nothing yet. */
@@ -96,10 +99,11 @@ export class RemoteQueries {
     }
   }
 
-  #ask(query: Query, done: Done): void {
+  #ask(query: Query, done: Done, signal: AbortSignal | undefined): void {
     const { clock, connection, takeId } = this.#deps;
     const failure = this.#refusal ?? (this.#open.size >= openMax ? tooMany : undefined);
     if (failure !== undefined) return clock.soon(() => done({ ok: false, failure }));
+    if (signal?.aborted === true) return clock.soon(() => done({ ok: false, failure: withdrawnQuery }));
     const after = query.kind === 'events' ? query.after : undefined;
     if (after !== undefined && this.#positions.continues(after)) return clock.soon(() => done(eventsLost));
     const id = takeId();
@@ -107,9 +111,17 @@ export class RemoteQueries {
     // A reader of events waits without a limit. After a change of the node it continues from its position, until it
     // stops by itself.
     const timer = query.kind === 'events' ? undefined : clock.after(queryTimeoutMs, giveUp);
-    this.#open.set(id, { query, done, timer });
+    const forgetSignal = signal && whenAborted(signal, () => this.#withdraw(id, query));
+    this.#open.set(id, { query, done, timer, forgetSignal });
     this.#windowOf(query).add(id, query);
     this.#sendFrom(this.#windowOf(query));
+  }
+
+  /** A query that was sent keeps its place in the window, because the node counts it until it has answered. */
+  #withdraw(id: number, query: Query): void {
+    if (!this.#windowOf(query).isUnsent(id)) return;
+    const pending = this.#remove(id);
+    this.#deps.clock.soon(() => pending?.done({ ok: false, failure: withdrawnQuery }));
   }
 
   /** The log of the other cluster has other events at the positions of these readers. */
@@ -123,7 +135,8 @@ export class RemoteQueries {
   }
 
   #windowOf(query: Query): SendWindow<Query> {
-    if (query.kind === 'events') return this.#windows.events;
+    // A query without a position is answered at once. It fixes where a reader starts, so it must not wait behind polls.
+    if (query.kind === 'events') return query.after === undefined ? this.#windows.short : this.#windows.events;
     return hasLongAnswer(query) ? this.#windows.long : this.#windows.short;
   }
 
@@ -157,6 +170,7 @@ export class RemoteQueries {
     if (pending === undefined) return undefined;
     this.#open.delete(id);
     pending.timer?.cancel();
+    pending.forgetSignal?.();
     this.#windowOf(pending.query).delete(id);
     return pending;
   }

@@ -12,6 +12,10 @@ export class SendWindow<T> {
     this.#waiting.set(id, item);
   }
 
+  isUnsent(id: number): boolean {
+    return this.#waiting.has(id);
+  }
+
   /** The item was answered or is not needed any more. */
   delete(id: number): void {
     this.#waiting.delete(id);

@@ -54,3 +54,6 @@ export const openFailures: Readonly<Record<(TableEvent & { readonly kind: 'sessi
   },
   mismatch: { code: 'INVALID_ARGUMENT', text: 'a session was opened before under this nonce with other arguments' },
 };
+
+/** The failure of a query whose answer nobody waits for any more. */
+export const withdrawnQuery: Failure = { code: 'CONNECTION', text: 'the query was withdrawn' };

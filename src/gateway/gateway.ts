@@ -67,8 +67,11 @@ export interface Gateway {
   watchHold(session: SessionId, hold: HoldName): void;
   /** Ends `watchHold`. */
   unwatchHold(session: SessionId, hold: HoldName): void;
-  /** Queries locks, sessions, registers, events or the status of the node. */
-  query(query: Query, done: (outcome: QueryOutcome) => void): void;
+  /**
+   * Queries locks, sessions, registers, events or the status of the node. When `signal` aborts, a query that still waits
+   * to be sent fails with `withdrawnQuery`.
+   */
+  query(query: Query, done: (outcome: QueryOutcome) => void, signal?: AbortSignal): void;
   /** Changes the cluster itself: its members, feature level or counter of tokens. Complete when it is committed. */
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void;
 }

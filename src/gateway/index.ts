@@ -36,7 +36,15 @@ export {
   wholeEntry,
 } from './cluster-event.ts';
 export { errorFor } from './errors.ts';
-export { diskLow, type Failure, type FailureCode, failureCodes, lostFleetRemedy, openFailures } from './failure.ts';
+export {
+  diskLow,
+  type Failure,
+  type FailureCode,
+  failureCodes,
+  lostFleetRemedy,
+  openFailures,
+  withdrawnQuery,
+} from './failure.ts';
 export type {
   AdminOutcome,
   BeatHandler,

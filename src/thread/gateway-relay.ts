@@ -43,6 +43,8 @@ export class GatewayRelay {
   readonly #deps: GatewayRelayDeps;
   readonly #outbox: Outbox<Reply>;
   readonly #sessions = new Map<Slot, RelayedSession>();
+  /** The unanswered queries that have a signal. */
+  readonly #withdrawable = new Map<Slot, AbortController>();
   /** See `#mustWait`. */
   #withheld: GatewayCall[] = [];
   #relayed: RelayedGateway | undefined;
@@ -125,7 +127,8 @@ export class GatewayRelay {
     if (gateway === undefined) return;
     const { slot } = call;
     if (call.kind === 'open') return this.#open(gateway, slot, call.request);
-    if (call.kind === 'query') return gateway.query(call.query, this.#whenDone(slot));
+    if (call.kind === 'query') return this.#query(gateway, call);
+    if (call.kind === 'withdrawQuery') return this.#withdrawable.get(slot)?.abort();
     if (call.kind === 'administer') return gateway.administer(call.request, this.#whenDone(slot));
     const session = this.#sessions.get(slot);
     if (session === undefined) return;
@@ -146,6 +149,18 @@ export class GatewayRelay {
       default:
         call satisfies never;
     }
+  }
+
+  #query(gateway: Gateway, { slot, query, hasSignal }: Call & { readonly kind: 'query' }): void {
+    const done = this.#whenDone(slot);
+    if (!hasSignal) return gateway.query(query, done);
+    const withdrawal = new AbortController();
+    this.#withdrawable.set(slot, withdrawal);
+    const answered = (outcome: { readonly ok: boolean }): void => {
+      this.#withdrawable.delete(slot);
+      done(outcome);
+    };
+    gateway.query(query, answered, withdrawal.signal);
   }
 
   #whenDone(slot: Slot): (outcome: { readonly ok: boolean }) => void {

@@ -33,7 +33,8 @@ export type Call =
   | { readonly kind: 'beat'; readonly slot: Slot; readonly counter: number }
   | { readonly kind: 'end'; readonly slot: Slot; readonly isLost: boolean }
   | { readonly kind: 'watchHold' | 'unwatchHold'; readonly slot: Slot; readonly hold: HoldName }
-  | { readonly kind: 'query'; readonly slot: Slot; readonly query: Query }
+  | { readonly kind: 'query'; readonly slot: Slot; readonly query: Query; readonly hasSignal: boolean }
+  | { readonly kind: 'withdrawQuery'; readonly slot: Slot }
   | { readonly kind: 'administer'; readonly slot: Slot; readonly request: AdminRequest }
   | { readonly kind: 'pulse'; readonly lateMs: number };
 

@@ -11,7 +11,7 @@ import type {
   QueryOutcome,
   SessionListener,
 } from '../gateway/index.ts';
-import type { Clock, Timer } from '../platform/index.ts';
+import { type Clock, type Timer, whenAborted } from '../platform/index.ts';
 import { heartbeatIntervalOf } from '../session/index.ts';
 import { type CallBatch, encodeCalls, type ReplyBatch } from './batches.ts';
 import {
@@ -156,12 +156,17 @@ export class ThreadGateway implements Gateway {
     this.#send({ kind: 'unwatchHold', slot: this.#slotOf(session), hold });
   }
 
-  query(query: Query, done: (outcome: QueryOutcome) => void): void {
+  query(query: Query, done: (outcome: QueryOutcome) => void, signal?: AbortSignal): void {
     const slot = this.#slotFor(done);
     if (slot === undefined) return;
-    this.#waiting.set(slot, done);
+    const forget = signal && whenAborted(signal, () => this.#send({ kind: 'withdrawQuery', slot }));
+    this.#waiting.set(slot, (outcome: QueryOutcome) => {
+      forget?.();
+      done(outcome);
+    });
+    const call = { kind: 'query', slot, query, hasSignal: signal !== undefined } as const;
     // Events without a position begin when the query arrives, so those until the end of the turn would be missed.
-    this.#send({ kind: 'query', slot, query }, query.kind === 'events' && query.after === undefined);
+    this.#send(call, query.kind === 'events' && query.after === undefined);
   }
 
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void {

@@ -90,3 +90,29 @@ describe('queries of a client', () => {
     expect(sent.at(-1)?.query.kind).toBe('inspect');
   });
 });
+
+describe('behind 24 polls for events', () => {
+  const poll: Query = { kind: 'events', prefix: '', after: { index: 1, place: 0 } };
+
+  it('the query that fixes the start of a reader is sent at once', () => {
+    const { sent, questions } = setUp();
+    for (let at = 1; at <= 24; at += 1) questions.ask(poll, () => undefined);
+
+    questions.ask({ kind: 'events', prefix: 'new', after: undefined }, () => undefined);
+
+    expect(sent.at(-1)?.query).toMatchObject({ prefix: 'new' });
+  });
+
+  it('withdrawn polls are never sent, and those that were sent keep their places', () => {
+    const { sent, questions, answer } = setUp();
+    const withdrawal = new AbortController();
+    for (let at = 1; at <= 100; at += 1) questions.ask(poll, () => undefined, withdrawal.signal);
+
+    withdrawal.abort();
+    questions.ask(poll, () => undefined);
+    const atFirst = sent.length;
+    for (let id = 1; id <= 24; id += 1) answer(id, null);
+
+    expect([atFirst, sent.slice(24).map(({ id }) => id)]).toEqual([24, [101]]);
+  });
+});

@@ -87,3 +87,22 @@ it.each(['a node', 'a client'])('a pending next() rejects when %s is closed', as
   expect(await cluster.settle(step)).toBe('SHUTTING_DOWN');
   expect(await codeOf(provider.events().next())).toBe('SHUTTING_DOWN');
 });
+
+it.each(['events', 'observe'])('readers of %s that have ended do not delay a later one', async (call) => {
+  const cluster = await start({ nodes: 1 });
+  const client = cluster.client();
+  const ended = Array.from({ length: 100 }, (_, at) =>
+    call === 'events' ? client.events({ prefix: `job/${at}` }) : client.createElection(`job/${at}`).observe(),
+  );
+  for (const reader of ended) void reader.next().then(() => reader.next());
+  await cluster.advance(10);
+  for (const reader of ended) await reader.return();
+  // A poll that the node has received ends within 2 s.
+  await cluster.advance(2_000);
+
+  const step = client.events({ prefix: 'report' }).next();
+  await cluster.advance(10);
+  await cluster.settle(cluster.node('a').acquireLock('report'));
+
+  expect(await cluster.settle(step, 10)).toMatchObject({ value: { kind: 'granted' } });
+});

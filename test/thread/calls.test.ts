@@ -155,3 +155,16 @@ describe('when the thread is gone', () => {
     expect(outcomes).toEqual([answer, { ok: false, failure }]);
   });
 });
+
+it('the signal of a query aborts in the thread too', () => {
+  const { inner, thread, time } = new Boundary();
+  const signals: (AbortSignal | undefined)[] = [];
+  inner.query = (_query, _done, signal) => void signals.push(signal);
+  const [kept, withdrawn] = [new AbortController(), new AbortController()];
+  for (const { signal } of [kept, withdrawn]) thread.gateway.query({ kind: 'status' }, () => undefined, signal);
+
+  withdrawn.abort();
+  time.advance(0);
+
+  expect(signals.map((signal) => signal?.aborted)).toEqual([false, true]);
+});

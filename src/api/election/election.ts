@@ -200,14 +200,14 @@ export class Election {
    * @throws Rejects with {@link ConnectionError} if no quorum confirms the answer, or no node is reachable.
    */
   async leader(options?: SignalOptions): Promise<ElectionView> {
+    const watch = new LeaderWatch(this.name, this.#context.ask, this.#context.clock);
     return await cancellable({ signal: signalIn(options), what: 'the read', outcome: 'not-applied' }, () =>
-      this.#readLeader(),
-    );
+      this.#readLeader(watch),
+    ).finally(() => watch.close());
   }
 
-  #readLeader(): Promise<ElectionView> {
+  #readLeader(watch: LeaderWatch): Promise<ElectionView> {
     return new Promise<ElectionView>((resolve, reject) => {
-      const watch = new LeaderWatch(this.name, this.#context.ask, this.#context.clock);
       watch.once((result) => {
         if (result.ok) resolve(result.view);
         else reject(result.error);

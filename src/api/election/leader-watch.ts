@@ -49,8 +49,8 @@ interface Answered {
 /** The result of a query. */
 export type QueryResult = Answered | { readonly ok: false; readonly error: unknown };
 
-/** Sends a query to the cluster. Calls `done` once, always asynchronously. */
-export type QueryCluster = (query: Query, done: (reply: QueryResult) => void) => void;
+/** Sends a query to the cluster. Calls `done` once, always asynchronously. `signal` withdraws the query. */
+export type QueryCluster = (query: Query, done: (reply: QueryResult) => void, signal?: AbortSignal) => void;
 
 /** The result of one step of a `LeaderWatch`. */
 export type WatchResult =
@@ -71,6 +71,7 @@ export class LeaderWatch {
   readonly #name: string;
   readonly #ask: QueryCluster;
   readonly #clock: Clock;
+  readonly #closed = new AbortController();
   #seen: ElectionView | undefined;
   #after: EventPosition = { index: 0, place: wholeEntry };
   #done: ((result: WatchResult) => void) | undefined;
@@ -102,6 +103,7 @@ export class LeaderWatch {
   close(): void {
     this.#done = undefined;
     this.#timer?.cancel();
+    this.#closed.abort();
   }
 
   #readState(): void {
@@ -137,7 +139,7 @@ export class LeaderWatch {
 
   #sendQuery<T>(query: Query, read: (answered: Answered) => T, onAnswer: (answer: T) => void): void {
     if (this.#done === undefined) return;
-    this.#ask(query, (reply) => {
+    const onReply = (reply: QueryResult): void => {
       if (this.#done === undefined) return;
       if (!reply.ok) return this.#failed(reply.error, () => this.#sendQuery(query, read, onAnswer));
       let answer: T;
@@ -147,7 +149,8 @@ export class LeaderWatch {
         return this.#settle({ ok: false, error });
       }
       onAnswer(answer);
-    });
+    };
+    this.#ask(query, onReply, this.#closed.signal);
   }
 
   #failed(error: unknown, again: () => void): void {

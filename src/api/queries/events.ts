@@ -38,7 +38,8 @@ export interface ClusterEvents extends AsyncIterableIterator<ClusterEvent, undef
   [Symbol.asyncIterator](): ClusterEvents;
 }
 
-type Ask = (query: EventsQuery) => Promise<unknown>;
+/** `signal` aborts when the reader has ended. */
+type Ask = (query: EventsQuery, signal: AbortSignal) => Promise<unknown>;
 
 const prefixCharsMax = 512;
 
@@ -46,6 +47,7 @@ const prefixCharsMax = 512;
 class EventPages implements ReaderSource<ClusterEvent> {
   readonly #ask: Ask;
   readonly #prefix: string;
+  readonly #closed = new AbortController();
   #after: EventPosition | undefined;
   #page: readonly ClusterEvent[] = [];
   #at = 0;
@@ -67,6 +69,7 @@ class EventPages implements ReaderSource<ClusterEvent> {
 
   async next(): Promise<ClusterEvent> {
     for (;;) {
+      this.#closed.signal.throwIfAborted();
       const event = this.#page[this.#at];
       if (event !== undefined) {
         this.#at += 1;
@@ -81,11 +84,12 @@ class EventPages implements ReaderSource<ClusterEvent> {
 
   close(): void {
     this.#page = [];
+    this.#closed.abort();
   }
 
   async #turnPage(): Promise<void> {
     const query = { kind: 'events', prefix: this.#prefix, after: this.#after } as const;
-    const answer = decodeEvents(await this.#ask(query));
+    const answer = decodeEvents(await this.#ask(query, this.#closed.signal));
     if ('firstIndex' in answer) throw lost(answer.firstIndex);
     this.#page = answer.events;
     this.#at = 0;
