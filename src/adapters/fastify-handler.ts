@@ -1,6 +1,6 @@
 import { types } from 'node:util';
 import type { FastifyReply } from 'fastify';
-import type { LockHandle } from '../api/locks/index.ts';
+import { afterEffect, type LockHandle } from '../api/locks/index.ts';
 import { LockLostError } from '../errors.ts';
 import { WatchedAnswer } from './fastify-answer.ts';
 import { fieldOf } from './name-template.ts';
@@ -34,7 +34,7 @@ export async function runHandler(handler: () => unknown, handle: LockHandle, rep
   let isOver = false;
   const [outcome] = await Promise.allSettled([answer.run(handler)]);
   // Only the first release rejects, and the handler may have made that one.
-  const loss = (await release(handle, reply)) ?? lossOf(handle);
+  const loss = afterEffect(await release(handle, reply)) ?? lossOf(handle);
   isOver = true;
   const failure = outcome.status === 'rejected' ? { error: asError(outcome.reason) } : undefined;
   if (loss !== undefined && !isReported) {
@@ -56,7 +56,7 @@ const chosenStatus = (error: unknown, reply: FastifyReply): number | undefined =
 function lossOf(handle: LockHandle): LockLostError | undefined {
   if (handle.isHeld) return undefined;
   const { reason } = handle.signal;
-  return reason instanceof LockLostError ? reason : undefined;
+  return reason instanceof LockLostError ? afterEffect(reason) : undefined;
 }
 
 /** Resolves with the loss if the lock was lost. */

@@ -8,7 +8,7 @@ import {
   type TickOptions,
   type TickResult,
 } from '../api/locks/index.ts';
-import { wrongType } from '../errors.ts';
+import { ConnectionError, TimeoutError, wrongType } from '../errors.ts';
 import type { HoldfastNode } from '../holdfast.ts';
 import { checkJob } from './scheduled-job.ts';
 
@@ -48,8 +48,8 @@ export function oncePerTick<T>(
  *
  * cron.schedule('0 3 * * *', () => work(), { name: 'report', distributed: true, runCoordinator: runCoordinator(holdfast) });
  * ```
- * @throws Rejects a call of `shouldRun` with {@link TimeoutError} after the task's `distributedLease`. Then node-cron
- * logs the error and skips the run.
+ * @throws Rejects a call of `shouldRun` with {@link TimeoutError} after 4 seconds, or after the task's `distributedLease` if
+ * that is shorter. Then node-cron logs the error and skips the run.
  */
 export function runCoordinator(provider: Pick<HoldfastNode, 'oncePerTick'>): {
   /** Called by node-cron. Resolves to true in one process for each `key`. */
@@ -61,19 +61,45 @@ export function runCoordinator(provider: Pick<HoldfastNode, 'oncePerTick'>): {
       if (task === undefined || time === undefined) {
         throw wrongType(`expected the name and time of a task as the key of node-cron, not ${JSON.stringify(key)}`);
       }
-      let isElected = false;
-      const elect = (): void => {
-        isElected = true;
-      };
-      const options: AdapterTickOptions = { at: 'start', timeout: ttlMs, [onRecorded]: elect };
-      try {
-        // With a prefix, so that the task can use a lock or register of its own name.
-        await provider.oncePerTick(`node-cron/${task}`, new Date(time), elect, options);
-      } catch (error) {
-        // Once the slot is recorded, no other process will run it, whatever happens to the lock.
-        if (!isElected) throw error;
-      }
-      return isElected;
+      // With a prefix, so that the task can use a lock or register of its own name.
+      return await elect(provider, `node-cron/${task}`, new Date(time), Math.min(ttlMs, turnMs));
     },
   };
+}
+
+/**
+ * The child process of a background task waits 5 seconds for the answer, whatever its `distributedLease`, and node-cron does
+ * not say which kind of task asks. So these limits hold for all, in milliseconds: until the lock is granted, until the slot
+ * is recorded, and from then until the lock is released.
+ */
+const turnMs = 4_000;
+const recordMs = 4_500;
+const releaseMs = 250;
+
+/** Resolves to true if this process has recorded the slot in time. No other will run it then, whatever happens to the lock. */
+function elect(
+  provider: Pick<HoldfastNode, 'oncePerTick'>,
+  name: string,
+  slot: Date,
+  timeout: number,
+): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    let record: 'none' | 'in time' | 'late' = 'none';
+    let timer: NodeJS.Timeout | undefined;
+    const recorded = (waitedMs: number): boolean => {
+      record = waitedMs <= recordMs ? 'in time' : 'late';
+      if (record === 'in time') timer = setTimeout(resolve, releaseMs, true);
+      return record === 'in time';
+    };
+    const ended = (): void => {
+      if (record !== 'late') return resolve(record === 'in time');
+      const cause = new ConnectionError('the cluster has not answered in time');
+      reject(new TimeoutError(`job ${JSON.stringify(name)} could not begin within ${recordMs} ms`, { cause }));
+    };
+    const options: AdapterTickOptions = { at: 'start', timeout, [onRecorded]: recorded };
+    provider
+      .oncePerTick(name, slot, () => undefined, options)
+      .then(ended, (error: unknown) => (record === 'in time' ? resolve(true) : reject(error)))
+      .finally(() => clearTimeout(timer));
+  });
 }

@@ -1,7 +1,7 @@
 /** Distributed locks with the interface of the Web Locks API: `holdfast/web-locks`. */
 
 import { cancellable, checkSignal, type SignalOptions, signalIn } from '../api/arguments.ts';
-import type { AcquireOptions, LockHandle } from '../api/locks/index.ts';
+import { type AcquireOptions, afterEffect, type LockHandle } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
 import { isAbortOf, reasonOf, report, silentLogger, systemClock } from '../platform/index.ts';
@@ -250,7 +250,7 @@ export class WebLocks {
 const holding = <T>(handle: LockHandle, work: () => Promise<T>): Promise<T> =>
   new Promise((resolve, reject) => {
     const about = { lock: handle.name };
-    handle.on('lost', (error) => reject(stolen(error)));
+    handle.on('lost', (error) => reject(stolen(afterEffect(error))));
     released(handle, work).then(resolve, (err: unknown) => {
       // The promise has already been rejected because of the loss, so the error of the callback has no other receiver.
       if (handle.signal.aborted && !isAbortOf(handle.signal, err)) {

@@ -2,8 +2,10 @@
 
 export { type AcquireOutcome, type AcquireParams, acquiredKind } from './acquire/acquisition.ts';
 export type { ConversionOutcome, ConversionParams } from './holds/conversion.ts';
+export { answerMs } from './holds/grant-request.ts';
 export type { Hold, HoldListener } from './holds/hold.ts';
 export type { AcquireRequest } from './requests/acquire-request.ts';
+export { afterEffect } from './requests/after-effect.ts';
 export { errorForAnswer } from './requests/answer-errors.ts';
 export {
   type ImmediateOutcome,

@@ -1,5 +1,5 @@
 import cron, { type RunCoordinator } from 'node-cron';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { oncePerTick, runCoordinator } from '../../src/adapters/node-cron.ts';
 import { start } from '../testing/start.ts';
 
@@ -38,4 +38,49 @@ it('the coordinator rejects after the lease if there is no leader', async () => 
   const election = runCoordinator(cluster.node('a')).shouldRun('mail:2030-01-01T00:00:00.000Z', 1_000);
 
   await expect(cluster.settle(election)).rejects.toMatchObject({ code: 'TIMEOUT' });
+});
+
+describe('the coordinator, for which a background task waits only 5 s,', () => {
+  const key = 'mail:2030-01-01T00:00:00.000Z';
+
+  /** Resolves when the leader has the record of the slot, and its confirmation is on the way to the client. */
+  async function recording() {
+    const cluster = await start({ networkDelay: 1 });
+    const leader = cluster.node(cluster.leader ?? '');
+    const election = runCoordinator(cluster.client('app')).shouldRun(key, 30_000);
+    const record = () => leader.createRegister('node-cron/mail').get({ consistency: 'local' });
+    while ((await cluster.settle(record())) === null) await cluster.advance(0.25);
+    return { cluster, election, record };
+  }
+
+  it('gives up its turn before that', async () => {
+    const cluster = await start();
+    await cluster.node('b').acquireLock('node-cron/mail');
+
+    const election = runCoordinator(cluster.node('a')).shouldRun(key, 30_000);
+
+    await expect(cluster.settle(election, 4_500)).rejects.toMatchObject({ code: 'TIMEOUT', outcome: 'not-applied' });
+  });
+
+  it('takes back a record that is confirmed too late', async () => {
+    const { cluster, election, record } = await recording();
+    cluster.pause('app');
+    await cluster.advance(5_000);
+    cluster.resume('app');
+
+    await expect(cluster.settle(election)).rejects.toMatchObject({ code: 'TIMEOUT' });
+    expect(await cluster.settle(record())).toBeNull();
+  });
+
+  it('answers although the release of its lock is not confirmed', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { cluster, election } = await recording();
+    await cluster.until(() => vi.getTimerCount() > 0);
+    cluster.isolate('app');
+
+    await vi.advanceTimersByTimeAsync(250);
+
+    expect(await election).toBe(true);
+  });
 });

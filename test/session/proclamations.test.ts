@@ -94,3 +94,17 @@ it('proclamations fail with the loss of the hold when its session ends', () => {
   expect(outcomes).toEqual([hold.loss, hold.loss, hold.loss]);
   expect(hold.loss).toBeInstanceOf(LockLostError);
 });
+
+it('a queued value whose call has timed out is not sent when the cluster answers again', () => {
+  const { clock, one, hold, outcomes, proclaim, shown } = setUp();
+  one.gateway.cut();
+  proclaim('a');
+  hold.proclaim({ value: 'b', limitMs: 10 }, (error) => outcomes.push(error));
+  clock.pass(20);
+
+  one.gateway.heal();
+  clock.pass(100);
+
+  expect(outcomes).toMatchObject([{ outcome: 'not-applied' }, 'a']);
+  expect(shown()).toEqual(['a']);
+});

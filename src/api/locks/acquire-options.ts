@@ -248,7 +248,8 @@ const checkMetadata = (metadata: unknown): string => {
   throw typeof metadata === 'string' && bad?.startsWith('too long') === true ? outOfRange(text) : wrongType(text);
 };
 
-const checkMaxHold = (maxHold: unknown): number => {
+/** Returns the option `maxHold`, or throws a TypeError or RangeError. See also `checkHoldMs`. */
+export const checkMaxHold = (maxHold: unknown): number => {
   const ms = checkWhole(maxHold, 'maxHold');
   if (ms >= holdMsMin) return ms;
   throw outOfRange(`maxHold must be ${holdMsMin} milliseconds or more, not ${ms}`);

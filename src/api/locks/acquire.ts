@@ -16,6 +16,7 @@ import {
   type AcquireOutcome,
   type AcquireParams,
   type AcquireRequest,
+  afterEffect,
   type Hold,
   maxHoldMargin,
   type NotGranted,
@@ -62,6 +63,8 @@ export interface AcquireTarget<H> {
   /** How error messages name the lock: `lock "x"`. */
   readonly shown: () => string;
   readonly handleOf: (hold: Hold, others: readonly Hold[]) => H;
+  /** See `AcquireParams`. */
+  readonly withdrawMs?: number | undefined;
 }
 
 /** Acquires and waits as the options say. Wrong options throw synchronously. */
@@ -122,7 +125,7 @@ interface WaitPolicy {
 /** Every acquire runs this, so it copies nothing, and its objects always have the same properties. */
 function acquire<H>(
   { pool, logger, now, scope }: LockContext,
-  { name, parts, shown, handleOf }: AcquireTarget<H>,
+  { name, parts, shown, handleOf, withdrawMs }: AcquireTarget<H>,
   { asked, waits, limitMs }: WaitPolicy,
 ): Promise<H | null> {
   const { signal, owner = scope.owner, reentrant, localHandOff, hold, guard, onQueued: listener } = asked;
@@ -137,7 +140,7 @@ function acquire<H>(
   const request: AcquireRequest = isPlain
     ? { kind: 'acquire', name, mode: 'X', waits }
     : { kind: 'acquire-all', parts: parts ?? exclusive(name), waits, owner, reenters: reentrant, options };
-  const params: AcquireParams = { request, guard, onQueued, limitMs };
+  const params: AcquireParams = { request, guard, onQueued, limitMs, withdrawMs };
   // The cluster must answer for each of these itself: it compares owners, checks guards and counts the queue.
   const isOwn = owner !== undefined || guard !== undefined || hold?.queueLengthMax !== undefined;
   const subject = { shown, signal, now, pool, handleOf, isShared: localHandOff && waits && !isOwn };
@@ -163,7 +166,8 @@ const grant = <H>(
     ({ hold, others }) => subject.handleOf(hold, others),
   );
 
-function checkHoldMs(ms: number, ttlMs: number): void {
+/** Throws a RangeError if this `maxHold` is too short for the session TTL. */
+export function checkHoldMs(ms: number, ttlMs: number): void {
   const min = 2 * maxHoldMargin(0, ttlMs);
   if (ms < min) throw outOfRange(`maxHold must be ${min} milliseconds or more under this session TTL, not ${ms}`);
 }
@@ -243,22 +247,27 @@ interface Releasable extends AsyncDisposable {
 /** Runs `fn`, and releases the handle in any case. See `DistributedLock.use`. */
 export async function runWhileHeld<H extends Releasable, T>(handle: H, fn: Scope<H, T>, logger: Logger): Promise<T> {
   let result: T;
+  let hasBegun = false;
   try {
     throwIfLost(handle);
+    hasBegun = true;
     result = await traceUse(handle, fn);
   } catch (error) {
     await handle[Symbol.asyncDispose]();
+    // `fn` may have thrown the reason of the handle's signal.
+    if (hasBegun) for (const { loss } of handle.holds) afterEffect(loss);
     throw error;
   }
   try {
     await handle.release();
   } catch (error) {
-    if (!(error instanceof TimeoutError)) throw error;
+    if (!(error instanceof TimeoutError)) throw afterEffect(error);
     // The lock was certainly held until the release: otherwise the error would be a `LockLostError`.
     logger.warn({ err: error, lock: handle.name }, 'the release of a lock is not confirmed yet');
   }
   // Only the first release of a handle rejects, and `fn` may have made that one.
-  throwIfLost(handle);
+  const { loss } = handle;
+  if (loss !== undefined) throw afterEffect(loss);
   return result;
 }
 

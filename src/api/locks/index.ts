@@ -3,9 +3,11 @@
  * handles.
  */
 
+export { afterEffect } from '../../session/index.ts';
 export {
   type AcquireTarget,
   acquireHandle,
+  checkHoldMs,
   type LockContext,
   runWhileHeld,
   type Scope,
@@ -16,12 +18,14 @@ export {
 export {
   type AcquireOptions,
   checkAcquireOptions,
+  checkMaxHold,
   checkOwner,
   checkTimeout,
   copyOptions,
   type ReentrantOptions,
 } from './acquire-options.ts';
 export { type AttachOptions, attachHold } from './attach-lock.ts';
+export { awaitCleanUp, cleanUpMs } from './clean-up.ts';
 export { CompositeHandle, multiLockTarget, type PartHandle } from './composite.ts';
 export {
   exclusiveTarget,

@@ -10,10 +10,12 @@ import {
 } from '../../errors.ts';
 import { type Consistency, errorFor, type OutageSource, withOutage } from '../../gateway/index.ts';
 import { type Clock, type Logger, reasonOf, rethrow, whenAborted } from '../../platform/index.ts';
+import { afterEffect, answerMs } from '../../session/index.ts';
 import { checkKeys, checkSignal } from '../arguments.ts';
 import type { LockInspection } from '../queries/index.ts';
 import { runWhileHeld } from './acquire.ts';
 import { type AcquireOptions, checkTimeout } from './acquire-options.ts';
+import { awaitCleanUp } from './clean-up.ts';
 import type { LockHandle } from './handle.ts';
 import type { DistributedLock } from './lock.ts';
 import type { DistributedRegister } from './register.ts';
@@ -33,12 +35,16 @@ export interface TickOptions extends Pick<AcquireOptions, 'timeout' | 'signal'> 
   readonly overlap?: 'wait' | 'skip' | undefined;
 }
 
-/** The key of an option that only the adapters give: a function to call when the slot is recorded as done. */
+/** The key of an option that only the adapters give. */
 export const onRecorded: unique symbol = Symbol('onRecorded');
 
 /** The options that the adapters can give. */
 export interface AdapterTickOptions extends TickOptions {
-  readonly [onRecorded]?: () => void;
+  /**
+   * With `at: 'start'`: called when the slot is recorded as done, with the milliseconds since the call. If it returns false,
+   * the job cannot run any more: the record is taken back, and the call resolves with `ran: false`.
+   */
+  readonly [onRecorded]?: (waitedMs: number) => boolean;
 }
 
 /** `ran`: false if the slot was done already, or was skipped. `value` is what the work has returned. */
@@ -55,7 +61,7 @@ export interface TickParts extends TickWaitDeps {
   readonly lock: DistributedLock;
   /** See `SlotRecord`. */
   readonly register: DistributedRegister;
-  readonly inspectLock: () => Promise<LockInspection>;
+  readonly inspectLock: (signal: AbortSignal) => Promise<LockInspection>;
   readonly logger: Logger;
 }
 
@@ -72,10 +78,12 @@ const doubtPollMs = 10;
 class SlotRecord {
   readonly #name: string;
   readonly done: readonly number[];
+  /** The value of the register, which has the slots in base 36. */
+  readonly text: string | undefined;
 
-  /** `text`: the value of the register, which has the slots in base 36. */
   constructor(name: string, text: string | undefined) {
     this.#name = name;
+    this.text = text;
     this.done = text === undefined ? [] : text.split(',').map((slot) => Number.parseInt(slot, 36));
     if (text === undefined || text.split(',').some((slot) => /^[0-9a-z]{8,11}$/.test(slot))) return;
     const found = `oncePerTick keeps its slots in the register ${JSON.stringify(name)}, which has another value`;
@@ -114,22 +122,34 @@ export async function oncePerTick<T>(
   const due = checkSlot(slot);
   const { at, timeout = Number.POSITIVE_INFINITY, signal, overlap } = checkTickOptions(options);
   if (typeof work !== 'function') throw wrongType('oncePerTick(name, slot, work): work must be a function');
+  const calledAt = parts.clock.now();
   const wait = new TickWait(parts, parts.lock.name, timeout, signal);
   const turn = await awaitTurn({ ...parts, due, at, signal, skips: overlap === 'skip', wait }).finally(() =>
     wait.end(),
   );
   if (turn === undefined) return { ran: false };
   const { handle, record } = turn;
-  const markDone = (): Promise<void> => writeRecord(parts.register, record.with(due), handle).then(options[onRecorded]);
+  const markDone = (): Promise<void> => writeRecord(parts.register, record.with(due), handle);
   const run = async (): Promise<TickResult<T>> => {
-    if (at === 'start') await markDone();
+    if (at === 'start') {
+      await markDone();
+      const isWanted = options[onRecorded]?.(parts.clock.now() - calledAt) ?? true;
+      if (!isWanted) {
+        await writeRecord(parts.register, record.text, handle).catch(rethrowAfterEffect);
+        return { ran: false };
+      }
+    }
     while (!handle.isHeld) await restInDoubt(handle, parts.clock);
     const value = await work(handle);
-    if (at === 'end') await markDone();
+    if (at === 'end') await markDone().catch(rethrowAfterEffect);
     return { ran: true, value };
   };
   return await runWhileHeld(handle, run, parts.logger);
 }
+
+const rethrowAfterEffect = (error: unknown): never => {
+  throw afterEffect(error);
+};
 
 /** Returns the options of `oncePerTick`, or throws a TypeError or RangeError that says what is wrong. */
 export function checkTickOptions(options: TickOptions | undefined): TickOptions {
@@ -194,17 +214,21 @@ async function confirmTurn(tick: Tick, handle: LockHandle): Promise<Turn | undef
   try {
     const record = await wait.limit(() => readRecord(tick, 'linearizable'));
     if (record.has(due)) {
-      const release = handle[Symbol.asyncDispose]();
-      await wait.limit(() => release).catch(() => undefined);
+      await giveBack(tick, handle);
       return undefined;
     }
     while (!handle.isHeld) await wait.limit(() => restInDoubt(handle, tick.clock));
     return { handle, record };
   } catch (error) {
-    // Not awaited, because without a leader that would take a session TTL.
-    void handle[Symbol.asyncDispose]();
+    await giveBack(tick, handle);
     throw error;
   }
+}
+
+/** Releases a lock under which no work has run. After the deadline or the signal, it waits only a moment for that. */
+async function giveBack({ wait, clock }: Tick, handle: LockHandle): Promise<void> {
+  const released = awaitCleanUp(handle[Symbol.asyncDispose](), clock);
+  await wait.limit(() => released).catch(() => awaitCleanUp(released, clock, answerMs));
 }
 
 /**
@@ -225,18 +249,20 @@ async function isNeedless(tick: Tick, consistency: Consistency): Promise<boolean
   if (record.has(tick.due)) return true;
   if (!tick.skips) return false;
   const harmless = [tick.due, ...(tick.at === 'end' ? record.done : [])].map(metadataOf);
-  return (await tick.inspectLock()).holders.some(({ metadata }) => !harmless.some((text) => text === metadata));
+  return (await tick.inspectLock(tick.wait.ended)).holders.some(
+    ({ metadata }) => !harmless.some((text) => text === metadata),
+  );
 }
 
 const metadataOf = (slot: number): string => `slot ${slot}`;
 
-const readRecord = async ({ register }: TickParts, consistency: Consistency): Promise<SlotRecord> =>
-  new SlotRecord(register.name, (await register.get({ consistency }))?.value);
+const readRecord = async ({ register, wait }: Tick, consistency: Consistency): Promise<SlotRecord> =>
+  new SlotRecord(register.name, (await register.get({ consistency, signal: wait.ended }))?.value);
 
-/** If the write fails because the lock is lost, it rejects with that loss, as `use` does. */
-async function writeRecord(register: DistributedRegister, text: string, handle: LockHandle): Promise<void> {
+/** If the write fails because the lock is lost, it rejects with that loss, as `use` does. No text deletes the record. */
+async function writeRecord(register: DistributedRegister, text: string | undefined, handle: LockHandle): Promise<void> {
   try {
-    await register.set(text, { guard: handle });
+    await (text === undefined ? register.delete({ guard: handle }) : register.set(text, { guard: handle }));
   } catch (error) {
     if (error instanceof FencedError || handle.signal.aborted) await handle.release();
     throw error;
@@ -284,9 +310,10 @@ function checkSlot(slot: unknown): number {
   if (typeof ms !== 'number')
     throw wrongType('slot must be the scheduled time, as a Date or in milliseconds since 1970');
   if (!Number.isSafeInteger(ms)) throw outOfRange(`slot must be a valid time, in whole milliseconds, not ${ms}`);
-  if (ms < slotMin)
-    throw outOfRange(`slot ${ms} is before the year 2000: expected milliseconds since 1970, not seconds`);
-  return ms;
+  if (ms >= slotMin) return ms;
+  if (types.isDate(slot))
+    throw outOfRange(`slot ${slot.toISOString()} is before the year 2000: expected the scheduled time of the job`);
+  throw outOfRange(`slot ${ms} is before the year 2000: expected milliseconds since 1970, not seconds`);
 }
 
 /** How long to rest after an error, in milliseconds: some come at once. */
@@ -303,6 +330,7 @@ class TickWait {
   readonly #signal: AbortSignal | undefined;
   readonly #until: number;
   readonly #forgetPool: () => void;
+  readonly #ended = new AbortController();
   #isStopped = false;
   #wake: (() => void) | undefined;
 
@@ -322,6 +350,11 @@ class TickWait {
   /** Whether the node or client has closed or failed since the call. */
   get isStopped(): boolean {
     return this.#isStopped;
+  }
+
+  /** Aborts at `end`, and so withdraws the reads that are unanswered. */
+  get ended(): AbortSignal {
+    return this.#ended.signal;
   }
 
   get isOver(): boolean {
@@ -353,6 +386,7 @@ class TickWait {
 
   end(): void {
     this.#forgetPool();
+    this.#ended.abort();
   }
 
   #race<T>(step: () => Promise<T>, limitMs: number | undefined): Promise<T> {

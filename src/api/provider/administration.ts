@@ -88,12 +88,18 @@ export class Administration {
   readonly #gateway: Gateway;
   readonly #clock: Clock;
   readonly #ended: AbortSignal;
+  #mayHaveEffect = false;
 
   /** `ended` aborts when the call has settled, for example because it was cancelled. Nothing is sent after that. */
   constructor(gateway: Gateway, clock: Clock, ended: AbortSignal) {
     this.#gateway = gateway;
     this.#clock = clock;
     this.#ended = ended;
+  }
+
+  /** Whether a request of this call was applied, or may be. A later refusal does not undo that. */
+  get mayHaveEffect(): boolean {
+    return this.#mayHaveEffect;
   }
 
   /** Throws if the call has ended. */
@@ -241,6 +247,7 @@ export class Administration {
   async #ask(run: (done: (outcome: AdminOutcome) => void) => void): Promise<void> {
     this.assertWanted();
     const outcome = await new Promise<AdminOutcome>((resolve) => run(resolve));
+    this.#mayHaveEffect ||= outcome.ok || !harmless.has(outcome.failure.code);
     if (outcome.ok) return;
     const { failure } = outcome;
     throw errorFor(failure, { outcome: harmless.has(failure.code) ? 'not-applied' : 'unknown' });

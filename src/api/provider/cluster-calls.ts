@@ -6,9 +6,10 @@ import {
   type Gateway,
   type Query,
   type QueryOutcome,
+  withdrawnQuery,
 } from '../../gateway/index.ts';
 import { type Clock, rethrow, whenAborted } from '../../platform/index.ts';
-import type { SessionPool } from '../../session/index.ts';
+import { afterEffect, type SessionPool } from '../../session/index.ts';
 import { cancellable, type SignalOptions, signalIn } from '../arguments.ts';
 import type { AsOf } from '../queries/index.ts';
 import { Administration } from './administration.ts';
@@ -52,7 +53,7 @@ export class ClusterCalls {
   ask(query: Query, signal?: AbortSignal): Promise<Answered> {
     const refusal = this.#refusal;
     if (refusal !== undefined) return Promise.reject(refusal);
-    return cancellable({ signal, what: 'the read', outcome: 'not-applied' }, () => this.#read(query));
+    return cancellable({ signal, what: 'the read', outcome: 'not-applied' }, () => this.#read(query, signal));
   }
 
   /**
@@ -74,7 +75,9 @@ export class ClusterCalls {
         const requests = new Administration(gateway, clock, call.signal);
         const catchingUp = this.#deps.catchingUp?.();
         const ready = catchingUp && requests.awaitLeader(catchingUp, () => this.#deps.pool.outage);
-        (ready?.then(() => run(requests)) ?? run(requests)).then(resolve, reject);
+        (ready?.then(() => run(requests)) ?? run(requests)).then(resolve, (error: unknown) =>
+          reject(requests.mayHaveEffect ? afterEffect(error) : error),
+        );
       });
     try {
       return await cancellable(
@@ -99,16 +102,18 @@ export class ClusterCalls {
     for (const reject of [...this.#administering]) reject(closed('unknown'));
   }
 
-  #read(query: Query): Promise<Answered> {
+  #read(query: Query, signal: AbortSignal | undefined): Promise<Answered> {
     const { gateway, pool } = this.#deps;
     const end = pool.beginQuery();
     return new Promise<QueryOutcome>((resolve) => {
       const settle = (outcome: QueryOutcome): void => {
         this.#reads.delete(settle);
+        forget?.();
         resolve(outcome);
       };
+      const forget = signal && whenAborted(signal, () => settle({ ok: false, failure: withdrawnQuery }));
       this.#reads.add(settle);
-      gateway.query(query, settle);
+      gateway.query(query, settle, signal);
     }).then((outcome) => {
       end();
       if (outcome.ok) return { value: outcome.value, appliedIndex: outcome.appliedIndex };

@@ -20,6 +20,8 @@ export interface AcquireParams {
   readonly onQueued?: ((ask: AskPosition) => void) | undefined;
   /** Milliseconds until the request is given up; absent: no limit. */
   readonly limitMs: number | undefined;
+  /** How long a call that was given up waits until its request is withdrawn, in milliseconds. Default: `answerMs`. */
+  readonly withdrawMs?: number | undefined;
 }
 
 type Granted<H> = { readonly kind: 'granted'; readonly hold: H; readonly others: readonly H[] };
@@ -63,7 +65,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     startedAt: number,
     done: (outcome: AcquireOutcome<HoldView>) => void,
   ) {
-    super(deps.changes, params.limitMs);
+    super(deps.changes, params.limitMs, params.withdrawMs);
     this.request = params.request;
     this.#params = params;
     this.#deps = deps;
@@ -144,11 +146,17 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   }
 
   /** A hold that was taken over is not released, because its lock would then be free. */
-  protected putBack(): void {
-    for (const { grant, terms } of this.#reentries) {
-      if (this.request.kind === 'take-over') grant.leaveUnused(terms.options);
-      else grant.putBack();
+  protected putBack(_session?: AcquiringSession, done: () => void = () => undefined): void {
+    if (this.request.kind === 'take-over') {
+      for (const { grant, terms } of this.#reentries) grant.leaveUnused(terms.options);
+      return done();
     }
+    let open = this.#reentries.length;
+    const released = (): void => {
+      open -= 1;
+      if (open === 0) done();
+    };
+    for (const { grant } of this.#reentries) grant.putBack({ answered: released, over: released });
   }
 
   protected errorFor(refusal: Answer): LockError {

@@ -1,4 +1,5 @@
 import type { AcquireOutcome, AcquireParams } from '../acquire/acquisition.ts';
+import { answerMs } from '../holds/grant-request.ts';
 import type { HoldView } from '../holds/hold-view.ts';
 import type { AcquireRequest } from '../requests/acquire-request.ts';
 import { handOverSoon } from '../requests/after-deliveries.ts';
@@ -33,6 +34,8 @@ export class LocalQueue implements TurnQueue {
   readonly #waiters = new Set<LocalWaiter>();
   #asked: ClusterRequest | undefined;
   #shared: SharedHold | undefined;
+  /** The next turn, until a caller gets it. */
+  #passed: HoldView | undefined;
 
   constructor(request: AcquireRequest, deps: LocalQueueDeps) {
     this.#request = request;
@@ -62,8 +65,18 @@ export class LocalQueue implements TurnQueue {
     this.#waiters.delete(waiter);
     const asked = this.#asked;
     if (asked === undefined || this.#waiters.size > 0) {
-      waiter.settle({ kind: 'given-up', why, outcome: 'not-applied', isUngranted: asked !== undefined });
-      return;
+      const outcome = { kind: 'given-up', why, outcome: 'not-applied', isUngranted: asked !== undefined } as const;
+      const unneeded = this.isWaitedFor ? undefined : this.#passed;
+      if (unneeded === undefined) return waiter.settle(outcome);
+      // The turn was passed on for this caller, whose process may exit as soon as it is told.
+      const { changes } = unneeded.grant.session.deps;
+      const tell = changes.firstOutcome(
+        (first: typeof outcome) => waiter.settle(first),
+        answerMs,
+        () => outcome,
+      );
+      this.#passed = undefined;
+      return unneeded.release(() => tell(outcome));
     }
     this.#asked = undefined;
     asked.lastWaiter = waiter;
@@ -77,6 +90,7 @@ export class LocalQueue implements TurnQueue {
    */
   passed(hold: HoldView): void {
     const check = (): boolean => hold.isHeld;
+    this.#passed = hold;
     handOverSoon(hold.grant.session.deps, check, () => this.#grant(hold));
   }
 
@@ -119,6 +133,7 @@ export class LocalQueue implements TurnQueue {
   #grant(hold: HoldView): void {
     // First, because it can run listeners, and one of them can cancel a waiter.
     const { isHeld } = hold;
+    if (this.#passed === hold) this.#passed = undefined;
     const [next] = this.#waiters;
     if (next === undefined || !isHeld) return hold.release(() => undefined);
     this.#waiters.delete(next);

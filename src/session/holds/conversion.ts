@@ -1,5 +1,6 @@
 import type { Answer, Mode, RequestBody } from '../../commands/index.ts';
 import { type LockError, type LockLostError, NotHeldError } from '../../errors.ts';
+import { afterEffect } from '../requests/after-effect.ts';
 import { errorForAnswer, shownHold } from '../requests/answer-errors.ts';
 import {
   type AbandonReason,
@@ -162,13 +163,16 @@ class Upgrade extends GrantRequest<{ readonly kind: 'granted' }, RequestSession>
     return { kind: 'granted' };
   }
 
-  protected putBack(session: RequestSession): void {
+  protected putBack(session: RequestSession, done: () => void): void {
     const { name, token } = this.#grant;
     const next = this.#next;
     this.#next = undefined;
     session.ask(
       { kind: 'downgrade', name, token, to: 'U' },
-      whenAnswered(() => next?.()),
+      whenAnswered(() => {
+        done();
+        next?.();
+      }),
     );
   }
 
@@ -187,11 +191,15 @@ class Upgrade extends GrantRequest<{ readonly kind: 'granted' }, RequestSession>
   }
 }
 
-/** Whatever the cluster has answered, the conversion of a lost hold fails with that loss. */
+/** Whatever the cluster has answered, the conversion of a lost hold fails with that loss. It may have been applied before. */
 const unlessLost =
   (holder: Holder, done: Done): Done =>
   (outcome) =>
-    done(holder.loss === undefined || outcome.kind === 'given-up' ? outcome : { kind: 'failed', error: holder.loss });
+    done(
+      holder.loss === undefined || outcome.kind === 'given-up'
+        ? outcome
+        : { kind: 'failed', error: afterEffect(holder.loss) },
+    );
 
 function errorOf(grant: ConvertedGrant, refusal: Answer): LockError {
   const shown = shownHold(grant);

@@ -16,13 +16,13 @@ import { uptimeEveryMsAtGrant } from '../session-lease.ts';
 import type { StateChanges } from '../state-changes.ts';
 
 /** How long a call that was given up waits to learn the outcome of its request, in milliseconds. */
-const answerMs = 10;
+export const answerMs = 10;
 
 type Stage<Session> =
   | { readonly kind: 'unsent' | 'settled' }
   /** `removals`: see `UnreportedLosses`. */
   | { readonly kind: 'sent'; readonly session: Session; readonly sequence: Sequence; readonly removals: number }
-  | { readonly kind: 'cancelling'; readonly session: Session; readonly why: AbandonReason }
+  | { readonly kind: 'cancelling'; readonly session: Session; readonly why: AbandonReason; readonly since: number }
   /** Both are parked in the session: one to hand its grant to the caller, the other to ask again. */
   | { readonly kind: 'granted' | 'retrying'; readonly session: Session };
 
@@ -46,6 +46,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   /** Whether the cluster has said that the request waits, since it was last sent. */
   protected wasQueued = false;
   readonly #changes: StateChanges;
+  readonly #withdrawMs: number;
   #stage: Stage<Session> = unsent;
   #isReported = false;
   /** The outcome if nothing is granted from now on. A request in a session that has lapsed may have been granted. */
@@ -53,9 +54,10 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   #timer: Timer | undefined;
   #wait: WaitReport | undefined;
 
-  /** `limitMs`: milliseconds until the request is given up; absent: no limit. */
-  constructor(changes: StateChanges, limitMs: number | undefined) {
+  /** `limitMs`: milliseconds until the request is given up; absent: no limit. `withdrawMs`: how long its caller waits after that. */
+  constructor(changes: StateChanges, limitMs: number | undefined, withdrawMs: number = answerMs) {
     this.#changes = changes;
+    this.#withdrawMs = withdrawMs;
     if (limitMs !== undefined) this.#timer = changes.after(limitMs, () => this.giveUp({ kind: 'timeout' }));
   }
 
@@ -65,8 +67,8 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   protected abstract receive(session: Session, answer: Answer): void;
   /** Takes the grant for the caller. `wait`: not yet. `retry`: it was of no use, and was put back. */
   protected abstract claim(session: Session): Granted | NotGranted | 'wait' | 'retry';
-  /** Undoes a grant that the caller does not get. */
-  protected abstract putBack(session: Session): void;
+  /** Undoes a grant that the caller does not get. Calls `done` when the caller need not wait for that any longer. */
+  protected abstract putBack(session: Session, done: () => void): void;
   protected abstract errorFor(refusal: Answer): LockError;
   /** Tells the caller the outcome. Called once. Cancelling and putting back may continue after that. */
   protected abstract report(outcome: Granted | NotGranted): void;
@@ -103,8 +105,8 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
       }
       if (stage.kind !== 'granted' && stage.kind !== 'retrying') return;
       stage.session.unpark(this);
-      if (stage.kind === 'granted') this.putBack(stage.session);
-      this.#settle({ kind: 'given-up', why, outcome: stage.kind === 'granted' ? 'applied' : this.#ungranted });
+      if (stage.kind === 'retrying') return this.#settle({ kind: 'given-up', why, outcome: this.#ungranted });
+      this.#giveBack(stage.session, { kind: 'given-up', why, outcome: 'applied' }, this.#withdrawMs);
     });
   }
 
@@ -126,9 +128,11 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     const { session } = stage;
     this.receive(session, answer);
     if (stage.kind === 'cancelling') {
-      if (answer.kind === 'granted') this.putBack(session);
-      const outcome = answer.kind === 'granted' ? 'applied' : this.#ungranted;
-      return this.#settle(this.#givenUp(stage.why, outcome, answer.kind !== 'cancelled'));
+      const { why, since } = stage;
+      if (answer.kind !== 'granted')
+        return this.#settle(this.#givenUp(why, this.#ungranted, answer.kind !== 'cancelled'));
+      const leftMs = Math.max(0, since + this.#withdrawMs - session.deps.clock.now());
+      return this.#giveBack(session, this.#givenUp(why, 'applied', true), leftMs);
     }
     if (answer.kind === 'granted') {
       this.#stage = { kind: 'granted', session };
@@ -198,10 +202,18 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
 
   #cancel(session: Session, sequence: Sequence, why: AbandonReason): void {
     if (why.kind === 'timeout') this.#wait = this.survey?.(session, sequence);
-    this.#stage = { kind: 'cancelling', session, why };
+    this.#stage = { kind: 'cancelling', session, why, since: session.deps.clock.now() };
     this.#timer?.cancel();
-    this.#timer = this.#changes.after(answerMs, () => this.#settle(this.#givenUp(why, 'unknown'), this.#stage));
+    this.#timer = this.#changes.after(this.#withdrawMs, () => this.#settle(this.#givenUp(why, 'unknown'), this.#stage));
     session.cancel(sequence);
+  }
+
+  /** The caller is told after the release, or after `limitMs`. If it exited before the release is sent, the lock would stay. */
+  #giveBack(session: Session, outcome: NotGranted, limitMs: number): void {
+    const report = (first: NotGranted): void => this.report(first);
+    const tell = this.#isReported ? undefined : this.#changes.firstOutcome(report, limitMs, () => outcome);
+    this.putBack(session, () => tell?.(outcome));
+    this.#end(settled);
   }
 
   #givenUp(why: AbandonReason, outcome: LockOutcome, isAnswered = false): NotGranted {

@@ -1,5 +1,6 @@
 import type { Answer } from '../../commands/index.ts';
 import { type LockError, type LockLostError, type LockOutcome, NotHeldError, TimeoutError } from '../../errors.ts';
+import { afterEffect } from '../requests/after-effect.ts';
 import { errorForAnswer, shownHold } from '../requests/answer-errors.ts';
 import type { ReplyHandler, SessionTermination } from '../requests/reply-handler.ts';
 import type { Grant } from './grant.ts';
@@ -9,7 +10,7 @@ export type ProclaimCallback = (error: LockError | RangeError | undefined) => vo
 
 export interface ProclaimParams {
   readonly value: string;
-  /** How long the caller waits, in milliseconds. The request continues after that. */
+  /** How long the caller waits, in milliseconds. A request that was sent continues after that. */
   readonly limitMs: number;
 }
 
@@ -19,16 +20,9 @@ interface ProclaimingHold {
   readonly isGone: boolean;
 }
 
-/** One request, and the calls that it answers. */
-interface ProclaimBatch {
-  value: string;
-  readonly callers: Caller[];
-}
-
 interface Caller {
+  readonly value: string;
   readonly settle: ProclaimCallback;
-  /** The request was sent, so its outcome is unknown until it is answered. */
-  isSent: boolean;
 }
 
 /**
@@ -37,8 +31,10 @@ interface Caller {
  */
 export class Proclamations implements ReplyHandler {
   readonly #hold: ProclaimingHold;
-  #underWay: ProclaimBatch | undefined;
-  #next: ProclaimBatch | undefined;
+  /** The calls that the open request answers, if there is one. */
+  #underWay: readonly Caller[] | undefined;
+  /** The calls that wait for the next request, in their order. */
+  readonly #unsent = new Set<Caller>();
 
   constructor(hold: ProclaimingHold) {
     this.#hold = hold;
@@ -47,12 +43,11 @@ export class Proclamations implements ReplyHandler {
   add({ value, limitMs }: ProclaimParams, done: ProclaimCallback): void {
     const settle = this.#hold.grant.session.deps.changes.firstOutcome(done, limitMs, () => {
       const text = `the value of ${shownHold(this.#hold.grant)} was not confirmed within ${limitMs} ms`;
-      return new TimeoutError(text, { outcome: caller.isSent ? 'unknown' : 'not-applied' });
+      const isWithdrawn = this.#unsent.delete(caller);
+      return new TimeoutError(text, { outcome: isWithdrawn ? 'not-applied' : 'unknown' });
     });
-    const caller: Caller = { settle, isSent: false };
-    this.#next ??= { value, callers: [] };
-    this.#next.value = value;
-    this.#next.callers.push(caller);
+    const caller: Caller = { value, settle };
+    this.#unsent.add(caller);
     this.#begin();
   }
 
@@ -64,32 +59,33 @@ export class Proclamations implements ReplyHandler {
 
   over(over: SessionTermination): void {
     const errorOf = (outcome: LockOutcome) => this.#hold.loss ?? over.refuse(outcome);
-    this.#settle(errorOf('unknown'));
-    const next = this.#next;
-    this.#next = undefined;
-    for (const { settle } of next?.callers ?? []) settle(errorOf('not-applied'));
+    if (this.#underWay !== undefined) this.#settle(afterEffect(errorOf('unknown')));
+    for (const { settle } of this.#unsent) settle(errorOf('not-applied'));
+    this.#unsent.clear();
   }
 
   #begin(): void {
-    const round = this.#next;
-    if (this.#underWay !== undefined || round === undefined) return;
+    if (this.#underWay !== undefined) return;
+    const round = [...this.#unsent];
+    const last = round.at(-1);
+    if (last === undefined) return;
     this.#underWay = round;
-    this.#next = undefined;
+    this.#unsent.clear();
     const { name, token, session } = this.#hold.grant;
     // The hold has ended since the call, so there is nothing to update.
     if (this.#hold.isGone) return this.#settle(this.#gone);
-    for (const caller of round.callers) caller.isSent = true;
-    session.ask({ kind: 'proclaim', name, token, metadata: round.value }, this);
+    session.ask({ kind: 'proclaim', name, token, metadata: last.value }, this);
   }
 
   #settle(error: LockError | RangeError | undefined): void {
     const round = this.#underWay;
     this.#underWay = undefined;
-    for (const { settle } of round?.callers ?? []) settle(error);
+    for (const { settle } of round ?? []) settle(error);
   }
 
   #errorOf(answer: Answer): LockError | RangeError {
-    if (answer.kind === 'not-held' || answer.kind === 'session-expired') return this.#gone;
+    if (answer.kind === 'not-held') return this.#gone;
+    if (answer.kind === 'session-expired') return afterEffect(this.#gone);
     return errorForAnswer({ name: this.#hold.grant.name }, answer);
   }
 

@@ -32,7 +32,8 @@ export const errorForAnswer = (wanted: RequestDescription, answer: Answer): Lock
     case 'limit-exceeded':
       return new LimitExceededError(`${shown}: at most ${answer.max} ${answer.limit} are allowed`);
     case 'session-expired':
-      return new SessionExpiredError(`${shown}: the session had ended`);
+      // This can answer the repetition of a request that was executed before the session ended.
+      return new SessionExpiredError(`${shown}: the session had ended`, { outcome: 'unknown' });
     case 'kind-mismatch':
       return mismatchOf(wantedKind(wanted, answer.name), answer);
     case 'deadlock':

@@ -1,0 +1,11 @@
+import { LockError } from '../../errors.ts';
+
+/**
+ * Corrects the error of a late step of a call that may have had an effect already, for example because its work has begun.
+ * `not-applied` is true of that step, but not of the call. The error stays the same object, because `use` rejects with the
+ * reason of the handle's signal.
+ */
+export function afterEffect<E>(error: E): E {
+  if (error instanceof LockError && error.outcome === 'not-applied') Object.assign(error, { outcome: 'unknown' });
+  return error;
+}
