@@ -75,7 +75,8 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
    * @throws At once: {@link InvalidNameError} for an invalid key.
    * @throws Rejects with a TypeError or RangeError for other wrong arguments.
    * @throws Rejects with {@link UpgradePendingError}, before `work` runs, if the cluster cannot reach feature level 5.
-   * @throws Rejects like {@link DistributedLock.acquire} while it waits.
+   * @throws Rejects like {@link DistributedLock.acquire} while it waits, and with `shareErrors` with the error of a caller
+   * of the same node or client whose work ran.
    * @throws Rejects, if its own `work` ran, with what that throws, with {@link LockLostError}, with a TypeError for a
    * result that is not JSON, and with {@link LimitExceededError} for one that is too large.
    */

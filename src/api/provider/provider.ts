@@ -4,7 +4,7 @@ import { type LockError, wrongType } from '../../errors.ts';
 import { decodeStatus, errorFor, type Failure, type NodeStatus, type Query } from '../../gateway/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
 import { inspected, type Logger, report } from '../../platform/index.ts';
-import { SessionPool, type SessionPoolOptions } from '../../session/index.ts';
+import { afterEffect, SessionPool, type SessionPoolOptions } from '../../session/index.ts';
 import { checkKeys, checkName, type SignalOptions, signalIn } from '../arguments.ts';
 import { Election, type QueryCluster } from '../election/index.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
@@ -241,8 +241,8 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   createElection(name: string): Election {
-    const ask: QueryCluster = (query, done) => {
-      this.#calls.ask(query).then(
+    const ask: QueryCluster = (query, done, signal) => {
+      this.#calls.ask(query, signal).then(
         (answered) => done({ ok: true, ...answered }),
         (error: unknown) => done({ ok: false, error }),
       );
@@ -269,9 +269,9 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     this.#flights ??= new Flights({
       ...this.#context,
       clock: this.#deps.clock,
-      ask: (query) => this.#calls.ask(query),
+      ask: (query, signal) => this.#calls.ask(query, signal),
       level: () => this.#deps.gateway.level,
-      needLevel: (level) => this.#calls.administer(undefined, (requests) => requests.needLevel(level)),
+      needLevel: (level, signal) => this.#calls.administer({ signal }, (requests) => requests.needLevel(level)),
     });
     return this.#flights.call(checkName(key), work, options);
   }
@@ -295,7 +295,8 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     options: TickOptions,
   ): Promise<TickResult<T>> {
     const named = { lock: this.createLock(name), register: this.createRegister(name) };
-    const parts = { ...this.#context, ...named, clock: this.#deps.clock, inspectLock: () => this.inspect(name) };
+    const inspectLock = (signal: AbortSignal): Promise<LockInspection> => this.inspect(name, { signal });
+    const parts = { ...this.#context, ...named, clock: this.#deps.clock, inspectLock };
     return oncePerTick(parts, slot, work, options);
   }
 
@@ -351,9 +352,9 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
 
   events(options: EventOptions = {}): ClusterEvents {
     // Until a node has caught up, it would report the past as new events.
-    const ask = (query: Query): Promise<Answered> =>
-      this.#deps.catchingUp?.()?.then(() => this.#calls.ask(query)) ?? this.#calls.ask(query);
-    return new EventReader((query) => askForEvents(ask, query), options);
+    const ask = (query: Query, signal: AbortSignal): Promise<Answered> =>
+      this.#deps.catchingUp?.()?.then(() => this.#calls.ask(query, signal)) ?? this.#calls.ask(query, signal);
+    return new EventReader((query, signal) => askForEvents((each) => ask(each, signal), query), options);
   }
 
   status(options?: SignalOptions): NodeStatus | Promise<NodeStatus> {
@@ -414,7 +415,11 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     const signal = signalIn(options);
     const isHeld = isLevelHeld(await this.inspect(levelHold.name, { signal }));
     if (isHeld) await this.changeSemaphoreLimit(levelHold.name, levelHold.free, { signal });
-    await this.#calls.administer({ signal }, (requests) => requests.raiseLevel());
+    try {
+      await this.#calls.administer({ signal }, (requests) => requests.raiseLevel());
+    } catch (error) {
+      throw isHeld ? afterEffect(error) : error;
+    }
   }
 
   transferLeader(nodeId?: string, options?: SignalOptions): Promise<string> {

@@ -1,48 +1,40 @@
 import { FencedError, LockError, ShuttingDownError, UpgradePendingError } from '../../errors.ts';
 import { type Failure, type Query, timeoutError } from '../../gateway/index.ts';
 import { type Clock, type Timer, whenAborted } from '../../platform/index.ts';
-import { errorForAnswer } from '../../session/index.ts';
+import { afterEffect, errorForAnswer } from '../../session/index.ts';
 import { cancelledError } from '../arguments.ts';
-import { acquireHandle, answerTo, exclusiveTarget, type LockContext, type LockHandle } from '../locks/index.ts';
+import {
+  acquireHandle,
+  answerTo,
+  awaitCleanUp,
+  cleanUpMs,
+  exclusiveTarget,
+  type LockContext,
+  type LockHandle,
+} from '../locks/index.ts';
 import { decodeResult } from '../queries/index.ts';
+import { type Call, Caller, type Ending } from './caller.ts';
 import { textOf, valueIn } from './result-text.ts';
 
-/** What `singleFlight` resolves with. */
-export interface SingleFlightResult<T> {
-  /** Whether the `work` of this call has computed the value. */
-  readonly ran: boolean;
-  /** What the work has returned. Each caller gets a copy of its own. */
-  readonly value: T;
-}
-
-/** The components that a flight uses. */
+/** The components that a flight uses. Its `scope` has no owner, because its request serves several callers. */
 export interface FlightContext extends LockContext {
   readonly clock: Clock;
-  readonly ask: (query: Query) => Promise<{ readonly value: unknown }>;
+  readonly ask: (query: Query, signal: AbortSignal) => Promise<{ readonly value: unknown }>;
   /** Resolves when the cluster has the feature level for results. */
   readonly reachLevel: () => Promise<void>;
   /** The quota of results is used up. */
   readonly notKept: (key: string) => void;
 }
 
-/** The checked arguments of one call. */
-interface Call {
-  readonly work: (handle: LockHandle) => unknown;
-  readonly keepMs: number;
-  readonly timeoutMs: number | undefined;
-  readonly signal: AbortSignal | undefined;
-}
-
-interface Caller extends Call {
-  readonly resolve: (result: SingleFlightResult<unknown>) => void;
-  readonly reject: (error: unknown) => void;
-  /** Removes its timer and its listener. */
-  readonly endWait: () => void;
+/** One turn at the lock, from the read before the request until the release. */
+interface Attempt {
+  /** Aborts when no caller waits any more. */
+  readonly stop: AbortController;
   /**
-   * The token of the result that its first read found, or 0 if there was none. A result with a higher token was published
-   * during the call, so the caller gets it even if it is not kept. Undefined before that read.
+   * `idle`: it has neither a request nor the lock. `asking`: it has one of them, for the callers that wait. `ending`: it
+   * publishes and releases.
    */
-  seen: number | undefined;
+  stage: 'idle' | 'asking' | 'working' | 'ending';
 }
 
 /** How often waiters look for a result, in milliseconds. Usually the lock reaches them first, but not behind a dead waiter. */
@@ -64,11 +56,14 @@ export class Flight {
   readonly #ended: () => void;
   /** The callers that wait, in the order of their calls. One whose work runs is not among them. */
   readonly #waiting = new Set<Caller>();
+  /** The callers whose result is known, and who settle when the current attempt has left nothing behind. */
+  readonly #leaving = new Set<Caller>();
   /** The newest read, and the same while it has not been sent yet. */
   #lastRead: Promise<unknown> = Promise.resolve();
   #unsentRead: Promise<void> | undefined;
-  /** Aborts the current attempt when no caller waits any more. */
-  #attempt: AbortController | undefined;
+  /** Withdraws a read that is unanswered when the flight ends. */
+  readonly #over = new AbortController();
+  #attempt: Attempt | undefined;
   /** Whether the request is in the queue of the lock, or work runs here. */
   #isBusy = false;
   #isStopped = false;
@@ -81,21 +76,15 @@ export class Flight {
     this.#ended = ended;
   }
 
-  join(call: Call): Promise<SingleFlightResult<unknown>> {
+  join(call: Call): Promise<Ending> {
     const { clock, pool } = this.#context;
-    const { signal, timeoutMs } = call;
-    return new Promise((resolve, reject) => {
+    const givesUp = (caller: Caller, why: 'timeout' | 'signal'): void => {
+      if (why === 'timeout') return this.#late([caller]);
       const what = `waiting for ${this.#shown}`;
-      const abort = (): void => this.#reject([caller], cancelledError({ signal, what, outcome: 'not-applied' }));
-      const timer =
-        timeoutMs === undefined ? undefined : clock.after(timeoutMs || pool.ttlMs, () => this.#late(caller));
-      const forget = signal && whenAborted(signal, abort);
-      const endWait = (): void => {
-        timer?.cancel();
-        forget?.();
-      };
-      const caller: Caller = { ...call, resolve, reject, endWait, seen: undefined };
-      this.#waiting.add(caller);
+      this.#reject([caller], cancelledError({ signal: call.signal, what, outcome: 'not-applied' }));
+    };
+    return new Promise((done) => {
+      this.#waiting.add(new Caller(call, { clock, ttlMs: pool.ttlMs, givesUp, done }));
       if (this.#attempt === undefined) void this.#serve();
       else this.#look();
     });
@@ -118,45 +107,96 @@ export class Flight {
       }),
     ];
     while (this.#waiting.size > 0) {
-      this.#attempt = new AbortController();
-      const { signal } = this.#attempt;
-      await this.#tryOnce(signal).catch((error: unknown) => (signal.aborted ? undefined : this.#failed(error)));
+      const attempt: Attempt = { stop: new AbortController(), stage: 'idle' };
+      const { signal } = attempt.stop;
+      this.#attempt = attempt;
+      const [tried] = await Promise.allSettled([this.#tryOnce(attempt)]);
+      attempt.stage = 'idle';
       this.#isBusy = false;
+      for (const caller of this.#leaving) caller.settle();
+      this.#leaving.clear();
+      if (tried.status === 'rejected' && !signal.aborted) await unlessAborted(signal, this.#failed(tried.reason));
     }
     polling.cancel();
     for (const each of forget) each();
     this.#ended();
+    this.#over.abort();
   }
 
-  async #tryOnce(signal: AbortSignal): Promise<void> {
-    const context = this.#context;
-    await this.#read();
-    if (signal.aborted) return;
-    const onQueued = (): void => void (signal === this.#attempt?.signal && this.#becomeBusy());
-    const handle = await acquireHandle(context, exclusiveTarget(this.#key, context), { signal, onQueued });
+  async #tryOnce(attempt: Attempt): Promise<void> {
+    const { signal } = attempt.stop;
+    await unlessAborted(signal, this.#read());
+    const [first] = this.#waiting;
+    if (signal.aborted || first === undefined) return;
+    attempt.stage = 'asking';
+    const handle = await this.#acquire(first.call, attempt);
     this.#isBusy = false;
     try {
-      await this.#read();
+      await unlessAborted(signal, this.#read());
       // Only under the lock, so that a caller who may not use the key does not end the chance to roll back.
-      if (this.#waiting.size > 0) await context.reachLevel();
-      const runner = [...this.#waiting].find(({ seen }) => seen !== undefined);
-      if (runner === undefined) return;
-      if (!handle.isHeld) return await this.#rest();
-      this.#remove(runner);
-      this.#becomeBusy();
-      // Work that has lost its lock cannot publish, and may never end. The other callers do not wait for it.
-      const lost = new Promise((resolve) => handle.once('lost', resolve));
-      await Promise.race([this.#run(runner, handle).then(runner.resolve, runner.reject), lost]);
+      if (!signal.aborted) await unlessAborted(signal, this.#context.reachLevel());
+      // First, because it can run listeners, and one of them can end the wait of a caller.
+      const { isHeld } = handle;
+      if (signal.aborted) return;
+      if (!isHeld) return await unlessAborted(signal, this.#rest());
+      // A caller with another `maxHold` needs another hold.
+      const { holdMsMax } = first.call;
+      const runner = [...this.#waiting].find(({ seen, call }) => seen !== undefined && call.holdMsMax === holdMsMax);
+      if (runner !== undefined) await this.#runFor(runner, handle, attempt);
     } finally {
-      // Not awaited, because without a leader that would take a session TTL.
-      void handle[Symbol.asyncDispose]();
+      attempt.stage = 'ending';
+      this.#isBusy = false;
+      await awaitCleanUp(handle[Symbol.asyncDispose](), this.#context.clock);
     }
   }
 
-  async #run({ work, keepMs }: Caller, handle: LockHandle): Promise<SingleFlightResult<unknown>> {
+  /** In the context of the first caller, so that the span of the acquire belongs to its trace. */
+  #acquire({ inContext, holdMsMax }: Call, attempt: Attempt): Promise<LockHandle> {
+    const context = this.#context;
+    const target = { ...exclusiveTarget(this.#key, context), withdrawMs: cleanUpMs };
+    const { signal } = attempt.stop;
+    const onQueued = (): void => {
+      if (attempt.stage === 'asking' && !signal.aborted) this.#becomeBusy();
+    };
+    return inContext(() => acquireHandle(context, target, { signal, onQueued, maxHold: holdMsMax }));
+  }
+
+  /** Work that has lost its lock cannot publish, and may never end. So this resolves at the loss, and only its caller waits. */
+  async #runFor(runner: Caller, handle: LockHandle, attempt: Attempt): Promise<void> {
+    attempt.stage = 'working';
+    this.#waiting.delete(runner);
+    runner.endWait();
+    this.#becomeBusy();
+    const lost = new Promise<Ending>((resolve) => handle.once('lost', (loss) => resolve({ error: afterEffect(loss) })));
+    const ran = this.#run(runner.call, handle, attempt).then((ending) => {
+      runner.conclude(ending);
+      if (attempt.stage === 'idle') runner.settle();
+      else this.#leaving.add(runner);
+      return ending;
+    });
+    const ending = await Promise.race([ran, lost]);
+    attempt.stage = 'ending';
+    const sharers = [...this.#waiting].filter(({ call }) => call.sharesErrors);
+    if ('error' in ending) this.#reject(sharers, ending.error);
+  }
+
+  async #run({ work, keepMs }: Call, handle: LockHandle, attempt: Attempt): Promise<Ending> {
+    const [worked] = await Promise.allSettled([work(handle)]);
+    if (attempt.stage === 'working') attempt.stage = 'ending';
+    const loss = afterEffect(handle.loss);
+    if (worked.status === 'rejected') return { error: worked.reason };
+    try {
+      const value = textOf(worked.value, this.#shown);
+      if (loss !== undefined) throw loss;
+      await this.#publish(value, keepMs, handle);
+      return { ran: true, value: valueIn(value) };
+    } catch (error) {
+      return { error: afterEffect(error) };
+    }
+  }
+
+  async #publish(value: string, keepMs: number, handle: LockHandle): Promise<void> {
     const [name, shown] = [this.#key, this.#shown];
-    const value = textOf(await work(handle), shown);
-    if (handle.loss !== undefined) throw handle.loss;
     // Those who join from now on may have called after the publication, so a read decides for them.
     const concurrent = [...this.#waiting];
     const guard = { name, token: handle.fencingToken };
@@ -174,9 +214,8 @@ export class Flight {
       if (error instanceof FencedError || handle.signal.aborted) await handle.release();
       throw handle.loss ?? error;
     }
-    for (const caller of concurrent) this.#resolve(caller, value);
-    for (const caller of this.#waiting) if ((caller.seen ?? guard.token) < guard.token) this.#resolve(caller, value);
-    return { ran: true, value: valueIn(value) };
+    const earlier = [...this.#waiting].filter(({ seen = guard.token }) => seen < guard.token);
+    this.#resolve([...concurrent, ...earlier], value);
   }
 
   /** Resolves after a read that is sent after this call. Only one is under way at a time. */
@@ -193,10 +232,11 @@ export class Flight {
   async #sendRead(callers: readonly Caller[]): Promise<void> {
     if (callers.length === 0) return;
     const query = { kind: 'result', name: this.#key, consistency: 'linearizable' } as const;
-    const result = decodeResult((await this.#context.ask(query)).value);
-    for (const caller of callers) {
-      caller.seen ??= result?.token ?? 0;
-      if (result !== null && (result.isKept || result.token > caller.seen)) this.#resolve(caller, result.value);
+    const result = decodeResult((await this.#context.ask(query, this.#over.signal)).value);
+    for (const caller of callers) caller.seen ??= result?.token ?? 0;
+    if (result !== null) {
+      const served = callers.filter((caller) => result.isKept || result.token > (caller.seen ?? 0));
+      this.#resolve(served, result.value);
     }
     if (this.#isBusy) this.#becomeBusy();
   }
@@ -208,11 +248,10 @@ export class Flight {
 
   #becomeBusy(): void {
     this.#isBusy = true;
-    for (const caller of this.#waiting) if (caller.timeoutMs === 0 && caller.seen !== undefined) this.#late(caller);
+    this.#late([...this.#waiting].filter(({ call, seen }) => call.timeoutMs === 0 && seen !== undefined));
   }
 
   async #failed(error: unknown): Promise<void> {
-    this.#isBusy = false;
     if (this.#mayPass(error)) await this.#rest();
     else this.#reject(this.#waiting, error);
   }
@@ -226,25 +265,42 @@ export class Flight {
   }
 
   /** Without a cause, a `TimeoutError` means that another caller had the lock. */
-  #late(caller: Caller): void {
-    const cause = this.#context.pool.outage ?? (this.#isBusy ? undefined : unanswered);
-    const text = `${this.#shown} had no result within ${caller.timeoutMs} ms`;
-    this.#reject([caller], timeoutError(text, 'not-applied', cause));
+  #late(callers: readonly Caller[]): void {
+    this.#dismiss(callers, ({ timeoutMs }) => {
+      const cause = this.#context.pool.outage ?? (this.#isBusy ? undefined : unanswered);
+      return { error: timeoutError(`${this.#shown} had no result within ${timeoutMs} ms`, 'not-applied', cause) };
+    });
   }
 
-  #resolve(caller: Caller, text: string): void {
-    const value = valueIn(text);
-    if (this.#remove(caller)) caller.resolve({ ran: false, value });
+  #resolve(callers: Iterable<Caller>, text: string): void {
+    this.#dismiss(callers, () => ({ ran: false, value: valueIn(text) }));
   }
 
   #reject(callers: Iterable<Caller>, error: unknown): void {
-    for (const caller of callers) if (this.#remove(caller)) caller.reject(error);
+    this.#dismiss(callers, () => ({ error }));
   }
 
-  #remove(caller: Caller): boolean {
-    if (!this.#waiting.delete(caller)) return false;
-    caller.endWait();
-    if (this.#waiting.size === 0) this.#attempt?.abort();
-    return true;
+  /** Ends the wait of these callers. They settle at once, unless that would leave a lock or request that nobody needs. */
+  #dismiss(callers: Iterable<Caller>, endingOf: (call: Call) => Ending): void {
+    const dismissed = [...callers].filter((caller) => this.#waiting.delete(caller));
+    const stage = this.#attempt?.stage;
+    if (this.#waiting.size === 0) this.#attempt?.stop.abort();
+    const isUnneeded = stage === 'ending' || (stage === 'asking' && this.#attempt?.stop.signal.aborted === true);
+    for (const caller of dismissed) {
+      caller.conclude(endingOf(caller.call));
+      if (isUnneeded) {
+        this.#leaving.add(caller);
+        caller.settleWithin(cleanUpMs);
+      } else caller.settle();
+    }
   }
+}
+
+/** Settles like the step, but resolves as soon as the signal aborts. */
+function unlessAborted(signal: AbortSignal, step: Promise<void>): Promise<void> {
+  return new Promise((resolve, reject) => {
+    if (signal.aborted) resolve();
+    const forget = signal.aborted ? undefined : whenAborted(signal, resolve);
+    step.finally(forget).then(resolve, reject);
+  });
 }

@@ -2,8 +2,10 @@ import { keepMsMax, resultsLevel } from '../../commands/index.ts';
 import { outOfRange, wrongType } from '../../errors.ts';
 import { bindContext, outsideCallers, report, rethrow } from '../../platform/index.ts';
 import { cancelledError, checkKeys, checkSignal, checkWhole, type SignalOptions } from '../arguments.ts';
-import { checkTimeout, type LockHandle } from '../locks/index.ts';
-import { Flight, type FlightContext, type SingleFlightResult } from './flight.ts';
+import { checkHoldMs, checkMaxHold, checkTimeout, type LockHandle, OwnerScope } from '../locks/index.ts';
+import type { Call, SingleFlightResult } from './caller.ts';
+import { Flight, type FlightContext } from './flight.ts';
+import { SelfWaits } from './self-waits.ts';
 
 /** Options of `singleFlight`. Neither `timeout` nor `signal` ends a call whose own `work` has begun. */
 export interface SingleFlightOptions extends SignalOptions {
@@ -17,13 +19,24 @@ export interface SingleFlightOptions extends SignalOptions {
    * caller. Default: no limit.
    */
   readonly timeout?: number | undefined;
+  /**
+   * The longest time that the `work` of this call holds the key, in milliseconds, as for a lock: at least 1,000, and at
+   * least a fifth of `sessionTtl`. Then the `signal` of its handle aborts, its result is not published, and the next caller
+   * runs. Default: no limit.
+   */
+  readonly maxHold?: number | undefined;
+  /**
+   * Whether this call rejects with the error of another caller of the same node or client, if that one's work fails or
+   * loses its lock while this call waits. Default: false; it goes on waiting, and may run its own work.
+   */
+  readonly shareErrors?: boolean | undefined;
 }
 
 /** The components that the flights of a node or client use. */
 export interface FlightsDeps extends Omit<FlightContext, 'reachLevel' | 'notKept'> {
   /** The feature level that the cluster is known to have. */
   readonly level: () => number;
-  readonly needLevel: (level: number) => Promise<void>;
+  readonly needLevel: (level: number, signal: AbortSignal) => Promise<void>;
 }
 
 /** The shortest time between two warnings that the quota is used up, in milliseconds. */
@@ -34,12 +47,20 @@ export class Flights {
   readonly #deps: FlightsDeps;
   readonly #context: FlightContext;
   readonly #byKey = new Map<string, Flight>();
-  #raising: Promise<void> | undefined;
+  readonly #selfWaits: SelfWaits;
+  /** The open request for the feature level. It is withdrawn when the last flight ends. */
+  #raising: { readonly reached: Promise<void>; readonly withdrawal: AbortController } | undefined;
   #warnedAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: FlightsDeps) {
     this.#deps = deps;
-    this.#context = { ...deps, reachLevel: () => this.#reachLevel(), notKept: (key) => this.#warn(key) };
+    this.#context = {
+      ...deps,
+      scope: new OwnerScope(),
+      reachLevel: () => this.#reachLevel(),
+      notKept: (key) => this.#warn(key),
+    };
+    this.#selfWaits = new SelfWaits(deps.logger);
   }
 
   /** See `HoldfastProvider.singleFlight`. The caller has checked the key. */
@@ -49,31 +70,42 @@ export class Flights {
     options: SingleFlightOptions = {},
   ): Promise<SingleFlightResult<T>> {
     if (typeof work !== 'function') throw wrongType('singleFlight(key, work): work must be a function');
-    checkKeys(options, ['keepFor', 'timeout', 'signal'], 'singleFlight');
-    const [timeoutMs, signal] = [checkTimeout(options.timeout), checkSignal(options.signal)];
-    const keepMs = checkWhole(options.keepFor ?? 0, 'keepFor');
-    if (keepMs > keepMsMax) throw outOfRange(`keepFor must be at most ${keepMsMax} milliseconds, not ${keepMs}`);
+    const checked = checkOptions(options, this.#deps.pool.ttlMs);
+    const { signal } = checked;
     if (signal?.aborted === true) throw cancelledError({ signal, what: 'singleFlight', outcome: 'not-applied' });
-    const call = { work: bindContext(work), keepMs, timeoutMs, signal };
-    // A flight serves several callers, so it must not have the owner of the first.
-    const result = await outsideCallers(() => this.#flightOf(key).join(call)).catch(rethrow);
+    const inContext = bindContext(<R>(run: () => R): R => run());
+    const call: Call = { ...checked, inContext, work: (handle) => inContext(() => this.#selfWaits.run(handle, work)) };
+    const endCall = this.#selfWaits.begin(key);
+    // A flight outlives its first caller, so it must not keep the context of that one.
+    const ending = await outsideCallers(() => this.#flightOf(key).join(call));
+    endCall();
+    if ('error' in ending) return rethrow(ending.error);
     // Only the callers of a key know the type of its results.
-    return result as SingleFlightResult<T>;
+    return ending as SingleFlightResult<T>;
   }
 
   #flightOf(key: string): Flight {
-    const flight = this.#byKey.get(key) ?? new Flight(key, this.#context, () => this.#byKey.delete(key));
+    const flight = this.#byKey.get(key) ?? new Flight(key, this.#context, () => this.#onEnded(key));
     this.#byKey.set(key, flight);
     return flight;
+  }
+
+  #onEnded(key: string): void {
+    this.#byKey.delete(key);
+    if (this.#byKey.size === 0) this.#raising?.withdrawal.abort();
   }
 
   /** A node accepts one such request at a time from a client. */
   async #reachLevel(): Promise<void> {
     if (this.#deps.level() >= resultsLevel) return;
-    this.#raising ??= this.#deps.needLevel(resultsLevel).finally(() => {
-      this.#raising = undefined;
-    });
-    await this.#raising;
+    if (this.#raising === undefined) {
+      const withdrawal = new AbortController();
+      const reached = this.#deps.needLevel(resultsLevel, withdrawal.signal).finally(() => {
+        this.#raising = undefined;
+      });
+      this.#raising = { reached, withdrawal };
+    }
+    await this.#raising.reached;
   }
 
   #warn(key: string): void {
@@ -83,4 +115,16 @@ export class Flights {
     const text = 'a result of singleFlight is not kept, because the cluster has too many: shorten keepFor';
     report(logger, { logLevel: 'warn', text, about: { lock: key } });
   }
+}
+
+function checkOptions(options: SingleFlightOptions, ttlMs: number): Omit<Call, 'work' | 'inContext'> {
+  checkKeys(options, ['keepFor', 'timeout', 'signal', 'maxHold', 'shareErrors'], 'singleFlight');
+  const { maxHold, shareErrors: sharesErrors = false } = options;
+  const [timeoutMs, signal] = [checkTimeout(options.timeout), checkSignal(options.signal)];
+  const keepMs = checkWhole(options.keepFor ?? 0, 'keepFor');
+  if (keepMs > keepMsMax) throw outOfRange(`keepFor must be at most ${keepMsMax} milliseconds, not ${keepMs}`);
+  const holdMsMax = maxHold === undefined ? undefined : checkMaxHold(maxHold);
+  if (holdMsMax !== undefined) checkHoldMs(holdMsMax, ttlMs);
+  if (typeof sharesErrors !== 'boolean') throw wrongType('shareErrors must be a boolean');
+  return { keepMs, holdMsMax, sharesErrors, timeoutMs, signal };
 }

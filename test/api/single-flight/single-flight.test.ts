@@ -1,4 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { HoldfastProvider, LockHandle, SingleFlightOptions } from '../../../src/index.ts';
 import type { TestCluster } from '../../../src/testing/public.ts';
 import { codeOf, startForTest as start } from '../../testing/start.ts';
@@ -20,7 +22,7 @@ async function running(cluster: TestCluster, provider: HoldfastProvider, options
     });
   const outcome = outcomeOf(provider.singleFlight('k', work, options));
   await cluster.until(() => handle !== undefined);
-  return { outcome, finish };
+  return { outcome, finish, signal: handle?.signal };
 }
 
 describe('singleFlight', () => {
@@ -220,6 +222,140 @@ describe('singleFlight', () => {
   });
 });
 
+describe('maxHold', () => {
+  it.each(['a', 'b'])(
+    'frees the key of hung work for a waiter at node %s, after its signal has aborted',
+    async (id) => {
+      const cluster = await start(quick);
+      const { outcome, finish, signal } = await running(cluster, cluster.node('a'), { maxHold: 1_000 });
+      const waiter = cluster.node(id).singleFlight('k', () => signal?.reason.reason);
+
+      expect(await cluster.settle(waiter, 1_100)).toEqual({ ran: true, value: 'overdue' });
+      finish('late');
+      expect(await cluster.settle(outcome)).toMatchObject({ code: 'LOCK_LOST', reason: 'overdue', outcome: 'unknown' });
+    },
+  );
+
+  it.each([
+    [1_000, undefined],
+    [undefined, 1_000],
+  ])('is that of the runner, although a caller with %s has made the request', async (first, second) => {
+    const cluster = await start(quick);
+    const holder = await cluster.settle(cluster.node('b').acquireLock('k'));
+    const gone = outcomeOf(cluster.node('a').singleFlight('k', () => 1, { maxHold: first, timeout: 50 }));
+    const started = running(cluster, cluster.node('a'), { maxHold: second });
+    await gone;
+    void holder.release();
+    const { signal } = await started;
+    await cluster.advance(1_100);
+
+    expect(signal?.aborted).toBe(second !== undefined);
+  });
+});
+
+describe('shareErrors', () => {
+  const shares = { shareErrors: true };
+
+  it('gives the error to waiters of the same process that ask for it, and to no other or later caller', async () => {
+    const cluster = await start(quick);
+    const [a, b] = [cluster.node('a'), cluster.node('b')];
+    const { outcome, finish } = await running(cluster, a);
+    const sharing = outcomeOf(a.singleFlight('k', () => 'sharing', shares));
+    const others = [a.singleFlight('k', () => 'other'), b.singleFlight('k', () => 'other', shares)];
+    await cluster.advance(50);
+    const error = new Error('failed');
+    finish(Promise.reject(error));
+    await cluster.advance(0);
+    others.push(a.singleFlight('k', () => 'other', shares));
+
+    expect(await cluster.settle(outcome)).toBe(error);
+    expect(await cluster.settle(sharing)).toBe(error);
+    expect(await cluster.settle(Promise.all(others))).toMatchObject(others.map(() => ({ value: 'other' })));
+  });
+
+  it('gives them the loss of hung work', async () => {
+    const cluster = await start(quick);
+    await running(cluster, cluster.node('a'), { maxHold: 1_000 });
+    const sharing = outcomeOf(cluster.node('a').singleFlight('k', () => 'sharing', shares));
+
+    expect(await cluster.settle(sharing, 1_100)).toMatchObject({ code: 'LOCK_LOST', reason: 'overdue' });
+  });
+
+  it('runs work with too large a result once in each process', async () => {
+    const cluster = await start(quick);
+    const work = vi.fn(() => 'x'.repeat(5_000));
+    const callers = cluster.nodeIds.flatMap((id) => Array.from({ length: 10 }, () => cluster.node(id)));
+    const errors = await cluster.settle(
+      Promise.all(callers.map((node) => outcomeOf(node.singleFlight('k', work, shares)))),
+    );
+
+    expect(errors).toMatchObject(callers.map(() => ({ code: 'LIMIT_EXCEEDED', outcome: 'unknown' })));
+    expect(work).toHaveBeenCalledTimes(3);
+  });
+});
+
+describe('a flight that waits for itself', () => {
+  async function warningsOf(run: (node: HoldfastProvider) => Promise<unknown>): Promise<readonly unknown[]> {
+    const warnings: unknown[] = [];
+    const ignore = (): void => undefined;
+    const warn = (about: object, text: string): void => void (text.includes('for itself') && warnings.push(about));
+    const cluster = await start({ nodes: 1, logger: { debug: ignore, info: ignore, error: ignore, warn } });
+    await cluster.settle(run(cluster.node('a')));
+    return warnings;
+  }
+
+  it('causes a warning, and completes if its work does not await the call', async () => {
+    const warnings = await warningsOf(async (node) => {
+      let inner: Promise<unknown> | undefined;
+      await node.singleFlight('k', () => {
+        inner = node.singleFlight('k', () => 'inner');
+        return 'outer';
+      });
+      expect(await inner).toEqual({ ran: false, value: 'outer' });
+    });
+
+    expect(warnings).toMatchObject([{ lock: 'k', waitsFor: 'k' }]);
+  });
+
+  it('causes a warning if it waits through another flight', async () => {
+    const warnings = await warningsOf((node) => {
+      const waitFor = (key: string) => async () => {
+        await node.inspect(key);
+        return codeOf(node.singleFlight(key, () => 0, { timeout: 100 }));
+      };
+      return Promise.all([node.singleFlight('x', waitFor('y')), node.singleFlight('y', waitFor('x'))]);
+    });
+
+    expect(warnings).toHaveLength(1);
+  });
+
+  it('is not suspected in nested flights of other keys, or in a call that ended work has left behind', async () => {
+    const warnings = await warningsOf(async (node) => {
+      let later: Promise<unknown> | undefined;
+      const first: Promise<unknown> = node.singleFlight('k', () => {
+        later = first.then(() => node.singleFlight('k', () => 2));
+        return node.singleFlight('other', () => 1);
+      });
+      await first.then(() => later);
+    });
+
+    expect(warnings).toEqual([]);
+  });
+});
+
+it('the acquire of a flight is traced in the context of its first caller', async () => {
+  const cluster = await start({ nodes: 1 });
+  const trace = new AsyncLocalStorage<string>();
+  const parents: unknown[] = [];
+  const listener = (): void => void parents.push(trace.getStore());
+  subscribe('tracing:holdfast:acquire:start', listener);
+  onTestFinished(() => void unsubscribe('tracing:holdfast:acquire:start', listener));
+
+  await cluster.settle(trace.run('request', () => cluster.node('a').singleFlight('k', () => 1)));
+
+  expect(parents).toEqual(['request']);
+});
+
 describe('bad input', () => {
   const cycle: Record<string, unknown> = {};
   cycle['self'] = cycle;
@@ -251,9 +387,24 @@ describe('bad input', () => {
 
     expect(() => node.singleFlight('', work)).toThrow(/invalid name/);
     await expect(node.singleFlight('k', 1 as never)).rejects.toThrow(TypeError);
-    for (const options of [null, { ttl: 1 }, { keepFor: '1' }, { timeout: '1' }, { signal: 1 }])
+    for (const options of [
+      null,
+      { ttl: 1 },
+      { keepFor: '1' },
+      { timeout: '1' },
+      { signal: 1 },
+      { maxHold: '1' },
+      { shareErrors: 1 },
+    ])
       await expect(node.singleFlight('k', work, options as never)).rejects.toThrow(TypeError);
-    for (const options of [{ keepFor: -1 }, { keepFor: 0.5 }, { keepFor: 86_400_001 }, { timeout: -1 }])
+    for (const options of [
+      { keepFor: -1 },
+      { keepFor: 0.5 },
+      { keepFor: 86_400_001 },
+      { timeout: -1 },
+      { maxHold: 999 },
+      { maxHold: 1_999 },
+    ])
       await expect(node.singleFlight('k', work, options)).rejects.toThrow(RangeError);
     expect(await codeOf(node.singleFlight('k', work, { signal: AbortSignal.abort() }))).toBe('CANCELLED');
     const calls = [1, 2].map(() => codeOf(node.singleFlight('s', work)));
