@@ -133,8 +133,8 @@ export class LocalQueue implements TurnQueue {
   #grant(hold: HoldView): void {
     // First, because it can run listeners, and one of them can cancel a waiter.
     const { isHeld } = hold;
-    if (this.#passed === hold) this.#passed = undefined;
     const [next] = this.#waiters;
+    if (this.#passed === hold) this.#passed = undefined;
     if (next === undefined || !isHeld) return hold.release(() => undefined);
     this.#waiters.delete(next);
     next.settle({ kind: 'granted', hold, others: [] });

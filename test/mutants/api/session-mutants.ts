@@ -76,8 +76,8 @@ export const sessionMutants: readonly Mutant[] = [
     id: 'parked-grant-kept',
     guard: 'a grant that could not be claimed yet is released when it is given up',
     in: 'GrantRequest',
-    find: "      if (stage.kind === 'granted') this.putBack(stage.session);\n",
-    plant: '',
+    find: "this.#giveBack(stage.session, { kind: 'given-up', why, outcome: 'applied' }, this.#withdrawMs);",
+    plant: "this.#settle({ kind: 'given-up', why, outcome: 'applied' });",
     killer: pool,
   },
   {

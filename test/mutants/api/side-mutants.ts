@@ -66,7 +66,7 @@ export const sideMutants: readonly Mutant[] = [
     id: 'side-web-lost',
     guard: 'a web lock that is lost rejects at once',
     in: 'holding',
-    find: "handle.on('lost', (error) => reject(stolen(error)));",
+    find: "handle.on('lost', (error) => reject(stolen(afterEffect(error))));",
     plant: '',
     killer: facades,
   },

@@ -185,8 +185,8 @@ const composites: readonly Mutant[] = [
     id: 'parts-kept',
     guard: 'a composite that is granted too late is released completely',
     in: 'Acquisition',
-    find: 'for (const { grant, terms } of this.#reentries) {',
-    plant: 'for (const { grant, terms } of this.#reentries.slice(0, 1)) {',
+    find: 'for (const { grant } of this.#reentries) grant.putBack',
+    plant: 'for (const { grant } of this.#reentries.slice(0, 1)) grant.putBack',
     killer: { tests: ['test/api/locks/composite.test.ts'] },
   },
   {

@@ -216,8 +216,8 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'late-grant-kept',
     guard: 'a grant that came too late is released again (S89)',
     in: 'GrantRequest',
-    find: "      if (answer.kind === 'granted') this.putBack(session);\n",
-    plant: '',
+    find: "this.#giveBack(session, this.#givenUp(why, 'applied', true), leftMs)",
+    plant: "this.#settle(this.#givenUp(why, 'applied', leftMs >= 0))",
     killer: { ...sessions, seeds: 100 },
   },
   {
