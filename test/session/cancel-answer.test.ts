@@ -39,3 +39,18 @@ it.each([
   expect(asked.summary).toBe('given-up:timeout:not-applied');
   expect(asked.outcome?.kind === 'given-up' && asked.outcome.isUnanswered).toBe(isUnanswered);
 });
+
+it('a caller whose grant has crossed its cancel is told only when the lock is free again', () => {
+  const { clock, cluster, process } = simulatedProcesses();
+  const waiter = process();
+  waiter.acquire('warm');
+  clock.pass(10);
+  const asked = waiter.acquire('x');
+  clock.pass(1);
+
+  asked.acquisition.giveUp({ kind: 'timeout' });
+  for (let ms = 0; ms < 10 && asked.outcome === undefined; ms += 1) clock.pass(1);
+
+  expect(asked.summary).toBe('given-up:timeout:applied');
+  expect(cluster.table.views.inspect('x')).toBeUndefined();
+});

@@ -254,6 +254,8 @@ describe('the replies of a thread', () => {
     time.advance(0);
 
     boundary.unblock();
+    // The caller waits this long for the answer to the release.
+    boundary.time.advance(10);
 
     expect(outcomes.map(({ kind }) => kind)).toEqual(['granted', 'given-up']);
     expect(inner.submitted.at(-1)).toMatchObject({ kind: 'release', name: 'y' });
