@@ -35,6 +35,10 @@ export const diskLow = (nodeId: string): Failure => ({
   text: `the disk of node ${nodeId} is almost full: free space on it; nothing new is locked through this node until then`,
 });
 
+/** Whether an error stands for `diskLow`. Nodes of all releases send only its code and text. */
+export const isDiskLow = ({ code, message }: { readonly code: string; readonly message: string }): boolean =>
+  code === 'LIMIT_EXCEEDED' && /^the disk of node .* is almost full/.test(message);
+
 /** What to do about a fleet that cannot get its majority back. */
 export const lostFleetRemedy: string =
   'If most voters have lost their disks for good, first make sure that their processes have ended and are not only cut ' +

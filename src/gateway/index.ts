@@ -41,6 +41,7 @@ export {
   type Failure,
   type FailureCode,
   failureCodes,
+  isDiskLow,
   lostFleetRemedy,
   openFailures,
   withdrawnQuery,

@@ -1,5 +1,6 @@
 import type { HoldName } from '../../commands/index.ts';
 import { LockError } from '../../errors.ts';
+import { isDiskLow } from '../../gateway/index.ts';
 import { backoffMs, type Clock, type Timer } from '../../platform/index.ts';
 import type { AcquireOutcome, AcquireRequest, Hold, PendingCall, SessionPool } from '../../session/index.ts';
 
@@ -41,6 +42,9 @@ export interface CampaignDeps {
   readonly pool: Pick<SessionPool, 'acquire' | 'whenStopped' | 'whenRetiring'>;
   readonly clock: Clock;
 }
+
+/** Whether a run goes on after this error of a request. A full disk is no reason for a single call to try again, but it passes. */
+export const mayPass = (error: unknown): boolean => error instanceof LockError && (error.retryable || isDiskLow(error));
 
 /** Maximum of the growing delay, unless `retryDelayMs` itself is longer. */
 const retryDelayMsMax = 30_000;
@@ -121,8 +125,7 @@ export class CampaignLoop {
     if (outcome.kind === 'granted') return this.#lead(outcome.hold);
     if (this.#isStopped || outcome.kind !== 'failed') return this.#end();
     const { error } = outcome;
-    const mayTryAgain = error instanceof LockError && error.retryable;
-    if (!mayTryAgain || !this.#plan.again) return this.#end({ error });
+    if (!mayPass(error) || !this.#plan.again) return this.#end({ error });
     this.#failed(error);
   }
 

@@ -130,6 +130,7 @@ export class Election {
    * @throws At once: a TypeError or RangeError for wrong options.
    * @throws Rejects with an error that `onError` throws.
    * @throws Rejects with a {@link LockError} of a campaign that is not retryable, such as {@link ShuttingDownError}.
+   * A refusal because of a full disk is tried again.
    * @throws Rejects, with `again: false`, with any error of the campaign or of `lead`, or with {@link LockLostError}.
    */
   run(options: RunOptions): Promise<void> {

@@ -16,9 +16,12 @@ const permitsBase = 1_000_000;
 
 /** What a worker holds. The limit depends on the count, so the cluster refuses a worker with another one. */
 export function membershipOf(name: string, count: number): Part {
-  const permits = permitsBase + count;
-  return { name, mode: 'S', permits, limit: permits * workersMax };
+  const place = permitsBase + count;
+  return { name, mode: 'S', permits: place - 1, limit: place * workersMax };
 }
+
+/** A worker of release 0.3.0 holds one permit more than later ones. The semaphore has as many places for either. */
+export const isLegacy = (permits: number, count: number): boolean => permits === permitsBase + count;
 
 /** The count of the partitions whose semaphore has this limit. Undefined for another semaphore. */
 export function countAt(limit: number): number | undefined {
@@ -37,6 +40,12 @@ export interface Claims {
 
 /** The metadata of a worker that gives up all its partitions. No claims are encoded with a blank. */
 export const leaving = 'is leaving';
+
+/** The metadata of a newcomer that calls the roll. Read as claims, it has none. */
+export const calling = '-';
+
+/** The claims of an admitted worker that has none. A worker with empty metadata is a newcomer. */
+export const noClaims = '.';
 
 /** Each character has four partitions as digits in base 3, so 4,096 fit into the metadata. */
 const digitValues = [1, 3, 9, 27] as const;

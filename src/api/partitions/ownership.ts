@@ -27,11 +27,11 @@ export interface OwnershipContext extends Pick<LockContext, 'pool' | 'logger'> {
   readonly working: Map<string, Promise<unknown>>;
 }
 
-/** An error after so many milliseconds of work does not lengthen the back-off. */
-const soundMs = 30_000;
+/** How often a partition that is in doubt is checked before `own` begins, in milliseconds. */
+const doubtCheckMs = 100;
 
-/** Receives the end of an ownership, with the error if the next one should wait for a back-off. */
-type Ended = (failure?: { readonly error: unknown }) => void;
+/** Receives the end of an ownership, and whether `own` has failed. */
+type Ended = (hasFailed: boolean) => void;
 
 /** One grant of the lock of a partition: runs `own`, tells it when to end, and limits how long that may take. */
 export class Ownership {
@@ -42,6 +42,10 @@ export class Ownership {
   readonly #loss = new BoundAbortController();
   #state: 'waiting' | 'working' | 'over' = 'waiting';
   #limit: Timer | undefined;
+  /** Whether a grace period of `close` has begun, which limits the time for `own` by itself. */
+  #isClosing = false;
+  readonly #forgetClosing: () => void;
+  #onContended: (() => void) | undefined;
   /** Lets the next ownership of this process begin, although `own` has not ended. */
   #abandon: (() => void) | undefined;
 
@@ -49,6 +53,7 @@ export class Ownership {
     this.#hold = hold;
     this.#context = context;
     this.#ended = ended;
+    this.#forgetClosing = context.pool.whenRetiring(() => this.#beginGracePeriod());
   }
 
   /** Whether `own` runs, and the partition is not known to be lost. */
@@ -60,7 +65,6 @@ export class Ownership {
   run(index: number, own: Own): void {
     const hold = this.#hold;
     const { working, clock } = this.#context;
-    const startedAt = clock.now();
     const { name, token: fencingToken } = hold;
     const { signal } = this.#loss;
     const isHeld = (): boolean => !signal.aborted && hold.isHeld;
@@ -73,10 +77,17 @@ export class Ownership {
         return isHeld();
       },
     };
-    hold.listen({ jeopardy: () => undefined, recovered: () => undefined, lost: (error) => this.#lose(error) });
+    hold.listen({
+      jeopardy: () => undefined,
+      recovered: () => undefined,
+      contended: () => this.#onContended?.(),
+      lost: (error) => this.#lose(error),
+    });
     const work = async (): Promise<void> => {
-      const isLost = !hold.isHeld && hold.loss !== undefined;
-      if (isLost || this.#state === 'over') return;
+      // A partition in doubt may have another owner already.
+      while (!hold.isHeld && !hold.isGone && this.#state === 'waiting')
+        await new Promise<void>((resolve) => clock.after(doubtCheckMs, resolve));
+      if (hold.isGone || this.#state === 'over') return;
       this.#state = 'working';
       const abandoned = new Promise<void>((resolve) => {
         this.#abandon = resolve;
@@ -87,21 +98,37 @@ export class Ownership {
       .then(work)
       .then(
         () => this.#end(),
-        (error: unknown) => this.#failed(error, clock.now() - startedAt),
+        (error: unknown) => this.#failed(error),
       )
       .then(() => void (working.get(name) === done && working.delete(name)));
     working.set(name, done);
   }
 
-  /** Tells `own` to end. `isLimited`: it has one session TTL for that, from the first such call. */
-  stop(reason: unknown, isLimited: boolean): void {
+  /** Calls `listener` when a request waits for the lock, also if it waits already. Undefined ends that. */
+  whenContended(listener: (() => void) | undefined): void {
+    const wasWatching = this.#onContended !== undefined;
+    this.#onContended = listener;
+    if (listener === undefined) this.#hold.unwatch();
+    else if (!wasWatching) this.#hold.watch();
+  }
+
+  /** Tells `own` to end. It has one session TTL for that, or the grace period of `close` while the lock is held. */
+  stop(reason: unknown): void {
     if (this.#state === 'over') return;
     if (this.#state === 'waiting') return this.#end();
     const { clock, pool } = this.#context;
+    const isLimited = !this.#isClosing || this.#hold.isGone;
     if (isLimited) this.#limit ??= clock.after(pool.ttlMs, () => this.#overdue());
     if (this.#stop.signal.aborted) return;
     if (this.#hold.loss !== undefined) this.#loss.abort(this.#hold.loss);
     this.#stop.abort(this.#hold.loss ?? reason);
+  }
+
+  #beginGracePeriod(): void {
+    this.#isClosing = true;
+    if (this.#hold.isGone) return;
+    this.#limit?.cancel();
+    this.#limit = undefined;
   }
 
   /** An error of an overdue `own` is still logged. */
@@ -110,20 +137,20 @@ export class Ownership {
       await own(partition, this.#stop.signal);
     } catch (error) {
       if (this.#state !== 'over') throw error;
-      this.#failed(error, 0);
+      this.#failed(error);
     }
   }
 
-  #failed(err: unknown, workedMs: number): void {
+  #failed(err: unknown): void {
     if (isAbortOf(this.#stop.signal, err)) return this.#end();
     const about = { lock: this.#hold.name };
     report(this.#context.logger, { logLevel: 'error', text: 'the work on a partition has failed', err, about });
-    this.#end(workedMs < soundMs ? { error: err } : undefined);
+    this.#end(true);
   }
 
   #lose(error: LockLostError): void {
     this.#loss.abort(error);
-    this.stop(error, true);
+    this.stop(error);
   }
 
   /** The loss is reported before the lock is released. */
@@ -141,13 +168,14 @@ export class Ownership {
     this.#abandon?.();
   }
 
-  #end(failure?: { readonly error: unknown }): void {
+  #end(hasFailed = false): void {
     if (this.#state === 'over') return;
     const hasWorked = this.#state === 'working';
     this.#state = 'over';
     this.#limit?.cancel();
+    this.#forgetClosing();
     // Whatever `own` has left running must not go on without the lock.
     if (hasWorked) this.#stop.abort(undefined);
-    this.#ended(failure);
+    this.#ended(hasFailed);
   }
 }

@@ -1,14 +1,16 @@
 import { createHash } from 'node:crypto';
 import { listMax } from '../../commands/index.ts';
-import { KindMismatchError, LockError, outOfRange, SemaphoreLimitError, wrongType } from '../../errors.ts';
+import { KindMismatchError, type LockError, outOfRange, SemaphoreLimitError, wrongType } from '../../errors.ts';
 import { bindContext, outsideCallers, rethrow, whenAborted } from '../../platform/index.ts';
 import { errorForAnswer } from '../../session/index.ts';
 import { checkKeys, checkName, checkSignal, checkWhole, type SignalOptions, signalIn } from '../arguments.ts';
-import { CampaignLoop } from '../election/index.ts';
+import { CampaignLoop, mayPass } from '../election/index.ts';
 import type { ListOptions, LockList } from '../queries/index.ts';
 import { countAt, countMax, lockPrefixOf, membershipOf } from './claims.ts';
 import type { Own, Partition } from './ownership.ts';
-import { retryDelayMs, Worker, type WorkerContext } from './worker.ts';
+import { Retries, retryDelayMs } from './retries.ts';
+import { reportRefusal } from './slot.ts';
+import { Worker, type WorkerContext } from './worker.ts';
 
 /** Options of `Partitions.run`. */
 export interface PartitionsRunOptions {
@@ -16,7 +18,8 @@ export interface PartitionsRunOptions {
    * Called for each partition that this worker gets, and should work until `stop` aborts. The partition is released when
    * the returned promise settles, so the function must await everything that it starts. If that takes longer than one
    * session TTL after `stop`, the ownership is lost. If it settles before `stop`, it is called again under a new token:
-   * after a second at the earliest, and after errors, which are logged, with a back-off of up to 30 seconds.
+   * after a second at the earliest, and after errors, which are logged, with a back-off of up to 30 seconds. If it keeps
+   * failing, other workers try the partition. `stop` can abort during any `await`, so check `stop.aborted` before you wait for it.
    */
   readonly own: (partition: Partition, stop: AbortSignal) => Promise<unknown> | unknown;
   /** Ends the run: `stop` aborts for all partitions, and other workers take them over. */
@@ -80,7 +83,8 @@ export class Partitions {
    * @throws At once: a TypeError for wrong options.
    * @throws Rejects with {@link SemaphoreLimitError} if workers with another count run, and with
    * {@link KindMismatchError} if the name is in use as another kind of lock.
-   * @throws Rejects with any other {@link LockError} that is not retryable, such as {@link ShuttingDownError}.
+   * @throws Rejects with any other {@link LockError} that is not retryable, such as {@link ShuttingDownError}. A
+   * refusal because of a full disk is tried again.
    */
   run(options: PartitionsRunOptions): Promise<void> {
     checkKeys(options, ['own', 'signal'], 'run');
@@ -138,16 +142,20 @@ export class Partitions {
     const context = this.#context;
     const parts = [membershipOf(name, count)];
     const request = { kind: 'acquire-all', parts, waits: true, owner: undefined, reenters: false } as const;
-    let isClosing = false;
+    const task = { count, own, retries: new Retries() };
     let worker: Worker | undefined;
     return new Promise((resolve, reject) => {
       const loop = new CampaignLoop({ request, again: true, retryDelayMs }, context, {
         leads: (membership, ended) => {
-          worker = new Worker(membership, { count, own, isClosing: () => isClosing }, context, ended);
+          worker = new Worker(membership, task, context, ended);
           worker.begin();
         },
         stops: () => worker?.leave(signal?.reason),
-        failed: (error) => (error instanceof LockError && error.retryable ? undefined : { error }),
+        failed: (error) => {
+          if (!mayPass(error)) return { error };
+          reportRefusal(context, name, error);
+          return undefined;
+        },
         over: (failure) => {
           for (const each of forget) each?.();
           if (failure === undefined) resolve();
@@ -156,9 +164,6 @@ export class Partitions {
       });
       const forget = [
         context.pool.metrics.addWorker({ owned: () => worker?.owned ?? 0, unowned: () => worker?.unowned ?? 0 }),
-        context.pool.whenRetiring(() => {
-          isClosing = true;
-        }),
         signal && whenAborted(signal, () => loop.stop()),
       ];
       loop.begin();

@@ -1,11 +1,15 @@
-import { CancelledError, EventsLostError, FencedError, LockError, TimeoutError } from '../../errors.ts';
-import { whenAborted } from '../../platform/index.ts';
+import { EventsLostError, FencedError, TimeoutError } from '../../errors.ts';
+import { type Timer, whenAborted } from '../../platform/index.ts';
 import type { Hold } from '../../session/index.ts';
-import { CampaignLoop } from '../election/index.ts';
+import { mayPass } from '../election/index.ts';
 import type { ClusterEvents, EventOptions, LockInspection, QueryOptions } from '../queries/index.ts';
-import { claimsIn, claimsText, leaving, lockPrefixOf } from './claims.ts';
-import { type Own, Ownership, type OwnershipContext } from './ownership.ts';
-import { planOf } from './plan.ts';
+import { calling, claimsText, leaving, noClaims } from './claims.ts';
+import { type Member, membersIn } from './members.ts';
+import { Outlook } from './outlook.ts';
+import type { OwnershipContext } from './ownership.ts';
+import { RollCall } from './roll-call.ts';
+import { Share } from './share.ts';
+import type { WorkerTask } from './slot.ts';
 
 /** The components that a worker uses. */
 export interface WorkerContext extends OwnershipContext {
@@ -13,68 +17,58 @@ export interface WorkerContext extends OwnershipContext {
   readonly events: (options: EventOptions) => ClusterEvents;
 }
 
-/** What all workers of one run have in common. */
-export interface WorkerTask {
-  readonly count: number;
-  readonly own: Own;
-  /** Whether a grace period of `close` has begun, which limits the time for `own` by itself. */
-  readonly isClosing: () => boolean;
-}
-
-/** A partition that the worker claims, or is giving up. */
-interface Slot {
-  /** Asks for the lock, again after each ownership. Undefined until the claim is confirmed. */
-  loop: CampaignLoop | undefined;
-  /** From a grant until the release. */
-  ownership: Ownership | undefined;
-  /** Why it is given up. */
-  reason: unknown;
-}
-
 type Failure = { readonly error: unknown } | undefined;
-
-/** The first pause between two ownerships or memberships, in milliseconds. It doubles with each consecutive failure. */
-export const retryDelayMs = 1_000;
 
 /** How long to rest after a read has failed, in milliseconds. */
 const restMs = 250;
 
+/** A roll call lasts so many TTLs at most. The session of a dead worker ends sooner, even across a change of the leader. */
+const rollCallTtls = 2;
+
 /**
- * One membership of a run. At each change of the semaphore, it computes the plan and moves its own claims towards it:
- *
- *   1. It claims a partition that the plan gives it, and asks for the lock when a later read confirms the claim.
- *   2. The owner sees that claim, ends its work, and releases the lock.
- *
- * An owner lets go only because of such a claim, so it keeps working while its successor is paused.
+ * One membership of a run. It reads the semaphore at each change, lets its `Share` follow the plan, and publishes the claims. It
+ * begins as a newcomer, which has no share and publishes no claims until its `RollCall` is over.
  */
 export class Worker {
   readonly #membership: Hold;
-  readonly #task: WorkerTask;
+  readonly #count: number;
   readonly #context: WorkerContext;
   readonly #ended: (failure: Failure) => void;
-  readonly #claimed = new Map<number, Slot>();
-  /** The slots whose loop has not ended, claimed or not. */
-  readonly #active = new Set<Slot>();
+  readonly #share: Share;
   readonly #leave = new AbortController();
+  /** `joined` until the first view. */
+  #standing: 'joined' | RollCall | 'admitted' = 'joined';
+  /** As of the latest view. */
+  #members: readonly Member[] = [];
+  #outlook: Outlook | undefined;
   #published = '';
-  #isPublishDue = false;
+  #isAnswerDue = false;
+  #isStepDue = false;
+  #nextStep: Timer | undefined;
   #failure: Failure;
 
   /** `ended` is called when the worker has left, and has released all its partitions. */
   constructor(membership: Hold, task: WorkerTask, context: WorkerContext, ended: (failure: Failure) => void) {
     this.#membership = membership;
-    this.#task = task;
+    this.#count = task.count;
     this.#context = context;
     this.#ended = ended;
+    this.#share = new Share({
+      membership,
+      task,
+      context,
+      inspect: (name) => context.inspect(name, { signal: this.#leave.signal }),
+      changed: () => this.#stepSoon(),
+      idle: (_, failure) => this.#onIdleSlot(failure),
+    });
   }
 
   get owned(): number {
-    return [...this.#active].filter(({ ownership }) => ownership?.isWorking === true).length;
+    return this.#share.owned;
   }
 
-  /** The partitions that it claims, and on which it does not work. */
   get unowned(): number {
-    return [...this.#claimed.values()].filter(({ ownership }) => ownership?.isWorking !== true).length;
+    return this.#share.unowned;
   }
 
   begin(): void {
@@ -89,9 +83,14 @@ export class Worker {
     if (this.#leave.signal.aborted) return;
     this.#failure = failure;
     this.#leave.abort();
-    if (this.#active.size === 0) this.#ended(failure);
+    this.#nextStep?.cancel();
+    if (this.#share.isIdle) this.#ended(failure);
     else this.#proclaim(leaving);
-    for (const index of [...this.#claimed.keys()]) this.#drop(index, reason);
+    this.#share.giveUp(reason);
+  }
+
+  get #rollCall(): RollCall | undefined {
+    return this.#standing instanceof RollCall ? this.#standing : undefined;
   }
 
   async #follow(): Promise<void> {
@@ -100,20 +99,24 @@ export class Worker {
       try {
         const view = await this.#context.inspect(this.#membership.name);
         if (signal.aborted) return;
-        this.#step(view);
+        this.#onView(view);
         await this.#changeAfter(view.appliedIndex);
       } catch (error) {
-        const mayPass = error instanceof LockError && (error.retryable || error instanceof EventsLostError);
-        if (!mayPass) return this.leave(error, { error });
+        if (error instanceof EventsLostError) this.#rollCall?.onEventsLost();
+        else if (!mayPass(error)) return this.leave(error, { error });
         if (!signal.aborted) await this.#rest();
       }
     }
   }
 
-  async #changeAfter(after: number): Promise<void> {
+  /** The answers to a roll call change no view, so a newcomer also reads the events before its latest view. */
+  async #changeAfter(appliedIndex: number): Promise<void> {
     const { name } = this.#membership;
+    const after = this.#rollCall?.position ?? appliedIndex;
     for await (const event of this.#context.events({ prefix: name, after, signal: this.#leave.signal })) {
-      if ('token' in event && event.name === name) return;
+      this.#rollCall?.onEvent(event);
+      if (this.#rollCall?.isComplete === true) this.#stepSoon();
+      if ('token' in event && event.name === name && event.index > appliedIndex) return;
     }
   }
 
@@ -129,83 +132,82 @@ export class Worker {
     });
   }
 
-  #step({ holders }: LockInspection): void {
-    const { count } = this.#task;
-    const workers = holders.filter(({ metadata }) => metadata !== leaving);
-    const self = workers.findIndex(({ token }) => token === this.#membership.token);
-    // Newer claims of this worker are on their way, and will cause another step.
-    if (self < 0 || (workers[self]?.metadata ?? '') !== this.#published) return;
-    const claims = workers.map(({ metadata }) => claimsIn(metadata ?? '', count));
-    const plan = planOf(claims, count);
-    for (const [index, at = self] of plan.entries()) {
-      // A listener of `stop` can end the run.
-      if (this.#leave.signal.aborted) return;
-      const slot = this.#claimed.get(index);
-      if (at === self) {
-        if (slot === undefined) this.#claimed.set(index, { loop: undefined, ownership: undefined, reason: undefined });
-        else if (slot.loop === undefined) this.#ask(index, slot);
-      } else if (slot !== undefined && (slot.ownership === undefined || claims[at]?.wants.includes(index) === true)) {
-        this.#drop(index, new CancelledError(`partition ${index} moves to another worker`));
-      }
-    }
-    this.#publishSoon();
-  }
-
-  #ask(index: number, slot: Slot): void {
+  #onView(view: LockInspection): void {
     const { name, token } = this.#membership;
-    const request = { kind: 'acquire', name: lockPrefixOf(name) + index, mode: 'X', waits: true } as const;
-    slot.loop = new CampaignLoop({ request, guard: { name, token }, again: true, retryDelayMs }, this.#context, {
-      leads: (hold, ended) => {
-        slot.ownership = new Ownership(hold, this.#context, (failure) => {
-          slot.ownership = undefined;
-          this.#publishSoon();
-          ended(failure);
-        });
-        slot.ownership.run(index, this.#task.own);
-        this.#publishSoon();
-      },
-      stops: () => slot.ownership?.stop(slot.reason, !this.#task.isClosing()),
-      failed: () => undefined,
-      over: (failure) => {
-        const wasLeaving = this.#leave.signal.aborted;
-        this.#active.delete(slot);
-        if (wasLeaving && this.#active.size === 0) this.#ended(this.#failure);
-        // A fenced request means that the membership is lost, and the run joins again.
-        if (failure !== undefined)
-          this.leave(failure.error, failure.error instanceof FencedError ? undefined : failure);
-      },
-    });
-    this.#active.add(slot);
-    slot.loop.begin();
+    const { clock, pool } = this.#context;
+    const members = membersIn(view, name, this.#count);
+    const others = members.filter((member) => member.token !== token);
+    const answered = new Set(this.#members.filter(isCalling).map((member) => member.token));
+    if (others.some((member) => isCalling(member) && !answered.has(member.token))) this.#isAnswerDue = true;
+    if (this.#standing === 'joined')
+      this.#standing = new RollCall(others, view.appliedIndex, clock.now() + rollCallTtls * pool.ttlMs);
+    this.#rollCall?.onMembers(members);
+    this.#members = members;
+    this.#outlook = undefined;
+    this.#step();
   }
 
-  #drop(index: number, reason: unknown): void {
-    const slot = this.#claimed.get(index);
-    if (slot === undefined) return;
-    this.#claimed.delete(index);
-    slot.reason = reason;
-    if (this.#active.has(slot)) slot.loop?.stop();
+  #onIdleSlot(failure: Failure): void {
+    if (this.#leave.signal.aborted && this.#share.isIdle) this.#ended(this.#failure);
+    // A fenced request means that the membership is lost, and the run joins again.
+    if (failure !== undefined) this.leave(failure.error, failure.error instanceof FencedError ? undefined : failure);
+    this.#stepSoon();
   }
 
-  /** Many grants arrive in one turn of the event loop, and need only one request. */
-  #publishSoon(): void {
-    if (this.#isPublishDue) return;
-    this.#isPublishDue = true;
+  /** Many grants arrive in one turn of the event loop, and need only one step. */
+  #stepSoon(): void {
+    if (this.#isStepDue) return;
+    this.#isStepDue = true;
     this.#context.clock.soon(() => {
-      this.#isPublishDue = false;
-      if (this.#leave.signal.aborted) return;
-      const indexes = (isOwned: boolean): number[] =>
-        [...this.#claimed].flatMap(([index, { ownership }]) => ((ownership !== undefined) === isOwned ? [index] : []));
-      this.#proclaim(claimsText({ owns: indexes(true), wants: indexes(false) }));
+      this.#isStepDue = false;
+      this.#step();
     });
+  }
+
+  #step(): void {
+    if (this.#leave.signal.aborted) return;
+    const { clock } = this.#context;
+    this.#nextStep?.cancel();
+    this.#admitIfDue();
+    const dueAt = Math.min(this.#followPlan(), this.#rollCall?.endsAt ?? Number.POSITIVE_INFINITY);
+    // A listener of `stop` can end the run.
+    if (this.#leave.signal.aborted) return;
+    if (Number.isFinite(dueAt)) this.#nextStep = clock.after(Math.max(1, dueAt - clock.now()), () => this.#step());
+    const text = this.#standing === 'admitted' ? claimsText(this.#share.claims) || noClaims : calling;
+    if (text !== this.#published || this.#isAnswerDue) this.#proclaim(text);
+  }
+
+  /** If nobody has a share, as at the first start, a newcomer takes nothing from anybody. */
+  #admitIfDue(): void {
+    const rollCall = this.#rollCall;
+    if (rollCall === undefined) return;
+    const isOver = rollCall.isComplete || this.#context.clock.now() >= rollCall.endsAt;
+    const isNeedless =
+      this.#members.some(({ isLegacy }) => isLegacy) || !this.#members.some(({ isAdmitted }) => isAdmitted);
+    if (!isOver && !isNeedless) return;
+    this.#standing = 'admitted';
+    this.#outlook = undefined;
+  }
+
+  /** Returns when the next step is due. */
+  #followPlan(): number {
+    const self = this.#members.find(({ token }) => token === this.#membership.token);
+    // Newer claims of this worker are on their way, and will cause another step.
+    if (self?.metadata !== this.#published) return Number.POSITIVE_INFINITY;
+    const hasShare = (member: Member): boolean => (member === self ? this.#standing === 'admitted' : member.isAdmitted);
+    this.#outlook ??= new Outlook(this.#members.filter(hasShare), self, this.#count);
+    return this.#share.follow(this.#outlook);
   }
 
   #proclaim(value: string): void {
-    if (value === this.#published || this.#membership.isGone) return;
+    if (this.#membership.isGone) return;
     this.#published = value;
+    this.#isAnswerDue = false;
     this.#membership.proclaim({ value, limitMs: this.#context.pool.ttlMs }, (error) => {
       // After a timeout, the request goes on.
       if (error !== undefined && !(error instanceof TimeoutError)) this.leave(error);
     });
   }
 }
+
+const isCalling = ({ metadata }: Member): boolean => metadata === calling;
