@@ -16,7 +16,7 @@ export const partitioning = (pair: () => Pair): void => {
     await expect.poll(() => crew.sharesOf('other'), patiently).toEqual([7]);
 
     void crew.join('subject', subject);
-    await expect.poll(() => crew.sharesOf('other', 'subject'), patiently).toEqual([4, 3]);
+    await expect.poll(() => crew.isBalanced('other', 'subject'), patiently).toBe(true);
     const tokens = (await subject.createPartitions(name, 7).assignment()).map(({ fencingToken }) => fencingToken);
     expect(tokens).toEqual(tokens.map((_, index) => crew.latest.get(index)?.partition.fencingToken));
     await crew.leave('other');

@@ -1,4 +1,9 @@
-import type { HoldfastProvider, Partition } from '../../../src/index.ts';
+import type { Logger, Partition, Partitions } from '../../../src/index.ts';
+
+/** What a crew needs of a node or client. */
+export interface Employer {
+  createPartitions(name: string, count: number): Pick<Partitions, 'run'>;
+}
 
 /** One call of `own`. */
 export interface Stint {
@@ -10,6 +15,13 @@ export interface Stint {
 
 export const stopped = (stop: AbortSignal): Promise<void> =>
   new Promise((resolve) => (stop.aborted ? resolve() : stop.addEventListener('abort', () => resolve())));
+
+const ignore = (): void => undefined;
+
+/** For tests in which `own` fails on purpose. */
+export const logger: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };
+
+export const failing = (): Promise<never> => Promise.reject(new Error('no database'));
 
 /** Workers of one name, and all their calls of `own`. It checks at each call that the former owner is gone. */
 export class Crew {
@@ -28,11 +40,7 @@ export class Crew {
     this.#count = count;
   }
 
-  join(
-    worker: string,
-    provider: HoldfastProvider,
-    work = (stint: Stint): unknown => stopped(stint.stop),
-  ): Promise<void> {
+  join(worker: string, provider: Employer, work = (stint: Stint): unknown => stopped(stint.stop)): Promise<void> {
     const end = new AbortController();
     const own = async (partition: Partition, stop: AbortSignal): Promise<void> => {
       const stint = { worker, partition, stop, isOver: false };
@@ -62,6 +70,11 @@ export class Crew {
     for (const { worker, stop, isOver } of this.latest.values())
       if (!isOver && !stop.aborted) shares.set(worker, (shares.get(worker) ?? 0) + 1);
     return workers.map((worker) => shares.get(worker) ?? 0);
+  }
+
+  /** On how many partitions these workers work together. */
+  servedBy(...workers: readonly string[]): number {
+    return this.sharesOf(...workers).reduce((sum, share) => sum + share, 0);
   }
 
   /** Whether these workers have all partitions, in shares that differ by at most one. */

@@ -21,7 +21,7 @@ function lingering() {
   const ended = new Promise<void>((resolve) => {
     end = resolve;
   });
-  return { end, work: ({ stop }: Stint) => stopped(stop).then(() => ended) };
+  return { end, work: ({ stop }: Pick<Stint, 'stop'>) => stopped(stop).then(() => ended) };
 }
 
 describe('a planned move', () => {
@@ -115,6 +115,46 @@ describe('own', () => {
     expect(crew.violations).toEqual([]);
   });
 
+  it('pauses for two seconds at most if it works for long between its errors', async () => {
+    const { cluster, crew } = await setUp(1);
+    let fail = (): void => undefined;
+    const work = () =>
+      new Promise((_, reject) => {
+        fail = () => reject(new Error('a bad message'));
+      });
+    void crew.join('w', cluster.node('a'), work);
+
+    for (let stints = 1; stints <= 5; stints += 1) {
+      await cluster.until(() => crew.stints.length === stints, 2_100);
+      await cluster.advance(10_000);
+      fail();
+    }
+  });
+
+  it('does not begin while its partition is in doubt', async () => {
+    const { cluster, crew } = await setUp(1);
+    const { end, work } = lingering();
+    const client = cluster.client('w');
+    const wasHeld: boolean[] = [];
+    void crew.join('w', client, (stint) => {
+      wasHeld.push(stint.partition.isHeld);
+      return work(stint);
+    });
+    await cluster.until(() => crew.isBalanced('w'));
+    await cluster.settle(cluster.node('a').forceRelease('p/partition/0', { actor: 'test', reason: '' }));
+    void crew.join('second', client, ({ partition, stop }) => {
+      wasHeld.push(partition.isHeld);
+      return stopped(stop);
+    });
+    void crew.leave('w');
+    await cluster.advance(500);
+
+    cluster.jumpClock('w', 60_000);
+    end();
+    await cluster.until(() => wasHeld.length === 2, 2_000);
+    expect(wasHeld).toEqual([true, true]);
+  });
+
   it('is called again once a second if it returns at once, and such partitions are balanced too', async () => {
     const { cluster, crew } = await setUp(4);
     void crew.join('a', cluster.node('a'), () => undefined);
@@ -186,11 +226,28 @@ describe('a run', () => {
     const { cluster, crew } = await setUp(2);
     for (const worker of ['1', '2', '3']) void crew.join(worker, cluster.node('a'));
     await cluster.advance(200);
-    expect(crew.sharesOf('1', '2', '3')).toEqual([1, 1, 0]);
+    const [idle = '', stays = '', leaves = ''] = ['1', '2', '3'].sort((a, b) => crew.servedBy(a) - crew.servedBy(b));
+    expect(crew.sharesOf(idle, stays, leaves)).toEqual([0, 1, 1]);
 
-    await cluster.settle(crew.leave('1'));
-    await cluster.until(() => crew.isBalanced('2', '3'), 100);
-    expect(crew.moves).toEqual([['1', '3']]);
+    await cluster.settle(crew.leave(leaves));
+    await cluster.until(() => crew.isBalanced(idle, stays), 100);
+    expect(crew.moves).toEqual([[leaves, idle]]);
+  });
+
+  it.each(['a move', 'its abort'])('has the whole grace period, although %s began earlier', async (earlier) => {
+    const { cluster, crew } = await setUp(2);
+    const client = cluster.client('closing');
+    void crew.join('closing', client, never);
+    await cluster.until(() => crew.isBalanced('closing'));
+    void crew.join('next', cluster.node('a'));
+    if (earlier === 'its abort') crew.leave('closing').catch(() => undefined);
+    await cluster.advance(1_000);
+    expect(crew.stints.some(({ stop }) => stop.aborted)).toBe(true);
+
+    void client.close({ gracePeriod: 10_000 });
+    await cluster.advance(9_900);
+    expect(crew.stints.map(({ partition }) => partition.isHeld)).toEqual([true, true]);
+    await cluster.until(() => crew.isBalanced('next'), 200);
   });
 
   it('hands over in a grace period, which replaces the limit of one session TTL', async () => {
@@ -291,7 +348,44 @@ describe('a run', () => {
   });
 });
 
+describe('an election', () => {
+  it.each(['before', 'after'])(
+    'keeps its leader in a grace period, if its run is aborted %s that begins',
+    async (when) => {
+      const { cluster } = await setUp(1);
+      const [client, shutdown, { end, work }] = [cluster.client(), new AbortController(), lingering()];
+      const lead = (_: unknown, stop: AbortSignal) => work({ stop });
+      const run = client.createElection('e').run({ lead, signal: shutdown.signal });
+      await cluster.advance(100);
+      if (when === 'before') shutdown.abort();
+      const closed = client.close({ gracePeriod: 30_000 });
+      shutdown.abort();
+      await cluster.advance(10_000);
+
+      expect((await cluster.settle(cluster.node('a').inspect('e'))).holders).toHaveLength(1);
+      end();
+      await cluster.settle(Promise.all([run, closed]), 100);
+    },
+  );
+});
+
 describe('partitions', () => {
+  it('of many small sets are spread over all workers, also if these start one after the other', async () => {
+    const { cluster } = await setUp(2);
+    const crews = Array.from({ length: 24 }, (_, set) => new Crew(`set-${set}`, 2));
+    const workers = ['1', '2', '3', '4', '5', '6'];
+    for (const worker of workers) {
+      const client = cluster.client(worker);
+      for (const crew of crews) void crew.join(worker, client);
+      await cluster.advance(200);
+    }
+
+    const loads = workers.map((worker) => crews.reduce((sum, crew) => sum + crew.servedBy(worker), 0));
+    expect(crews.every((crew) => crew.isBalanced(...workers))).toBe(true);
+    expect(Math.min(...loads)).toBeGreaterThanOrEqual(2);
+    expect(Math.max(...loads)).toBeLessThanOrEqual(16);
+  });
+
   it('map keys to the same indexes in every release', async () => {
     const node = (await start({ nodes: 1 })).node('a');
     const keys = ['', 'abc', 'ann@example.com', 'Zoë'];

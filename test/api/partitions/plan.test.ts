@@ -1,17 +1,29 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Claims, claimsIn, claimsText, countMax, leaving } from '../../../src/api/partitions/claims.ts';
-import { planOf } from '../../../src/api/partitions/plan.ts';
+import {
+  type Claims,
+  calling,
+  claimsIn,
+  claimsText,
+  countMax,
+  isLegacy,
+  leaving,
+  membershipOf,
+  noClaims,
+} from '../../../src/api/partitions/claims.ts';
+import { type Planned, planOf } from '../../../src/api/partitions/plan.ts';
 import { validateMetadata } from '../../../src/commands/index.ts';
+import { legacyPlanOf } from './legacy-worker.ts';
 
 const none: Claims = { owns: [], wants: [] };
+const joiner = (rank: number): Planned => ({ ...none, rank, isLegacy: false });
 const indexes = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
-const sharesOf = (workers: readonly Claims[], count: number): number[][] => {
+const sharesOf = (workers: readonly Planned[], count: number): number[][] => {
   const plan = planOf(workers, count);
   return workers.map((_, at) => indexes(count).filter((index) => plan[index] === at));
 };
-const settled = (workers: readonly Claims[], count: number): Claims[] =>
-  sharesOf(workers, count).map((owns) => ({ owns, wants: [] }));
+const settled = (workers: readonly Planned[], count: number): Planned[] =>
+  sharesOf(workers, count).map((owns, at) => ({ ...joiner(workers[at]?.rank ?? 0), owns }));
 
 const anyClaims = (count: number): fc.Arbitrary<Claims> =>
   fc.array(fc.integer({ min: 0, max: 2 }), { minLength: count, maxLength: count }).map((digits) => ({
@@ -19,26 +31,35 @@ const anyClaims = (count: number): fc.Arbitrary<Claims> =>
     wants: indexes(count).filter((index) => digits[index] === 1),
   }));
 
-/** A balanced group with a history of joins (true) and leaves, and which of its workers leave and how many join next. */
+const anyWorkers = (count: number): fc.Arbitrary<Planned[]> =>
+  fc.array(
+    fc.tuple(anyClaims(count), fc.nat()).map(([claims, rank]) => ({ ...joiner(rank), ...claims })),
+    { minLength: 1, maxLength: 16 },
+  );
+
+/** A balanced group with a history of joins (true) and leaves, the same without one worker, and a worker that joins next. */
 const changes = fc
   .record({
     count: fc.integer({ min: 1, max: 70 }),
     history: fc.array(fc.oneof(fc.constant(true), fc.constant(true), fc.nat()), { size: 'medium', maxLength: 25 }),
     leaver: fc.nat(),
+    ranks: fc.array(fc.nat(), { minLength: 28, maxLength: 28 }),
   })
-  .map(({ count, history, leaver }) => {
-    let workers = settled([none, none], count);
+  .map(({ count, history, leaver, ranks }) => {
+    const joiners = ranks.map(joiner);
+    const next = (): Planned => joiners.pop() ?? joiner(0);
+    let workers = settled([next(), next()], count);
     for (const step of history) {
-      if (step === true) workers = settled([...workers, none], count);
+      if (step === true) workers = settled([...workers, next()], count);
       else if (workers.length > 2) workers = settled(workers.toSpliced(Number(step) % workers.length, 1), count);
     }
-    return { count, workers, others: workers.toSpliced(leaver % workers.length, 1) };
+    return { count, workers, newest: next(), others: workers.toSpliced(leaver % workers.length, 1) };
   });
 
 describe('the plan', () => {
   it('gives away all partitions in shares that differ by at most one, whatever is claimed', () => {
     fc.assert(
-      fc.property(fc.array(anyClaims(13), { minLength: 1, maxLength: 16 }), (workers) => {
+      fc.property(anyWorkers(13), (workers) => {
         const sizes = sharesOf(workers, 13).map(({ length }) => length);
         expect(sizes.reduce((sum, size) => sum + size)).toBe(13);
         expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
@@ -48,10 +69,10 @@ describe('the plan', () => {
 
   it('moves only the share of a worker that joins, and only that of one that leaves', () => {
     fc.assert(
-      fc.property(changes, ({ count, workers, others }) => {
-        const joined = sharesOf([...workers, none], count);
+      fc.property(changes, ({ count, workers, others, newest }) => {
+        const joined = sharesOf([...workers, newest], count);
         for (const [at, { owns }] of workers.entries()) expect(owns).toEqual(expect.arrayContaining(joined[at] ?? []));
-        expect(joined.at(-1)).toHaveLength(Math.floor(count / joined.length));
+        expect(joined.at(-1)?.length).toBeLessThanOrEqual(Math.ceil(count / joined.length));
         const left = sharesOf(others, count);
         for (const [at, { owns }] of others.entries()) expect(left[at]).toEqual(expect.arrayContaining([...owns]));
       }),
@@ -60,31 +81,83 @@ describe('the plan', () => {
 
   it('moves nothing between running workers if one joins while only some have taken over from one that has left', () => {
     fc.assert(
-      fc.property(changes, fc.array(fc.boolean(), { minLength: 30, maxLength: 30 }), ({ count, others }, isQuick) => {
-        const running = settled(others, count).map((claims, at) => (isQuick[at] ? claims : (others[at] ?? none)));
-        const plan = planOf([...running, none], count);
-        for (const [at, { owns }] of running.entries())
-          for (const index of owns) expect([at, running.length]).toContain(plan[index]);
-      }),
+      fc.property(
+        changes,
+        fc.array(fc.boolean(), { minLength: 30, maxLength: 30 }),
+        ({ count, others, newest }, isQuick) => {
+          const running = settled(others, count).map((claims, at) => (isQuick[at] ? claims : (others[at] ?? claims)));
+          const plan = planOf([...running, newest], count);
+          for (const [at, { owns }] of running.entries())
+            for (const index of owns) expect([at, running.length]).toContain(plan[index]);
+        },
+      ),
     );
   });
 
   it('stays the same while the workers claim their shares in any order', () => {
     fc.assert(
-      fc.property(changes, fc.nat(3), fc.array(fc.nat()), ({ count, others }, joins, order) => {
-        const workers = [...others, ...indexes(joins).map(() => none)];
-        const shares = sharesOf(workers, count);
-        for (const at of order.map((pick) => pick % workers.length)) {
-          const { owns } = workers[at] ?? none;
-          workers[at] = { owns, wants: shares[at]?.filter((index) => !owns.includes(index)) ?? [] };
-          expect(sharesOf(workers, count)).toEqual(shares);
-        }
+      fc.property(
+        changes,
+        fc.array(fc.nat(), { maxLength: 3 }),
+        fc.array(fc.nat()),
+        ({ count, others }, joins, order) => {
+          const workers = [...others, ...joins.map(joiner)];
+          const shares = sharesOf(workers, count);
+          for (const at of order.map((pick) => pick % workers.length)) {
+            const { owns, rank } = workers[at] ?? joiner(0);
+            workers[at] = { ...joiner(rank), owns, wants: shares[at]?.filter((index) => !owns.includes(index)) ?? [] };
+            expect(sharesOf(workers, count)).toEqual(shares);
+          }
+        },
+      ),
+    );
+  });
+
+  it('stays the same when workers stand in on partitions that others want', () => {
+    const picks = fc.array(fc.tuple(fc.nat(), fc.option(fc.nat())), { minLength: 1 });
+    fc.assert(
+      fc.property(changes, picks, ({ count, workers }, failing) => {
+        fc.pre(count > 1);
+        const standIns = new Map(failing.map(([index, at]) => [index % count, at === null ? at : at % workers.length]));
+        const troubled = workers.map((worker, at) => ({
+          ...worker,
+          owns: indexes(count).filter((index) =>
+            standIns.has(index) ? standIns.get(index) === at : worker.owns.includes(index),
+          ),
+          wants: worker.owns.filter((index) => standIns.has(index) && standIns.get(index) !== at),
+        }));
+        expect(sharesOf(troubled, count)).toEqual(workers.map(({ owns }) => owns));
+      }),
+    );
+  });
+
+  it('is that of release 0.3.0 while one of its workers takes part', () => {
+    fc.assert(
+      fc.property(anyWorkers(13), fc.nat(), (workers, old) => {
+        const mixed = workers.map((worker, at) => ({ ...worker, isLegacy: at === old % workers.length }));
+        expect(planOf(mixed, 13)).toEqual(legacyPlanOf(workers, 13));
       }),
     );
   });
 });
 
+describe('a membership', () => {
+  it.each([1, countMax])('of %i partitions differs from that of release 0.3.0, and has as many places', (count) => {
+    const { permits, limit } = membershipOf('p', count);
+
+    expect([limit, Math.floor(limit / permits)]).toEqual([(1_000_000 + count) * 1_000, 1_000]);
+    expect([isLegacy(permits, count), isLegacy(1_000_000 + count, count)]).toEqual([false, true]);
+  });
+});
+
 describe('claims', () => {
+  it('are absent from the marks of a newcomer and of a worker without partitions', () => {
+    expect([calling, noClaims].map((text) => [text, claimsIn(text, 4)])).toEqual([
+      ['-', none],
+      ['.', none],
+    ]);
+  });
+
   it('are restored from their text', () => {
     fc.assert(fc.property(anyClaims(23), (claims) => void expect(claimsIn(claimsText(claims), 23)).toEqual(claims)));
   });

@@ -3,6 +3,7 @@ import type { Mutant } from '../mutant.ts';
 const table = { tests: ['test/table/results.test.ts'] };
 const flight = { tests: ['test/api/single-flight/single-flight.test.ts'] };
 const partitions = { tests: ['test/api/partitions/partitions.test.ts'] };
+const badWorkers = { tests: ['test/api/partitions/bad-workers.test.ts'] };
 const plan = { tests: ['test/api/partitions/plan.test.ts'] };
 
 /** Bugs of single flight and partitions. */
@@ -98,16 +99,40 @@ export const sharedWorkMutants: readonly Mutant[] = [
   {
     id: 'partition-given-up-unasked',
     guard: 'an owner lets go only when its successor asks',
+    in: 'Share',
+    find: 'slot.whenContended(outlook.isWanted(index) ? () => this.#drop(slot) : undefined);',
+    plant: 'this.#drop(slot);',
+    killer: badWorkers,
+  },
+  {
+    id: 'partition-newcomer-admitted-at-once',
+    guard: 'the dead runs of a crash loop get no shares',
     in: 'Worker',
-    find: 'claims[at]?.wants.includes(index) === true',
-    plant: 'claims[at] !== undefined',
+    find: 'if (!isOver && !isNeedless) return;',
+    plant: 'void [isOver, isNeedless];',
+    killer: badWorkers,
+  },
+  {
+    id: 'partition-own-begins-in-doubt',
+    guard: 'own begins only while its partition is certainly held',
+    in: 'Ownership',
+    find: 'while (!hold.isHeld && ',
+    plant: 'while (hold.isBounded && ',
+    killer: partitions,
+  },
+  {
+    id: 'partition-limit-in-grace-period',
+    guard: 'a grace period replaces a limit that is already running',
+    in: 'Ownership',
+    find: 'this.#limit?.cancel();\n    this.#limit = undefined;',
+    plant: '',
     killer: partitions,
   },
   {
     id: 'partition-membership-ends-early',
     guard: 'a worker that leaves keeps out another count until its work has ended',
     in: 'Worker',
-    find: 'if (this.#active.size === 0) this.#ended(failure);\n    else this.#proclaim(leaving);',
+    find: 'if (this.#share.isIdle) this.#ended(failure);\n    else this.#proclaim(leaving);',
     plant: 'this.#ended(failure);',
     killer: partitions,
   },
@@ -115,8 +140,8 @@ export const sharedWorkMutants: readonly Mutant[] = [
     id: 'partition-free-ones-not-first',
     guard: 'running workers get free partitions before any are taken from owners',
     in: 'planOf',
-    find: "  deal((index) => !owned.has(index) && !wanted.has(index));\n  grant('wants', () => true);\n  deal((index) => !owned.has(index));\n",
-    plant: "  grant('wants', () => true);\n",
+    find: "  deal((index) => !owned.has(index) && !wanted.has(index));\n  grant('wants', () => true);\n  grant('owns', () => true);\n  deal((index) => !owned.has(index));\n",
+    plant: "  grant('wants', () => true);\n  grant('owns', () => true);\n",
     killer: plan,
   },
 ];

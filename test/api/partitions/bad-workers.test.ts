@@ -1,0 +1,188 @@
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { SimulatedCluster } from '../../../src/testing/index.ts';
+import { TestCluster } from '../../../src/testing/test-cluster.ts';
+import { checkTestClusterOptions } from '../../../src/testing/test-cluster-options.ts';
+import { startForTest as start } from '../../testing/start.ts';
+import { Crew, failing, logger, type Stint, stopped } from './crew.ts';
+import { legacy } from './legacy-worker.ts';
+
+const ttlMs = 4_000;
+const healthy = ['h1', 'h2', 'h3'];
+
+/** Three healthy workers that have all partitions. */
+async function setUp(count: number, work?: (stint: Stint) => unknown) {
+  const cluster = await start({ nodes: 1, sessionTtl: ttlMs, networkDelay: 1, logger });
+  const crew = new Crew('p', count);
+  for (const name of healthy) void crew.join(name, cluster.client(name), work);
+  await cluster.advance(100);
+  return { cluster, crew };
+}
+
+describe('a worker in a crash loop', () => {
+  it.each([
+    [400, 64],
+    [2_000, 64],
+    [6_000, 48],
+  ])('that lives %i ms harms one share at most, and leaves %i of 64 partitions to the others', async (lifeMs, last) => {
+    const { cluster, crew } = await setUp(64);
+    const served: number[] = [];
+    for (let run = 0; run < Math.max(3, (2 * ttlMs) / lifeMs); run += 1) {
+      void crew.join(`bad-${run}`, cluster.client(`bad-${run}`));
+      for (let ms = 0; ms < lifeMs; ms += 200)
+        await cluster.advance(200).then(() => served.push(crew.servedBy(...healthy)));
+      cluster.pause(`bad-${run}`);
+    }
+
+    expect([Math.min(...served), served.at(-1), crew.violations]).toEqual([48, last, []]);
+  });
+
+  it('keeps a healthy newcomer from its share for one session TTL at most', async () => {
+    const { cluster, crew } = await setUp(64);
+    for (let run = 0; run < 12; run += 1) {
+      if (run === 7) void crew.join('new', cluster.client('new'));
+      void crew.join(`bad-${run}`, cluster.client(`bad-${run}`));
+      await cluster.advance(900);
+      cluster.pause(`bad-${run}`);
+    }
+
+    expect(crew.isBalanced(...healthy, 'new')).toBe(true);
+  });
+});
+
+describe('a worker that is paused', () => {
+  it('does not hold up the partitions of one that leaves, and gets its share when it goes on', async () => {
+    const { cluster, crew } = await setUp(12);
+    cluster.pause('h3');
+    void crew.leave('h1');
+    await cluster.until(() => crew.servedBy('h2') === 8, 1_100);
+
+    cluster.resume('h3');
+    await cluster.until(() => crew.isBalanced('h2', 'h3'), 100);
+    expect(crew.violations).toEqual([]);
+  });
+
+  it('leaves free partitions to a newcomer that still waits for its answer', async () => {
+    const { cluster, crew } = await setUp(12);
+    cluster.pause('h3');
+    void crew.join('new', cluster.client('new'));
+    void crew.leave('h1', 'h2');
+
+    await cluster.until(() => crew.servedBy('new') === 8, 1_200);
+  });
+
+  it('at any moment of its start has only the partitions for which it has asked', async () => {
+    for (let ms = 6; ms <= 40; ms += 2) {
+      const { cluster, crew } = await setUp(8);
+      void crew.join('paused', cluster.client('paused'));
+      await cluster.advance(ms);
+      cluster.pause('paused');
+      await cluster.advance(100);
+
+      const { locks } = await cluster.settle(cluster.node('a').list({ prefix: 'p/' }));
+      expect([ms, locks.length, crew.servedBy(...healthy) >= 6]).toEqual([ms, 8, true]);
+    }
+  });
+});
+
+it('a worker that keeps its session and does nothing holds up no free partition, and a newcomer for two TTLs', async () => {
+  const { cluster, crew } = await setUp(12);
+  const place = 1_000_012;
+  await cluster.settle(cluster.client().acquireSemaphore('p', place * 1_000, { permits: place - 1, metadata: '.' }));
+  void crew.leave('h1');
+  await cluster.advance(100);
+  await cluster.until(() => crew.servedBy('h2', 'h3') === 12, 1_100);
+
+  void crew.join('new', cluster.client('new'));
+  await cluster.until(() => crew.servedBy('new') === 3, 2 * ttlMs + 100);
+});
+
+describe('a partition whose own keeps failing', () => {
+  it('at one worker is served by others, and returns when that has recovered', async () => {
+    const { cluster, crew } = await setUp(12);
+    let isBroken = true;
+    void crew.join('bad', cluster.client('bad'), ({ stop }) => (isBroken ? failing() : stopped(stop)));
+    await cluster.advance(2_500);
+    expect(crew.sharesOf(...healthy)).toEqual([4, 4, 4]);
+
+    let idleSeconds = 0;
+    for (let second = 0; second < 60; second += 1) {
+      await cluster.advance(1_000);
+      if (crew.servedBy(...healthy) < 12) idleSeconds += 1;
+    }
+    expect(idleSeconds).toBeLessThanOrEqual(4);
+    isBroken = false;
+    await cluster.until(() => crew.isBalanced(...healthy, 'bad'), 65_000);
+    expect(crew.violations).toEqual([]);
+  });
+
+  it('everywhere is tried by all with a back-off, and no other partition stops', async () => {
+    const isPoisoned = ({ partition }: Stint): boolean => partition.index % 4 === 1;
+    const { cluster, crew } = await setUp(12, (stint) => (isPoisoned(stint) ? failing() : stopped(stint.stop)));
+    const sound = crew.stints.filter((stint) => !isPoisoned(stint) && !stint.stop.aborted);
+    await cluster.advance(60_000);
+
+    const attempts = crew.stints.filter(({ partition }) => partition.index === 1);
+    expect(new Set(attempts.map(({ worker }) => worker)).size).toBe(3);
+    expect(attempts.length).toBeLessThanOrEqual(16);
+    expect(sound.filter(({ stop }) => !stop.aborted)).toHaveLength(9);
+  });
+});
+
+it('workers follow the plan of release 0.3.0 while it takes part, and keep a crash loop out afterwards', async () => {
+  const cluster = await start({ nodes: 1, sessionTtl: ttlMs, networkDelay: 1, logger });
+  const crew = new Crew('p', 14);
+  const live = ['o1', 'o2', 'o3'];
+  for (const name of live) void crew.join(name, legacy(cluster.client(name)));
+  for (const name of healthy) {
+    await cluster.advance(200);
+    live.push(name);
+    void crew.join(name, cluster.client(name));
+    await cluster.advance(200);
+    expect(crew.sharesOf(...live)).toEqual([4, 4, 3, 3]);
+    void crew.leave(live.shift() ?? '');
+  }
+  await cluster.advance(200);
+  expect(crew.isBalanced(...healthy)).toBe(true);
+
+  for (let run = 0; run < 12; run += 1) {
+    void crew.join(`bad-${run}`, cluster.client(`bad-${run}`));
+    await cluster.advance(500);
+    cluster.pause(`bad-${run}`);
+  }
+  expect([crew.servedBy(...healthy), crew.violations]).toEqual([14, []]);
+});
+
+it('runs of partitions and elections outlast a full disk', async () => {
+  let simulation: SimulatedCluster | undefined;
+  const prepare = (given: SimulatedCluster): void => {
+    simulation = given;
+  };
+  const cluster = await TestCluster.start({
+    ...checkTestClusterOptions({ nodes: 1, networkDelay: 1, logger }),
+    prepare,
+  });
+  onTestFinished(() => cluster.close());
+  const setFreeBytes = (bytesFree: number | undefined) =>
+    Object.assign(simulation?.disks.get('a') ?? {}, { bytesFree });
+  const [node, crew] = [cluster.node('a'), new Crew('p', 4)];
+  for (const name of ['stays', 'leaves']) void crew.join(name, node);
+  await cluster.until(() => crew.isBalanced('stays', 'leaves'));
+  setFreeBytes(1);
+  await cluster.advance(6_000);
+  await expect(cluster.settle(node.acquireLock('x'))).rejects.toMatchObject({ code: 'LIMIT_EXCEEDED' });
+
+  let hasLed = false;
+  const lead = (): void => {
+    hasLed = true;
+  };
+  node
+    .createElection('e')
+    .run({ lead })
+    .catch(() => undefined);
+  void crew.join('joins', node);
+  void crew.leave('leaves');
+  await cluster.advance(2_000);
+  setFreeBytes(undefined);
+
+  await cluster.until(() => crew.isBalanced('stays', 'joins') && hasLed);
+});
