@@ -28,7 +28,7 @@ class Jobs {
   @OnLeader('scheduler')
   async lead(leadership: Leadership, stop: AbortSignal): Promise<void> {
     this.leadership = leadership;
-    await new Promise((resolve) => stop.addEventListener('abort', resolve));
+    if (!stop.aborted) await new Promise((resolve) => stop.addEventListener('abort', resolve));
   }
 }
 

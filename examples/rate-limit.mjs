@@ -9,9 +9,12 @@ const directory = await mkdtemp(join(tmpdir(), 'holdfast-example-'));
 const node = await Holdfast.open({ dataDir: join(directory, 'data') });
 const [limit, windowMs] = [5, 200];
 
-/** All processes use the same name and limit. */
+/**
+ * All processes use the same name and limit. A sticky permit outlives its process, so neither `close()` nor a crash returns it
+ * early. `maxHold` returns it then, and must be well above the longest call and the window together.
+ */
 async function limited(call) {
-  const permit = await node.acquireSemaphore('mail-api', limit);
+  const permit = await node.acquireSemaphore('mail-api', limit, { sticky: true, maxHold: 30_000 });
   try {
     return await call();
   } finally {
