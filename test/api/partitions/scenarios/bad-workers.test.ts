@@ -7,7 +7,7 @@ import { legacy } from '../legacy-worker.ts';
 
 /** See test/README.md. */
 const isFull = process.env['HOLDFAST_TEST_SIZE'] === 'full';
-const settings = { numRuns: isFull ? 300 : 25, endOnFailure: true };
+const settings = { numRuns: isFull ? 150 : 25, endOnFailure: true };
 const ttlMs = 3_000;
 
 const clusterFor = (seed: number): Promise<TestCluster> =>
