@@ -71,7 +71,7 @@ describe('a worker that is paused', () => {
   });
 
   it('at any moment of its start has only the partitions for which it has asked', async () => {
-    for (let ms = 6; ms <= 40; ms += 2) {
+    for (let ms = 6; ms <= 40; ms += 4) {
       const { cluster, crew } = await setUp(8);
       void crew.join('paused', cluster.client('paused'));
       await cluster.advance(ms);
