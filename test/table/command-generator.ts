@@ -98,9 +98,8 @@ export class CommandGenerator {
         const facts = [{ kind: 'counters', tokens: what, versions: who, succeeds: [] }] as const;
         return { kind, restore: nonceOf(who), part: 0, parts: 1, facts };
       }
-      case 'publish':
       case 'result-over':
-        throw new Error('the model has no results');
+        return this.#resultOver(picks);
       default:
         return this.#request(kind, picks);
     }
@@ -113,10 +112,7 @@ export class CommandGenerator {
     return { kind: 'open', nonce: nonceOf(1 + (who % 12)), ttlMs, home: homes[how % homes.length], label: 'somebody' };
   }
 
-  #request(
-    kind: Exclude<SessionRequest['kind'], 'publish'> | 'write',
-    [who, when, what, how]: Plan['picks'],
-  ): SessionRequest {
+  #request(kind: SessionRequest['kind'] | 'write', [who, when, what, how]: Plan['picks']): SessionRequest {
     const session = this.#session(who);
     const highest = this.#highest.get(session) ?? 0;
     const sequence = when % 8 === 0 ? 1 + (what % (highest + 1)) : highest + 1 + (when % 3 === 0 ? 1 : 0);
@@ -148,6 +144,8 @@ export class CommandGenerator {
         return abandon(turn, hold);
       case 'proclaim':
         return proclaim(turn, hold, `said ${how % 3}`);
+      case 'publish':
+        return this.#publication(turn, [when, what, how]);
       case 'guarded':
         return guarded(this.#guard(when, how), this.#behind(turn, [what, how], hold));
       case 'write':
@@ -162,6 +160,26 @@ export class CommandGenerator {
       default:
         return kind satisfies never;
     }
+  }
+
+  /** In most cases under an exclusive hold, of any session. Some have a guard. */
+  #publication(
+    [session, sequence, mark]: readonly [number, number, number],
+    [when, what, how]: readonly [number, number, number],
+  ): SessionRequest {
+    const exclusive = this.#model.claims.filter(({ mode, token }) => mode === 'X' && token !== undefined);
+    const { name, token = 0 } = (when % 5 === 0 ? undefined : pick(exclusive, what)) ?? this.#guard(what, how);
+    const value = ['', '1', '"\u{1f512}"', '"a longer value"', '"a value that is longer than a tight quota"'][how % 5];
+    const keepMs = [0, 500, 1_000][what % 3] ?? 0;
+    const request = { kind: 'publish', session, sequence, mark, name, token, value: value ?? '', keepMs } as const;
+    return when % 7 === 0 ? guarded(this.#guard(how, what), request) : request;
+  }
+
+  /** In most cases the end of an existing result, and sometimes that of an earlier one with its name. */
+  #resultOver([who, when, what]: Plan['picks']): Command {
+    const meant = when % 5 === 0 ? undefined : pick(this.#model.results.all, who);
+    const token = (meant?.token ?? 1 + (what % 9)) - (when % 5 === 1 ? 1 : 0);
+    return { kind: 'result-over', name: meant?.name ?? nameOf(who), token: Math.max(1, token) };
   }
 
   /** In most cases the ticket of an existing hold. */

@@ -37,6 +37,8 @@ const everything = {
   release: 10,
   abandon: 3,
   proclaim: 4,
+  publish: 5,
+  'result-over': 2,
   guarded: 5,
   write: 16,
   begun: 5,
@@ -82,6 +84,25 @@ const transfers: Weights = {
   'abandon-session': 1,
 };
 
+/** Results of single flights, whose locks end in all possible ways. */
+const flights: Weights = {
+  open: 6,
+  close: 1,
+  expire: 2,
+  acquire: 16,
+  'acquire-all': 10,
+  cancel: 3,
+  release: 12,
+  abandon: 2,
+  publish: 24,
+  'result-over': 10,
+  'delay-over': 2,
+  'force-release': 2,
+  steal: 3,
+  'take-over': 2,
+  again: 5,
+};
+
 const restarts = { weight: 3, arbitrary: fc.constantFrom<Step>('checkpoint', 'restart', 'install') };
 
 const stepsOf = (weights: Weights): fc.Arbitrary<readonly Step[]> =>
@@ -98,6 +119,9 @@ export const randomSteps = stepsOf(everything);
 
 /** Steps with sticky holds and transfers. */
 export const transferSteps = stepsOf(transfers);
+
+/** Steps with the commands of single flight. */
+export const flightSteps = stepsOf(flights);
 
 /** Steps that lead to deadlocks. */
 export const deadlockSteps = stepsOf(deadlocks);

@@ -6,10 +6,12 @@ import { runs } from '../../linearizability/runs.ts';
 import { names, registerNames, secretOf } from '../choices.ts';
 import { CommandGenerator } from '../command-generator.ts';
 import { takeOver } from '../operator-commands.ts';
-import { deadlockSteps, randomSteps, type Step, transferSteps } from '../random-steps.ts';
+import { deadlockSteps, flightSteps, randomSteps, type Step, transferSteps } from '../random-steps.ts';
 import { acquireWith, nonceOf, read, readUpgradeable, rowsOf, TableHarness, upgrade } from '../table-harness.ts';
 import { Model } from './model.ts';
 import type { ModelClaim } from './model-claims.ts';
+
+const tightResults = { resultsMax: 1, resultBytesMax: 20 };
 
 const tight = {
   holdsPerSessionMax: 2,
@@ -22,6 +24,7 @@ const tight = {
   nodesMax: 2,
   registersMax: 2,
   registerBytesMax: 20,
+  ...tightResults,
 };
 
 /** Runs the steps on the table and the model, and compares their events and final states. */
@@ -40,7 +43,7 @@ const eventsFor = (steps: readonly Step[], limits: Partial<typeof tight>): reado
 function runSteps(
   steps: readonly Step[],
   limits: Partial<typeof tight>,
-  compare: (actual: readonly TableEvent[], expected: readonly TableEvent[]) => void,
+  compare: (actual: unknown, expected: unknown) => void,
 ): { readonly harness: TableHarness; readonly model: Model } {
   const harness = new TableHarness(limits);
   const model = new Model({ ...defaultTableLimits, ...limits });
@@ -52,10 +55,24 @@ function runSteps(
     else {
       const command = generator.write(step);
       compare(harness.apply(command, step.stamp), model.apply(step.stamp, command));
+      compare(resultsOf(harness), expectedResultsOf(model));
     }
   }
   return { harness, model };
 }
+
+/** No event shows that a result has ended, so the results are compared after each command. */
+const resultsOf = ({ table: { views } }: TableHarness): unknown =>
+  names.flatMap((name) => {
+    const result = views.result(name);
+    return result === undefined ? [] : [{ name, ...result }];
+  });
+
+const expectedResultsOf = ({ results }: Model): unknown =>
+  names.flatMap((name) => {
+    const { value, token, keepMs } = results.at(name) ?? {};
+    return keepMs === undefined ? [] : [{ name, value, token, isKept: keepMs > 0 }];
+  });
 
 /** Replaces the table and the data on disk by a snapshot. */
 function adopted(harness: TableHarness): readonly RowTuple[] {
@@ -112,6 +129,12 @@ function expectSame({ table }: TableHarness, model: Model): void {
     model.claims
       .filter(({ hasBegun }) => hasBegun)
       .map(({ name, token, options }) => [token, name, options?.holdMsMax])
+      .sort(byNumber),
+  );
+  expect([...views.keptResults()].map(({ name, token, keepMs }) => [token, name, keepMs]).sort(byNumber)).toEqual(
+    model.results.all
+      .filter(({ keepMs }) => keepMs > 0)
+      .map(({ name, token, keepMs }) => [token, name, keepMs])
       .sort(byNumber),
   );
   expect([...views.delays()].map(({ name, token, delayMs }) => [token, name, delayMs]).sort(byNumber)).toEqual(
@@ -216,6 +239,44 @@ const everyLimit = [
   'ms of session TTL under its maxHold',
 ];
 
+const everyFateOfResults = [
+  'published and kept',
+  'published',
+  'published beyond the quota',
+  'fenced',
+  'wrong-mode',
+  'busy',
+  'results',
+  'bytes of results',
+  'ended and removed',
+  'ended under its lock',
+  'end of another result',
+  'removed with its lock',
+];
+
+/** Describes what each command does to results. */
+function fatesOfResults(steps: readonly Step[], limits: Partial<typeof tight>): readonly string[] {
+  const model = new Model({ ...defaultTableLimits, ...limits });
+  const generator = new CommandGenerator(model);
+  return steps.flatMap((step) => {
+    if (typeof step === 'string') return [];
+    const command = generator.write(step);
+    const before = model.results.all.map((result) => ({ ...result }));
+    const last = model.apply(step.stamp, command).at(-1);
+    if (command.kind === 'publish' && last?.kind === 'answered') {
+      if (last.answer.kind !== 'published') return [labelOf(last)];
+      if (last.answer.keepMs > 0) return ['published and kept'];
+      return [command.keepMs > 0 ? 'published beyond the quota' : 'published'];
+    }
+    const isRemoved = model.results.all.length < before.length;
+    if (command.kind !== 'result-over') return isRemoved ? ['removed with its lock'] : [];
+    const kept = before.find(({ name, keepMs }) => name === command.name && keepMs > 0);
+    if (kept === undefined) return [];
+    if (kept.token !== command.token) return ['end of another result'];
+    return [isRemoved ? 'ended and removed' : 'ended under its lock'];
+  });
+}
+
 const everyCycle = ['deadlock of 1', 'deadlock of 2', 'deadlock of 3'];
 
 // There is no timeout, because the duration depends only on the machine.
@@ -233,6 +294,15 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     fc.assert(
       fc.property(transferSteps, fc.boolean(), (steps, isTight) => {
         live(steps, isTight ? tight : {});
+      }),
+      { numRuns: runs(80) },
+    );
+  });
+
+  it('agree on the results of single flights', () => {
+    fc.assert(
+      fc.property(flightSteps, fc.boolean(), (steps, isTight) => {
+        live(steps, isTight ? tightResults : {});
       }),
       { numRuns: runs(80) },
     );
@@ -272,6 +342,12 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     expect(missing([...allLabels, ...everyLimit], 5, sequences, [tight, {}])).toEqual([]);
   });
 
+  it('are driven to every answer to a publication, and to every end of a result', () => {
+    const sequences = fc.sample(flightSteps, { numRuns: 300, seed: 6 });
+
+    expect(missing(everyFateOfResults, 5, sequences, [tightResults], fatesOfResults)).toEqual([]);
+  });
+
   it('are driven to deadlock cycles of one, two and more steps', () => {
     const sequences = fc.sample(deadlockSteps, { numRuns: 200, seed: 5 });
 
@@ -285,10 +361,12 @@ function missing(
   times: number,
   sequences: readonly (readonly Step[])[],
   limits: readonly Partial<typeof tight>[],
+  labelsOf = (steps: readonly Step[], some: Partial<typeof tight>): readonly string[] =>
+    eventsFor(steps, some).map(labelOf),
 ): readonly string[] {
   const left = new Map(labels.map((label) => [label, times]));
   for (const steps of sequences) {
-    for (const label of limits.flatMap((some) => eventsFor(steps, some).map(labelOf))) {
+    for (const label of limits.flatMap((some) => labelsOf(steps, some))) {
       const count = left.get(label) ?? 0;
       if (count > 1) left.set(label, count - 1);
       else left.delete(label);

@@ -20,6 +20,7 @@ import { isHold, kinds, type ModelClaim, type ModelSession } from './model-claim
 import { ModelOperators } from './model-operators.ts';
 import { ModelRegisters } from './model-registers.ts';
 import { isSame, mayWait } from './model-requests.ts';
+import { ModelResults } from './model-results.ts';
 import { ModelRuns } from './model-runs.ts';
 import { ModelSeal, raise } from './model-seal.ts';
 
@@ -30,6 +31,7 @@ import { ModelSeal, raise } from './model-seal.ts';
 export class Model extends ModelOperators {
   readonly runs: ModelRuns;
   readonly registers: ModelRegisters;
+  readonly results: ModelResults;
   readonly seal = new ModelSeal();
   level = 1;
   readonly #limits: TableLimits;
@@ -42,6 +44,7 @@ export class Model extends ModelOperators {
     this.#limits = limits;
     this.runs = new ModelRuns(limits.nodesMax);
     this.registers = new ModelRegisters(limits);
+    this.results = new ModelResults(limits, this);
   }
 
   apply(stamp: number, command: Command): readonly TableEvent[] {
@@ -62,7 +65,9 @@ export class Model extends ModelOperators {
     else if (command.kind === 'unseal') this.seal.unseal();
     else if (command.kind === 'restore') this.seal.restore(command, this);
     else if (command.kind === 'founders') this.#found(command);
-    else if (command.kind !== 'member-settings' && command.kind !== 'result-over') this.#request(command);
+    else if (command.kind === 'result-over') this.results.expire(command);
+    else if (command.kind !== 'member-settings') this.#request(command);
+    this.results.removeUnused();
     return this.events;
   }
 
@@ -180,7 +185,7 @@ export class Model extends ModelOperators {
       case 'guarded':
         return this.#guarded(session, command);
       case 'publish':
-        throw new Error('the model has no results');
+        return this.results.publish(command);
       default:
         return this.operate(command);
     }
