@@ -31,6 +31,8 @@ const separateFaults = [
   'distance',
   'threads',
   'sicknesses',
+  // No fault, but it changes a run as one does.
+  'single-flight',
   ...memberFaults,
 ] as const;
 

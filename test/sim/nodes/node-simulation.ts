@@ -24,6 +24,7 @@ import { clockSpreadMax, type NodeConditions } from './node-conditions.ts';
 import { NodeObserver } from './node-observer.ts';
 import { OldCopies } from './old-copies.ts';
 import { throughCodec } from './packets.ts';
+import { ResultChecker } from './result-checker.ts';
 import { TableChecker } from './table-checker.ts';
 import { mayUseThread } from './threads.ts';
 import type { Ticket } from './transfer-worker.ts';
@@ -44,6 +45,7 @@ export class NodeSimulation {
   readonly checker: InvariantChecker;
   readonly lockChecker: LockChecker;
   readonly electionChecker: ElectionChecker;
+  readonly resultChecker: ResultChecker;
   readonly workers: Map<string, Worker> = new Map();
   readonly observers: Map<string, NodeObserver> = new Map();
   readonly links: LinkDelays;
@@ -108,7 +110,9 @@ export class NodeSimulation {
     this.electionChecker = new ElectionChecker(this.checker);
     this.links = new LinkDelays(network, { seed, time: this.cluster.time, checker: this.checker });
     this.#eventChecker = new EventChecker(this.checker, (check) => this.check(check));
-    const delays = new LockDelayChecker(this.checker, { now: () => this.cluster.time.now, rateMax: 1 + clockSpread });
+    const clocks = { now: () => this.cluster.time.now, rateMax: 1 + clockSpread };
+    const delays = new LockDelayChecker(this.checker, clocks);
+    this.resultChecker = new ResultChecker(this.checker, clocks);
     this.heartbeats = new HeartbeatChecker(this.checker);
     this.#tableChecker = new TableChecker(this.checker, this.lockChecker, {
       delays,
@@ -160,7 +164,7 @@ export class NodeSimulation {
     return this.#trace.tail;
   }
 
-  /** O4: no hold and no waiter remains. */
+  /** O4: no hold, waiter or result remains. */
   get isClear(): boolean {
     return this.#tableChecker.isClear;
   }
@@ -175,6 +179,7 @@ export class NodeSimulation {
     this.#tableChecker.newCluster();
     this.#eventChecker.newCluster();
     this.lockChecker.newCluster();
+    this.resultChecker.newCluster();
     this.#addressChanges.newCluster();
     this.memberChecker = this.#newMemberChecker();
     this.machines.newCluster();

@@ -51,7 +51,7 @@ export class Recovery {
     this.#awaitMs(
       'O4',
       4 * simulation.conditions.ttl + 10_000,
-      'a hold or a waiter is left over',
+      'a hold, a waiter or a result is left over',
       () => this.#simulation.isClear,
     );
     this.#awaitMs('L5', answerMs, 'somebody still waits for an answer', () => this.#isIdle());

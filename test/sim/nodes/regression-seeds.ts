@@ -5,7 +5,10 @@ export interface NodeRegression extends NodeOverrides {
   readonly seed: number;
   /** The bug that it found. */
   readonly found: string;
-  /** Otherwise it was found without threads and the faults in `memberFaults`, and runs without them. None has sicknesses. */
+  /**
+   * Otherwise it was found without threads and the faults in `memberFaults`, and runs without them. None has sicknesses or
+   * single flight.
+   */
   readonly hasAllFaults?: true;
 }
 

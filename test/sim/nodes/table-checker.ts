@@ -65,9 +65,10 @@ export class TableChecker {
     this.#heartbeats.newCluster();
   }
 
-  /** True if there is no hold, no waiter and no lock delay. */
+  /** True if there is no hold, no waiter, no lock delay and no result. */
   get isClear(): boolean {
-    return this.#model.claims.length === 0 && this.#model.delays.byName.size === 0;
+    const { claims, delays, results } = this.#model;
+    return claims.length === 0 && delays.byName.size === 0 && results.all.length === 0;
   }
 
   /** The newest recorded run of a node, and the index of the entry that recorded it. */
@@ -79,7 +80,10 @@ export class TableChecker {
 
   applied(member: MemberId, entry: Entry, actual: readonly TableEvent[], table: Table): void {
     this.#checker.applied(member, entry);
-    if (entry.index > this.#applied) this.#executed(member, entry, actual);
+    if (entry.index > this.#applied) {
+      this.#executed(member, entry, actual);
+      this.#compareResults(member, table);
+    }
     if (entry.index % digestEvery === 0) this.compare(member, entry.index, table);
   }
 
@@ -97,6 +101,7 @@ export class TableChecker {
       const events = this.#model.apply(stamp, command);
       this.#delays.executed(command, events);
       this.#heartbeats.executed(entry.index, command, events);
+      if (command.kind === 'result-over') this.#checker.count('ends of kept results');
       if (abandons(command)) this.#abandoned(command, events);
       if (events.some(isArrival)) this.#holdEvents.claimsChanged(this.#model.claims);
       return events;
@@ -131,6 +136,17 @@ export class TableChecker {
       const words = JSON.stringify({ commands, actual, expected });
       return `${member} executes ${entry.index} otherwise than the model: ${words}`;
     });
+  }
+
+  /** No event shows that a result has ended. */
+  #compareResults(member: MemberId, { views }: Table): void {
+    const { all } = this.#model.results;
+    const areSame =
+      views.results === all.length &&
+      all.every(({ name, value, token, keepMs }) =>
+        isDeepStrictEqual(views.result(name), { value, token, isKept: keepMs > 0 }),
+      );
+    this.#checker.assert(areSame, 'O0', () => `${member} has other results than the model: ${JSON.stringify(all)}`);
   }
 
   /** A holder must have stopped before it gives up a hold, as it must before an expiry. */

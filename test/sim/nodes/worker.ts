@@ -14,6 +14,7 @@ import type { NodeSimulation } from './node-simulation.ts';
 import { OperatorWorker } from './operator-worker.ts';
 import { RegisterWorker } from './register-worker.ts';
 import { type DrawnRequest, nameAt, RequestGenerator } from './request-generator.ts';
+import { ResultWorker } from './result-worker.ts';
 import { TransferWorker } from './transfer-worker.ts';
 
 /** The connection of a worker to the cluster. */
@@ -45,6 +46,7 @@ export class Worker implements HolderProcess {
   /** Undefined if the run has no election. */
   readonly #electionWorker: ElectionWorker | undefined;
   readonly #registerWorker: RegisterWorker;
+  readonly #resultWorker: ResultWorker;
   readonly #operatorWorker: OperatorWorker;
   readonly #transferWorker: TransferWorker;
   /** A separate random stream, so that runs without local hand-off do not change. */
@@ -77,6 +79,7 @@ export class Worker implements HolderProcess {
     });
     const access = { connection, pool: this.#pool, ask: (what: string) => this.#ask(what) };
     this.#registerWorker = new RegisterWorker(simulation, access);
+    this.#resultWorker = new ResultWorker(simulation, access);
     this.#transferWorker = new TransferWorker(simulation, {
       ...access,
       acquire: (request, done, heard) => this.acquire(request, done, heard),
@@ -194,6 +197,7 @@ export class Worker implements HolderProcess {
       else this.#acquireNested(nested, claims, holdMs);
       for (const claim of claims) this.#change(claim, holdMs);
       this.#registerWorker.holds(claims, holdMs);
+      this.#resultWorker.holds(claims, holdMs);
     });
     if (!this.#stream.chance(0.1)) return;
     const ms = this.#stream.exponential(conditions.hold);
