@@ -9,6 +9,9 @@ const perMinute = {
   entries: 1_000,
   states: 10,
   blocks: 3,
+  partitionMoves: 4,
+  flights: 40,
+  sharedResults: 100,
 } as const;
 
 /** A shorter run need not have all kinds of faults. */
@@ -38,6 +41,7 @@ export function missedGates({
   faults,
   kinds,
   journals,
+  sharedWork,
   nodes,
   threads,
   minutes,
@@ -51,6 +55,13 @@ export function missedGates({
     { what: 'completed acquires', came: tally.acquires, least: wanted(perMinute.acquires) },
     { what: 'contended acquires', came: tally.contended, least: wanted(perMinute.contended) },
     { what: 'hand-overs', came: tally.handOvers, least: wanted(perMinute.handOvers) },
+    {
+      what: 'moves of partitions',
+      came: sharedWork.partitionMoves,
+      least: kinds.includes('kill') ? wanted(perMinute.partitionMoves) : 0,
+    },
+    { what: 'runs of single flights', came: sharedWork.flights, least: wanted(perMinute.flights) },
+    { what: 'results of other callers', came: sharedWork.sharedResults, least: wanted(perMinute.sharedResults) },
     { what: 'entries that two nodes applied', came: journals.entries, least: wanted(perMinute.entries) },
     { what: 'states of the table that two nodes had', came: journals.states, least: wanted(perMinute.states) },
     { what: 'blocks of an event loop', came: tally.blocks, least: threads === 0 ? 0 : wanted(perMinute.blocks) },

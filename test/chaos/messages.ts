@@ -71,6 +71,9 @@ export type Question =
   /** Blocks the event loop until the file exists, and then returns `isHeld` without a turn of the loop. */
   | { readonly kind: 'block'; readonly hold: number; readonly untilFile: string }
   | { readonly kind: 'inspect'; readonly seat: number; readonly name: string }
+  /** Runs partitions and single flights, and is answered when they have ended after `end-shared-work`. */
+  | { readonly kind: 'share-work'; readonly host: string; readonly logPath: string }
+  | { readonly kind: 'end-shared-work' }
   | { readonly kind: 'clock' }
   | { readonly kind: 'raise-level' }
   | { readonly kind: 'remove-member' | 'add-member'; readonly nodeId: string }

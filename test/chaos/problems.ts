@@ -10,6 +10,9 @@ export type ProblemKind =
   | 'a process did not close'
   | 'an operation never ended'
   | 'a lock cannot be acquired'
+  | 'work was done twice'
+  | 'work did not go on'
+  | 'a result is wrong'
   | 'the history is not linearizable'
   | 'the journals of nodes disagree';
 

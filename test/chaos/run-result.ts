@@ -2,6 +2,7 @@ import { type FaultKind, type FaultResult, faultKinds } from './faults/fault.ts'
 import type { NetworkKind } from './network.ts';
 import type { JournalCounts } from './node-journals.ts';
 import type { Problem } from './problems.ts';
+import type { SharedWorkCounts } from './shared-work-checker.ts';
 import type { Tally } from './tally.ts';
 import type { ThreadMode } from './threads.ts';
 
@@ -86,6 +87,7 @@ export interface RunResult {
   /** The number of lock names that were used. */
   readonly locks: number;
   readonly journals: JournalCounts;
+  readonly sharedWork: SharedWorkCounts;
   readonly problems: readonly Problem[];
   /** The verdict of the checker, for example `linearizable`. */
   readonly verdict: string;

@@ -18,6 +18,7 @@ import { compareJournals } from './node-journals.ts';
 import { Problems } from './problems.ts';
 import { homeOf, ProcessCluster, repository, ttls, within } from './process-cluster.ts';
 import { FaultCounts, type RunOptions, type RunResult } from './run-result.ts';
+import { SharedWork } from './shared-work.ts';
 import { Shim } from './shim.ts';
 import { Tally } from './tally.ts';
 import { Worker, type WorkerContext } from './worker.ts';
@@ -70,7 +71,7 @@ export async function run(options: RunOptions): Promise<RunResult> {
   }
   const seconds = (performance.now() - startedAt) / 1_000;
   const checked = checkHistoryFile(history.path, problems);
-  const journals = compareJournals(folder, problems);
+  const counts = { journals: compareJournals(folder, problems), sharedWork: phases.sharedWork.check() };
   const isWrong = problems.list.length > 0 || checked.report !== undefined;
   const keeps = options.keep === 'always' || (options.keep === 'on-failure' && isWrong);
   if (!keeps) rmSync(folder, { recursive: true, force: true });
@@ -78,7 +79,7 @@ export async function run(options: RunOptions): Promise<RunResult> {
   const { seed, count, gates } = options;
   const found = { ...checked, problems: problems.list, historyPath: history.path, folder: keeps ? folder : undefined };
   const threads = cluster.hosts.filter(({ hasThread }) => hasThread).length;
-  return { seed, nodes, threads, minutes, count, gates, seconds, tally, faults, kinds, locks, journals, ...found };
+  return { seed, nodes, threads, minutes, count, gates, seconds, tally, faults, kinds, locks, ...counts, ...found };
 }
 
 const needsShim = (kind: FaultKind): boolean => kind === 'disk' || kind === 'clock';
@@ -122,6 +123,7 @@ interface RunParts {
 class RunPhases {
   readonly tally: Tally = new Tally();
   readonly faults: FaultCounts = new FaultCounts();
+  readonly sharedWork: SharedWork;
   /** The duration of the faults. */
   minutes: number;
   readonly #options: RunOptions;
@@ -139,6 +141,7 @@ class RunPhases {
     this.#parts = parts;
     const { history, cluster } = parts;
     const { tally } = this;
+    this.sharedWork = new SharedWork(cluster.hosts, parts.problems, parts.folder);
     this.#blocks = new LoopBlocks(parts.folder, new RandomStream(options.seed, 'blocks'));
     this.#context = {
       blocks: this.#blocks,
@@ -174,6 +177,7 @@ class RunPhases {
     const { signal } = this.#stopping;
     setMaxListeners(this.#workers.length, signal);
     this.#work = Promise.all(this.#workers.map((worker) => worker.work(signal)));
+    this.sharedWork.start();
     await this.#injectFaults();
     if (this.#options.endsEarly && problems.list.length > 0) return;
     const isWhole = await this.#allJoin('after the faults');
@@ -181,7 +185,7 @@ class RunPhases {
     if (isWhole) await pause(healthyMs);
     this.#stopping.abort();
     if ((await within(endMs, this.#work)) === undefined) this.#reportUnfinished();
-    if (isWhole) await this.#checkLocks();
+    if (isWhole) await Promise.all([this.#checkLocks(), this.sharedWork.end()]);
     await this.#stopAll();
   }
 

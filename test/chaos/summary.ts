@@ -2,6 +2,7 @@ import { faultKinds } from './faults/fault.ts';
 import { kindClasses, missedGates } from './gates.ts';
 import type { JournalCounts } from './node-journals.ts';
 import type { RunResult } from './run-result.ts';
+import type { SharedWorkCounts } from './shared-work-checker.ts';
 
 /** The output of `--json`. */
 export interface Summary {
@@ -28,6 +29,7 @@ export interface Summary {
   /** How often each outcome occurred, for example `upgrade granted`. */
   readonly outcomes: Readonly<Record<string, number>>;
   readonly journals: JournalCounts;
+  readonly sharedWork: SharedWorkCounts;
   /** The number of faults with an effect. */
   readonly faults: Readonly<Record<string, number>>;
   readonly shapes: Readonly<Record<string, { readonly tried: number; readonly acted: number }>>;
@@ -51,6 +53,7 @@ export function summaryOf(result: RunResult): Summary {
     locks,
     outcomes,
     journals,
+    sharedWork: result.sharedWork,
     folder,
     problems,
     seconds: Math.round(result.seconds),
@@ -72,6 +75,7 @@ export function summaryText(summary: Summary): string {
     ['hand-overs', `${summary.handOvers} to another process`],
     ['unknown', `${summary.unknown} outcomes; ${summary.failed} calls certainly had no effect`],
     ['losses', `${summary.losses} holds lost; ${summary.staleWrites} writes rejected because of an old token`],
+    ...sharedWorkOf(summary.sharedWork),
     ...threadsOf(summary),
     ...survivorsOf(summary),
     ...kindsOf(summary.outcomes),
@@ -97,6 +101,13 @@ export function summaryText(summary: Summary): string {
     summary.ok ? 'passed' : 'failed',
   ].join('\n');
 }
+
+const sharedWorkOf = (counts: SharedWorkCounts): readonly (readonly [string, string])[] => [
+  ['partitions', `${counts.ownerships} ownerships, ${counts.partitionMoves} of them after a move`],
+  ['flights', `${counts.flights} runs; ${counts.sharedResults} callers got the result of another`],
+  ['their work', `${counts.failedRuns} runs threw, ${counts.supersededRuns} were superseded`],
+  ['', `${counts.acceptedWrites} writes accepted, ${counts.rejectedWrites} rejected because of an old token`],
+];
 
 function threadsOf(summary: Summary): readonly (readonly [string, string])[] {
   const { threads, blocks, longBlocks, keptThroughLongBlocks: kept } = summary;

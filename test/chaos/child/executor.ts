@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import type { DeadlockError, HoldfastClient, HoldfastNode, LockHandle, ReaderWriterHandle } from 'holdfast';
 import type { Answer, Question, Report } from '../messages.ts';
 import { acquireParts } from './acquire-parts.ts';
+import { SharedWorkload } from './shared-workload.ts';
 
 type Provider = HoldfastNode | HoldfastClient;
 
@@ -20,6 +21,7 @@ export class Executor {
   readonly #tell: (report: Report) => void;
   /** The handles, by the number of the request and the index of the lock in it. */
   readonly #kept: Map<string, KeptHandle> = new Map();
+  #workload: SharedWorkload | undefined;
 
   constructor(providers: readonly Provider[], tell: (report: Report) => void) {
     this.#providers = providers;
@@ -68,6 +70,13 @@ export class Executor {
         const { holders } = await this.#at(question.seat).inspect(question.name);
         return { kind: 'holders', holders: holders.map(({ token, label, node }) => ({ token, home: node ?? label })) };
       }
+      case 'share-work':
+        this.#workload = new SharedWorkload(this.#at(0), question);
+        await this.#workload.run();
+        return { kind: 'done' };
+      case 'end-shared-work':
+        this.#workload?.end();
+        return { kind: 'done' };
       case 'clock':
         return { kind: 'clock', wallMs: Date.now(), monotonicMs: performance.now() };
       case 'raise-level':
