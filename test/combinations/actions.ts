@@ -17,14 +17,20 @@ const operator = { actor: 'test', reason: '' };
 export function act(world: World, step: Action): void {
   const process = world.processAt(step.role);
   if (!process.canAct) return;
-  const holds = world.holds.filter(({ isEnding }) => !isEnding);
+  const holds = world.holds.filter(({ isEnding, call }) => !isEnding && !call.terms.hangs);
   switch (step.kind) {
     case 'request':
       return request(world, process, step);
     case 'release':
       return picked(ownOrAny(holds, process), step.pick)?.end();
     case 'abort': {
-      const call = picked(ownOrAny(world.calls.filter(isAbortable), process), step.pick);
+      const call = picked(
+        ownOrAny(
+          world.calls.filter((each) => isAbortable(each) && each.process !== world.crasher),
+          process,
+        ),
+        step.pick,
+      );
       return call && abortCall(world, call);
     }
     case 'upgrade':

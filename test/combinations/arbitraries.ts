@@ -12,7 +12,10 @@ const rival = oneOf<Role>(0, 1, 1, 2, 2, 2);
 const pick = oneOf(0, 0, 0, 1, 1, 2);
 const timeout = oneOf(0, 1, 3, 40, 600);
 
-const extraValues: { readonly [Name in keyof Extras]-?: fc.Arbitrary<Extras[Name]> } = {
+/** `failure-steps.ts` adds the other extras. */
+type DrawnExtra = Exclude<keyof Extras, 'fails' | 'hangs' | 'shareErrors'>;
+
+const extraValues: { readonly [Name in DrawnExtra]: fc.Arbitrary<Extras[Name]> } = {
   owner: oneOf('ann', 'ann', 'ann', 'ann', 'ann', 'ann', 'ann', 'ann', 'bob', 'shared'),
   isScoped: oneOf(true),
   reentrant: oneOf(true),

@@ -1,4 +1,6 @@
 import { Call, type CallPlan, type Failure, failureOf, slackMs } from './call.ts';
+import { mayShareErrorOf } from './flights.ts';
+import { checkSettled } from './leftovers.ts';
 import type { Process } from './process.ts';
 import type { World } from './world.ts';
 
@@ -39,8 +41,12 @@ export function makeCall<T>(world: World, process: Process, script: CallScript<T
       (value) => {
         end(undefined);
         script.resolved?.(value, call);
+        checkSettled(world, call);
       },
-      (error: unknown) => end(failureOf(error)),
+      (error: unknown) => {
+        end(failureOf(error));
+        checkSettled(world, call);
+      },
     )
     .catch((error: unknown) => journal.violate('exception', String(Object(error).stack)));
   return call;
@@ -78,8 +84,12 @@ export function checkFailure(world: World, call: Call, failure: Failure, isTimeU
   if (call.process.end === 'killed') return;
   journal.count(`error: ${code}`);
   if (code === 'CANCELLED' || code === 'TIMEOUT') journal.count(`given up: ${outcome}`);
-  if (!hasReason(world, call, code, isTimeUp)) {
+  const isShared = (runner: Call): boolean => mayShareErrorOf(call, runner) && hasReason(world, runner, code, false);
+  if (!hasReason(world, call, code, isTimeUp) && !world.calls.some(isShared)) {
     journal.violate('wrong-error', `${call.name} (${call.kind}) has no reason to fail with ${code}`);
+  }
+  if (outcome === 'not-applied' && call.hasWorked && (call.kind === 'tick' || call.kind === 'flight')) {
+    journal.violate('wrong-outcome', `the work of ${call.name} has run, but its ${code} says not-applied`);
   }
   if (code === 'DEADLOCK' && call.isRequest && !mayWaitForItself(world, call)) {
     journal.violate('false-deadlock', `the owner of ${call.name} holds and awaits nothing else`);
@@ -110,12 +120,13 @@ function hasReason(world: World, call: Call, code: string, isTimeUp: boolean): b
     case 'UPGRADE_PENDING':
       if (call.kind === 'flight')
         return code === 'UPGRADE_PENDING' && (world.wasDisturbed || world.scenario.level === 3);
-      return world.wasDisturbed && ['tick', 'query', 'raise level', 'close session'].includes(call.kind);
+      return world.wasDisturbed && ['tick', 'query', 'read events', 'raise level', 'close session'].includes(call.kind);
     case 'LOCK_LOST':
       return hasHold || ['use', 'tick', 'lead'].includes(call.kind);
     case 'AbortError':
       return call.kind === 'web lock';
-
+    case 'WORK_FAILED':
+      return call.hasWorked && call.terms.fails !== undefined;
     case 'NOT_HELD':
       return converts || call.kind === 'attach';
     case 'DEADLOCK':

@@ -6,7 +6,7 @@ import type { Action, Extras, Way } from './steps.ts';
 export const slackMs = 25;
 
 export interface CallPlan {
-  readonly kind: Way | Exclude<Action['kind'], 'request' | 'abort'> | 'query';
+  readonly kind: Way | Exclude<Action['kind'], 'request' | 'abort'> | 'query' | 'read events';
   /** The locks that it concerns. */
   readonly names: readonly string[];
   /** The options that it really has, with the full name of the owner. */
@@ -24,6 +24,19 @@ export interface Failure {
 export function failureOf(error: unknown): Failure {
   const { code, name, outcome, cause, message } = Object(error);
   return { code: typeof code === 'string' ? code : String(name), outcome, cause, message: String(message) };
+}
+
+/** What work throws if it is meant to fail. */
+export class WorkError extends Error {
+  static readonly text = 'fails on purpose';
+  readonly code = 'WORK_FAILED';
+  /** The call that was given the work. */
+  readonly call: Call;
+
+  constructor(call: Call) {
+    super(`the work of ${call.name} ${WorkError.text}`);
+    this.call = call;
+  }
 }
 
 /** One call of the public interface, and the time by which it must have settled. */

@@ -5,6 +5,7 @@ import { recover } from './faults.ts';
 import type { Hold } from './hold.ts';
 import { mayBeForced, poll } from './hold-rules.ts';
 import { listenForLoss } from './holder.ts';
+import { allLeftovers } from './leftovers.ts';
 import type { Process } from './process.ts';
 import { needsOperator } from './tickets.ts';
 import { checkTime, until } from './waits.ts';
@@ -20,14 +21,16 @@ const endingMsMax = 30_000;
 export async function end(world: World): Promise<void> {
   const { journal, holds, calls } = world;
   journal.step('the end: no more faults');
+  world.killCrasher();
   await recover(world);
   await compareWithCluster(world);
-  if (!(await until(world, () => world.sharedWork.isBalanced, endingMsMax)))
+  if (!(await until(world, () => world.partitions.isBalanced, endingMsMax)))
     journal.violate('unbalanced', 'the workers have not shared the partitions evenly');
+  await awaitCleanUp(world);
   journal.step('the end: all work ends');
   world.isEnding = true;
   for (const hold of [...holds]) hold.end();
-  for (const call of calls) if (call.kind === 'lead' || call.kind === 'partitions') abortCall(world, call);
+  for (const call of calls) if (['lead', 'partitions', 'read events'].includes(call.kind)) abortCall(world, call);
   await drain(world);
   for (const hold of holds) if (hold.handle !== undefined) listenForLoss(world, hold);
   await world.cluster.advance(0);
@@ -40,6 +43,21 @@ export async function end(world: World): Promise<void> {
       `a listener that was added to ${hold.name} ${missed === 0 ? 'at once' : 'late'} was not called`,
     );
   }
+}
+
+/** Before the work ends, because a request that nobody needs would then get its lock, and release it unseen. */
+async function awaitCleanUp(world: World): Promise<void> {
+  const { journal, probe } = world;
+  const stalled = (): Call | undefined =>
+    world.calls.find(
+      ({ kind, isPending, hasWorked, process, names: [key = ''] }) =>
+        kind === 'flight' && isPending && !hasWorked && process.end === undefined && !probe.views?.inspect(key),
+    );
+  // While a majority is closing, nothing can be cleaned up.
+  const isDue = (): boolean => world.processes.every((each) => !each.isNode || each.closingSince === undefined);
+  if (await until(world, () => !isDue() || (allLeftovers(world).length === 0 && !stalled()), endingMsMax)) return;
+  for (const leftover of allLeftovers(world)) journal.violate('left-by-call', `long after the faults, ${leftover}`);
+  if (stalled()) journal.violate('flight-stalls', `${stalled()?.name} waits, although its key is free`);
 }
 
 /** Each hold that is in use must be one that the cluster has, or be lost soon. */
@@ -101,5 +119,9 @@ const readerOf = ({ processes }: World): Process | undefined =>
 /** Resolves to undefined if there is no answer, as while a majority is closing. */
 async function ask<T>(world: World, query: (reader: Process) => Promise<T>): Promise<T | undefined> {
   const reader = readerOf(world);
-  return reader && (await world.cluster.settle(query(reader).catch(() => undefined)));
+  if (reader === undefined) return undefined;
+  world.inspector = reader;
+  const answer = query(reader).catch(() => undefined);
+  world.inspector = undefined;
+  return await world.cluster.settle(answer);
 }

@@ -84,10 +84,12 @@ const forcing: readonly Call['kind'][] = ['force release', 'steal', 'attach'];
 export function checkLoss(world: World, hold: Hold): void {
   const { journal, calls } = world;
   const reason = hold.lossReason;
+  // A flight asks for one lock for several callers, but the limit must be that of the caller who runs.
+  const origins = hold.call.kind === 'flight' ? [hold.call] : calls;
   const reasons: Readonly<Record<string, boolean>> = {
     deadline: world.mayLoseSession(hold.process),
     session: world.mayLoseSession(hold.process) || mayBeForced(world, hold),
-    overdue: calls.some(({ names, terms }) => names.includes(hold.lock) && terms.maxHold !== undefined),
+    overdue: origins.some(({ names, terms }) => names.includes(hold.lock) && terms.maxHold !== undefined),
     forced: mayBeForced(world, hold),
     'handed-over': mayBeForced(world, hold),
     closed: hold.process.closingSince !== undefined,

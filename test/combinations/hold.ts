@@ -32,6 +32,8 @@ export class Hold {
   isEnding = false;
   /** Whether the library has certainly been asked to release it. */
   isReleased = false;
+  /** Whether the call that releases it has settled. */
+  isSettled = false;
   /** See `Journal.moment`: when its release was confirmed or its loss was seen. */
   over: number | undefined;
   lostAtMs: number | undefined;

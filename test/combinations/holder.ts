@@ -22,14 +22,18 @@ export function keep(
   const holds = receive(world, call, handle, onLost);
   endWith(world, holds, () => {
     const check = release === undefined ? expectResult(world, holds) : () => undefined;
+    const settled = (failure: Failure | undefined): void => {
+      for (const hold of holds) hold.isSettled = true;
+      check(failure);
+    };
     makeCall(world, call.process, {
       kind: 'release',
       names: [],
       text: `releases ${holds[0]?.name}`,
       limitMs: world.ttlMs,
       start: release ?? (() => handle.release()),
-      resolved: () => check(undefined),
-      rejected: (failure) => check(failure),
+      resolved: () => settled(undefined),
+      rejected: settled,
     });
     for (const hold of holds) released(world, hold);
   });
@@ -76,9 +80,12 @@ export class Work {
 
   /** The call has settled. */
   ended(call: Call): void {
-    // A flight does not wait for its release, and one that has published was not lost before.
+    // A flight does not report the result of its release, and one that has published was not lost before.
     if (call.kind !== 'flight') this.#check?.(call.failure);
-    for (const hold of this.#world.holds) if (hold.call === call && hold.isEnding) released(this.#world, hold);
+    for (const hold of this.#world.holds.filter((each) => each.call === call)) {
+      hold.isSettled = true;
+      if (hold.isEnding) released(this.#world, hold);
+    }
   }
 }
 
@@ -184,5 +191,5 @@ function endWith(world: World, holds: readonly Hold[], end: () => void): void {
     end();
   };
   for (const hold of holds) hold.end = once;
-  if (world.isEnding || holds[0]?.call.terms.isBrief) once();
+  if (world.isEnding || (holds[0]?.call.terms.isBrief && !holds[0].call.terms.hangs)) once();
 }

@@ -1,28 +1,19 @@
-import type { LockHandle, Partition } from '../../src/index.ts';
-import { type Call, failureOf } from './call.ts';
+import type { Partition } from '../../src/index.ts';
+import { type Call, failureOf, WorkError } from './call.ts';
 import type { Journal } from './journal.ts';
+import type { Process } from './process.ts';
 
 /** What the rules need of the world. */
 interface World {
   readonly journal: Journal;
-  readonly cluster: { readonly now: number };
   readonly calls: readonly Call[];
+  readonly crasher: Process | undefined;
   calledBack(name: string, callback: string): void;
 }
 
-const partitionCount = 3;
+const partitionCount = 5;
 
-/** Of the key `y`. The results of `x` are not kept. */
-const keepMs = 1_500;
-
-/** One run of the work of a single flight. Its result is its position among them. */
-interface Run {
-  readonly call: Call;
-  readonly token: number;
-  endedAtMs?: number;
-  /** Whether a later runner had begun when it ended. */
-  isSuperseded?: boolean;
-}
+const indexes: readonly number[] = Array.from({ length: partitionCount }, (_, index) => index);
 
 interface Ownership {
   readonly call: Call;
@@ -31,62 +22,90 @@ interface Ownership {
   isOver: boolean;
 }
 
-/** The single flights and partitions of a run, with their rules. */
-export class SharedWork {
+/** The workers of the partitions in a run, with their rules. */
+export class PartitionWorkers {
   readonly #world: World;
-  readonly #runs: Run[] = [];
   readonly #ownerships: Ownership[] = [];
+  /** The workers that had all partitions in even shares when a crash loop began. */
+  #healthy: readonly Call[] = [];
 
   constructor(world: World) {
     this.#world = world;
   }
 
-  async fly(call: Call, key: string, work: (handle: LockHandle) => Promise<void>): Promise<void> {
-    const { journal, cluster } = this.#world;
-    const runs = this.#runs;
-    const job = async (handle: LockHandle): Promise<number> => {
-      const run: Run = { call, token: handle.fencingToken };
-      const isKept = (other: Run): boolean => hasPublished(other) && cluster.now < (other.endedAtMs ?? 0) + keepMs;
-      if (key === 'y' && runs.some((other) => other.call.names[0] === key && other.token < run.token && isKept(other)))
-        journal.violate('flight-twice', `${call.name} runs although a result is kept`);
-      const at = runs.push(run) - 1;
-      await work(handle);
-      run.endedAtMs = cluster.now;
-      run.isSuperseded = runs.some((other) => other.call.names[0] === key && other.token > run.token);
-      return at;
-    };
-    const options = { keepFor: key === 'y' ? keepMs : 0, timeout: call.terms.timeout, signal: call.signal };
-    const { ran, value } = await call.process.provider.singleFlight(key, job, options);
-    const run = runs[value];
-    if (!ran) journal.count('result of another caller');
-    const isStale = key === 'x' && run !== undefined && hasPublished(run) && (run.call.ended ?? 0) < call.began;
-    if (run?.call.names[0] !== key || run.isSuperseded !== false || ran !== (run.call === call) || isStale)
-      journal.violate('wrong-result', `${call.name} must not get the result of ${run?.call.name}`);
-  }
-
-  /** With `isBrief`, `own` returns at once. Otherwise it ends at `stop`. */
+  /** With `isBrief`, `own` returns at once, and with `fails` it throws. Otherwise it ends at `stop`. */
   work(call: Call): Promise<void> {
+    const { journal } = this.#world;
     const own = async (partition: Partition, stop: AbortSignal): Promise<void> => {
+      const fails = failsOn(call, partition.index);
       const ownership = { call, partition, stop, isOver: false };
       this.#begin(ownership);
-      if (!call.terms.isBrief) await new Promise((resolve) => stop.addEventListener('abort', resolve));
-      if (failureOf(stop.reason).code === 'LOCK_LOST') this.#world.journal.count('partition is lost');
+      if (!call.terms.isBrief && !fails) await new Promise((resolve) => stop.addEventListener('abort', resolve));
+      if (failureOf(stop.reason).code === 'LOCK_LOST') journal.count('partition is lost');
       ownership.isOver = true;
+      if (!fails) return;
+      journal.count('own throws');
+      throw new WorkError(call);
     };
     return call.process.provider.createPartitions('p', partitionCount).run({ own, signal: call.signal });
   }
 
-  /** Whether the workers that still run have all partitions in even shares. True if one of them returns at once. */
+  /**
+   * Whether the workers that still run have all partitions in even shares. If some fail, each partition need only have a
+   * worker, unless all fail on it. True if one of them returns at once.
+   */
   get isBalanced(): boolean {
-    const workers = this.#world.calls.filter(
-      ({ kind, isPending, signal, process }) =>
-        kind === 'partitions' && isPending && !signal.aborted && (process.end ?? process.closingSince) === undefined,
-    );
+    const workers = this.#workers;
     if (workers.length === 0 || workers.some(({ terms }) => terms.isBrief)) return true;
-    const working = this.#ownerships.filter(({ stop, isOver }) => !isOver && !stop.aborted);
+    const working = this.#working;
+    if (workers.some(({ terms }) => terms.fails)) {
+      const isServed = (index: number): boolean => working.some(({ partition }) => partition.index === index);
+      return indexes.every((index) => isServed(index) || workers.every((worker) => failsOn(worker, index)));
+    }
     const shares = workers.map((worker) => working.filter(({ call }) => call === worker).length);
-    return (
-      shares.reduce((sum, share) => sum + share) === partitionCount && Math.max(...shares) - Math.min(...shares) <= 1
+    return this.served === partitionCount && Math.max(...shares) - Math.min(...shares) <= 1;
+  }
+
+  /** The number of partitions on which a worker works, other than that of a crash loop. */
+  get served(): number {
+    const workers = this.#workers;
+    return this.#working.filter(({ call }) => workers.includes(call)).length;
+  }
+
+  /** All partitions but one share. Undefined if workers have come or gone since the crash loop began. */
+  get leastServed(): number | undefined {
+    const [workers, healthy] = [this.#workers, this.#healthy];
+    const areSame = workers.length === healthy.length && workers.every((worker) => healthy.includes(worker));
+    return areSame && healthy.length > 0
+      ? partitionCount - Math.ceil(partitionCount / (healthy.length + 1))
+      : undefined;
+  }
+
+  /** Call it before each run of a crash loop. */
+  noteHealthyWorkers(): void {
+    const workers = this.#workers;
+    if (this.isBalanced && workers.every(({ terms }) => !terms.isBrief && !terms.fails)) this.#healthy = workers;
+  }
+
+  isOwner(process: Process): boolean {
+    return this.#working.some(({ call }) => call.process === process);
+  }
+
+  get #workers(): readonly Call[] {
+    const { calls, crasher } = this.#world;
+    return calls.filter(
+      ({ kind, isPending, signal, process }) =>
+        kind === 'partitions' &&
+        isPending &&
+        !signal.aborted &&
+        process !== crasher &&
+        (process.end ?? process.closingSince) === undefined,
+    );
+  }
+
+  get #working(): readonly Ownership[] {
+    return this.#ownerships.filter(
+      ({ call, stop, isOver }) => !isOver && !stop.aborted && call.process.end !== 'killed',
     );
   }
 
@@ -94,11 +113,15 @@ export class SharedWork {
     const { journal, calls } = this.#world;
     const { call, partition } = ownership;
     const text = `${call.name} owns partition ${partition.index} with token ${partition.fencingToken}`;
+    const earlierOnes = this.#ownerships.filter((each) => each.partition.index === partition.index);
     this.#world.calledBack(call.name, 'own');
     journal.observe(text);
     journal.count('grant');
+    const last = earlierOnes.at(-1)?.call;
+    if (last !== undefined && failsOn(last, partition.index) && !failsOn(call, partition.index))
+      journal.count('partition moves after own has thrown');
     const mayBeForced = calls.some(({ kind }) => kind === 'close session');
-    for (const other of this.#ownerships.filter((each) => each.partition.index === partition.index)) {
+    for (const other of earlierOnes) {
       const { process } = other.call;
       const earlier = other.partition.fencingToken < partition.fencingToken ? other : ownership;
       if (other.call !== call) journal.count('partition moves');
@@ -112,4 +135,5 @@ export class SharedWork {
   }
 }
 
-const hasPublished = ({ call }: Run): boolean => !call.isPending && call.failure === undefined;
+const failsOn = ({ terms: { fails } }: Call, index: number): boolean =>
+  fails === 'always' || (fails === 'on one partition' && index === 0);

@@ -61,6 +61,7 @@ function termsOf(step: Request, process: Process): Call['terms'] {
   if (['lead', 'tick', 'web lock', 'flight', 'partitions'].includes(way)) {
     for (const name of ['maxHold', 'lockDelay', 'watches'] as const) delete terms[name];
   }
+  if (way === 'flight' && step.maxHold !== undefined) terms.maxHold = step.maxHold;
   if (way === 'lead' || way === 'web lock' || way === 'partitions') delete terms.timeout;
   if (way === 'lead') delete terms.isBrief;
   if ((way === 'tick' || way === 'web lock') && !terms.isScoped) delete terms.owner;
@@ -101,8 +102,8 @@ const ways: Readonly<Record<Way, (asking: Asking) => Promise<Outcome>>> = {
       },
     }),
   tick,
-  flight: ({ world, call, target, work }) => world.sharedWork.fly(call, target, (handle) => work.run(call, handle)),
-  partitions: ({ world, call }) => world.sharedWork.work(call),
+  flight: ({ world, call, target, work }) => world.flights.fly(call, target, (handle) => work.run(call, handle)),
+  partitions: ({ world, call }) => world.partitions.work(call),
   mutex: async (asking) => {
     const { world, call, target, onLost } = asking;
     const mutex = new Mutex(call.process.provider, target);

@@ -3,6 +3,7 @@ import { knownLevels } from '../../src/commands/index.ts';
 import { isCrowdedSeed } from '../sim/crowd.ts';
 import { oneOf } from './arbitraries.ts';
 import { stepsOf } from './episodes.ts';
+import { withFailures } from './failure-steps.ts';
 import type { Place, Scenario } from './steps.ts';
 import { mixedThemes } from './themes.ts';
 import { withThreads } from './thread-steps.ts';
@@ -11,7 +12,7 @@ import { withThreads } from './thread-steps.ts';
 export function scenarioOf(seed: number): Scenario {
   const [scenario] = fc.sample(scenarios, { seed, numRuns: 1, unbiased: true });
   if (scenario === undefined) throw new Error(`seed ${seed} has no scenario`);
-  return withThreads({ ...scenario, seed, isCrowded: isCrowdedSeed(seed) });
+  return withThreads(withFailures({ ...scenario, seed, isCrowded: isCrowdedSeed(seed) }));
 }
 
 /** A new cluster, the last level at which a hold cannot be given up as lost, and the highest one. */

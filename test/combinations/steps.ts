@@ -54,6 +54,11 @@ export interface Extras {
   readonly watches?: true;
   /** The work ends as soon as it has begun. */
   readonly isBrief?: true;
+  /** The work of a single flight throws when it ends, and `own` at once. */
+  readonly fails?: 'always' | 'on one partition';
+  /** No step ends the work of a single flight before the ending. */
+  readonly hangs?: true;
+  readonly shareErrors?: true;
   /** What the listener for `lost` does. */
   readonly onLost?: 'request again' | 'release' | 'close';
 }
@@ -63,6 +68,14 @@ export interface Request extends Extras {
   readonly role: Role;
   readonly way: Way;
   readonly target: Target;
+}
+
+/** A loop over `events`. With `break`, it ends at the first event, or else by its signal. */
+export interface ReadEvents {
+  readonly kind: 'read events';
+  readonly role: Role;
+  readonly prefix: string;
+  readonly endsBy: 'signal' | 'return' | 'break';
 }
 
 /** What a process does. `pick` counts back from the newest hold, call or ticket. A step with nothing to pick is skipped. */
@@ -109,4 +122,7 @@ export type Wait =
   /** Until `ms` before the newest hold of the first process would be lost. */
   | { readonly kind: 'approach deadline'; readonly ms: number };
 
-export type Step = Action | Fault | Wait;
+/** A crash loop has a further client, which is a worker of the partitions. */
+export type CrashLoopStep = { readonly kind: 'start worker' } | { readonly kind: 'crash worker' };
+
+export type Step = Action | Fault | Wait | CrashLoopStep | ReadEvents | { readonly kind: 'end reader' };

@@ -5,11 +5,13 @@ import { TestCluster } from '../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
 import { countingStreamEvents, crowdedSpreadMsPerClient, type StreamEvent } from '../sim/crowd.ts';
 import type { Call } from './call.ts';
+import { ClusterProbe } from './cluster-probe.ts';
+import { Flights } from './flights.ts';
 import { HeldMessages } from './held-messages.ts';
 import type { Grant, Hold } from './hold.ts';
 import { Journal } from './journal.ts';
+import { PartitionWorkers } from './partitions.ts';
 import { Process } from './process.ts';
-import { SharedWork } from './shared-work.ts';
 import type { Host, Place, Scenario } from './steps.ts';
 import { Threads } from './threads.ts';
 
@@ -19,6 +21,12 @@ export interface Ticket extends HoldTicket {
   readonly attaches: Call[];
   /** See `Journal.moment`: when the caller was told for certain that the request has left no hold. */
   void: number | undefined;
+}
+
+interface WorldParts {
+  readonly messages: HeldMessages;
+  readonly threads: Threads;
+  readonly probe: ClusterProbe;
 }
 
 /** Stands for the `AsyncLocalStorage` of an application. Its value is the name of a call or hold. */
@@ -36,7 +44,13 @@ export class World {
   readonly tickets: Ticket[] = [];
   /** By job and slot: how often the work has begun, and whether a call has reported it as done. */
   readonly slots = new Map<string, { runs: number; isDone: boolean }>();
-  readonly sharedWork: SharedWork = new SharedWork(this);
+  readonly flights: Flights = new Flights(this);
+  readonly partitions: PartitionWorkers = new PartitionWorkers(this);
+  readonly probe: ClusterProbe;
+  /** The current run of a crash loop. It has no role, so only the steps of that loop concern it. */
+  crasher: Process | undefined;
+  /** The process through which the ending is reading the cluster. */
+  inspector: Process | undefined;
   isPartitioned = false;
   /** Whether there was any fault so far, except for blocks of applications that have a thread. */
   hadFaults = false;
@@ -53,12 +67,14 @@ export class World {
     const { seed, sessionTtl, networkDelay, level, isCrowded } = scenario;
     const messages = new HeldMessages();
     const threads = new Threads(scenario);
+    const probe = new ClusterProbe(threads);
     let world: World | undefined;
     const cluster = await TestCluster.start({
       ...checkTestClusterOptions({ seed, sessionTtl, networkDelay }),
-      wrappers: threads,
+      wrappers: probe,
       prepare: (simulation) => {
         failIfStuck(simulation.time);
+        simulation.observerOf = () => probe.observer;
         if (isCrowded === true) makeCrowded(simulation, (event) => world?.journal.count(event));
         simulation.arriving = (from, to, packet, deliver) => messages.arrive({ from, to, packet, deliver });
         if (level > 1)
@@ -66,16 +82,17 @@ export class World {
       },
     });
     if (level > 1) await cluster.settle(cluster.node('a').raiseLevel());
-    world = new World(scenario, cluster, messages, threads);
+    world = new World(scenario, cluster, { messages, threads, probe });
     return world;
   }
 
-  private constructor(scenario: Scenario, cluster: TestCluster, messages: HeldMessages, threads: Threads) {
+  private constructor(scenario: Scenario, cluster: TestCluster, { messages, threads, probe }: WorldParts) {
     const startedAt = cluster.now;
     this.scenario = scenario;
     this.cluster = cluster;
     this.messages = messages;
     this.#threads = threads;
+    this.probe = probe;
     this.journal = new Journal(() => cluster.now - startedAt);
     for (const id of cluster.nodeIds) this.#add(id, id);
     const free = this.#nodesByPart();
@@ -127,6 +144,23 @@ export class World {
     }
     // A node is not ready if the others close meanwhile.
     await Promise.allSettled(starts);
+  }
+
+  startCrasher(): Process {
+    this.#started += 1;
+    const name = `worker.${this.#started}`;
+    this.crasher = new Process(this.cluster, name, name, this.#threads);
+    return this.crasher;
+  }
+
+  /** Its session stays until it expires. */
+  killCrasher(): void {
+    const { crasher } = this;
+    if (crasher === undefined) return;
+    crasher.end = 'killed';
+    crasher.thread?.application.kill();
+    this.probe.clientClocks.get(crasher.host)?.kill();
+    this.crasher = undefined;
   }
 
   /** Runs `give`, which gives callbacks to the library, in an async context of this name. */

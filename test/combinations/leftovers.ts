@@ -1,0 +1,104 @@
+import type { Query } from '../../src/gateway/index.ts';
+import type { HolderView } from '../../src/index.ts';
+import type { Call } from './call.ts';
+import type { Hold } from './hold.ts';
+import type { Process } from './process.ts';
+import type { World } from './world.ts';
+
+/**
+ * A settled call leaves no hold and no waiting request that only it needed. Without a fault, that is so at once. After a
+ * fault, the clean-up may follow, and the ending waits for it.
+ */
+export function checkSettled(world: World, call: Call): void {
+  const { journal } = world;
+  const [leftover] = leftoversOf(world, call.process, { sparesLostHolds: true });
+  if (world.wasDisturbed) return journal.count(leftover ? 'clean-up that follows a fault' : 'clean after a fault');
+  journal.count(`clean at once: ${call.kind}`);
+  if (leftover !== undefined) journal.violate('left-by-call', `${call.name} (${call.kind}) has settled; ${leftover}`);
+}
+
+/** What the cluster has for any process, although none of its calls or handles needs it. */
+export const allLeftovers = (world: World): readonly string[] =>
+  world.processes.flatMap((process) => leftoversOf(world, process, { sparesLostHolds: false }));
+
+/** A process makes a query only for a call that has not settled, also during faults. */
+export function checkQuery(world: World, host: string, query: Query): void {
+  const process = world.processes.find((each) => each.host === host);
+  // Only the test itself verifies holds.
+  if (process === undefined || process.end === 'killed' || process === world.inspector || query.kind === 'verify')
+    return;
+  world.journal.count(`query: ${query.kind}`);
+  if (pendingCalls(world, process).some((call) => mayAsk(call, query))) return;
+  world.journal.violate('polls-after-call', `no call of ${process.name} needs the query ${JSON.stringify(query)}`);
+}
+
+function mayAsk(call: Call, query: Query): boolean {
+  switch (query.kind) {
+    case 'result':
+      return call.kind === 'flight' && concerns(call, query.name);
+    case 'events':
+      return call.kind === 'partitions' ? concerns(call, query.prefix) : call.names[0] === `events of ${query.prefix}`;
+    case 'inspect':
+      return concerns(call, query.name) || call.kind === 'raise level';
+    default:
+      return true;
+  }
+}
+
+const concerns = ({ names }: Call, lock: string): boolean => names.includes(lock.replace(/\/partition\/\d+$/, ''));
+
+const pendingCalls = ({ calls }: World, process: Process): readonly Call[] =>
+  calls.filter((call) => call.process === process && call.isPending);
+
+/**
+ * Each pending call explains one request or unknown hold of each of its locks. `sparesLostHolds`: the release of a lost hold
+ * only reports the loss, so the cluster may learn of it later.
+ */
+function leftoversOf(
+  world: World,
+  process: Process,
+  options: { readonly sparesLostHolds: boolean },
+): readonly string[] {
+  const { views } = world.probe;
+  if (views === undefined || process.end === 'killed') return [];
+  const pending = pendingCalls(world, process).filter((call) => call.isRequest || call.converted !== undefined);
+  return views.list().flatMap(({ name, holders, waiting }) => {
+    const calls = pending.filter((call) => concerns(call, name));
+    const holds = world.holds.filter((hold) => hold.process === process && hold.lock === name);
+    const left: string[] = [];
+    let unknown = 0;
+    for (const holder of holders.filter((each) => each.label === process.host && !outlivesCalls(world, each))) {
+      const entries = holds.filter(({ token }) => token === holder.token);
+      if (entries.length === 0) unknown += Number(!holds.some(mayBeUpgraded));
+      else if (!isNeeded(entries, calls, options)) left.push(`the cluster still has ${entries[0]?.name}`);
+    }
+    const queue = waiting === 0 ? [] : (views.inspect(name)?.queue ?? []);
+    const claims = unknown + queue.filter(({ label }) => label === process.host).length;
+    if (claims > calls.length)
+      left.push(`${process.name} has ${claims} holds or requests of ${name} for ${calls.length} calls`);
+    return left;
+  });
+}
+
+/** `entries`: the handles of one hold. A further entry or turn may be on its way to its caller. */
+function isNeeded(
+  entries: readonly Hold[],
+  calls: readonly Call[],
+  options: { readonly sparesLostHolds: boolean },
+): boolean {
+  if (entries.some(({ signal }) => signal.aborted)) return options.sparesLostHolds;
+  return (
+    entries.some(({ isSettled }) => !isSettled) || calls.some(({ terms }) => terms.reentrant || terms.localHandOff)
+  );
+}
+
+/** The cluster shows the new token of an upgrade before the handle does. */
+const mayBeUpgraded = ({ upgrades, isSettled }: Hold): boolean => upgrades.length > 0 && !isSettled;
+
+/** A sticky hold stays when it is lost, and so does a hold that was attached after its caller had given up. */
+function outlivesCalls({ tickets, holds }: World, { session, sticky, token, metadata }: HolderView): boolean {
+  if (session === 0) return true;
+  if (sticky && holds.some((hold) => hold.token === token && hold.signal.aborted)) return true;
+  const attaches = tickets.find(({ request }) => request.name === metadata)?.attaches ?? [];
+  return attaches.some(({ failure }) => failure !== undefined && failure.outcome !== 'not-applied');
+}
