@@ -28,6 +28,10 @@ export const visibleMutants: readonly VisibleMutant[] = [
   ),
   known('deadlock-without-circle', 'owners are refused for circles in which nobody waits for them'),
   known('composite-in-pieces', 'a request for two locks is granted while the other one is held, or stops its node'),
+  known(
+    'partition-released-before-own-ends',
+    'the next owner begins during the last batch of one that knows of no loss',
+  ),
   known('quorum-too-small', 'both sides of a partition elect, commit and grant'),
   { ...known('segment-unsynced', 'after a power loss, each node notices that its log is short'), needsPowerLoss: true },
   {

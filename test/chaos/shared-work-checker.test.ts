@@ -13,7 +13,12 @@ const began = (at: number, run: string, name: string, token: number): WorkEvent 
   host: run,
 });
 
-const did = (at: number, run: string, kind: 'wrote' | 'returned' | 'threw'): WorkEvent => ({ kind, at, run });
+const did = (at: number, run: string, kind: 'wrote' | 'returned' | 'threw', knowsLoss = false): WorkEvent => ({
+  kind,
+  at,
+  run,
+  knowsLoss,
+});
 
 const got = (
   at: number,
@@ -54,6 +59,11 @@ describe('the checker of partitions and single flights', () => {
       [began(1, 'a', partition, 1), began(2, 'b', partition, 2), did(3, 'a', 'wrote'), did(4, 'b', 'wrote')],
       'has isHeld 1 ms after',
     ],
+    [
+      'a move under running work',
+      [began(1, 'a', partition, 1), began(2, 'b', partition, 2), did(3, 'a', 'returned')],
+      'not told of a loss',
+    ],
     ['a falling token', [began(1, 'a', fresh, 2), began(2, 'b', fresh, 1), did(3, 'b', 'wrote')], 'has isHeld'],
     ['a run while a result is kept', [...flown(kept), began(401, 'b', kept, 2)], 'is kept'],
     ['a result without a run', [got(1, fresh, 'a')], 'no work of that key'],
@@ -61,7 +71,7 @@ describe('the checker of partitions and single flights', () => {
     ['a result of work that threw', [began(1, 'a', fresh, 1), did(2, 'a', 'threw'), got(3, fresh, 'a')], 'no work'],
     [
       'the result of a superseded runner',
-      [began(1, 'a', fresh, 1), began(2, 'b', fresh, 2), did(3, 'a', 'returned'), got(4, fresh, 'a')],
+      [began(1, 'a', fresh, 1), began(2, 'b', fresh, 2), did(3, 'a', 'returned', true), got(4, fresh, 'a')],
       'had lost its lock',
     ],
     ['a runner that gets another result', [...flown(fresh), got(4, fresh, 'a', { ownRun: 'b' })], 'its own run was b'],

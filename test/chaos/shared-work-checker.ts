@@ -70,7 +70,7 @@ class SharedWorkChecker {
     if (run === undefined) throw new Error(`the log lacks the start of run ${event.run}`);
     if (event.kind === 'began') this.#checkStart(run);
     else if (event.kind === 'wrote') this.#checkWrite(run, event.at);
-    else if (event.kind === 'threw') this.counts.failedRuns += 1;
+    else this.#checkEnd(run, event.knowsLoss);
   }
 
   #checkStart(run: Run): void {
@@ -101,6 +101,12 @@ class SharedWorkChecker {
     if (heldAt <= run.supersededAt) return;
     const lateMs = Math.ceil(heldAt - run.supersededAt);
     this.#report('work was done twice', `${shown(run)} has isHeld ${lateMs} ms after a later one has begun`);
+  }
+
+  #checkEnd(run: Run, knowsLoss: boolean): void {
+    if (!run.hasReturned) this.counts.failedRuns += 1;
+    if (run.supersededAt < run.endedAt && !knowsLoss)
+      this.#report('work was done twice', `${shown(run)} went on beside a later one, and was not told of a loss`);
   }
 
   #checkResult(result: Result): void {

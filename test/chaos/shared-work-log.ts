@@ -21,7 +21,8 @@ export type WorkEvent = { readonly at: number } & (
   | ({ readonly kind: 'began' } & WorkRun)
   /** A write to the fenced resource, after `isHeld` was true at `at` or later. */
   | { readonly kind: 'wrote'; readonly run: string }
-  | { readonly kind: 'returned' | 'threw'; readonly run: string }
+  /** `knowsLoss`: the signal of its lock had aborted, at `at` or just after. */
+  | { readonly kind: 'returned' | 'threw'; readonly run: string; readonly knowsLoss: boolean }
   /** A call of `singleFlight` has resolved. `ownRun`: the run of its own work, if that was called. */
   | {
       readonly kind: 'result';

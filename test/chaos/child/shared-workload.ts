@@ -7,6 +7,9 @@ const writeEveryMs = 50;
 
 const callersOfFlights = 2;
 
+/** Of single flights, in milliseconds. Some work takes longer. */
+const maxHold = 1_500;
+
 const between = (low: number, high: number): number => low + Math.random() * (high - low);
 
 /** One worker of the partitions and some callers of single flights. They log what they do, and judge nothing. */
@@ -48,7 +51,7 @@ export class SharedWorkload {
       await this.#writeWhile(run, partition, () => !stop.aborted && machineNow() < failsAt);
       // The last batch goes on after `stop`, while the next owner already waits.
       await this.#writeFor(run, partition, between(0, 200));
-      this.#finish(run, { fails: !stop.aborted });
+      await this.#finish(run, partition, { fails: !stop.aborted });
     };
     const { signal } = this.#ending;
     return this.#provider.createPartitions(partitions.name, partitions.count).run({ own, signal });
@@ -61,12 +64,18 @@ export class SharedWorkload {
     const work = async (handle: LockHandle): Promise<string> => {
       const run = this.#begin(handle);
       ownRun = run;
-      await this.#writeFor(run, handle, between(0, 300));
-      this.#finish(run, { fails: Math.random() < 0.15 });
+      await this.#writeFor(run, handle, Math.random() < 0.03 ? 1.5 * maxHold : between(0, 300));
+      await this.#finish(run, handle, { fails: Math.random() < 0.15 });
       return run;
     };
     const timeout = Math.random() < 0.2 ? Math.ceil(between(1, 300)) : undefined;
-    const options = { keepFor: flightKeys[name], timeout, signal: this.#ending.signal };
+    const options = {
+      keepFor: flightKeys[name],
+      timeout,
+      maxHold,
+      shareErrors: Math.random() < 0.5,
+      signal: this.#ending.signal,
+    };
     const calledAt = machineNow();
     const { ran, value } = await this.#provider.singleFlight(name, work, options);
     this.#log({ kind: 'result', at: machineNow(), name, calledAt, ran, value, ownRun });
@@ -93,8 +102,11 @@ export class SharedWorkload {
     }
   }
 
-  #finish(run: string, { fails }: { readonly fails: boolean }): void {
-    this.#log({ kind: fails ? 'threw' : 'returned', at: machineNow(), run });
+  async #finish(run: string, lock: LockHandle | Partition, { fails }: { readonly fails: boolean }): Promise<void> {
+    const at = machineNow();
+    // After a pause, the timer that reports the loss may not have fired yet.
+    if (!lock.isHeld) await pause(writeEveryMs);
+    this.#log({ kind: fails ? 'threw' : 'returned', at, run, knowsLoss: lock.signal.aborted });
     if (fails) throw new Error(`run ${run} fails on purpose`);
   }
 
