@@ -1,5 +1,5 @@
 import { RandomStream } from '../../src/testing/index.ts';
-import type { Extras, Request, Role, Scenario, Step } from './steps.ts';
+import type { Extras, Request, Role, Scenario, Step, Way } from './steps.ts';
 
 /**
  * Adds what goes wrong in applications: work that fails or hangs, workers in a crash loop, and readers of events that end.
@@ -13,9 +13,10 @@ export function withFailures(scenario: Scenario): Scenario {
     if (step.kind === 'request') return [withFailingWork(step, stream)];
     if (step.kind !== 'wait') return [step];
     if (hasWorkers && stream.chance(0.04)) return [step, ...crashLoop(stream)];
-    return hasReaders && stream.chance(0.1) ? [reader(stream), step, { kind: 'end reader' }] : [step];
+    return hasReaders && stream.chance(0.15) ? [reader(stream), step, { kind: 'end reader' }] : [step];
   });
-  const opening = stream.chance(0.2) ? stream.pick([failingFlight, failingFlight, hungFlight, badWorker])(stream) : [];
+  const openings = [failingFlight, hungFlight, badWorker, badWorker, shortCalls, shortCalls];
+  const opening = stream.chance(0.33) ? stream.pick(openings)(stream) : [];
   return { ...scenario, steps: [...opening, ...steps] };
 }
 
@@ -59,7 +60,37 @@ function badWorker(stream: RandomStream): readonly Step[] {
   const worker = (role: Role): Request => ({ kind: 'request', role, way: 'partitions', target: 'x' });
   const healthy = stream.chance(0.7) ? [worker(1), worker(2)] : [worker(1)];
   const bad = stream.chance(0.6) ? crashLoop(stream) : [{ ...worker(0), ...failingOwn(stream) }, wait(2_500)];
-  return [...healthy, wait(200), ...bad];
+  const ends = healthy.flatMap(({ role }): Step[] => [{ kind: 'abort', role, pick: 0 }, wait(stream.pick([0, 3, 50]))]);
+  return [...healthy, wait(200), ...bad, ...(stream.chance(0.6) ? ends : [])];
+}
+
+/** Calls of all kinds, each of which ends by itself or is given up at any stage, perhaps behind another holder. */
+function shortCalls(stream: RandomStream): readonly Step[] {
+  const ways = [
+    'acquire',
+    'try',
+    'use',
+    'campaign',
+    'lead',
+    'tick',
+    'mutex',
+    'web lock',
+    'flight',
+    'partitions',
+  ] as const;
+  const call = (way: Way): readonly Step[] => {
+    const target = way === 'web lock' ? 'write' : stream.pick(['x', 'y'] as const);
+    const extras = { isBrief: true, ...sometimes(stream, 0.3, { timeout: stream.pick([0, 1, 3, 8]) }) } as const;
+    const own: Step[] = [
+      { kind: 'request', role: 0, way, target, ...extras },
+      wait(stream.pick([0, 1, 2, 3, 5, 8, 12, 20, 40])),
+      { kind: 'abort', role: 0, pick: 0 },
+    ];
+    if (stream.chance(0.6)) return [...own, wait(40)];
+    const rival: Step = { kind: 'request', role: 1, way: 'acquire', target };
+    return [rival, wait(20), ...own, wait(stream.pick([0, 40])), { kind: 'release', role: 1, pick: 0 }, wait(40)];
+  };
+  return Array.from({ length: 8 }, () => call(stream.pick(ways))).flat();
 }
 
 /** The shortest runs end while they join. */
@@ -72,12 +103,11 @@ function crashLoop(stream: RandomStream): readonly Step[] {
   return Array.from({ length: stream.int(3, 5) }, run).flat();
 }
 
-const reader = (stream: RandomStream): Step => ({
-  kind: 'read events',
-  role: stream.pick([0, 0, 1, 2] as const),
-  prefix: stream.pick(['', 'x', 'nothing']),
-  endsBy: stream.pick(['signal', 'return', 'break'] as const),
-});
+function reader(stream: RandomStream): Step {
+  const endsBy = stream.pick(['signal', 'return', 'break'] as const);
+  const prefix = endsBy === 'break' ? '' : stream.pick(['', 'x', 'nothing']);
+  return { kind: 'read events', role: stream.pick([0, 0, 1, 2] as const), prefix, endsBy };
+}
 
 const failingOwn = (stream: RandomStream): Extras => ({ fails: stream.pick(['always', 'on one partition'] as const) });
 

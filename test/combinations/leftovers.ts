@@ -60,7 +60,9 @@ function leftoversOf(
   options: { readonly sparesLostHolds: boolean },
 ): readonly string[] {
   const { views } = world.probe;
-  if (views === undefined || process.end === 'killed') return [];
+  // A `close` rejects the other calls, and cleans up for all of them.
+  const isClosing = pendingCalls(world, process).some(({ kind }) => kind === 'close');
+  if (views === undefined || process.end === 'killed' || isClosing) return [];
   const pending = pendingCalls(world, process).filter((call) => call.isRequest || call.converted !== undefined);
   return views.list().flatMap(({ name, holders, waiting }) => {
     const calls = pending.filter((call) => concerns(call, name));

@@ -4,7 +4,7 @@ import { isCrowdedSeed } from '../sim/crowd.ts';
 import { oneOf } from './arbitraries.ts';
 import { stepsOf } from './episodes.ts';
 import { withFailures } from './failure-steps.ts';
-import type { Place, Scenario } from './steps.ts';
+import type { Place, Scenario, Step } from './steps.ts';
 import { mixedThemes } from './themes.ts';
 import { withThreads } from './thread-steps.ts';
 
@@ -12,7 +12,19 @@ import { withThreads } from './thread-steps.ts';
 export function scenarioOf(seed: number): Scenario {
   const [scenario] = fc.sample(scenarios, { seed, numRuns: 1, unbiased: true });
   if (scenario === undefined) throw new Error(`seed ${seed} has no scenario`);
-  return withThreads(withFailures({ ...scenario, seed, isCrowded: isCrowdedSeed(seed) }));
+  return withThreads(withFailures(withClosingLeader({ ...scenario, seed, isCrowded: isCrowdedSeed(seed) })));
+}
+
+/** A crowded node ends the streams of its clients in a way of its own, which episodes reach too rarely. */
+function withClosingLeader(scenario: Scenario): Scenario {
+  const { isCrowded, places, steps } = scenario;
+  if (isCrowded !== true || places[0] !== 'client' || places.indexOf('leader') !== 2) return scenario;
+  const closing: Step[] = [
+    { kind: 'restart' },
+    { kind: 'close', role: 2, gracePeriod: 0 },
+    { kind: 'wait', ms: 1_100 },
+  ];
+  return { ...scenario, steps: [...steps, ...closing] };
 }
 
 /** A new cluster, the last level at which a hold cannot be given up as lost, and the highest one. */
