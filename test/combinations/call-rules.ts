@@ -70,10 +70,12 @@ export function expectRefusal(world: World, call: Call): void {
 
 /**
  * How long a call may go on after it should end. An election may have to resign. A tick may have to finish its one attempt,
- * or to write its register before the work.
+ * or to write its register before the work. A worker releases its partitions and then its membership, and in an outage each
+ * release waits for one TTL.
  */
 function graceOf({ ttlMs }: World, { kind, names, terms }: Call): number {
-  if (kind === 'lead' || kind === 'partitions') return ttlMs + slackMs;
+  if (kind === 'lead') return ttlMs + slackMs;
+  if (kind === 'partitions') return 2 * ttlMs + slackMs;
   return kind === 'tick' && (names.includes('y') || terms.timeout === 0) ? 2 * ttlMs + slackMs : slackMs;
 }
 
