@@ -51,8 +51,14 @@ const shown = ({ run, name, token }: WorkRun): string => `run ${run} of ${name} 
 
 class SharedWorkChecker {
   readonly counts: SharedWorkCounts = {
-    ...{ ownerships: 0, partitionMoves: 0, flights: 0, sharedResults: 0 },
-    ...{ failedRuns: 0, supersededRuns: 0, acceptedWrites: 0, rejectedWrites: 0 },
+    ownerships: 0,
+    partitionMoves: 0,
+    flights: 0,
+    sharedResults: 0,
+    failedRuns: 0,
+    supersededRuns: 0,
+    acceptedWrites: 0,
+    rejectedWrites: 0,
   };
   readonly problems: Problem[] = [];
   readonly #runs: ReadonlyMap<unknown, Run>;

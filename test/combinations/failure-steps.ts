@@ -34,7 +34,10 @@ function withFailingWork(step: Request, stream: RandomStream): Request {
 
 const failingFlight = (stream: RandomStream): readonly Step[] => [
   ...runnerAndWaiters(stream, { fails: 'always' }),
-  ...[release, wait(stream.pick([0, 3, 30])), release, wait(30)],
+  release,
+  wait(stream.pick([0, 3, 30])),
+  release,
+  wait(30),
 ];
 
 const hungFlight = (stream: RandomStream): readonly Step[] => [
