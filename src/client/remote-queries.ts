@@ -13,6 +13,7 @@ type Done = (outcome: QueryOutcome) => void;
 interface PendingQuery {
   readonly query: Query;
   readonly done: Done;
+  readonly window: SendWindow<Query>;
   /** Fails the query when its time limit has passed. Queries for events have none. */
   readonly timer: Timer | undefined;
   readonly forgetSignal: (() => void) | undefined;
@@ -111,15 +112,16 @@ export class RemoteQueries {
     // A reader of events waits without a limit. After a change of the node it continues from its position, until it
     // stops by itself.
     const timer = query.kind === 'events' ? undefined : clock.after(queryTimeoutMs, giveUp);
-    const forgetSignal = signal && whenAborted(signal, () => this.#withdraw(id, query));
-    this.#open.set(id, { query, done, timer, forgetSignal });
-    this.#windowOf(query).add(id, query);
-    this.#sendFrom(this.#windowOf(query));
+    const forgetSignal = signal && whenAborted(signal, () => this.#withdraw(id));
+    const window = this.#windowFor(query);
+    this.#open.set(id, { query, done, window, timer, forgetSignal });
+    window.add(id, query);
+    this.#sendFrom(window);
   }
 
   /** A query that was sent keeps its place in the window, because the node counts it until it has answered. */
-  #withdraw(id: number, query: Query): void {
-    if (!this.#windowOf(query).isUnsent(id)) return;
+  #withdraw(id: number): void {
+    if (this.#open.get(id)?.window.isUnsent(id) !== true) return;
     const pending = this.#remove(id);
     this.#deps.clock.soon(() => pending?.done({ ok: false, failure: withdrawnQuery }));
   }
@@ -134,10 +136,11 @@ export class RemoteQueries {
     }
   }
 
-  #windowOf(query: Query): SendWindow<Query> {
-    // A query without a position is answered at once. It fixes where a reader starts, so it must not wait behind polls.
-    if (query.kind === 'events') return query.after === undefined ? this.#windows.short : this.#windows.events;
-    return hasLongAnswer(query) ? this.#windows.long : this.#windows.short;
+  #windowFor(query: Query): SendWindow<Query> {
+    const { short, long, events } = this.#windows;
+    // A query without a position fixes where a reader starts, and is answered at once. So it takes any place that is free.
+    if (query.kind === 'events') return query.after !== undefined || events.hasRoom ? events : short;
+    return hasLongAnswer(query) ? long : short;
   }
 
   /** Without a connection the messages are dropped, but count as sent. `connected` sends them again. */
@@ -161,7 +164,7 @@ export class RemoteQueries {
 
   #take(id: number): Done | undefined {
     const pending = this.#remove(id);
-    if (pending !== undefined && this.#refusal === undefined) this.#sendFrom(this.#windowOf(pending.query));
+    if (pending !== undefined && this.#refusal === undefined) this.#sendFrom(pending.window);
     return pending?.done;
   }
 
@@ -171,7 +174,7 @@ export class RemoteQueries {
     this.#open.delete(id);
     pending.timer?.cancel();
     pending.forgetSignal?.();
-    this.#windowOf(pending.query).delete(id);
+    pending.window.delete(id);
     return pending;
   }
 }

@@ -8,6 +8,11 @@ export class SendWindow<T> {
     this.#underWayMax = underWayMax;
   }
 
+  /** Whether one more item would be sent at once. */
+  get hasRoom(): boolean {
+    return this.#underWay.size + this.#waiting.size < this.#underWayMax;
+  }
+
   add(id: number, item: T): void {
     this.#waiting.set(id, item);
   }

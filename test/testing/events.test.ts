@@ -106,3 +106,15 @@ it.each(['events', 'observe'])('readers of %s that have ended do not delay a lat
 
   expect(await cluster.settle(step, 10)).toMatchObject({ value: { kind: 'granted' } });
 });
+
+it('a reader that starts behind many reads of its client sees the next grant', async () => {
+  const cluster = await start({ nodes: 1, networkDelay: 1 });
+  const client = cluster.client();
+  await cluster.settle(client.acquireLock('opens the session'));
+  const reads = Array.from({ length: 200 }, () => client.inspect('other'));
+
+  const step = client.events({ prefix: 'report' }).next();
+  await cluster.settle(Promise.all([client.acquireLock('report'), ...reads]));
+
+  expect(await cluster.settle(step, 100)).toMatchObject({ value: { kind: 'granted' } });
+});

@@ -156,7 +156,7 @@ export const eventMutants: readonly Mutant[] = [
     id: 'event-client-lane',
     guard: 'polls for events do not block the other queries of a client',
     in: 'RemoteQueries',
-    find: "if (query.kind === 'events') return query.after === undefined ? this.#windows.short : this.#windows.events;",
+    find: "if (query.kind === 'events') return query.after !== undefined || events.hasRoom ? events : short;",
     plant: '',
     killer: { tests: ['test/client/client-queries.test.ts'] },
   },
