@@ -16,6 +16,7 @@ interface PendingQuery {
   readonly window: SendWindow<Query>;
   /** Fails the query when its time limit has passed. Queries for events have none. */
   readonly timer: Timer | undefined;
+  readonly signal: AbortSignal | undefined;
   readonly forgetSignal: (() => void) | undefined;
 }
 
@@ -67,10 +68,10 @@ export class RemoteQueries {
   /** Another node serves this client, and has received nothing yet. */
   connected(isOtherCluster = false): void {
     if (isOtherCluster) this.#loseEvents();
-    for (const window of Object.values(this.#windows)) {
-      window.restart();
-      this.#sendFrom(window);
-    }
+    const windows = Object.values(this.#windows);
+    for (const window of windows) window.restart();
+    for (const [id, { signal }] of this.#open) if (signal?.aborted === true) this.#withdraw(id);
+    for (const window of windows) this.#sendFrom(window);
   }
 
   answered({ id, json, appliedIndex }: ServerMessage & { readonly kind: 'result' }): void {
@@ -114,7 +115,7 @@ export class RemoteQueries {
     const timer = query.kind === 'events' ? undefined : clock.after(queryTimeoutMs, giveUp);
     const forgetSignal = signal && whenAborted(signal, () => this.#withdraw(id));
     const window = this.#windowFor(query);
-    this.#open.set(id, { query, done, window, timer, forgetSignal });
+    this.#open.set(id, { query, done, window, timer, signal, forgetSignal });
     window.add(id, query);
     this.#sendFrom(window);
   }

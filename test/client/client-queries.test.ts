@@ -116,3 +116,15 @@ describe('behind 24 polls for events', () => {
     expect([atFirst, sent.slice(24).map(({ id }) => id)]).toEqual([24, [101]]);
   });
 });
+
+it('a query that was withdrawn after it was sent is not sent to the next node', () => {
+  const { sent, questions } = setUp();
+  const withdrawal = new AbortController();
+  questions.ask({ kind: 'events', prefix: '', after: { index: 1, place: 0 } }, () => undefined, withdrawal.signal);
+  questions.ask(inspect(2), () => undefined);
+  withdrawal.abort();
+
+  questions.connected();
+
+  expect(sent.map(({ id }) => id)).toEqual([1, 2, 2]);
+});
