@@ -48,8 +48,8 @@ export function oncePerTick<T>(
  *
  * cron.schedule('0 3 * * *', () => work(), { name: 'report', distributed: true, runCoordinator: runCoordinator(holdfast) });
  * ```
- * @throws Rejects a call of `shouldRun` with {@link TimeoutError} after 4 seconds, or after the task's `distributedLease` if
- * that is shorter. Then node-cron logs the error and skips the run.
+ * @throws Rejects a call of `shouldRun` with {@link TimeoutError} after the task's `distributedLease`, and for a background
+ * task after 4 seconds at the latest. Then node-cron logs the error and skips the run.
  */
 export function runCoordinator(provider: Pick<HoldfastNode, 'oncePerTick'>): {
   /** Called by node-cron. Resolves to true in one process for each `key`. */
@@ -61,27 +61,41 @@ export function runCoordinator(provider: Pick<HoldfastNode, 'oncePerTick'>): {
       if (task === undefined || time === undefined) {
         throw wrongType(`expected the name and time of a task as the key of node-cron, not ${JSON.stringify(key)}`);
       }
+      const { turnMs, recordMs } = isAskedByInlineTask() ? inlineLimits : backgroundLimits;
       // With a prefix, so that the task can use a lock or register of its own name.
-      return await elect(provider, `node-cron/${task}`, new Date(time), Math.min(ttlMs, turnMs));
+      return await elect(provider, `node-cron/${task}`, new Date(time), { turnMs: Math.min(ttlMs, turnMs), recordMs });
     },
   };
 }
 
-/**
- * The child process of a background task waits 5 seconds for the answer, whatever its `distributedLease`, and node-cron does
- * not say which kind of task asks. So these limits hold for all, in milliseconds: until the lock is granted, until the slot
- * is recorded, and from then until the lock is released.
- */
-const turnMs = 4_000;
-const recordMs = 4_500;
+/** How long an election may take, in milliseconds: until the lock is granted, and until the slot is recorded. */
+interface Limits {
+  readonly turnMs: number;
+  readonly recordMs: number;
+}
+
+/** An inline task runs whenever the answer comes. */
+const inlineLimits: Limits = { turnMs: Number.POSITIVE_INFINITY, recordMs: Number.POSITIVE_INFINITY };
+
+/** The child process of a background task waits 5 seconds for the answer, whatever its `distributedLease`. */
+const backgroundLimits: Limits = { turnMs: 4_000, recordMs: 4_500 };
+
+/** How long the answer waits for the release of the lock, in milliseconds. */
 const releaseMs = 250;
+
+/**
+ * Both kinds of task pass the same arguments, so only the stack tells them apart: an inline task asks from node-cron's method
+ * `runCoordinated`, and a background task by a message. Without that name, the limits that are safe for both apply.
+ * `getTasks()` would not do, because node-cron has one list for `import` and another for `require`.
+ */
+const isAskedByInlineTask = (): boolean => /\brunCoordinated\b/.test(String(new Error().stack));
 
 /** Resolves to true if this process has recorded the slot in time. No other will run it then, whatever happens to the lock. */
 function elect(
   provider: Pick<HoldfastNode, 'oncePerTick'>,
   name: string,
   slot: Date,
-  timeout: number,
+  { turnMs, recordMs }: Limits,
 ): Promise<boolean> {
   return new Promise((resolve, reject) => {
     let record: 'none' | 'in time' | 'late' = 'none';
@@ -96,7 +110,7 @@ function elect(
       const cause = new ConnectionError('the cluster has not answered in time');
       reject(new TimeoutError(`job ${JSON.stringify(name)} could not begin within ${recordMs} ms`, { cause }));
     };
-    const options: AdapterTickOptions = { at: 'start', timeout, [onRecorded]: recorded };
+    const options: AdapterTickOptions = { at: 'start', timeout: turnMs, [onRecorded]: recorded };
     provider
       .oncePerTick(name, slot, () => undefined, options)
       .then(ended, (error: unknown) => (record === 'in time' ? resolve(true) : reject(error)))

@@ -40,6 +40,25 @@ it('the coordinator rejects after the lease if there is no leader', async () => 
   await expect(cluster.settle(election)).rejects.toMatchObject({ code: 'TIMEOUT' });
 });
 
+it('an inline task waits for its turn as long as its lease allows', async () => {
+  const cluster = await start();
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'], now: Date.UTC(2030, 0, 1, 0, 0, 30) });
+  onTestFinished(() => void vi.useRealTimers());
+  const obstacle = await cluster.node('b').acquireLock('node-cron/mail');
+  const work = vi.fn();
+  const options = { name: 'mail', distributed: true, runCoordinator: runCoordinator(cluster.node('a')) };
+  const task = cron.schedule('* * * * *', work, options);
+  onTestFinished(() => task.destroy());
+
+  await vi.advanceTimersByTimeAsync(30_000);
+  await cluster.advance(25_000);
+  expect(work).not.toHaveBeenCalled();
+  await cluster.settle(obstacle.release());
+  await cluster.advance(100);
+
+  expect(work).toHaveBeenCalledOnce();
+});
+
 describe('the coordinator, for which a background task waits only 5 s,', () => {
   const key = 'mail:2030-01-01T00:00:00.000Z';
 
