@@ -1,5 +1,6 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { type Logger, report } from '../../platform/index.ts';
-import { type LockHandle, OwnerScope } from '../locks/index.ts';
+import type { LockHandle } from '../locks/index.ts';
 
 /** Work that runs under the lock of its key. */
 interface Run {
@@ -15,9 +16,9 @@ interface Run {
  */
 export class SelfWaits {
   readonly #logger: Logger;
-  /** Within work, its owner is the fencing token of that work. */
-  readonly #scope = new OwnerScope();
-  readonly #byToken = new Map<string | undefined, Run>();
+  /** Within work, its fencing token. It is disabled while no work runs, because on Node 20 it makes every promise slower. */
+  readonly #token = new AsyncLocalStorage<number>();
+  readonly #byToken = new Map<number | undefined, Run>();
   readonly #byKey = new Map<string, Run>();
 
   constructor(logger: Logger) {
@@ -26,17 +27,18 @@ export class SelfWaits {
 
   /** Runs the work of a flight. It counts until it ends or loses its lock. */
   async run(handle: LockHandle, work: (handle: LockHandle) => unknown): Promise<unknown> {
-    const [key, token] = [handle.name, String(handle.fencingToken)];
+    const { name: key, fencingToken: token } = handle;
     const run: Run = { key, calls: new Set(), hasWarned: false };
     const end = (): void => {
       this.#byToken.delete(token);
       if (this.#byKey.get(key) === run) this.#byKey.delete(key);
+      if (this.#byToken.size === 0) this.#token.disable();
     };
     this.#byToken.set(token, run);
     this.#byKey.set(key, run);
     handle.once('lost', end);
     try {
-      return await this.#scope.run(token, () => work(handle));
+      return await this.#token.run(token, () => work(handle));
     } finally {
       end();
     }
@@ -44,7 +46,7 @@ export class SelfWaits {
 
   /** A call for this key begins in the current async context. Call the returned function when it has settled. */
   begin(key: string): () => void {
-    const run = this.#byToken.get(this.#scope.owner);
+    const run = this.#byToken.get(this.#token.getStore());
     if (run === undefined) return () => undefined;
     if (!run.hasWarned && this.#leadsTo(key, run)) this.#warn(run, key);
     const call = { key };
