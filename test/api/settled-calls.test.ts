@@ -128,6 +128,7 @@ describe('the outcome is unknown, and not not-applied,', () => {
     ['use', (app, work) => app.createLock('k').use(work)],
     ['useAll', (app, work) => app.useAll([{ lock: 'other' }, { lock: 'k' }], work)],
     ['singleFlight', (app, work) => app.singleFlight('k', work)],
+    ['the only term of an election', (app, work) => app.createElection('k').run({ again: false, lead: work })],
     ["oncePerTick at 'start'", (app, work) => app.oncePerTick('k', slot, work, { at: 'start' })],
     ["oncePerTick at 'end'", (app, work) => app.oncePerTick('k', slot, work, { at: 'end' })],
   ])('if %s loses its lock, and its work', (_, call) => {

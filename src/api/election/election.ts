@@ -5,6 +5,7 @@ import {
   type AcquireOptions,
   type AcquireTarget,
   acquireHandle,
+  afterEffect,
   checkOwner,
   copyOptions,
   type LockContext,
@@ -163,7 +164,7 @@ export class Election {
         over: (failure) => {
           forget?.();
           if (failure === undefined) resolve();
-          else reject(failure.error);
+          else reject(failure.error === term?.loss ? afterEffect(failure.error) : failure.error);
         },
       });
       const forget = signal && whenAborted(signal, () => loop.stop());

@@ -15,6 +15,10 @@ export class LeaderTerm {
     this.#lead = lead;
   }
 
+  get loss(): Leadership['loss'] {
+    return this.#leadership.loss;
+  }
+
   /**
    * Runs the work. Calls `ended` once, asynchronously, when the work has ended. The error of the work is passed on,
    * except one that `stop` itself caused.
