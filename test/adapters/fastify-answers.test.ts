@@ -166,9 +166,12 @@ describe('a lock that is lost during a request', () => {
     ['throws the loss', (request) => lose(request).then(() => request.lock?.assertHeld())],
   ])('gives a neutral 500 and one line in the log if the handler then %s', async (_what, handler) => {
     const { app, log } = await serving(handler);
+    const errors: unknown[] = [];
+    app.addHook('onError', async (_request, _reply, error) => void errors.push(error));
     const answer = await app.inject('/');
     await app.close();
 
+    expect(errors).toMatchObject([{ cause: { code: 'LOCK_LOST', outcome: 'unknown' } }]);
     expect(answer.json()).toMatchObject({ statusCode: 500, code: 'LOCK_LOST', message: 'Internal Server Error' });
     expect(log).toEqual([expect.stringContaining('operator-ann')]);
   });

@@ -61,7 +61,10 @@ describe('the promise of a request', () => {
     const error = await harness().cluster.settle(errorOf(request));
     harness().cluster.heal();
 
-    expect(error).toMatchObject({ name: 'AbortError', cause: { code: 'LOCK_LOST', reason: 'deadline' } });
+    expect(error).toMatchObject({
+      name: 'AbortError',
+      cause: { code: 'LOCK_LOST', reason: 'deadline', outcome: 'unknown' },
+    });
     expect(signal?.aborted).toBe(true);
     finish();
   });

@@ -125,6 +125,7 @@ describe('an upgrade', () => {
     clock.pass(2 * ttlMs);
 
     expect(outcomes).toEqual([expect.stringContaining('lost')]);
+    expect(hold.loss?.outcome).toBe('unknown');
     expect([hold.isHeld, hold.isConverting]).toEqual([false, false]);
   });
 });

@@ -93,6 +93,7 @@ it('proclamations fail with the loss of the hold when its session ends', () => {
 
   expect(outcomes).toEqual([hold.loss, hold.loss, hold.loss]);
   expect(hold.loss).toBeInstanceOf(LockLostError);
+  expect(hold.loss?.outcome).toBe('unknown');
 });
 
 it('a queued value whose call has timed out is not sent when the cluster answers again', () => {

@@ -1,4 +1,5 @@
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { Administration } from '../../../src/api/provider/administration.ts';
 import { defaultTableLimits, resultsLevel } from '../../../src/commands/index.ts';
 import type { Logger } from '../../../src/index.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
@@ -25,6 +26,22 @@ describe('the first singleFlight', () => {
 
     await cluster.settle(Promise.all(['x', 'y', 'z'].map((key) => client.singleFlight(key, () => key))), 100);
     expect(cluster.node('a').status().level).toBe(resultsLevel);
+  });
+
+  it('stops asking for the feature level when its last caller has gone', async () => {
+    const cluster = await start(() => undefined, { networkDelay: 1 });
+    const needLevel = vi.spyOn(Administration.prototype, 'needLevel');
+    onTestFinished(() => needLevel.mockRestore());
+    const abort = new AbortController();
+    const call = codeOf(cluster.client('app').singleFlight('k', never, { signal: abort.signal }));
+    await cluster.until(() => needLevel.mock.calls.length > 0);
+    cluster.isolate('app');
+
+    abort.abort();
+
+    expect(await cluster.settle(call)).toBe('CANCELLED');
+    await cluster.advance(1_000);
+    expect(() => (needLevel.mock.contexts[0] as Administration).assertWanted()).toThrow('aborted');
   });
 
   it.each(['the level is held', 'a member is away', 'a member is old', 'all members are old'])(
