@@ -67,6 +67,10 @@ describe('a process that freezes when its call has settled leaves no lock or req
     ['use of a semaphore', (app, signal) => app.createSemaphore('k', 1).use({ signal }, () => 1)],
     ['use with localHandOff', (app, signal) => app.createLock('k').use({ signal, localHandOff: true }, () => 1)],
     ['singleFlight', (app, signal) => app.singleFlight('k', fail, { signal })],
+    [
+      'two callers of a flight',
+      (app, signal) => Promise.all([1, 2].map(() => app.singleFlight('k', fail, { signal }))),
+    ],
     ['oncePerTick', (app, signal) => app.oncePerTick('k', slot, fail, { at: 'end', signal })],
   ])('after %s, whenever its signal aborts', async (_, call) => {
     const { cluster, app } = await prepare();

@@ -78,11 +78,8 @@ export class Flight {
 
   join(call: Call): Promise<Ending> {
     const { clock, pool } = this.#context;
-    const givesUp = (caller: Caller, why: 'timeout' | 'signal'): void => {
-      if (why === 'timeout') return this.#late([caller]);
-      const what = `waiting for ${this.#shown}`;
-      this.#reject([caller], cancelledError({ signal: call.signal, what, outcome: 'not-applied' }));
-    };
+    const givesUp = (caller: Caller, why: 'timeout' | 'signal'): void =>
+      why === 'timeout' ? this.#late([caller]) : this.#cancel(caller);
     return new Promise((done) => {
       this.#waiting.add(new Caller(call, { clock, ttlMs: pool.ttlMs, givesUp, done }));
       if (this.#attempt === undefined) void this.#serve();
@@ -262,6 +259,19 @@ export class Flight {
 
   #rest(): Promise<void> {
     return new Promise((resolve) => this.#context.clock.after(restMs, resolve));
+  }
+
+  /** If one signal ends the wait of all callers, they leave together, so that none settles before the clean-up. */
+  #cancel(caller: Caller): void {
+    const what = `waiting for ${this.#shown}`;
+    this.#dismiss(this.#areAllAborted ? this.#waiting : [caller], ({ signal }) => ({
+      error: cancelledError({ signal, what, outcome: 'not-applied' }),
+    }));
+  }
+
+  get #areAllAborted(): boolean {
+    for (const { call } of this.#waiting) if (call.signal?.aborted !== true) return false;
+    return true;
   }
 
   /** Without a cause, a `TimeoutError` means that another caller had the lock. */
