@@ -96,7 +96,7 @@ it.each(['events', 'observe'])('readers of %s that have ended do not delay a lat
   );
   for (const reader of ended) void reader.next().then(() => reader.next());
   await cluster.advance(10);
-  for (const reader of ended) await reader.return();
+  for (const reader of ended) await reader.return(undefined);
   // A poll that the node has received ends within 2 s.
   await cluster.advance(2_000);
 
