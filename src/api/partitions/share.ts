@@ -37,6 +37,8 @@ export class Share {
   /** The slots that are not idle, including those that are given up. */
   readonly #active = new Set<Slot>();
   readonly #vacancies = new Map<number, Vacancy>();
+  /** For each partition, how often a round has begun in any of its vacancies. */
+  readonly #roundsSoFar = new Map<number, number>();
   #isGivenUp = false;
 
   constructor(deps: ShareDeps) {
@@ -117,7 +119,11 @@ export class Share {
     if (now < nextRoundAt()) return nextRoundAt();
     vacancy.rounds = Math.max(vacancy.rounds + 1, Math.floor((now - vacancy.since) / roundMs));
     const isWilling = now >= this.#deps.task.retries.takeOverAt(index);
-    if (isWilling && outlook.hasTurn(index, vacancy.rounds - 1)) void this.#standIn(index, vacancy);
+    const roundsSoFar = this.#roundsSoFar.get(index) ?? 0;
+    this.#roundsSoFar.set(index, roundsSoFar + 1);
+    // Short pauses of a failing worker have only a first round. The second count gives later workers a turn in them too.
+    const hasTurn = outlook.hasTurn(index, vacancy.rounds - 1) || outlook.hasTurn(index, roundsSoFar);
+    if (isWilling && hasTurn) void this.#standIn(index, vacancy);
     return nextRoundAt();
   }
 

@@ -115,6 +115,24 @@ describe('a partition whose own keeps failing', () => {
     expect(crew.violations).toEqual([]);
   });
 
+  it('only after long work reaches a healthy worker, also if its first stand-in fails too', async () => {
+    const { cluster, crew } = await setUp(20);
+    const failures: (() => void)[] = [];
+    const work = ({ stop }: Stint) =>
+      Promise.race([stopped(stop), new Promise<void>((resolve) => failures.push(resolve)).then(failing)]);
+    for (const name of ['bad-1', 'bad-2']) void crew.join(name, cluster.client(name), work);
+    await cluster.advance(200);
+    const waiting = new Set([...crew.latest].flatMap(([index, { worker }]) => (healthy.includes(worker) ? [] : index)));
+    expect(waiting.size).toBe(8);
+
+    for (let round = 0; round < 10 && waiting.size > 0; round += 1) {
+      await cluster.advance(12_100);
+      for (const [index, { worker }] of crew.latest) if (healthy.includes(worker)) waiting.delete(index);
+      for (const fail of failures.splice(0)) fail();
+    }
+    expect([[...waiting], crew.violations]).toEqual([[], []]);
+  });
+
   it('everywhere is tried by all with a back-off, and no other partition stops', async () => {
     const isPoisoned = ({ partition }: Stint): boolean => partition.index % 4 === 1;
     const { cluster, crew } = await setUp(12, (stint) => (isPoisoned(stint) ? failing() : stopped(stint.stop)));
