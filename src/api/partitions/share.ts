@@ -18,6 +18,9 @@ interface Vacancy {
 /** How long a partition without an owner waits for its worker, and then for each stand-in, in milliseconds. */
 const roundMs = 1_000;
 
+/** The most reads for standing in at a time. A client sends only 32 reads at a time, including those of the program. */
+const readsMax = 8;
+
 const never = Number.POSITIVE_INFINITY;
 
 /**
@@ -39,6 +42,9 @@ export class Share {
   readonly #vacancies = new Map<number, Vacancy>();
   /** For each partition, how often a round has begun in any of its vacancies. */
   readonly #roundsSoFar = new Map<number, number>();
+  /** The partitions at which this worker has its turn, and whose locks it has yet to read. */
+  readonly #turns = new Set<number>();
+  #reads = 0;
   #isGivenUp = false;
 
   constructor(deps: ShareDeps) {
@@ -123,8 +129,20 @@ export class Share {
     this.#roundsSoFar.set(index, roundsSoFar + 1);
     // Short pauses of a failing worker have only a first round. The second count gives later workers a turn in them too.
     const hasTurn = outlook.hasTurn(index, vacancy.rounds - 1) || outlook.hasTurn(index, roundsSoFar);
-    if (isWilling && hasTurn) void this.#standIn(index, vacancy);
+    if (isWilling && hasTurn) void this.#takeTurn(index);
     return nextRoundAt();
+  }
+
+  async #takeTurn(index: number): Promise<void> {
+    this.#turns.add(index);
+    if (this.#reads === readsMax) return;
+    this.#reads += 1;
+    for (const next of this.#turns) {
+      this.#turns.delete(next);
+      const vacancy = this.#vacancies.get(next);
+      if (vacancy !== undefined && !this.#isGivenUp) await this.#standIn(next, vacancy);
+    }
+    this.#reads -= 1;
   }
 
   /** Claims do not show an owner that is still ending its work. A read does, and writes nothing to the log. */

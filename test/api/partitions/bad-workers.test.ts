@@ -96,6 +96,21 @@ it('a worker that keeps its session and does nothing holds up no free partition,
   await cluster.until(() => crew.servedBy('new') === 3, 2 * ttlMs + 100);
 });
 
+it('a worker that takes long to leave does not delay the other reads of a distant client', async () => {
+  const cluster = await start({ nodes: 1, networkDelay: 150, logger });
+  const crew = new Crew('p', 384);
+  const [leaver, client] = [cluster.client('leaver'), cluster.client('stays')];
+  void crew.join('leaver', leaver, () => new Promise(() => undefined));
+  for (const name of ['h1', 'h2']) void crew.join(name, client);
+  await cluster.until(() => crew.isBalanced('leaver', 'h1', 'h2'));
+
+  void leaver.close({ gracePeriod: 60_000 });
+  for (let read = 0; read < 8; read += 1) {
+    await cluster.advance(300);
+    await cluster.settle(client.inspect('other'), 350);
+  }
+});
+
 describe('a partition whose own keeps failing', () => {
   it('at one worker is served by others, and returns when that has recovered', async () => {
     const { cluster, crew } = await setUp(12);
