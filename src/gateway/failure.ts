@@ -35,9 +35,9 @@ export const diskLow = (nodeId: string): Failure => ({
   text: `the disk of node ${nodeId} is almost full: free space on it; nothing new is locked through this node until then`,
 });
 
-/** Whether an error stands for `diskLow`. Nodes of all releases send only its code and text. */
+/** Whether an error stands for `diskLow`. Nodes send only its code and text, in which release 0.1.0 has no id. */
 export const isDiskLow = ({ code, message }: { readonly code: string; readonly message: string }): boolean =>
-  code === 'LIMIT_EXCEEDED' && /^the disk of node .* is almost full/.test(message);
+  code === 'LIMIT_EXCEEDED' && /^the disk of (this node|node .*) is almost full/.test(message);
 
 /** What to do about a fleet that cannot get its majority back. */
 export const lostFleetRemedy: string =

@@ -1,4 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { isDiskLow } from '../../../src/gateway/index.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { TestCluster } from '../../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../../src/testing/test-cluster-options.ts';
@@ -213,9 +214,18 @@ it('runs of partitions and elections outlast a full disk', async () => {
     .run({ lead })
     .catch(() => undefined);
   void crew.join('joins', node);
+  void crew.join('connects', cluster.client());
   void crew.leave('leaves');
   await cluster.advance(2_000);
   setFreeBytes(undefined);
 
-  await cluster.until(() => crew.isBalanced('stays', 'joins') && hasLed);
+  await cluster.until(() => crew.isBalanced('stays', 'joins', 'connects') && hasLed);
+});
+
+it.each([
+  ['the disk of this node is almost full: free space on it; nothing new is locked until then', true],
+  ['the disk of node a is almost full: free space on it; nothing new is locked through this node until then', true],
+  ['the session holds too many locks', false],
+])('a full disk is told from other limits by the texts of all releases: %s', (message, expected) => {
+  expect(isDiskLow({ code: 'LIMIT_EXCEEDED', message })).toBe(expected);
 });
