@@ -17,10 +17,13 @@ export class RollCall {
   #position: EventPosition | number | undefined;
   /** The tokens of the workers that have not answered. */
   #silent: Set<number>;
+  /** The tokens of the workers that had a share already, and are still there. */
+  #incumbents: Set<number>;
 
   /** `appliedIndex` is that of the view with `others`. */
   constructor(others: readonly Member[], appliedIndex: number, endsAt: number) {
     this.#silent = new Set(others.map(({ token }) => token));
+    this.#incumbents = new Set(others.filter(({ isAdmitted }) => isAdmitted).map(({ token }) => token));
     this.#position = appliedIndex;
     this.endsAt = endsAt;
   }
@@ -34,6 +37,14 @@ export class RollCall {
     return this.#silent.size === 0;
   }
 
+  /**
+   * Whether no worker is left that had a share when the newcomer joined, as at the first start. Then no dead run of its own
+   * process has one. Shares that were given since do not count, or the quickest newcomer would get all partitions.
+   */
+  get isNeedless(): boolean {
+    return this.#incumbents.size === 0;
+  }
+
   onEvent(event: ClusterEvent): void {
     this.#position = event;
     if (event.kind === 'proclaimed') this.#silent.delete(event.token);
@@ -44,6 +55,8 @@ export class RollCall {
   }
 
   onMembers(members: readonly Member[]): void {
-    this.#silent = new Set(members.map(({ token }) => token).filter((token) => this.#silent.has(token)));
+    const tokens = members.map(({ token }) => token);
+    this.#silent = new Set(tokens.filter((token) => this.#silent.has(token)));
+    this.#incumbents = new Set(tokens.filter((token) => this.#incumbents.has(token)));
   }
 }

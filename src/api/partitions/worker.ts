@@ -177,13 +177,11 @@ export class Worker {
     if (text !== this.#published || this.#isAnswerDue) this.#proclaim(text);
   }
 
-  /** If nobody has a share, as at the first start, a newcomer takes nothing from anybody. */
   #admitIfDue(): void {
     const rollCall = this.#rollCall;
     if (rollCall === undefined) return;
     const isOver = rollCall.isComplete || this.#context.clock.now() >= rollCall.endsAt;
-    const isNeedless =
-      this.#members.some(({ isLegacy }) => isLegacy) || !this.#members.some(({ isAdmitted }) => isAdmitted);
+    const isNeedless = rollCall.isNeedless || this.#members.some(({ isLegacy }) => isLegacy);
     if (!isOver && !isNeedless) return;
     this.#standing = 'admitted';
     this.#outlook = undefined;

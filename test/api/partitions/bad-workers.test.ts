@@ -48,6 +48,33 @@ describe('a worker in a crash loop', () => {
 
     expect(crew.isBalanced(...healthy, 'new')).toBe(true);
   });
+
+  it.each([
+    ['new', 'bad'],
+    ['bad', 'new'],
+  ])(
+    'gets one share, not all, if it sees first that the former workers have left: %s joins, then %s',
+    async (...names) => {
+      const { cluster, crew } = await setUp(12);
+      const join = async (name: string, ms: number): Promise<void> => {
+        void crew.join(name, cluster.client(name));
+        await cluster.advance(ms);
+      };
+      for (let run = 0; run < 6; run += 1) {
+        await join(`bad-${run}`, 1_000);
+        cluster.pause(`bad-${run}`);
+      }
+      for (const name of names) await join(name, 100);
+
+      cluster.pause('new');
+      void crew.leave(...healthy);
+      await cluster.advance(20);
+      cluster.resume('new');
+      await cluster.advance(200);
+
+      expect([crew.sharesOf('new', 'bad'), crew.violations]).toEqual([[6, 6], []]);
+    },
+  );
 });
 
 describe('a worker that is paused', () => {
