@@ -330,9 +330,11 @@ export class NodeLifecycle {
   /** A member says that the cluster goes on without this node. */
   #removed(reason: string): void {
     if (this.#phase !== 'member') return;
-    const { nodeId } = this.#options;
+    const { nodeId, founders } = this.#options;
     const remedy =
-      'its data are of no more use. To let it join again, start it with --join and an empty data directory';
+      founders === undefined
+        ? 'its data are of no more use. To let it join again, start it with --join and an empty data directory'
+        : 'its process moves the data aside, goes on as a client, and joins again by itself when the fleet has a place';
     this.#fail({ code: 'REMOVED', text: `node ${nodeId} was removed from its cluster (${reason}); ${remedy}` });
   }
 

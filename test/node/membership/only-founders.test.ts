@@ -97,6 +97,16 @@ describe('a fleet with five voters', () => {
     expect(membersOf(cluster)).toBe('a b c');
   });
 
+  it('tells a voter that the conversion removes that its process needs no help', () => {
+    const cluster = fleetOf('d', 'e');
+    restartWithOption(cluster, 'b');
+
+    lead(cluster, 'b');
+    cluster.time.until(() => cluster.failures('d').length > 0, 10_000, 'd learns of its removal');
+
+    expect(cluster.failures('d')).toMatchObject([{ code: 'REMOVED', text: expect.stringContaining('by itself') }]);
+  });
+
   it('is converted only when all founders run, and the others pass their votes on until then', () => {
     const cluster = fleetOf('d', 'e', 'f');
     restartWithOption(cluster, 'a');
