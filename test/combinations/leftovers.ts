@@ -76,7 +76,9 @@ function leftoversOf(
     }
     const queue = waiting === 0 ? [] : (views.inspect(name)?.queue ?? []);
     const claims = unknown + queue.filter(({ label }) => label === process.host).length;
-    if (claims > calls.length)
+    // An upgrade fails with the loss of its hold, and leaves the queue when that hold is given back.
+    const lostUpgrades = holds.filter(({ signal, upgrades }) => signal.aborted && upgrades.length > 0).length;
+    if (claims > calls.length + (options.sparesLostHolds ? lostUpgrades : 0))
       left.push(`${process.name} has ${claims} holds or requests of ${name} for ${calls.length} calls`);
     return left;
   });
