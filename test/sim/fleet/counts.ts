@@ -69,6 +69,7 @@ type RareEvent =
   | 'former clusters resumed'
   | 'former disks emptied by the operator'
   | 'clients refused for good'
+  | 'clients refused at a full disk'
   | 'exceptions of the guarantees';
 
 export type FleetEvent = (typeof expectedFleetEvents)[number] | RareEvent | StreamEvent;

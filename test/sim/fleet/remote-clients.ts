@@ -1,5 +1,5 @@
 import { RemoteGateway } from '../../../src/client/index.ts';
-import type { Failure } from '../../../src/gateway/index.ts';
+import { diskLow, type Failure } from '../../../src/gateway/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
 import { SessionPool } from '../../../src/session/session-pool.ts';
 import { NodeClock, RandomStream } from '../../../src/testing/index.ts';
@@ -12,6 +12,9 @@ import { type Habits, type LockUser, LockWorker } from './lock-worker.ts';
 
 /** The option `readyTimeout`, in virtual milliseconds. */
 const readyTimeoutMs = 30_000;
+
+/** For how long clients may still be refused after a full disk has got room, in virtual milliseconds. A crowd learns of it late. */
+const diskNewsMs = 10_000;
 
 /** A process that uses `Holdfast.connect` with the addresses of the founders. It runs on the host `name`. */
 export class RemoteClient implements LockUser {
@@ -86,6 +89,8 @@ export class RemoteClients {
   readonly #running = new Map<string, Running>();
   /** Undefined if the clients have no threads. */
   readonly #threads: RandomStream | undefined;
+  /** When each machine last had a full disk. */
+  readonly #diskFullAt = new Map<string, number>();
   #started = 0;
 
   constructor(fleet: FleetSimulation, hasThreads: boolean) {
@@ -168,17 +173,29 @@ export class RemoteClients {
 
   /** An application ends if it cannot connect, or on an error that is not retryable, and is started again. */
   #restartRefused(): void {
-    const { journal, histories } = this.#fleet;
+    const { journal, histories, cluster, now } = this.#fleet;
+    for (const [name, disk] of cluster.disks) if (disk.bytesFree !== undefined) this.#diskFullAt.set(name, now);
     for (const [name, { client, worker }] of this.#running) {
       if (client.hasFailedToConnect) this.#restart(client);
       if (client.hasFailedToConnect || worker.refusal === undefined) continue;
       const { code, message } = worker.refusal;
+      if (this.#namesFullDisk(message)) {
+        journal.count('clients refused at a full disk', name);
+        this.#restart(client);
+        continue;
+      }
       if (code !== 'WRONG_CLUSTER' || histories.length === 1) {
         throw new Violation('F9', `${name} is refused for good with ${code}: ${message}`);
       }
       journal.count('clients refused for good', `${name}: ${message}`);
       this.#restart(client);
     }
+  }
+
+  /** A client is refused at such a node if it finds no other one, as during a partition. */
+  #namesFullDisk(message: string): boolean {
+    const { now } = this.#fleet;
+    return [...this.#diskFullAt].some(([name, at]) => now - at < diskNewsMs && message === diskLow(name).text);
   }
 
   #restart(client: RemoteClient): void {
