@@ -14,7 +14,8 @@ export function withCallerStack<T>(error: T, below: (...args: never) => unknown 
   const known = error.stack.split('\n');
   const callers = here.stack.split('\n').filter((line) => /^\s+at /.test(line) && !line.includes('(node:internal'));
   const missing = callers.filter((line) => !known.includes(line));
-  if (missing.length > 0) error.stack = [...known, ...missing].join('\n');
+  // An assignment would throw if the error is frozen.
+  if (missing.length > 0) Reflect.set(error, 'stack', [...known, ...missing].join('\n'));
   return error;
 }
 

@@ -273,6 +273,17 @@ describe('shareErrors', () => {
     expect(await cluster.settle(Promise.all(others))).toMatchObject(others.map(() => ({ value: 'other' })));
   });
 
+  it('passes on a frozen error', async () => {
+    const cluster = await start(quick);
+    const error = Object.freeze(new Error('failed'));
+    const call = async () => await cluster.node('a').singleFlight('k', () => Promise.reject(error), shares);
+
+    const [ran, shared] = await cluster.settle(Promise.all([outcomeOf(call()), outcomeOf(call())]));
+
+    expect(ran).toBe(error);
+    expect(shared).toBe(error);
+  });
+
   it('gives them the loss of hung work', async () => {
     const cluster = await start(quick);
     await running(cluster, cluster.node('a'), { maxHold: 1_000 });
