@@ -36,9 +36,9 @@ const openMax = 10_000;
 /**
  * The most queries that are sent at a time. In total this is below the limit of a node for one client. Queries with
  * long answers are sent one by one, as the node executes them. A query for the events after a position stays
- * open until there is one.
+ * open until there is one. The place in `starts` lets readers of events start while the others are taken.
  */
-const underWayMax = { short: 32, long: 1, events: 24 };
+const underWayMax = { short: 32, long: 1, events: 24, starts: 1 };
 
 /**
  * The queries of a client. A query is sent to the node that serves the client, and again after each change of the node,
@@ -51,6 +51,7 @@ export class RemoteQueries {
     short: new SendWindow<Query>(underWayMax.short),
     long: new SendWindow<Query>(underWayMax.long),
     events: new SendWindow<Query>(underWayMax.events),
+    starts: new SendWindow<Query>(underWayMax.starts),
   };
   readonly #positions = new ReaderPositions();
   #refusal: Failure | undefined;
@@ -77,7 +78,9 @@ export class RemoteQueries {
   answered({ id, json, appliedIndex }: ServerMessage & { readonly kind: 'result' }): void {
     const outcome = outcomeOf(json, appliedIndex);
     if (this.#open.get(id)?.query.kind === 'events') this.#positions.record(outcome);
+    const sharers = outcome.ok ? this.#removeStartsBehind(id) : [];
     this.#take(id)?.(outcome);
+    for (const sharer of sharers) sharer?.done(outcome);
   }
 
   /** Returns false if `id` does not belong to a query. */
@@ -138,10 +141,20 @@ export class RemoteQueries {
   }
 
   #windowFor(query: Query): SendWindow<Query> {
-    const { short, long, events } = this.#windows;
-    // A query without a position fixes where a reader starts, and is answered at once. So it takes any place that is free.
-    if (query.kind === 'events') return query.after !== undefined || events.hasRoom ? events : short;
-    return hasLongAnswer(query) ? long : short;
+    const { short, long, events, starts } = this.#windows;
+    if (query.kind !== 'events') return hasLongAnswer(query) ? long : short;
+    if (query.after !== undefined) return events;
+    // A query without a position fixes where a reader starts, and is answered at once. If it waited behind polls or reads,
+    // a later request would overtake it, and the reader would miss its events. So it takes any place that is free.
+    return [events, short].find(({ hasRoom }) => hasRoom) ?? starts;
+  }
+
+  /** The answer to a start is only a position, whatever the prefix. So it also serves the starts that wait behind it. */
+  #removeStartsBehind(answeredId: number): readonly (PendingQuery | undefined)[] {
+    const { starts } = this.#windows;
+    if (this.#open.get(answeredId)?.window !== starts) return [];
+    const behind = [...this.#open.keys()].filter((id) => starts.isUnsent(id));
+    return behind.map((id) => this.#remove(id));
   }
 
   /** Without a connection the messages are dropped, but count as sent. `connected` sends them again. */

@@ -103,6 +103,22 @@ describe('behind 24 polls for events', () => {
     expect(sent.at(-1)?.query).toMatchObject({ prefix: 'new' });
   });
 
+  it('and 32 reads, one start is sent at once, and those behind it share its position but not its failure', () => {
+    const { sent, questions, answer } = setUp();
+    const outcomes: QueryOutcome[] = [];
+    for (let at = 1; at <= 24; at += 1) questions.ask(poll, () => undefined);
+    for (let at = 1; at <= 40; at += 1) questions.ask(inspect(at), () => undefined);
+    for (const prefix of 'abcd') questions.ask({ ...poll, prefix, after: undefined }, (each) => outcomes.push(each));
+    const failure = { code: 'OVERLOADED', text: 'busy' } as const;
+    const value = { events: [], next: { index: 7, place: 0 } };
+
+    questions.failed(65, failure);
+    answer(66, value);
+
+    expect(sent.slice(56).map(({ id }) => id)).toEqual([65, 66]);
+    expect(outcomes).toMatchObject([{ failure }, { value }, { value }, { value }]);
+  });
+
   it('withdrawn polls are never sent, and those that were sent keep their places', () => {
     const { sent, questions, answer } = setUp();
     const withdrawal = new AbortController();

@@ -107,14 +107,28 @@ it.each(['events', 'observe'])('readers of %s that have ended do not delay a lat
   expect(await cluster.settle(step, 10)).toMatchObject({ value: { kind: 'granted' } });
 });
 
-it('a reader that starts behind many reads of its client sees the next grant', async () => {
+it.each([0, 24])('a reader that starts behind many reads and %i other readers sees the next grant', async (readers) => {
   const cluster = await start({ nodes: 1, networkDelay: 1 });
   const client = cluster.client();
+  void Promise.allSettled(Array.from({ length: readers }, () => client.events({ prefix: 'other' }).next()));
   await cluster.settle(client.acquireLock('opens the session'));
   const reads = Array.from({ length: 200 }, () => client.inspect('other'));
 
   const step = client.events({ prefix: 'report' }).next();
   await cluster.settle(Promise.all([client.acquireLock('report'), ...reads]));
 
-  expect(await cluster.settle(step, 100)).toMatchObject({ value: { kind: 'granted' } });
+  expect(await cluster.settle(step, readers === 0 ? 100 : 2_100)).toMatchObject({ value: { kind: 'granted' } });
+});
+
+it('200 readers that start together at one client all see the next grant', async () => {
+  const cluster = await start({ nodes: 1, networkDelay: 1 });
+  const client = cluster.client();
+  await cluster.settle(client.acquireLock('opens the session'));
+
+  const steps = Array.from({ length: 200 }, () => client.events({ prefix: 'report' }).next());
+  await cluster.settle(client.acquireLock('report'));
+
+  expect(await cluster.settle(Promise.all(steps), 100)).toMatchObject(
+    steps.map(() => ({ value: { kind: 'granted' } })),
+  );
 });

@@ -156,8 +156,8 @@ export const eventMutants: readonly Mutant[] = [
     id: 'event-client-lane',
     guard: 'polls for events do not block the other queries of a client',
     in: 'RemoteQueries',
-    find: "if (query.kind === 'events') return query.after !== undefined || events.hasRoom ? events : short;",
-    plant: '',
+    find: 'if (query.after !== undefined) return events;',
+    plant: 'if (query.after !== undefined) return short;',
     killer: { tests: ['test/client/client-queries.test.ts'] },
   },
   {
