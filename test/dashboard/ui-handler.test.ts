@@ -195,13 +195,11 @@ it('contended locks are counted, and a forced release is an incident', async () 
 it('sessions are found by label', async () => {
   await cluster.client('mailer-1').acquireLock('mail');
 
-  const { sessions } = await vi.waitFor(async () => {
-    const page = await ask<SessionPage>(base, 'sessions', { search: 'MAILER' });
-    expect(page.matching).toBe(1);
-    return page;
+  // The dashboard may have read the sessions after this one was opened, and before its grant.
+  await vi.waitFor(async () => {
+    const { matching, sessions } = await ask<SessionPage>(base, 'sessions', { search: 'MAILER' });
+    expect([matching, sessions]).toMatchObject([1, [{ label: 'mailer-1', node: null, holds: 1, waiters: 0 }]]);
   }, patience);
-
-  expect(sessions).toMatchObject([{ label: 'mailer-1', node: null, holds: 1, waiters: 0 }]);
 });
 
 it('wrong arguments are refused at once', () => {

@@ -94,9 +94,9 @@ it.each(['events', 'observe'])('readers of %s that have ended do not delay a lat
   const ended = Array.from({ length: 100 }, (_, at) =>
     call === 'events' ? client.events({ prefix: `job/${at}` }) : client.createElection(`job/${at}`).observe(),
   );
-  for (const reader of ended) void reader.next().then(() => reader.next());
+  for (const reader of ended) void reader.next().then((): unknown => reader.next());
   await cluster.advance(10);
-  for (const reader of ended) await reader.return(undefined);
+  for (const reader of ended) await reader.return();
   // A poll that the node has received ends within 2 s.
   await cluster.advance(2_000);
 

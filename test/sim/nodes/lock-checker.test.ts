@@ -1,12 +1,14 @@
 import { describe, expect, it } from 'vitest';
+import type { Hold } from '../../../src/session/index.ts';
 import { InvariantChecker } from '../invariant-checker.ts';
 import { LockChecker } from './lock-checker.ts';
 
 /** Another process has had token 305. Only then does a caller ask, and it gets token 299. */
-function grantOlderToken({ isShared, isRevoked }) {
+function grantOlderToken({ isShared, isRevoked }: { readonly isShared: boolean; readonly isRevoked: boolean }) {
   const checker = new LockChecker(new InvariantChecker([]), { isBounded: true, afterTurn: (check) => check() });
-  const by = { name: 'c1', isAlive: true, sleptMs: 0, clock: { now: () => 0, frozenSince: () => 0 } };
-  const holdWith = (token) => ({ name: 'x', mode: 'X', token, turn: 1, isHeld: true });
+  const clock = { now: () => 0, frozenSince: () => 0 };
+  const by = { name: 'c1', isAlive: true, isAsleep: false, isStopped: false, sleptMs: 0, clock };
+  const holdWith = (token: number) => ({ name: 'x', mode: 'X', token, turn: 1, isHeld: true }) as Hold;
   if (isRevoked) checker.forced(299);
   checker.released(checker.granted({ ...by, name: 'n1' }, holdWith(305), checker.requestTime('x')));
   checker.granted(by, holdWith(299), isShared ? checker.turnTime('x') : checker.requestTime('x'));
