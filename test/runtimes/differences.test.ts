@@ -25,7 +25,9 @@ describe.for([newestLts, bun, deno])('on $name', (runtime) => {
     const directory = await temporaryDirectory();
     const node = await Holdfast.open({ dataDir: directory.path, listen: '127.0.0.1:0' });
     const flags = ['--ttl', '2500ms', '--grace', '0s', '--endpoints', node.status().members[0]?.address ?? ''];
-    const program = ['sh', '-c', 'trap "" TERM; trap echo INT; echo $$ $PPID; for _ in $(seq 300); do sleep 1; done'];
+    // `seq` runs before the report. A signal that ended it would leave the loop empty.
+    const script = 'trap "" TERM; trap echo INT; all=$(seq 300); echo $$ $PPID; for _ in $all; do sleep 1; done';
+    const program = ['sh', '-c', script];
     const args = [...runtime.flags, cli, command, 'job', ...flags, '--', ...program];
     const parent = spawn(programOf(runtime), args, { ...options, stdio: ['ignore', 'pipe', 'ignore'] });
     onTestFinished(async () => {
