@@ -11,6 +11,7 @@ import type {
 import type { AdminRequest } from './admin-request.ts';
 import type { EventsQuery } from './cluster-event.ts';
 import type { Failure } from './failure.ts';
+import type { LossesQuery } from './losses.ts';
 
 /**
  * Connects the sessions of a process with the cluster. Implemented by `Runtime` for a node in the same process, by
@@ -154,6 +155,7 @@ export type Query =
   /** Whether a hold is current. */
   | { readonly kind: 'verify'; readonly name: string; readonly token: number; readonly consistency: Consistency }
   | EventsQuery
+  | (LossesQuery & { readonly consistency: Consistency })
   | { readonly kind: 'status' }
   /** One page of a backup. Answered with a `BackupPage`. */
   | {

@@ -60,6 +60,14 @@ export type {
   SessionListener,
 } from './gateway.ts';
 export { leaveCluster } from './leave-cluster.ts';
+export {
+  type Loss,
+  type LossCause,
+  type LossesQuery,
+  lossesListedMax,
+  type RecentLosses,
+  recentLossesOf,
+} from './losses.ts';
 export { decode, decodeStatus, type NodeStatus } from './node-status.ts';
 export {
   failureWithOutage,

@@ -12,6 +12,7 @@ import {
 import { adminCells, type Failure, type GeneralAdminRequest, type NodeStatus, type Query } from '../gateway/index.ts';
 import type { Value } from '../transport/index.ts';
 import { answerTuple } from './answer-tuple.ts';
+import { lossesTuple } from './losses-tuple.ts';
 
 /** The messages of a client after the handshake. The client chooses each `id`, and the answer repeats it. */
 export type ClientMessage =
@@ -113,7 +114,9 @@ export const isCrowded = (view: Pick<ClusterView, 'spreadMs'> | undefined): bool
 /** A node executes such queries of a client one at a time. */
 export function hasLongAnswer(query: Query): boolean {
   if (query.kind === 'list') return query.limit > 0;
-  return query.kind === 'sessions' || query.kind === 'session-page' || query.kind === 'backup';
+  return (
+    query.kind === 'losses' || query.kind === 'sessions' || query.kind === 'session-page' || query.kind === 'backup'
+  );
 }
 
 /** The inverse is `parseClientMessage`. */
@@ -200,6 +203,8 @@ const queryTuple = (query: Query): readonly Value[] => {
       return [query.kind, query.name, query.consistency];
     case 'list':
       return [query.kind, query.prefix, query.limit, query.after ?? null, query.consistency];
+    case 'losses':
+      return lossesTuple(query);
     case 'events':
       return [query.kind, query.prefix, query.after?.index ?? null, query.after?.place ?? 0];
     case 'sessions':

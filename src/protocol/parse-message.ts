@@ -17,6 +17,7 @@ import { MessageReader, reading, refuse } from '../transport/codec/message-reade
 import type { Value } from '../transport/index.ts';
 import { readAnswer } from './answer-tuple.ts';
 import { type ClientMessage, type ClusterView, clientTuple, type ServerMessage } from './client-protocol.ts';
+import { lossesOrList } from './losses-tuple.ts';
 
 /** An invalid message. `bad` describes the mistake in one line for the log. */
 export interface BadMessage {
@@ -174,7 +175,7 @@ const readQuery = (value: Value): Query => {
   return query;
 };
 
-const readQueryBody = (kind: Query['kind'], fields: MessageReader): Query => {
+const readQueryBody = (kind: Exclude<Query['kind'], 'losses'>, fields: MessageReader): Query => {
   switch (kind) {
     case 'inspect':
     case 'register':
@@ -188,7 +189,7 @@ const readQueryBody = (kind: Query['kind'], fields: MessageReader): Query => {
       const limit = fields.count('limit');
       const given = fields.optionalText('after', Number.POSITIVE_INFINITY);
       const after = given && comparedPart(given);
-      return { kind, prefix, limit, after, consistency: fields.oneOf('consistency', consistencies) };
+      return lossesOrList({ kind, prefix, limit, after, consistency: fields.oneOf('consistency', consistencies) });
     }
     case 'sessions':
       return { kind, consistency: fields.oneOf('consistency', consistencies) };

@@ -96,9 +96,9 @@ export class ClientPermissions {
   }
 }
 
-/** Lists and events show what the client may inspect, which must be something. */
+/** Lists, events and losses show what the client may inspect, which must be something. */
 const isList = (message: ClientMessage): boolean =>
-  message.kind === 'query' && (message.query.kind === 'list' || message.query.kind === 'events');
+  message.kind === 'query' && ['list', 'events', 'losses'].includes(message.query.kind);
 
 const inspectAny: Need = { permission: 'inspect', name: undefined };
 

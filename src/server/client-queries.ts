@@ -1,5 +1,5 @@
 import { listMax, validateName } from '../commands/index.ts';
-import type { Failure, Gateway, Query, QueryOutcome } from '../gateway/index.ts';
+import { type Failure, type Gateway, lossesListedMax, type Query, type QueryOutcome } from '../gateway/index.ts';
 import { type FrameBatcher, hasLongAnswer, type ServerMessage } from '../protocol/index.ts';
 
 export interface ClientQueriesDeps {
@@ -107,6 +107,7 @@ const whyInvalid = (query: Query): string | undefined => {
     const bad = validateName(query.name);
     return bad === undefined ? undefined : `the name is ${bad}`;
   }
+  if (query.kind === 'losses' && query.limit > lossesListedMax) return `limit must be at most ${lossesListedMax}`;
   if (query.kind !== 'list' || (query.limit >= 0 && query.limit <= listMax)) return undefined;
   return `limit must be at most ${listMax}`;
 };

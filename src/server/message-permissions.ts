@@ -94,6 +94,8 @@ function needsOfQuery(query: Query): readonly Need[] {
     case 'register':
     case 'result':
       return [{ permission: 'inspect', name: query.name }];
+    case 'losses':
+      return query.isExact ? [{ permission: 'inspect', name: query.prefix }] : free;
     case 'sessions':
     case 'session-page':
       return [{ permission: 'inspect', name: undefined }];

@@ -1,4 +1,12 @@
-import type { ClusterEvent, EventsAnswer, Gateway, Query, QueryOutcome } from '../gateway/index.ts';
+import {
+  type ClusterEvent,
+  type EventsAnswer,
+  type Gateway,
+  type Query,
+  type QueryOutcome,
+  type RecentLosses,
+  recentLossesOf,
+} from '../gateway/index.ts';
 
 type Done = (outcome: QueryOutcome) => void;
 type ListQuery = Query & { readonly kind: 'list' };
@@ -7,8 +15,8 @@ type ListQuery = Query & { readonly kind: 'list' };
 const stepRows = 1_000;
 
 /**
- * Answers lists and events without the locks that a client may not see. It gets as many rows as it asked for, if there are
- * so many, because a shorter page means the end of the list.
+ * Answers lists, events and losses without the locks that a client may not see. It gets as many rows as it asked for, if
+ * there are so many, because a shorter page means the end of the list.
  */
 export class VisibleQueries implements Pick<Gateway, 'query'> {
   readonly #node: Pick<Gateway, 'query'>;
@@ -20,6 +28,7 @@ export class VisibleQueries implements Pick<Gateway, 'query'> {
   }
 
   query(query: Query, done: Done): void {
+    if (query.kind === 'losses' && !this.#maySee(undefined)) return this.#losses(query, done);
     if ((query.kind !== 'list' && query.kind !== 'events') || this.#maySee(undefined)) {
       return this.#node.query(query, done);
     }
@@ -49,6 +58,15 @@ export class VisibleQueries implements Pick<Gateway, 'query'> {
     });
   }
 
+  /** Reads all that match, so that the counts leave out the hidden ones too. */
+  #losses(query: Query & { readonly kind: 'losses' }, done: Done): void {
+    this.#node.query({ ...query, limit: Number.MAX_SAFE_INTEGER }, (outcome) => {
+      if (!outcome.ok || !hasLosses(outcome.value)) return done(outcome);
+      const visible = outcome.value.losses.filter(({ name }) => this.#maySee(name));
+      done({ ...outcome, value: recentLossesOf(visible, query.limit, outcome.value.since) });
+    });
+  }
+
   #events(value: unknown): unknown {
     if (!isPage(value)) return value;
     return { ...value, events: value.events.filter((event) => this.#maySee('name' in event ? event.name : undefined)) };
@@ -59,6 +77,9 @@ const isList = (value: unknown): value is readonly unknown[] => Array.isArray(va
 
 const isPage = (value: unknown): value is EventsAnswer & { readonly events: readonly ClusterEvent[] } =>
   typeof value === 'object' && value !== null && 'events' in value;
+
+const hasLosses = (value: unknown): value is RecentLosses =>
+  typeof value === 'object' && value !== null && 'losses' in value;
 
 const nameOf = (row: unknown): string | undefined => {
   if (typeof row !== 'object' || row === null || !('name' in row)) return undefined;

@@ -142,6 +142,12 @@ export class TableReader {
     return session === undefined ? undefined : recordOf(session);
   }
 
+  /** One of `sessions`; undefined if it does not exist. */
+  sessionView(id: SessionId): SessionView | undefined {
+    const session = this.#state.sessions.get(id);
+    return session && sessionView(session, Number.POSITIVE_INFINITY);
+  }
+
   /** The session that was opened with this nonce, if it still exists. */
   sessionOf(nonce: string): SessionRecord | undefined {
     const session = this.#state.sessionsByNonce.get(nonce);

@@ -66,6 +66,7 @@ const queries: RowsOf<Query> = {
   'session-page': [{ kind: 'session-page', after: 0, consistency }, 'inspect'],
   list: [{ kind: 'list', prefix: '', limit: 10, after: undefined, consistency }, 'inspect'],
   events: [{ kind: 'events', prefix: '', after: undefined }, 'inspect'],
+  losses: [{ kind: 'losses', prefix: name, isExact: true, withinMs: undefined, limit: 1, consistency }, 'inspect'],
   backup: [{ kind: 'backup', backup: '0'.repeat(32), from: 0, consistency }, 'admin'],
   status: [{ kind: 'status' }],
   position: [{ kind: 'position', session: 1, sequence: 2, consistency }],

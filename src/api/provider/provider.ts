@@ -1,7 +1,14 @@
 import { type InspectOptions, inspect } from 'node:util';
 import { type HoldName, isLevelHeld, levelHold } from '../../commands/index.ts';
 import { type LockError, wrongType } from '../../errors.ts';
-import { decodeStatus, errorFor, type Failure, type NodeStatus, type Query } from '../../gateway/index.ts';
+import {
+  decodeStatus,
+  errorFor,
+  type Failure,
+  type NodeStatus,
+  type Query,
+  type RecentLosses,
+} from '../../gateway/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
 import { inspected, type Logger, report } from '../../platform/index.ts';
 import { afterEffect, SessionPool, type SessionPoolOptions } from '../../session/index.ts';
@@ -68,8 +75,10 @@ import {
   type ListOptions,
   type LockInspection,
   type LockList,
+  type LossOptions,
   listSessions,
   type QueryOptions,
+  readLosses,
   type SessionList,
 } from '../queries/index.ts';
 import { Flights, type SingleFlightOptions, type SingleFlightResult } from '../single-flight/index.ts';
@@ -448,6 +457,14 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
    */
   get isWaiting(): boolean {
     return this.#pool.openRequests > 0;
+  }
+
+  /**
+   * The losses that the serving node remembers, for the command line and the dashboard. Null if its version remembers none.
+   * @internal
+   */
+  recentLosses(options: LossOptions): Promise<RecentLosses | null> {
+    return readLosses((query) => this.#calls.ask(query, options.signal), options);
   }
 
   /** @internal */

@@ -67,7 +67,7 @@ export class Queries {
       if (table.isSealed && !isKnownWhileSealed(query)) return this.#settle(asked, sealed);
       if (query.kind === 'backup' && query.from === 0 && isBehind(query, table)) return this.#settle(asked, behind);
       const present = Math.round(this.#clock.wall());
-      const value = query.kind === 'backup' ? this.#backups.read(query, applier) : answerTo(query, table, present);
+      const value = query.kind === 'backup' ? this.#backups.read(query, applier) : answerTo(query, applier, present);
       this.#settle(asked, { ok: true, value, appliedIndex: head.position.index });
     };
     const linearizable: PendingQuery[] = [];
@@ -131,13 +131,17 @@ const behind: QueryOutcome = {
 
 /** Whether the level is held is not part of a backup. */
 const isKnownWhileSealed = (query: TableQuery): boolean =>
+  query.kind === 'losses' ||
   query.kind === 'sessions' ||
   query.kind === 'session-page' ||
   (query.kind === 'inspect' && query.name === levelHold.name);
 
 /** `present`: wall clock of this node, in milliseconds. */
-function answerTo(query: Exclude<TableQuery, { readonly kind: 'backup' }>, table: Table, present: number): unknown {
+function answerTo(query: Exclude<TableQuery, { readonly kind: 'backup' }>, applier: Applier, present: number): unknown {
+  const { table, lossMemory } = applier;
   switch (query.kind) {
+    case 'losses':
+      return lossMemory.read(query, present);
     case 'inspect':
       return table.views.inspect(query.name, present) ?? null;
     case 'list':

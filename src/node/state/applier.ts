@@ -10,6 +10,8 @@ import { type Command, knownLevels, type TableEvent } from '../../commands/index
 import type { Table } from '../../table/index.ts';
 import { EventBuffer, type EventBufferLimits } from '../events/event-buffer.ts';
 import { EventRecorder } from '../events/event-recorder.ts';
+import type { LossMemory } from '../events/loss-memory.ts';
+import { LossRecorder } from '../events/loss-recorder.ts';
 import { NewerFormatError } from '../failure.ts';
 import type { Observer } from '../observer.ts';
 import { decodeBatch } from './batch-codec.ts';
@@ -46,12 +48,14 @@ export class Applier {
   #entriesSinceCheckpoint = 0;
   #bytesSinceCheckpoint = 0;
   readonly #recorder: EventRecorder;
+  readonly #losses: LossRecorder;
   /** The events of the current entry; collected only for an observer. */
   #events: TableEvent[] = [];
 
   constructor({ head, table }: AppliedState, handlers: ApplierHandlers) {
     this.#handlers = handlers;
     this.#recorder = new EventRecorder(new EventBuffer(head.position.index, handlers.eventBuffer), table);
+    this.#losses = new LossRecorder(table);
     this.#table = table;
     this.#position = head.position;
     this.#configuration = head.configuration;
@@ -64,6 +68,11 @@ export class Applier {
   /** The latest events. */
   get eventBuffer(): EventBuffer {
     return this.#recorder.buffer;
+  }
+
+  /** The latest losses. */
+  get lossMemory(): LossMemory {
+    return this.#losses.memory;
   }
 
   /** The position and configuration that a checkpoint taken at this moment would have. */
@@ -111,11 +120,13 @@ export class Applier {
     this.#bytesSinceCheckpoint = 0;
     this.#handlers.observer?.installed(head, this.#table);
     this.#recorder.replacedBy(table, head.position.index);
+    this.#losses.replacedBy(table);
   }
 
   readonly #emit = (event: TableEvent): void => {
     if (this.#handlers.observer !== undefined) this.#events.push(event);
     this.#recorder.onEvent(event);
+    if (event.kind === 'lost') this.#losses.onLost(event);
     for (const listener of this.#listeners) listener.onEvent(event);
   };
 
@@ -148,6 +159,7 @@ export class Applier {
         for (const command of commands) {
           this.#checkLevel(command);
           this.#recorder.begins(entry.index, command);
+          this.#losses.begins(command, stamp);
           this.#table.apply(entry.index, stamp, command, this.#emit);
           this.#recorder.ended();
           this.#handlers.executed(command);
