@@ -1,5 +1,6 @@
 import {
   type Answer,
+  abandonLevel,
   ChurnMap,
   ChurnSet,
   type OperatorAction,
@@ -219,7 +220,10 @@ export class Session implements AcquiringSession {
   }
 
   #close(termination: SessionTermination): void {
-    const isLost = this.grants.all.some((grant) => grant.owesDelay(termination.reason === 'deadline'));
+    const isPastDeadline = termination.reason === 'deadline';
+    // A plain close would look voluntary to the nodes, which remember why locks were lost.
+    const canReportLoss = isPastDeadline && this.grants.areHeld && this.deps.gateway.level >= abandonLevel;
+    const isLost = canReportLoss || this.grants.all.some((grant) => grant.owesDelay(isPastDeadline));
     this.#endHere(termination);
     this.deps.gateway.end(this.#id, isLost);
   }

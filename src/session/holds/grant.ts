@@ -275,14 +275,15 @@ export class Grant implements ConvertedGrant {
     this.#timer = undefined;
   }
 
-  /** Tells the cluster that the holder has lost these reentries. A release would skip the lock delay. */
+  /** Tells the cluster that the holder has lost these reentries. A release would hide the loss, and skip the lock delay. */
   #giveUp(reentries: number): void {
     if (reentries === 0) return;
     this.#setUnreported(true);
     this.#afterConversions(() => {
       const { gateway, ttlMs } = this.session.deps;
-      if (this.#delayMs === 0) return this.#putBackAll(reentries);
-      if (gateway.level < abandonLevel) return this.#awaitLeader(reentries, ttlMs / 5);
+      if (gateway.level < abandonLevel) {
+        return this.#delayMs === 0 ? this.#putBackAll(reentries) : this.#awaitLeader(reentries, ttlMs / 5);
+      }
       const handler = whenAnswered(() => this.#leave(reentries));
       this.session.ask({ kind: 'abandon', name: this.name, token: this.#token }, handler);
     });

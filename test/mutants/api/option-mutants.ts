@@ -164,8 +164,8 @@ const bounded: readonly Mutant[] = [
     id: 'bound-not-given-back',
     guard: 'the lock is free as soon as its holder knows that it is lost',
     in: 'Grant',
-    find: 'return this.#putBackAll(reentries);\n      if',
-    plant: 'return;\n      if',
+    find: '=== 0 ? this.#putBackAll(reentries) :',
+    plant: '=== 0 ? undefined :',
     killer: ofHolder,
   },
   {

@@ -138,8 +138,8 @@ export const delayMutants: readonly Mutant[] = [
     id: 'delay-waived-by-the-bound',
     guard: 'the leader ends a hold that exceeds its maximum hold time, or it would count as released',
     in: 'Grant',
-    find: 'if (this.#delayMs === 0) return this',
-    plant: 'if (this.#delayMs >= 0) return this',
+    find: 'return this.#delayMs === 0 ? this',
+    plant: 'return this.#delayMs >= 0 ? this',
     killer: ofHolder,
   },
   {
