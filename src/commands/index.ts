@@ -135,6 +135,15 @@ export {
   memberSettingsField,
 } from './member-settings.ts';
 export { exclusiveField, kindOf, modeField } from './modes.ts';
+export {
+  isLegacyWorker,
+  membershipOf,
+  partitionCountAt,
+  partitionPrefixOf,
+  partitionsMax,
+  partitionsNameOf,
+  partitionsText,
+} from './partition-locks.ts';
 export { partCells, partField, type RestorePart, type Seal, type Unseal } from './recovery.ts';
 export type { PlainBody } from './request-body.ts';
 export { bodyCells, isSameBody, parseBody, type RequestBody, type WriteBody } from './request-body.ts';

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Configuration, decodeConfiguration, encodeConfiguration, type Message } from '../../raft/index.ts';
-import { type Claims, claimsIn, claimsText, countMax } from '../../src/api/partitions/claims.ts';
+import { type Claims, claimsIn, claimsText } from '../../src/api/partitions/claims.ts';
+import { partitionsMax } from '../../src/commands/index.ts';
 import {
   type ClientMessage,
   clientTuple,
@@ -110,7 +111,7 @@ const codecs: Readonly<Record<string, Codec>> = {
   },
   claims: {
     write: (claims: Claims) => Buffer.from(claimsText(claims)),
-    read: (bytes) => claimsIn(Buffer.from(bytes).toString(), countMax),
+    read: (bytes) => claimsIn(Buffer.from(bytes).toString(), partitionsMax),
   },
   forward: bodies('forward', false),
   'forward-reply': bodies('forward', true),

@@ -4,33 +4,7 @@
  * releases work together, so these formats must not change.
  */
 
-import type { Part } from '../../commands/index.ts';
-
-export const countMax = 4_096;
-
-/** A view of a lock shows no more holders. Further workers wait in the queue. */
-const workersMax = 1_000;
-
-/** Sets the semaphore apart from ordinary ones. */
-const permitsBase = 1_000_000;
-
-/** What a worker holds. The limit depends on the count, so the cluster refuses a worker with another one. */
-export function membershipOf(name: string, count: number): Part {
-  const place = permitsBase + count;
-  return { name, mode: 'S', permits: place - 1, limit: place * workersMax };
-}
-
-/** A worker of release 0.3.0 holds one permit more than later ones. The semaphore has as many places for either. */
-export const isLegacy = (permits: number, count: number): boolean => permits === permitsBase + count;
-
-/** The count of the partitions whose semaphore has this limit. Undefined for another semaphore. */
-export function countAt(limit: number): number | undefined {
-  const count = limit / workersMax - permitsBase;
-  return Number.isInteger(count) && count >= 1 && count <= countMax ? count : undefined;
-}
-
-/** The name of the lock of a partition is this text and its index. */
-export const lockPrefixOf = (name: string): string => `${name}/partition/`;
+import { partitionsMax } from '../../commands/index.ts';
 
 /** The partitions that a worker has been granted, and those that it asks for, in ascending order. */
 export interface Claims {
@@ -72,4 +46,20 @@ export function claimsIn(text: string, count: number): Claims {
     }
   }
   return claims;
+}
+
+/** What the metadata of a worker means, for people. */
+export function claimsInWords(text: string): string {
+  if (text === leaving) return 'a worker is leaving';
+  if (text === calling) return 'a worker is joining';
+  const { owns, wants } = claimsIn(text, partitionsMax);
+  const owned = owns.length === 0 ? 'no partition' : `partitions ${rangesOf(owns)}`;
+  return `a worker owns ${owned}${wants.length === 0 ? '' : `, and asks for ${rangesOf(wants)}`}`;
+}
+
+/** Ascending indexes, such as `0-3 7`. */
+function rangesOf(indexes: readonly number[]): string {
+  const firsts = indexes.filter((index, at) => indexes[at - 1] !== index - 1);
+  const lasts = indexes.filter((index, at) => indexes[at + 1] !== index + 1);
+  return firsts.map((first, at) => (first === lasts[at] ? first : `${first}-${lasts[at]}`)).join(' ');
 }

@@ -1,12 +1,11 @@
 import { createHash } from 'node:crypto';
-import { listMax } from '../../commands/index.ts';
+import { listMax, membershipOf, partitionCountAt, partitionPrefixOf, partitionsMax } from '../../commands/index.ts';
 import { KindMismatchError, type LockError, outOfRange, SemaphoreLimitError, wrongType } from '../../errors.ts';
 import { bindContext, outsideCallers, rethrow, whenAborted } from '../../platform/index.ts';
 import { errorForAnswer } from '../../session/index.ts';
 import { checkKeys, checkName, checkSignal, checkWhole, type SignalOptions, signalIn } from '../arguments.ts';
 import { CampaignLoop, mayPass } from '../election/index.ts';
 import type { ListOptions, LockList } from '../queries/index.ts';
-import { countAt, countMax, lockPrefixOf, membershipOf } from './claims.ts';
 import type { Own, Partition } from './ownership.ts';
 import { Retries, retryDelayMs } from './retries.ts';
 import { reportRefusal } from './slot.ts';
@@ -59,10 +58,12 @@ export class Partitions {
   constructor(name: string, count: number, context: PartitionsContext) {
     this.name = checkName(name);
     this.count = checkWhole(count, 'the count of partitions', 1);
-    if (count > countMax) {
-      throw outOfRange(`at most ${countMax} partitions are allowed, not ${count}: map your keys to fewer with indexOf`);
+    if (count > partitionsMax) {
+      throw outOfRange(
+        `at most ${partitionsMax} partitions are allowed, not ${count}: map your keys to fewer with indexOf`,
+      );
     }
-    checkName(lockPrefixOf(name) + (count - 1), 'partition, with its index');
+    checkName(partitionPrefixOf(name) + (count - 1), 'partition, with its index');
     this.#context = context;
   }
 
@@ -121,7 +122,7 @@ export class Partitions {
    */
   async assignment(options?: SignalOptions): Promise<readonly PartitionOwner[]> {
     const { name, count } = this;
-    const [signal, prefix] = [signalIn(options), lockPrefixOf(name)];
+    const [signal, prefix] = [signalIn(options), partitionPrefixOf(name)];
     const { kind, limit } = await this.#context.inspect(name, { signal });
     const parts = [membershipOf(name, count)] as const;
     if (kind !== null && limit !== parts[0].limit) {
@@ -178,7 +179,7 @@ export class Partitions {
       return new KindMismatchError(rename, { wanted: error.wanted, actual: error.actual });
     }
     if (!(error instanceof SemaphoreLimitError)) return error;
-    const actual = countAt(error.actual);
+    const actual = partitionCountAt(error.actual);
     if (actual === undefined) return new KindMismatchError(rename, { wanted: 'semaphore', actual: 'semaphore' });
     const text = `${shown} run with a count of ${actual}, not ${this.count}: use that count, or stop all workers first`;
     return new SemaphoreLimitError(text, { wanted: this.count, actual });

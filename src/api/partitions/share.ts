@@ -1,5 +1,6 @@
+import { partitionPrefixOf } from '../../commands/index.ts';
 import type { LockInspection } from '../queries/index.ts';
-import { type Claims, lockPrefixOf } from './claims.ts';
+import type { Claims } from './claims.ts';
 import type { Outlook } from './outlook.ts';
 import { Slot, type SlotDeps } from './slot.ts';
 
@@ -149,7 +150,7 @@ export class Share {
   async #standIn(index: number, vacancy: Vacancy): Promise<void> {
     const { inspect, membership } = this.#deps;
     // After an error, a later round tries again.
-    const lock = await inspect(lockPrefixOf(membership.name) + index).catch(() => undefined);
+    const lock = await inspect(partitionPrefixOf(membership.name) + index).catch(() => undefined);
     const isStillVacant = this.#vacancies.get(index) === vacancy && !this.#slots.has(index);
     if (lock?.kind !== null || !isStillVacant || this.#isGivenUp) return;
     const slot = this.#add(index);

@@ -1,8 +1,9 @@
+import { partitionPrefixOf } from '../../commands/index.ts';
 import { CancelledError, LockError } from '../../errors.ts';
 import { report } from '../../platform/index.ts';
 import type { Hold } from '../../session/index.ts';
 import { CampaignLoop, mayPass } from '../election/index.ts';
-import { type Claims, lockPrefixOf } from './claims.ts';
+import type { Claims } from './claims.ts';
 import { type Own, Ownership, type OwnershipContext } from './ownership.ts';
 import { type Retries, retryDelayMs } from './retries.ts';
 
@@ -75,7 +76,7 @@ export class Slot {
   ask(): void {
     const { membership, context } = this.#deps;
     const guard = { name: membership.name, token: membership.token };
-    const name = lockPrefixOf(membership.name) + this.index;
+    const name = partitionPrefixOf(membership.name) + this.index;
     const request = { kind: 'acquire', name, mode: 'X', waits: !this.isStandIn } as const;
     let wasGranted = false;
     this.#attempt = new CampaignLoop({ request, guard, again: false, retryDelayMs }, context, {

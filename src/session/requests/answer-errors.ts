@@ -1,4 +1,13 @@
-import { type Answer, type CycleStep, type HoldName, kindOf, type LockKind, type Part } from '../../commands/index.ts';
+import {
+  type Answer,
+  type CycleStep,
+  type HoldName,
+  kindOf,
+  type LockKind,
+  type Part,
+  partitionCountAt,
+  partitionsText,
+} from '../../commands/index.ts';
 import {
   BackendError,
   DeadlockError,
@@ -77,6 +86,11 @@ const limitErrorOf = (
   { name, limit }: { readonly name: string; readonly limit: number },
 ): LockError => {
   const wanted = parts.find((part) => part.name === name)?.limit ?? 0;
+  const count = partitionCountAt(limit);
+  if (count !== undefined) {
+    const text = `${JSON.stringify(name)} is in use for ${partitionsText(count)}: give the semaphore another name`;
+    return new SemaphoreLimitError(text, { wanted, actual: limit });
+  }
   const text = `semaphore ${JSON.stringify(name)} has ${limit} permits in all, and not ${wanted}`;
   return new SemaphoreLimitError(`${text}; see changeSemaphoreLimit`, { wanted, actual: limit });
 };

@@ -1,18 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  type Claims,
-  calling,
-  claimsIn,
-  claimsText,
-  countMax,
-  isLegacy,
-  leaving,
-  membershipOf,
-  noClaims,
-} from '../../../src/api/partitions/claims.ts';
+import { type Claims, calling, claimsIn, claimsText, leaving, noClaims } from '../../../src/api/partitions/claims.ts';
 import { type Planned, planOf } from '../../../src/api/partitions/plan.ts';
-import { validateMetadata } from '../../../src/commands/index.ts';
+import { isLegacyWorker, membershipOf, partitionsMax, validateMetadata } from '../../../src/commands/index.ts';
 import { legacyPlanOf } from './legacy-worker.ts';
 
 const none: Claims = { owns: [], wants: [] };
@@ -142,12 +132,15 @@ describe('the plan', () => {
 });
 
 describe('a membership', () => {
-  it.each([1, countMax])('of %i partitions differs from that of release 0.3.0, and has as many places', (count) => {
-    const { permits, limit } = membershipOf('p', count);
+  it.each([1, partitionsMax])(
+    'of %i partitions differs from that of release 0.3.0, and has as many places',
+    (count) => {
+      const { permits, limit } = membershipOf('p', count);
 
-    expect([limit, Math.floor(limit / permits)]).toEqual([(1_000_000 + count) * 1_000, 1_000]);
-    expect([isLegacy(permits, count), isLegacy(1_000_000 + count, count)]).toEqual([false, true]);
-  });
+      expect([limit, Math.floor(limit / permits)]).toEqual([(1_000_000 + count) * 1_000, 1_000]);
+      expect([isLegacyWorker(permits, count), isLegacyWorker(1_000_000 + count, count)]).toEqual([false, true]);
+    },
+  );
 });
 
 describe('claims', () => {
@@ -171,6 +164,6 @@ describe('claims', () => {
   });
 
   it('fit into the metadata for the highest count', () => {
-    expect(validateMetadata(claimsText({ owns: indexes(countMax), wants: [] }))).toBeUndefined();
+    expect(validateMetadata(claimsText({ owns: indexes(partitionsMax), wants: [] }))).toBeUndefined();
   });
 });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { countMax } from '../../../../src/api/partitions/claims.ts';
+import { partitionsMax } from '../../../../src/commands/index.ts';
 import { createTestCluster, type TestCluster } from '../../../../src/testing/public.ts';
 import { Crew, failing, logger, type Stint, stopped } from '../crew.ts';
 import { legacy } from '../legacy-worker.ts';
@@ -179,7 +179,7 @@ function silence(cluster: TestCluster): () => boolean {
 
 it('workers whose claims fill the metadata admit a newcomer at once, keep a crash loop out, and stand in', async () => {
   await using cluster = await clusterFor(0);
-  const crew = new Crew('p', countMax);
+  const crew = new Crew('p', partitionsMax);
   const join = async (name: string, ms: number): Promise<void> => {
     void crew.join(name, cluster.client(name));
     await cluster.advance(ms);
@@ -202,5 +202,5 @@ it('workers whose claims fill the metadata admit a newcomer at once, keep a cras
   cluster.pause('h3');
   void crew.leave('h1');
   await cluster.advance(1_500);
-  expect([crew.servedBy('h2'), crew.violations]).toEqual([countMax - frozen, []]);
+  expect([crew.servedBy('h2'), crew.violations]).toEqual([partitionsMax - frozen, []]);
 }, 600_000);
