@@ -49,6 +49,12 @@ export class TableReader {
     return { ...summaryOf(lock, present), queue };
   }
 
+  /** The number of permits of a semaphore; null for another lock, or an unknown name. */
+  limitOf(name: string): number | null {
+    const lock = this.#state.locks.get(name);
+    return lock?.kind === 'semaphore' ? lock.limit : null;
+  }
+
   hasWaiters(name: string): boolean {
     return this.#state.locks.get(name)?.queue.head !== undefined;
   }

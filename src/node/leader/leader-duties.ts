@@ -21,6 +21,7 @@ import type { Replacements } from '../membership/replacements.ts';
 import { VoterKeeper } from '../membership/voter-keeper.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
+import { ExpiryLog } from './expiry-log.ts';
 import { LockDelayTimers, MaxHoldTimers } from './hold-timers.ts';
 import { LeaderTransfers, type LeaderTransfersDeps } from './leader-transfers.ts';
 import { ResultTimers } from './result-timers.ts';
@@ -78,6 +79,7 @@ export class LeaderDuties {
     // Duties are called in this order, and closed in the reverse order.
     this.#duties = [
       this.#deadlines,
+      new ExpiryLog({ ...deps, silentMsOf: (session) => this.#deadlines.silentMsOf(session) }),
       new MaxHoldTimers(deps),
       new LockDelayTimers(deps),
       new ResultTimers(deps),

@@ -80,6 +80,13 @@ export class SessionDeadlines implements Duty {
     this.#renew(command.session, this.#deps.clock.now());
   }
 
+  /** For how long no heartbeat of the session has counted, in milliseconds. At most since this leader has caught up. */
+  silentMsOf(session: SessionId): number {
+    const now = this.#deps.clock.now();
+    const ttlMs = this.#deps.table().views.session(session)?.ttlMs ?? 0;
+    return now - (this.#deadlines.get(session) ?? now) + ttlMs;
+  }
+
   /** A round that is confirmed after this acknowledges nothing. */
   close(): void {
     this.#groups.clear();
