@@ -1,5 +1,6 @@
 import type { CoreStatus, Effects, Entry, Input, Restored, SnapshotHead } from '../../raft/index.ts';
 import type { TableEvent } from '../commands/index.ts';
+import type { LossesQuery, RecentLosses } from '../gateway/index.ts';
 import type { Table } from '../table/index.ts';
 
 /**
@@ -14,7 +15,12 @@ export interface Observer {
   /** The core asks for `effects`. None of them has been carried out yet. */
   asked(effects: Effects, status: CoreStatus): void;
   /** An entry was executed and caused `events`. */
-  applied(entry: Entry, events: readonly TableEvent[], table: Table): void;
+  applied(entry: Entry, events: readonly TableEvent[], table: Table, losses: LossReader): void;
   /** A snapshot has replaced the table. */
   installed(head: SnapshotHead, table: Table): void;
+}
+
+/** What the node remembers of losses. */
+export interface LossReader {
+  read(query: LossesQuery, present: number): RecentLosses;
 }

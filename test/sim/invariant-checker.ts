@@ -40,6 +40,8 @@ export type CountedEvent =
   | 'grants asked before readiness'
   | 'grants'
   | 'losses'
+  | 'remembered losses'
+  | 'gaps in remembered losses'
   | 'upgrades'
   | 'downgrades'
   | 'composites'

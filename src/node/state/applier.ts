@@ -133,7 +133,7 @@ export class Applier {
   #observed(observer: Observer, entry: Entry): void {
     const events = this.#events;
     this.#events = [];
-    observer.applied(entry, events, this.#table);
+    observer.applied(entry, events, this.#table, this.lossMemory);
   }
 
   /**

@@ -44,6 +44,8 @@ export const expectedEvents: readonly CountedEvent[] = [
   ] as const),
   ...(['register writes', 'fenced writes', 'verifications'] as const),
   ...(['metadata', 'positions', 'full queues', 'bounded holds', 'delays'] as const),
+  'remembered losses',
+  'gaps in remembered losses',
   'published results',
   'fenced results',
   'reads of results for waiters',

@@ -14,11 +14,13 @@ import {
 } from '../../../raft/index.ts';
 import type { TableEvent } from '../../../src/commands/index.ts';
 import type { Observer } from '../../../src/node/index.ts';
+import type { LossReader } from '../../../src/node/observer.ts';
 import type { Table } from '../../../src/table/index.ts';
 import { chainOf } from '../../../storage/index.ts';
 import { CoreObserver } from '../core-observer.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
 import { LogImage } from '../log-image.ts';
+import type { ExecutedLosses, LossChecker } from './loss-checker.ts';
 import type { MemberChecker } from './member-checker.ts';
 import type { TableChecker } from './table-checker.ts';
 
@@ -33,6 +35,7 @@ function mayCommitFirst(input: Input): boolean {
 
 export interface NodeObserverCallbacks {
   readonly members: MemberChecker;
+  readonly losses: LossChecker;
   /** Whether the disk of the member was replaced by an older copy. */
   isOldCopy(member: MemberId): boolean;
   /** The core has asked for these effects. Throws if a rule is violated. */
@@ -46,6 +49,7 @@ export class NodeObserver implements Observer {
   readonly #checker: InvariantChecker;
   readonly #tables: TableChecker;
   readonly #callbacks: NodeObserverCallbacks;
+  readonly #losses: ExecutedLosses = { losses: [], index: 0 };
   #coreObserver: CoreObserver | undefined;
   #durable: LogImage | undefined;
   #self = '';
@@ -80,11 +84,12 @@ export class NodeObserver implements Observer {
     });
   }
 
-  applied(entry: Entry, events: readonly TableEvent[], table: Table): void {
+  applied(entry: Entry, events: readonly TableEvent[], table: Table, losses: LossReader): void {
     this.#appliedIndex = entry.index;
     this.#check(() => {
       this.#tables.applied(this.#self, entry, events, table);
       this.#callbacks.members.applied(entry, table.memberSettings);
+      this.#callbacks.losses.applied(this.#losses, entry, events, losses);
     });
   }
 
