@@ -1,6 +1,7 @@
 import type { Holder, LockDetails, Waiter } from '../src/dashboard/answers.ts';
 import { type Child, element, update } from './elements.ts';
 import { kindText } from './locks-view.ts';
+import { lossesView } from './losses-view.ts';
 import { nameText, partyName, sentence } from './names.ts';
 import { operationButton } from './operation-dialog.ts';
 import { lifeOf } from './overview-view.ts';
@@ -11,7 +12,7 @@ import { clockTime, duration } from './times.ts';
 
 const everyMs = 2_000;
 
-/** The page of one lock: holders, queue and newest events. */
+/** The page of one lock: holders, queue, losses and newest events. */
 export class LockView {
   readonly element: HTMLElement;
   readonly #name: string;
@@ -52,11 +53,11 @@ export class LockView {
   }
 
   #describe(lock: LockDetails): readonly Child[] {
-    const { kind, limit, holders, holding, lockDelay } = lock;
+    const { kind, holders, holding, lockDelay } = lock;
     const state =
       kind === null
         ? 'Free: nobody holds it or waits for it.'
-        : `Kind: ${kindText(kind, limit)}. Holders: ${holding}. Waiting requests: ${lock.waiting}.`;
+        : `Kind: ${kindText(lock)}. Holders: ${holding}. Waiting requests: ${lock.waiting}.`;
     return [
       element('p', { class: 'lock-state' }, state),
       lockDelay === null
@@ -69,6 +70,7 @@ export class LockView {
       holders.map((holder) => this.#holderCard(holder, lock)),
       holding > holders.length ? quiet(`${holding - holders.length} more holders`) : undefined,
       kind === null ? undefined : queueView(lock),
+      section('losses', 'Recent losses', { content: lossesView(lock.losses, lock.asOf.now, false) }),
       eventsView(lock),
     ];
   }

@@ -1,5 +1,6 @@
-import type { LockPage, LockRow } from '../src/dashboard/answers.ts';
-import { element, update } from './elements.ts';
+import type { LockDetails, LockPage, LockRow } from '../src/dashboard/answers.ts';
+import { type Child, element, update } from './elements.ts';
+import { lossesView } from './losses-view.ts';
 import { lockLink, partyName } from './names.ts';
 import { poll } from './poll.ts';
 import { ask } from './server.ts';
@@ -11,7 +12,7 @@ const everyMs = 5_000;
 /** How long to wait for the next key while somebody types, in milliseconds. */
 const typingMs = 120;
 
-/** All locks by name, 100 on a page, with a search for the begin of their names. */
+/** All locks by name, 100 on a page, with a search for the begin of their names. It also finds lost locks. */
 export class LocksView {
   readonly element: HTMLElement;
   readonly #search: HTMLInputElement;
@@ -63,7 +64,7 @@ export class LocksView {
       });
       if (number !== this.#asked) return;
       this.#page = page;
-      update(this.#result, this.#content(page));
+      update(this.#result, element('div', { class: 'held' }, this.#content(page)), lostLocks(page));
     } catch (error) {
       this.#fail(error);
     }
@@ -93,11 +94,15 @@ export class LocksView {
   }
 }
 
+const lostLocks = ({ losses, asOf }: LockPage): Child =>
+  losses === null ? undefined : [element('h3', {}, 'Recent losses'), lossesView(losses, asOf.now, true)];
+
 const pageButton = (way: string, text: string, isUsable: boolean): HTMLElement =>
   element('button', { type: 'button', 'data-way': way, 'data-focus': way, disabled: isUsable ? undefined : '' }, text);
 
-function cellsOf({ name, kind, limit, holder, holding, waiting, lockDelay }: LockRow, now: number) {
-  const kindMark = kind === 'exclusive' ? undefined : element('span', { class: 'kind' }, kindText(kind, limit));
+function cellsOf(row: LockRow, now: number) {
+  const { name, kind, holder, holding, waiting, lockDelay } = row;
+  const kindMark = kind === 'exclusive' ? undefined : element('span', { class: 'kind' }, kindText(row));
   const lock = [lockLink(name, 'list'), ' ', kindMark];
   const waits = waiting === 0 ? '' : element('span', { class: 'mark warning' }, String(waiting));
   if (holder === null) return [lock, lockDelay === null ? 'nobody' : 'nobody, lock delay', '', '', waits];
@@ -105,4 +110,7 @@ function cellsOf({ name, kind, limit, holder, holding, waiting, lockDelay }: Loc
   return [lock, who, duration(now - holder.since), String(holder.token), waits];
 }
 
-export const kindText = (kind: string, limit: number | null): string => (limit === null ? kind : `${kind} of ${limit}`);
+export function kindText({ kind, limit, partitions }: Pick<LockDetails, 'kind' | 'limit' | 'partitions'>): string {
+  if (partitions !== null) return `workers of ${partitions}`;
+  return limit === null ? `${kind}` : `${kind} of ${limit}`;
+}

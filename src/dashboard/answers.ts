@@ -22,7 +22,7 @@ export interface Party {
   readonly node: string | null;
   readonly owner: string | null;
   readonly since: number;
-  /** `exclusive`, `read`, `upgradeable`, `write`, or the permits of a semaphore such as `2 permits`. */
+  /** `exclusive`, `read`, `upgradeable`, `write`, `worker` of partitions, or the permits of a semaphore such as `2 permits`. */
   readonly mode: string;
   readonly metadata: string | null;
   readonly sticky: boolean;
@@ -130,6 +130,8 @@ export interface LockRow {
   readonly name: string;
   readonly kind: LockKindName;
   readonly limit: number | null;
+  /** Such as `12 partitions`, if the lock is the semaphore of their workers. */
+  readonly partitions: string | null;
   readonly holder: Holder | null;
   readonly holding: number;
   readonly waiting: number;
@@ -143,6 +145,25 @@ export interface LockPage {
   readonly locks: readonly LockRow[];
   /** Whether there are more locks behind the last one. */
   readonly hasMore: boolean;
+  /** Of the locks with the prefix, whether they are held or free. Null without a prefix. */
+  readonly losses: Losses | null;
+}
+
+export interface LossRow extends Pick<Party, 'session' | 'label' | 'node'> {
+  readonly name: string;
+  readonly token: number;
+  readonly time: number;
+  /** It can contain texts that users chose. */
+  readonly why: string;
+}
+
+/** The losses that the serving node remembers. */
+export interface Losses {
+  /** At most 20, the newest first. */
+  readonly latest: readonly LossRow[];
+  readonly count: number;
+  /** The node remembers every loss after this time. Null if its version remembers none. */
+  readonly since: number | null;
 }
 
 /** An event of one lock. */
@@ -158,6 +179,8 @@ export interface LockDetails {
   /** Null if the lock is free. */
   readonly kind: LockKindName | null;
   readonly limit: number | null;
+  /** As in `LockRow`. */
+  readonly partitions: string | null;
   readonly lockDelay: number | null;
   /** At most 100. */
   readonly holders: readonly Holder[];
@@ -169,6 +192,7 @@ export interface LockDetails {
   readonly events: readonly LockEvent[];
   /** The time of the oldest event of any lock that the page knows; null if it knows none. */
   readonly eventsSince: number | null;
+  readonly losses: Losses;
 }
 
 export interface SessionRow {

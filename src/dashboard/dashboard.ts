@@ -5,7 +5,8 @@ import { ClusterRecord } from './cluster-record.ts';
 import { FreshValue } from './fresh-value.ts';
 import { healthOf, membersOf } from './health.ts';
 import { LongWaitSearch } from './long-waits.ts';
-import { holderOf, type SessionTtls, waiterOf } from './parties.ts';
+import { holderOf, partitionsAt, type SessionTtls, waiterOf } from './parties.ts';
+import { lossesAt } from './remembered-losses.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
 /** How long viewers share an answer, in milliseconds. */
@@ -52,41 +53,54 @@ export class Dashboard {
     return this.#overview.get();
   }
 
-  /** The locks whose names begin with `prefix` and come after `after`, by name. */
+  /** The locks whose names begin with `prefix` and come after `after`, by name, and the losses of such locks. */
   async locks(prefix: string, after: string | undefined): Promise<LockPage> {
-    const [{ locks, appliedIndex }] = await Promise.all([
+    const [{ locks, appliedIndex }, losses] = await Promise.all([
       this.#provider.list({ ...local, prefix, after, limit: pageMax + 1 }),
+      prefix === '' ? null : lossesAt(this.#provider, { prefix }),
       this.#record.status.read(),
     ]);
     const ttls = await this.#ttlsFor(locks);
     return {
       asOf: this.#record.status.asOf(appliedIndex),
       hasMore: locks.length > pageMax,
+      losses,
       locks: locks.slice(0, pageMax).map(({ name, kind, limit, holders, waiting, lockDelay }) => {
         const [first] = holders;
-        const holder = first === undefined ? null : holderOf(first, ttls);
-        return { name, kind, limit, holder, holding: holders.length, waiting, lockDelay };
+        const holder = first === undefined ? null : holderOf(first, limit, ttls);
+        return {
+          name,
+          kind,
+          limit,
+          partitions: partitionsAt(limit),
+          holder,
+          holding: holders.length,
+          waiting,
+          lockDelay,
+        };
       }),
     };
   }
 
-  /** One lock with its queue and its newest events. */
+  /** One lock with its queue, its losses and its newest events. */
   async lock(name: string): Promise<LockDetails> {
     this.#record.want();
     const [lock] = await Promise.all([this.#inspect(name), this.#record.whenRead(readingMsMax)]);
-    const ttls = await this.#ttlsFor([lock]);
+    const [ttls, losses] = await Promise.all([this.#ttlsFor([lock]), lossesAt(this.#provider, { name })]);
     const { kind, limit, lockDelay, holders, queue, waiting, appliedIndex } = lock;
     return {
       name,
       kind,
       limit,
+      partitions: partitionsAt(limit),
+      losses,
       lockDelay,
       waiting,
       canOperate: this.#canOperate,
       asOf: this.#record.status.asOf(appliedIndex),
-      holders: holders.slice(0, pageMax).map((holder) => holderOf(holder, ttls)),
+      holders: holders.slice(0, pageMax).map((holder) => holderOf(holder, limit, ttls)),
       holding: holders.length,
-      queue: queue.slice(0, pageMax).map(waiterOf),
+      queue: queue.slice(0, pageMax).map((waiter) => waiterOf(waiter, limit)),
       events: this.#record.history.of(name, eventsMax),
       eventsSince: this.#record.history.since ?? null,
     };

@@ -7,7 +7,7 @@ import { Ring } from './ring.ts';
 const incidentsMax = 500;
 
 /** How many locks one incident names. */
-const namedMax = 3;
+const namedMax = 10;
 
 /** Locks that were lost for one reason in one log entry. A session can lose thousands. */
 interface Losses {
@@ -151,5 +151,5 @@ const becauseOf = (reason: string): readonly TextPart[] => (reason === '' ? ['.'
 /** Names of locks, separated by commas, and how many there are besides. */
 const listed = (locks: readonly string[], count: number): readonly TextPart[] => [
   ...locks.flatMap((lock, at): readonly TextPart[] => (at === 0 ? [{ lock }] : [', ', { lock }])),
-  ...(count > locks.length ? [` and ${count - locks.length} more locks`] : []),
+  ...(count > locks.length ? [` and ${count - locks.length} more (which the search finds by name)`] : []),
 ];

@@ -61,9 +61,9 @@ export class LongWaitSearch {
     const first = lock.queue.reduce((oldest, waiter) => (waiter.since < oldest.since ? waiter : oldest));
     return {
       name: lock.name,
-      waiter: waiterOf(first),
+      waiter: waiterOf(first, lock.limit),
       waiting: lock.waiting,
-      holders: lock.holders.slice(0, holdersMax).map((holder) => holderOf(holder, ttls)),
+      holders: lock.holders.slice(0, holdersMax).map((holder) => holderOf(holder, lock.limit, ttls)),
       holding: lock.holders.length,
       lockDelay: lock.lockDelay,
       together: lock.holders.length > 0 ? [] : this.#togetherWith(lock),

@@ -1,4 +1,5 @@
 import type { LockInspection } from '../api/queries/index.ts';
+import { partitionCountAt, partitionsText } from '../commands/index.ts';
 import type { Holder, Party, Waiter } from './answers.ts';
 import type { KnownSessions } from './known-sessions.ts';
 
@@ -7,7 +8,17 @@ type WaiterView = LockInspection['queue'][number];
 
 const modes = { X: 'exclusive', R: 'read', U: 'upgradeable', W: 'write' } as const;
 
-const partyOf = (view: HolderView | WaiterView): Party => ({
+/** Such as `12 partitions`, if this is the limit of the semaphore of their workers. */
+export function partitionsAt(limit: number | null): string | null {
+  const count = partitionCountAt(limit);
+  return count === undefined ? null : partitionsText(count);
+}
+
+/** The permits and the metadata of a worker of partitions are encodings, which mean nothing to people. */
+const partyOf = (view: HolderView | WaiterView, limit: number | null): Party =>
+  partitionsAt(limit) === null ? plainPartyOf(view) : { ...plainPartyOf(view), mode: 'worker', metadata: null };
+
+const plainPartyOf = (view: HolderView | WaiterView): Party => ({
   session: view.session,
   label: view.label,
   node: view.node,
@@ -20,10 +31,14 @@ const partyOf = (view: HolderView | WaiterView): Party => ({
 
 export type SessionTtls = Pick<KnownSessions, 'ttlMsOf'>;
 
-export const holderOf = (view: HolderView, ttls: SessionTtls): Holder => ({
-  ...partyOf(view),
+/** `limit`: that of the lock. */
+export const holderOf = (view: HolderView, limit: number | null, ttls: SessionTtls): Holder => ({
+  ...partyOf(view, limit),
   token: view.token,
   ttlMs: ttls.ttlMsOf(view.session) ?? null,
 });
 
-export const waiterOf = (view: WaiterView): Waiter => ({ ...partyOf(view), position: view.position });
+export const waiterOf = (view: WaiterView, limit: number | null): Waiter => ({
+  ...partyOf(view, limit),
+  position: view.position,
+});

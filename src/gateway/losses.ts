@@ -10,7 +10,7 @@ export type LossCause =
   | 'closed'
   /** The node of the session started again. */
   | 'superseded'
-  /** Its `maxHold` passed. */
+  /** Its `maxHold` passed, as measured by the leader or by the holder. */
   | 'overdue'
   /** The others are the work of another session, which `by` names. */
   | 'session-closed'

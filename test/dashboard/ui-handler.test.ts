@@ -212,3 +212,35 @@ it('wrong arguments are refused at once', () => {
   expect(call(node, { hosts: ['http://ops'] })).toThrow('without scheme and port');
   expect(call(node, { host: [] })).toThrow('unknown option "host"');
 });
+
+describe('a lock that was lost and is free now', () => {
+  it('is found by the search and on its own page, with holder and cause', async () => {
+    await cluster.client('loser').acquireLock('gone/1');
+    await cluster.node('a').forceRelease('gone/1', { actor: 'ann', reason: 'stuck' });
+
+    const page = await ask<LockPage>(base, 'locks', { prefix: 'gone/' });
+    const lock = await ask<LockDetails>(base, 'lock', { name: 'gone/1' });
+
+    const latest = [{ name: 'gone/1', label: 'loser', why: '"ann" released it by force: "stuck"' }];
+    expect(page).toMatchObject({ locks: [], losses: { latest, count: 1, since: expect.any(Number) } });
+    expect(lock).toMatchObject({ kind: null, losses: page.losses });
+  });
+});
+
+describe('partitions', () => {
+  it('are described without their encoding, also to a semaphore that asks for their name', async () => {
+    const stop = new AbortController();
+    const own = (_: unknown, ended: AbortSignal) => new Promise((resolve) => ended.addEventListener('abort', resolve));
+    const running = cluster.node('a').createPartitions('shards', 2).run({ own, signal: stop.signal });
+
+    await vi.waitFor(async () => {
+      const lock = await ask<LockDetails>(base, 'lock', { name: 'shards' });
+      expect(lock).toMatchObject({ partitions: '2 partitions', holders: [{ mode: 'worker', metadata: null }] });
+    }, patience);
+    await expect(cluster.node('b').acquireSemaphore('shards', 2)).rejects.toThrow(
+      '"shards" is in use for 2 partitions',
+    );
+    stop.abort();
+    await running.catch(() => undefined);
+  });
+});

@@ -135,10 +135,14 @@ export const folders: readonly Folder[] = [
     packages: ['zod'],
     entries: ['public', 'index'],
   }),
-  folder('dashboard', { values: 'errors.ts platform api/arguments.ts', types: 'gateway api/queries api/provider' }),
+  folder('dashboard', {
+    values: 'errors.ts commands platform api/arguments.ts',
+    types: 'gateway api/queries api/provider',
+  }),
   folder('cli', {
     values:
-      'storage errors.ts commands platform gateway backup api/locks api/election api/provider host/embedded holdfast.ts dashboard',
+      'storage errors.ts commands platform gateway backup api/locks api/election api/partitions api/provider host/embedded holdfast.ts dashboard',
+    types: 'api/queries',
     packages: ['commander', 'zod', 'pino', 'string-width'],
     entries: ['main'],
   }),

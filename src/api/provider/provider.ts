@@ -1,14 +1,7 @@
 import { type InspectOptions, inspect } from 'node:util';
 import { type HoldName, isLevelHeld, levelHold } from '../../commands/index.ts';
 import { type LockError, wrongType } from '../../errors.ts';
-import {
-  decodeStatus,
-  errorFor,
-  type Failure,
-  type NodeStatus,
-  type Query,
-  type RecentLosses,
-} from '../../gateway/index.ts';
+import { decodeStatus, errorFor, type Failure, type NodeStatus, type Query } from '../../gateway/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
 import { inspected, type Logger, report } from '../../platform/index.ts';
 import { afterEffect, SessionPool, type SessionPoolOptions } from '../../session/index.ts';
@@ -75,6 +68,7 @@ import {
   type ListOptions,
   type LockInspection,
   type LockList,
+  type LossList,
   type LossOptions,
   listSessions,
   type QueryOptions,
@@ -463,7 +457,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
    * The losses that the serving node remembers, for the command line and the dashboard. Null if its version remembers none.
    * @internal
    */
-  recentLosses(options: LossOptions): Promise<RecentLosses | null> {
+  recentLosses(options: LossOptions): Promise<LossList | null> {
     return readLosses((query) => this.#calls.ask(query, options.signal), options);
   }
 

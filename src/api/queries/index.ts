@@ -1,7 +1,7 @@
 /** Reads of locks, sessions, events and losses. The answers of nodes are validated. */
 
 export { askForEvents, type ClusterEvents, decodeEvents, type EventOptions, EventReader } from './events.ts';
-export { type LossOptions, readLosses } from './losses.ts';
+export { type ExplainedLoss, type LossList, type LossOptions, readLosses } from './losses.ts';
 export { Reader } from './reader.ts';
 export { listSessions } from './session-list.ts';
 export {

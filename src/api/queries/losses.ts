@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { comparedPart } from '../../commands/index.ts';
-import { decode, type Query, type RecentLosses } from '../../gateway/index.ts';
+import { decode, type Loss, type LossCause, type Query, type RecentLosses } from '../../gateway/index.ts';
 import { codeOf } from '../../platform/index.ts';
 import type { QueryOptions } from './views.ts';
 
@@ -14,20 +14,49 @@ export interface LossOptions extends QueryOptions {
   readonly limit: number;
 }
 
+export interface ExplainedLoss extends Loss {
+  /** The cause in words. Actor and reason are quoted, but may have invisible characters. */
+  readonly why: string;
+}
+
+export interface LossList extends RecentLosses {
+  readonly losses: readonly ExplainedLoss[];
+}
+
 /** Reads the losses that the serving node remembers. Null if it runs a version that remembers none. */
 export async function readLosses(
   ask: (query: Query) => Promise<{ readonly value: unknown }>,
   { name, prefix = '', withinMs, limit, consistency = 'linearizable' }: LossOptions,
-): Promise<RecentLosses | null> {
+): Promise<LossList | null> {
   const names = { prefix: comparedPart(name ?? prefix), isExact: name !== undefined };
   try {
     const { value } = await ask({ kind: 'losses', ...names, withinMs, limit, consistency });
     // See `lossesTuple`.
-    return Array.isArray(value) ? null : decode(recentLosses, value);
+    if (Array.isArray(value)) return null;
+    const recent = decode(recentLosses, value);
+    return { ...recent, losses: recent.losses.map((each) => ({ ...each, why: whyLost(each) })) };
   } catch (error) {
     if (codeOf(error) === 'UPGRADE_PENDING') return null;
     throw error;
   }
+}
+
+function whyLost({ cause, ttlMs, by }: Loss): string {
+  const ttl = `${ttlMs / 1_000} s`;
+  const actor = JSON.stringify(by?.actor ?? '');
+  const because = by === null || by.reason === '' ? '' : `: ${JSON.stringify(by.reason)}`;
+  const texts: Readonly<Record<LossCause, string>> = {
+    expired: `its session expired: no heartbeat reached the leader for its TTL of ${ttl}`,
+    abandoned: `it gave its session up: no heartbeat was acknowledged in time (TTL ${ttl})`,
+    closed: 'it closed its session without a release: at a shutdown, or after a loss that only its own log explains',
+    superseded: 'its node was started again',
+    overdue: 'its maxHold had passed',
+    'session-closed': `${actor} closed its session${because}`,
+    'force-released': `${actor} released it by force${because}`,
+    stolen: `${actor} stole it${because}`,
+    'handed-over': `${actor} took it over with its ticket`,
+  };
+  return new Map(Object.entries(texts)).get(cause) ?? cause;
 }
 
 const loss = z.object({

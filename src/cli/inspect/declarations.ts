@@ -30,7 +30,7 @@ export function addStatus(root: Command, end: End): void {
 export function addLocks(root: Command): void {
   const command = root
     .command('locks')
-    .description('show the locks that are held; with a name, this lock and its queue')
+    .description('show the locks that are held; with a name, this lock, its queue and who lost it')
     .argument('[name]', 'one lock')
     .option('--waiting', 'only locks that others wait for, with the longest wait first')
     .option('--prefix <text>', 'only names with this prefix')

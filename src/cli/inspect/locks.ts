@@ -1,10 +1,19 @@
 import type { HoldfastClient } from '../../api/provider/index.ts';
-import type { HolderView, LockSummary, LockView, SessionView } from '../../commands/index.ts';
+import {
+  type HolderView,
+  type LockSummary,
+  type LockView,
+  partitionCountAt,
+  partitionsText,
+  type SessionView,
+} from '../../commands/index.ts';
 import { type ClientFlags, connectToRead } from '../common/connect.ts';
 import { columns } from '../output/columns.ts';
 import { holderText } from '../output/holder-text.ts';
 import { print, printError, printJson, printTable } from '../output/output.ts';
 import { ago } from '../output/times.ts';
+import { visible } from '../output/visible.ts';
+import { lossesOfLock, lossesText } from './lock-losses.ts';
 
 export interface LocksFlags extends ClientFlags {
   readonly json?: boolean;
@@ -20,15 +29,16 @@ export interface LocksFlags extends ClientFlags {
 const consistencyOf = (flags: { readonly local?: boolean }): 'local' | 'linearizable' =>
   flags.local === true ? 'local' : 'linearizable';
 
-/** Prints the held locks by name. With a name, prints that lock and its queue. */
+/** Prints the held locks by name. With a name, prints that lock, its queue and its losses. */
 export async function showLocks(name: string | undefined, flags: LocksFlags): Promise<void> {
   await using client = await connectToRead(flags);
   const consistency = consistencyOf(flags);
   if (name !== undefined) {
     const lock = await client.inspect(name, { consistency });
-    if (flags.json === true) printJson(lock);
-    else print(isFree(lock) ? `nobody holds ${JSON.stringify(name)}` : lockText(lock));
-    return;
+    const losses = await lossesOfLock(client, name, flags);
+    if (flags.json === true) return printJson({ ...lock, ...losses });
+    const present = isFree(lock) ? `nobody holds ${visible(JSON.stringify(name))}` : lockText(lock);
+    return print(`${present}\n\n${lossesText(losses)}`);
   }
   if (flags.waiting === true) return await showWaits(client, flags);
   const { prefix = '', limit, after } = flags;
@@ -100,8 +110,11 @@ function lockText(lock: Omit<LockView, 'kind'>): string {
 }
 
 /** Describes the mode or the permits of a hold or waiter. */
-const modeText = ({ mode, permits }: Pick<HolderView, 'mode' | 'permits'>, limit: number | null): string =>
-  mode === 'S' ? `${permits} of ${limit}` : modeWords[mode];
+function modeText({ mode, permits }: Pick<HolderView, 'mode' | 'permits'>, limit: number | null): string {
+  if (mode !== 'S') return modeWords[mode];
+  const count = partitionCountAt(limit);
+  return count === undefined ? `${permits} of ${limit}` : `worker of ${partitionsText(count)}`;
+}
 
 const modeWords = { X: 'exclusive', R: 'read', U: 'upgradeable', W: 'write' } as const;
 

@@ -6,6 +6,7 @@ import { usageFailure } from '../output/exit-codes.ts';
 import { outputTaken, print, printJson } from '../output/output.ts';
 import { shownTime } from '../output/times.ts';
 import { visible } from '../output/visible.ts';
+import { EventContext, type Explanation } from './event-context.ts';
 
 export interface WatchFlags extends ClientFlags {
   readonly json?: boolean;
@@ -17,10 +18,11 @@ export interface WatchFlags extends ClientFlags {
 export async function watch({ json, prefix, after, ...flags }: WatchFlags): Promise<void> {
   await using client = await connectWith(flags);
   const labels = json !== true && process.stdout.isTTY ? await currentLabels(client) : undefined;
+  const context = new EventContext(client);
   for await (const event of client.events({ prefix, after })) {
     if (event.kind === 'session-opened') labels?.set(event.session, event.label);
     if (json === true) printJson(event);
-    else print(eventLine(event, labels));
+    else print(eventLine(event, labels, await context.explain(event)));
     // Wait for a slow reader, so that output does not accumulate in memory.
     if (!(await outputTaken())) return;
   }
@@ -36,8 +38,13 @@ export function positionOf(text: string): EventPosition | number {
 }
 
 /** An event as `holdfast watch` prints it. Its names and texts come from other clients. */
-export function eventLine(event: ClusterEvent, labels: Labels): string {
-  const words = [`${event.index}.${event.place}`, shownTime(event.time), event.kind, ...wordsOf(event, labels)];
+export function eventLine(event: ClusterEvent, labels: Labels, explanation: Explanation = {}): string {
+  const words = [
+    `${event.index}.${event.place}`,
+    shownTime(event.time),
+    event.kind,
+    ...wordsOf(event, labels, explanation),
+  ];
   return visible(words.join('  '));
 }
 
@@ -45,7 +52,7 @@ export function eventLine(event: ClusterEvent, labels: Labels): string {
 const byWords = (by: { readonly actor: string; readonly reason: string } | undefined): readonly string[] =>
   by === undefined ? [] : [`by ${JSON.stringify(by.actor)}`, `because ${JSON.stringify(by.reason)}`];
 
-function wordsOf(event: ClusterEvent, labels: Labels): readonly string[] {
+function wordsOf(event: ClusterEvent, labels: Labels, { loss, claims }: Explanation): readonly string[] {
   switch (event.kind) {
     case 'granted':
     case 'released':
@@ -53,14 +60,29 @@ function wordsOf(event: ClusterEvent, labels: Labels): readonly string[] {
       return [event.name, `token ${event.token}`, sessionText(event.session, labels)];
     case 'lost': {
       const why = event.reason === undefined ? [] : [event.reason];
-      return [event.name, `token ${event.token}`, sessionText(event.session, labels), ...why, ...byWords(event.by)];
+      const words = [
+        event.name,
+        `token ${event.token}`,
+        sessionText(event.session, labels),
+        ...why,
+        ...byWords(event.by),
+      ];
+      if (loss === undefined) return words;
+      const hasLabel = loss.label === '' || labels?.get(event.session) !== undefined;
+      const hasCause = event.reason !== undefined || event.by !== undefined;
+      return [...words, ...(hasLabel ? [] : [`holder ${JSON.stringify(loss.label)}`]), ...(hasCause ? [] : [loss.why])];
     }
     case 'revoke-requested':
       return [event.name, `token ${event.token}`, sessionText(event.session, labels), ...byWords(event.by)];
     case 'converted':
       return [event.name, `mode ${event.mode}`, `token ${event.token}`, sessionText(event.session, labels)];
     case 'proclaimed':
-      return [event.name, `token ${event.token}`, sessionText(event.session, labels), JSON.stringify(event.metadata)];
+      return [
+        event.name,
+        `token ${event.token}`,
+        sessionText(event.session, labels),
+        claims ?? JSON.stringify(event.metadata),
+      ];
     case 'queued':
     case 'cancelled':
       return [event.name, sessionText(event.session, labels)];

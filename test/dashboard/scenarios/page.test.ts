@@ -86,6 +86,20 @@ describe.skipIf(browserPath === undefined)(
       await page.close();
     });
 
+    it('finds a lock that was lost and is free now, and shows the reason as text', async () => {
+      await cluster.client('loser').acquireLock('gone');
+      await cluster.node('a').forceRelease('gone', { actor: 'ops', reason: markup });
+      const { page, problems } = await openPage(browser, url);
+
+      await page.getByPlaceholder('Names that begin with').fill('gone');
+
+      const row = await page.getByRole('table', { name: 'Lost locks' }).getByRole('row').last().textContent();
+      expect(row).toContain('loser');
+      expect(row).toContain(`"ops" released it by force: "${markup}"`);
+      expect(problems).toEqual([]);
+      await page.close();
+    });
+
     it('cannot insert markup, because its content security policy forbids it', async () => {
       const { page } = await openPage(browser, url);
 

@@ -25,6 +25,22 @@ export const eventMutants: readonly Mutant[] = [
     killer: history,
   },
   {
+    id: 'loss-dropped-unsaid',
+    guard: 'a node that has dropped losses does not claim to remember their time',
+    in: 'LossMemory',
+    find: '    this.mayLackUpTo(circumstances.time);\n',
+    plant: '',
+    killer: { tests: ['test/node/events/loss-memory.test.ts'] },
+  },
+  {
+    id: 'loss-of-hidden-lock',
+    guard: 'a client learns only of the losses of locks that it may inspect',
+    in: 'VisibleQueries',
+    find: 'losses.filter(({ name }) => this.#maySee(name))',
+    plant: 'losses',
+    killer: { tests: ['test/server/visible-losses.test.ts'] },
+  },
+  {
     id: 'event-bytes',
     guard: 'events are kept within a limit of bytes',
     in: 'EventBuffer',

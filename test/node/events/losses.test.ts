@@ -1,4 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { readLosses } from '../../../src/api/queries/index.ts';
+import type { Query } from '../../../src/gateway/index.ts';
+import { clientTuple } from '../../../src/protocol/index.ts';
 import { createTestCluster, type TestCluster } from '../../../src/testing/public.ts';
 
 async function startCluster(nodes = 3): Promise<TestCluster> {
@@ -22,6 +25,42 @@ describe('the losses that a node remembers', () => {
         count: 1,
       });
     }
+  });
+
+  it('include those that the holder notices before the cluster does', async () => {
+    const cluster = await startCluster(1);
+    await cluster.settle(cluster.node('a').raiseLevel());
+    const worker = cluster.client('worker');
+    await cluster.settle(worker.acquireLock('bounded', { maxHold: 3_000 }));
+    await cluster.settle(worker.acquireLock('plain'));
+    await cluster.advance(4_000);
+    const late = await cluster.settle(cluster.client('late').acquireLock('late'));
+    cluster.pause('late');
+    // Past its deadline at 9 s, and not to the end of its TTL.
+    await cluster.advance(9_500);
+    cluster.resume('late');
+    await cluster.advance(200);
+    await cluster.settle(worker.close());
+
+    const recent = await cluster.settle(cluster.node('a').recentLosses({ limit: 9 }));
+
+    expect(late.isHeld).toBe(false);
+    expect(recent?.losses.map(({ name, cause }) => `${name} ${cause}`)).toEqual([
+      'plain closed',
+      'late abandoned',
+      'bounded overdue',
+    ]);
+  });
+
+  it('are asked for by a list, whose answer shows that an earlier release remembers none', async () => {
+    const sent: unknown[] = [];
+    const earlierNode = async (query: Query) => {
+      sent.push(clientTuple({ kind: 'query', id: 1, query }));
+      return { value: [] };
+    };
+
+    expect(await readLosses(earlierNode, { name: 'x', limit: 10 })).toBeNull();
+    expect(sent).toEqual([['query', 1, ['list', 'x', 0, 'losses name 10 all', 'linearizable']]]);
   });
 
   it('are selected by name, prefix and age, and counted beyond the limit', async () => {
