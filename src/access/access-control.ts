@@ -1,7 +1,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { FileError, jsonBytesMax, jsonIn, rereadSecret, secretBytesAt } from '../platform/files/index.ts';
 import { BoundedMap, type Clock, type Logger, messageOf, repeat, type Timer } from '../platform/index.ts';
-import { type AccessRules, Permissions, parseAccessRules } from './access-rules.ts';
+import { type AccessRules, Permissions, paddedNameWarning, parseAccessRules } from './access-rules.ts';
 
 /** How a client proves who it is. */
 export interface Credentials {
@@ -31,6 +31,7 @@ export class AccessControl {
   readonly #permissions = new BoundedMap<string | undefined, Permissions>(identitiesMax);
   #reloading: Promise<void> = Promise.resolve();
   #lastError = '';
+  #reviewedRules: AccessRules | undefined;
 
   /** `source`: the path of a file with `AccessRules` as JSON, or the rules. Throws an Error if they are wrong. */
   constructor(source: string | AccessRules | undefined) {
@@ -76,6 +77,7 @@ export class AccessControl {
 
   /** Reads the file again from time to time, until the result is cancelled. Undefined without a file. */
   watch(deps: { readonly clock: Clock; readonly logger: Logger }): Timer | undefined {
+    this.#review(deps.logger);
     return this.#path === undefined ? undefined : repeat(deps.clock, pollMs, () => this.reload(deps));
   }
 
@@ -91,6 +93,7 @@ export class AccessControl {
     try {
       const bytes = await rereadSecret(this.#path, jsonBytesMax);
       if (bytes !== undefined && this.#take(bytes, this.#path)) logger.info({}, 'other permissions are in force');
+      this.#review(logger);
       this.#lastError = '';
     } catch (error) {
       const text = messageOf(error);
@@ -98,6 +101,14 @@ export class AccessControl {
         logger.error({ reason: text }, 'the permissions are wrong: the former ones stay in force');
       this.#lastError = text;
     }
+  }
+
+  /** Warns once of rules that are valid, but probably not what their author wants. */
+  #review(logger: Logger): void {
+    if (this.#rules === undefined || this.#rules === this.#reviewedRules) return;
+    this.#reviewedRules = this.#rules;
+    const warning = paddedNameWarning(this.#rules);
+    if (warning !== undefined) logger.warn({}, warning);
   }
 
   /** Returns whether the rules have changed. */

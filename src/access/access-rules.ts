@@ -50,7 +50,7 @@ const who = z.string('expected a name').min(1, 'expected a name');
 
 const rule = z
   .strictObject({
-    who: z.union([who, z.array(who).min(1, 'expected at least one name')], 'expected a name or a list of names'),
+    who: z.union([who, z.array(who).min(1, 'expected at least one name')], 'who: expected a name or a list of names'),
     acquire: patterns.optional(),
     inspect: patterns.optional(),
     operate: patterns.optional(),
@@ -75,12 +75,27 @@ export interface RulesMistake {
 
 /** Checks rules from a file or an option. Returns the first mistake, if there is one. */
 export function parseAccessRules(value: unknown): { readonly rules: AccessRules } | RulesMistake {
-  const result = accessRules.safeParse(value);
+  const result = accessRules.safeParse(value, { reportInput: true });
   if (result.success) return { rules: result.data };
   const [issue] = result.error.issues;
   const path = (issue?.path ?? []).filter((key) => typeof key !== 'symbol');
+  // A key that is missing has no place in a file, so the mistake is that of its rule.
+  if (path.at(-1) === 'who' && path[0] === 'rules' && issue?.input === undefined) {
+    return { path: path.slice(0, -1), message: 'the rule has no "who": expected a name, a list of names, or "*"' };
+  }
   const message = issue?.code === 'unrecognized_keys' ? `unknown setting ${issue.keys.join(', ')}` : issue?.message;
   return { path, message: message ?? 'not valid' };
+}
+
+/**
+ * Describes the first rule with blanks around a name, which probably matches nobody. Removing them would grant rights that
+ * the rule has never granted, and refusing them would keep a node from starting. The name is not shown: it may be a token.
+ */
+export function paddedNameWarning({ rules, tokens = {} }: AccessRules): string | undefined {
+  const isPadded = (name: string): boolean => name !== name.trim() && !Object.hasOwn(tokens, name);
+  const at = rules.findIndex((each) => [each.who].flat().some(isPadded));
+  if (at === -1) return undefined;
+  return `rule ${at + 1} of the permissions has blanks around a name in "who", so it allows that client nothing: remove them`;
 }
 
 /** A prefix ends at a separator, so that `app*` does not cover `apple` by mistake. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AccessControl } from '../../src/access/index.ts';
-import { silentLogger } from '../../src/platform/index.ts';
+import { silentLogger, systemClock } from '../../src/platform/index.ts';
 import { ClientPermissions } from '../../src/server/client-permissions.ts';
 import { temporaryDirectory } from '../api/real-cluster.ts';
 
@@ -79,6 +79,8 @@ describe('Permissions', () => {
     ['an invalid lock name', { rules: [{ who: 'a', acquire: ['a\nb'] }] }, 'expected a lock name, got "a\\nb"'],
     ['a rule that allows nothing', { rules: [{ who: 'a' }] }, 'the rule allows nothing'],
     ['an unknown permission', { rules: [{ who: 'a', write: ['x'] }] }, 'unknown setting write'],
+    ['a rule without who', { rules: [{ admin: true }] }, 'auth.rules.0: the rule has no "who"'],
+    ['a number as who', { rules: [{ who: 7, admin: true }] }, 'who: expected a name or a list of names'],
     ['nobody', { rules: [{ who: [], acquire: ['x'] }] }, 'expected at least one name'],
     ['a token in plain text', { ...allowed, tokens: { a: 'secret' } }, 'auth.tokens.a: expected sha256: and 64'],
     ['no rules', {}, 'auth.rules: expected a list of rules'],
@@ -88,12 +90,33 @@ describe('Permissions', () => {
 
   it.each([
     ['is empty', '', 'expected a value, got the end of the file'],
+    ['has a rule without who', '{ "rules": [\n  { "admin": true }] }', 'line 2, column 3: the rule has no "who"'],
     ['has a name twice', '{ "rules": [], "rules": [] }', 'line 1, column 16: "rules" is there twice'],
   ])('are refused if their file %s', async (_name, text, message) => {
     await using directory = await temporaryDirectory();
     const path = join(directory.path, 'auth.json');
     writeFileSync(path, text);
     expect(() => new AccessControl(path)).toThrow(message);
+  });
+
+  it('allow nothing to a name with blanks around it, and warn once of each version that has one', async () => {
+    await using directory = await temporaryDirectory();
+    const path = join(directory.path, 'auth.json');
+    const write = (...names: readonly string[]) =>
+      writeFileSync(path, JSON.stringify({ rules: names.map((who) => ({ who, admin: true })) }));
+    const warnings: string[] = [];
+    const logger = { ...silentLogger, warn: (_: object, text: string) => warnings.push(text) };
+    write('ann', ' ops');
+    const control = new AccessControl(path);
+
+    control.watch({ clock: systemClock, logger })?.cancel();
+    expect(warnings).toEqual([expect.stringMatching(/^rule 2 of the permissions has blanks around a name/)]);
+    await control.reload({ logger });
+    write('* ');
+    await control.reload({ logger });
+
+    expect(warnings.slice(1)).toEqual([expect.stringMatching(/^rule 1 /)]);
+    expect(control.permissionsOf('ops').may('admin', undefined)).toBe(false);
   });
 
   it('are revoked on open connections when a token is replaced', async () => {
