@@ -158,7 +158,7 @@ export class NodeHost implements NodeEnvironment {
   static async start(settings: NodeSettings, lock: DirectoryLock): Promise<NodeHost> {
     const { nodeId, dataDirAsGiven: dataDir, listen, healthListen, journal, logger } = settings;
     const addresses = { listen: shown(listen), health: shown(healthListen) };
-    logger.info({ dataDir, ...addresses, pid: process.pid }, `node ${nodeId} starts`);
+    logger.info({ dataDir, ...addresses }, nodeId === 'node' ? 'the node starts' : `node ${nodeId} starts`);
     let host: NodeHost;
     let files: ThreadFiles | undefined;
     try {

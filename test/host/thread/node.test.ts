@@ -45,9 +45,9 @@ describe('a node in a thread', () => {
   });
 
   it('writes to the logger of the application, with the context of each line', () => {
-    const context = expect.objectContaining({ dataDir: join(directory.path, 'data'), pid: process.pid });
+    const context = expect.objectContaining({ dataDir: join(directory.path, 'data') });
 
-    expect(lines).toContainEqual({ logLevel: 'info', text: 'node node starts', context });
+    expect(lines).toContainEqual({ logLevel: 'info', text: 'the node starts', context });
   });
 
   it('writes its journal', async () => {
