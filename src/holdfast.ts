@@ -191,6 +191,7 @@ export async function dismissLargeCrowd(provider: HoldfastNode | FleetProvider, 
 
 function open(options: SharedNodeOptions | JoiningOptions): Promise<FleetProvider>;
 function open(options: HoldfastOptions): Promise<HoldfastNode>;
+function open(options: HoldfastOptions | JoiningOptions): Promise<HoldfastNode | FleetProvider>;
 async function open(
   options: HoldfastOptions | SharedNodeOptions | JoiningOptions,
 ): Promise<HoldfastNode | FleetProvider> {
@@ -341,6 +342,13 @@ export const Holdfast: {
    * @throws Rejects as for an embedded node. The message of a {@link NotReadyError} names the next step.
    */
   open(options: JoiningOptions): Promise<FleetProvider>;
+  /**
+   * Opens an embedded node or a process that joins by itself, for options that decide this at run time, such as those of
+   * `optionsFromEnv`. Narrow the result with `instanceof` for the calls that only one of them has.
+   *
+   * @throws Rejects as the form that the options select.
+   */
+  open(options: HoldfastOptions | JoiningOptions): Promise<HoldfastNode | FleetProvider>;
   /**
    * Connects to any node that knows a leader. The client then follows the cluster and changes nodes when it has to.
    *

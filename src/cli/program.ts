@@ -13,12 +13,12 @@ import {
   addWipe,
 } from './admin/declarations.ts';
 import { type End, examples } from './common/flags.ts';
+import { warnOfMisspeltVariables } from './common/misspelt-variables.ts';
 import { addCompletion } from './completion/declarations.ts';
 import { addDemo } from './demo/declarations.ts';
 import { addLocks, addRelease, addSessions, addStatus, addUi, addWatch } from './inspect/declarations.ts';
 import { addElect, addLock } from './run/declarations.ts';
 import { addHealth, addServe } from './serve/declarations.ts';
-import { warnOfMisspeltVariables } from './serve/unknown-variables.ts';
 
 /**
  * In the order of `--help`. A `declarations.ts` loads the other files of its folder only when a command runs, so that a

@@ -1,7 +1,7 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
-import { homePath, shellPath, tildeFolderWarning } from '../../src/cli/common/home-path.ts';
+import { homePath, shellPath, tildeFolderWarning } from '../../src/config/home-path.ts';
 import { temporaryDirectory } from '../api/real-cluster.ts';
 import { needsPosix } from '../systems.ts';
 

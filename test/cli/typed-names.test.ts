@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { inTypedNames } from '../../src/cli/common/setting-names.ts';
+import { inTypedNames } from '../../src/cli/common/typed-names.ts';
 import { typedNames } from '../../src/cli/serve/settings.ts';
 
 const environment = { HOLDFAST_SESSION_TTL: '50ms', HOLDFAST_TLS_CERT: 'a.crt' };

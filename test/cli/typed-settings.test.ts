@@ -30,6 +30,23 @@ it('an IPv6 address may have a zone', () => {
   expect(endpointsFrom({ endpoints: '[::1%lo]:7400' }, {})).toEqual(['[::1%lo]:7400']);
 });
 
+it.each([
+  ['fd00::1:7401', '[fd00::1]:7401'],
+  ['fd00::1', '[fd00::1]:7400'],
+])('the IPv6 address %s is refused with a hint at brackets', (text, meant) => {
+  const hint = `write an IPv6 address in brackets, as in ${meant}`;
+
+  expect(() => endpointsFrom({ endpoints: text }, {})).toThrow(hint);
+  expect(() => serveSettings({ listen: text }, {})).toThrow(hint);
+  expect(() => serveSettings({ members: `a=${text}` }, {})).toThrow(hint);
+});
+
+it('a client reads its variables as a node does', async () => {
+  const env = { HOLDFAST_ENDPOINTS: '"127.0.0.1:1"\r', HOLDFAST_INSECURE: 'True\r', HOLDFAST_TLS_CA: '"no.crt"' };
+
+  expect((await refusal(['locks'], env)).stderr).toMatch(/^holdfast: HOLDFAST_TLS_CA: .*[ /]no\.crt does not exist/);
+});
+
 it('the value of an unknown flag is not shown', async () => {
   const { code, stderr } = await refusal(['status', '--token=s3cr3t']);
 

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { flagName } from '../../src/cli/common/setting-names.ts';
-import { type SettingKind, settingKinds } from '../../src/cli/serve/setting-kinds.ts';
-import { settingKeys, settingOf } from '../../src/cli/serve/setting-table.ts';
 import { serveSettings } from '../../src/cli/serve/settings.ts';
+import { type SettingKind, settingKinds } from '../../src/config/setting-kinds.ts';
+import { flagName } from '../../src/config/setting-names.ts';
+import { settingKeys, settingOf } from '../../src/config/setting-table.ts';
 
 /** holdfast.schema.json, made from the table of settings. */
 const schema = {
@@ -51,7 +51,7 @@ interface Examples {
 
 const addresses: Examples = { right: ['127.0.0.1:7400', '[::1]:7400'], wrong: ['127.0.0.1', 7_400] };
 const durations: Examples = { right: ['5s', '250ms', 5_000, '0'], wrong: ['5 seconds', -1, true] };
-const switches: Examples = { right: [true, 'false', '1'], wrong: ['yes', 1] };
+const switches: Examples = { right: [true, 'false', '1', 'TRUE'], wrong: ['yes', 1] };
 const three = { a: 'a:1', b: 'b:1', c: 'c:1' };
 
 const examples: Readonly<Record<SettingKind, Examples>> = {
@@ -63,12 +63,12 @@ const examples: Readonly<Record<SettingKind, Examples>> = {
   names: { right: ['a,b', ['a']], wrong: [1, [1]] },
   address: addresses,
   hostAndPort: addresses,
-  addressOrOff: { right: [...addresses.right, 'off', false], wrong: [...addresses.wrong, true] },
+  addressOrOff: { right: [...addresses.right, 'off', 'Off', false], wrong: [...addresses.wrong, true] },
   addressOrSwitch: { right: [...addresses.right, true, '1'], wrong: addresses.wrong },
   nodeId: { right: ['a'], wrong: ['', 1] },
   members: { right: [three, 'a=a:1'], wrong: ['a', { a: 'a' }] },
   founders: { right: [three, 'h-{0..2}.h:1'], wrong: ['a', { ...three, a: 'a' }] },
-  join: { right: [...switches.right, 'auto'], wrong: switches.wrong },
+  join: { right: [...switches.right, 'auto', 'Auto'], wrong: switches.wrong },
   discover: { right: ['dns:h:1'], wrong: [1] },
   logLevel: { right: ['debug'], wrong: ['loud'] },
 };

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { flagName, variableName } from '../../src/cli/common/setting-names.ts';
-import { settingKeys } from '../../src/cli/serve/setting-table.ts';
 import { serveSettings } from '../../src/cli/serve/settings.ts';
+import { flagName, variableName } from '../../src/config/setting-names.ts';
+import { settingKeys } from '../../src/config/setting-table.ts';
 import { defaultNodeLimits } from '../../src/node/options.ts';
 import { checkClientOptions, checkNodeOptions } from '../../src/settings.ts';
 import { membersOf } from './declarations.ts';

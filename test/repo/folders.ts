@@ -69,6 +69,7 @@ export const folders: readonly Folder[] = [
     entries: ['index', 'prometheus', 'opentelemetry'],
   }),
   folder('options.ts', { types: 'platform access' }),
+  folder('config', { values: 'errors.ts platform', types: 'options.ts', packages: ['zod'], entries: ['index', 'env'] }),
   folder('protocol', { values: 'commands gateway transport', types: 'platform' }),
   folder('session', { values: 'errors.ts commands platform gateway metrics' }),
   folder('thread', { values: 'errors.ts commands platform gateway metrics session' }),
@@ -141,8 +142,8 @@ export const folders: readonly Folder[] = [
   }),
   folder('cli', {
     values:
-      'storage errors.ts commands platform gateway backup api/locks api/election api/partitions api/provider host/embedded holdfast.ts dashboard',
-    types: 'api/queries',
+      'storage errors.ts commands platform gateway backup config api/locks api/election api/partitions api/provider host/embedded holdfast.ts dashboard',
+    types: 'options.ts api/queries',
     packages: ['commander', 'zod', 'pino', 'string-width'],
     entries: ['main'],
   }),

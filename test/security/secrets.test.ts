@@ -5,10 +5,11 @@ import { CommanderError } from 'commander';
 import fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { AccessControl } from '../../src/access/index.ts';
-import { flagName, variableName } from '../../src/cli/common/setting-names.ts';
 import { program } from '../../src/cli/program.ts';
 import { openDashboard } from '../../src/cli/serve/serve.ts';
 import { type ServeFlags, serveSettings } from '../../src/cli/serve/settings.ts';
+import { optionsFromEnv } from '../../src/config/env.ts';
+import { flagName, variableName } from '../../src/config/setting-names.ts';
 import { serveUi } from '../../src/dashboard/index.ts';
 import { Holdfast, type HoldfastNode } from '../../src/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
@@ -117,6 +118,16 @@ const commandLine: readonly Place[] = [
     [flagName(key), (value) => client([flagName(key), String(value)])],
     [variableName(key), (value) => client([], { [variableName(key)]: String(value) })],
   ]),
+  ...['tlsDir', 'tlsCert', 'tlsKey', 'tlsCa', 'auth', 'config'].map(variableName).map(
+    (name): Place => [
+      `optionsFromEnv: ${name}`,
+      (value) => {
+        const env = { HOLDFAST_MEMBERS: 'a=h:1', HOLDFAST_DATA_DIR: 'data', HOLDFAST_TLS_DIR: issuer.directory };
+        const { tls, auth } = optionsFromEnv({ ...env, [name]: String(value) });
+        return open({ tls, auth });
+      },
+    ],
+  ),
   ['serve --config', (value) => serve({ config: String(value) }, {})],
   ['HOLDFAST_CONFIG, as JSON', (tlsKey) => serve({}, { HOLDFAST_CONFIG: JSON.stringify({ tlsKey }) })],
   ['HOLDFAST_TOKEN', (value) => client([], { HOLDFAST_TOKEN: String(value) })],

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
+import { homePath } from '../../config/index.ts';
 import { durationFlag } from '../common/duration.ts';
 import { addClientFlags, addJson, count, durationOption, examples } from '../common/flags.ts';
-import { homePath } from '../common/home-path.ts';
 import type { BackupFlags, RestoreFlags, UnsealFlags } from './backup.ts';
 import type { CertificateFlags } from './cert.ts';
 import type { LevelFlags, TokensFlags } from './level.ts';

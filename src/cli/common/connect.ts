@@ -1,14 +1,22 @@
 import { hostname } from 'node:os';
 import { connect, type HoldfastClient } from '../../api/provider/index.ts';
+import {
+  flagName,
+  homePath,
+  quoted,
+  switchIn,
+  type TlsSettings,
+  variableIn,
+  variableName,
+} from '../../config/index.ts';
 import { codeOf, isLoopback, parseAddress } from '../../platform/index.ts';
 import { CommandFailure, exitCodeFor, exitCodes, messageFor, usageFailure } from '../output/exit-codes.ts';
 import { isReporting, printError, type ReportFlags } from '../output/output.ts';
 import { withoutLeader } from './cluster-outage.ts';
 import { type EndpointFlags, endpointsFrom } from './endpoints.ts';
-import { homePath } from './home-path.ts';
-import { flagName, inTypedNames, variableName } from './setting-names.ts';
-import { clientTls, type TlsSettings, tlsKeys, tlsNames } from './tls-settings.ts';
+import { clientTls, tlsKeys, tlsNames } from './tls-settings.ts';
 import { tokenIn } from './token-file.ts';
+import { inTypedNames } from './typed-names.ts';
 
 /** Flags of every command that connects to a cluster. */
 export interface ClientFlags extends EndpointFlags, TlsSettings, ReportFlags {
@@ -115,23 +123,23 @@ const closeTimeoutMs = 3_000;
 const tlsSettings = (flags: ClientFlags, environment: NodeJS.ProcessEnv): TlsSettings =>
   Object.fromEntries(
     tlsKeys.map((key) => {
-      const path = flags[key] ?? environment[variableName(key)];
+      const path = flags[key] ?? variableIn(environment, key, 'path');
       return [key, path && homePath(path)];
     }),
   );
 
 /** A token on the command line would be visible to all users of the machine. */
 function tokenFrom({ tokenFile }: ClientFlags, environment: NodeJS.ProcessEnv): string | undefined {
-  const path = tokenFile ?? environment['HOLDFAST_TOKEN_FILE'];
+  const path = tokenFile ?? variableIn(environment, 'tokenFile', 'path');
   if (path === undefined) return environment['HOLDFAST_TOKEN'];
   const where = tokenFile === undefined ? 'HOLDFAST_TOKEN_FILE' : '--token-file';
   return tokenIn(homePath(path), where);
 }
 
 function isInsecure(flags: ClientFlags, environment: NodeJS.ProcessEnv): boolean {
-  const given = environment['HOLDFAST_INSECURE'];
+  const given = variableIn(environment, 'insecure', 'switch');
   if (flags.insecure !== undefined || given === undefined) return flags.insecure ?? false;
-  if (['true', '1'].includes(given)) return true;
-  if (['false', '0', ''].includes(given)) return false;
-  throw usageFailure(`HOLDFAST_INSECURE: expected true or false, got "${given}"`);
+  const isOn = switchIn(given);
+  if (isOn !== undefined) return isOn;
+  throw usageFailure(`HOLDFAST_INSECURE: expected true or false, got ${quoted(given)}`);
 }

@@ -1,10 +1,9 @@
 import { type Command, Option } from 'commander';
+import { flagName, logLevels, type SettingKey, settingKeys, settingOf } from '../../config/index.ts';
 import { durationOption, type End, examples } from '../common/flags.ts';
-import { flagName, logLevels } from '../common/setting-names.ts';
+import { warnOfMisspeltVariables } from '../common/misspelt-variables.ts';
 import type { HealthFlags } from './health.ts';
-import { type SettingKey, settingKeys, settingOf } from './setting-table.ts';
 import type { ServeFlags, ServeSettings } from './settings.ts';
-import { warnOfMisspeltVariables } from './unknown-variables.ts';
 
 const healthTimeoutMs = 2_000;
 

@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { quotedAddress, variableIn } from '../../config/index.ts';
 import { type Address, messageOf, parseAddress } from '../../platform/index.ts';
 import { CommandFailure, exitCodes, usageFailure } from '../output/exit-codes.ts';
 import { print } from '../output/output.ts';
@@ -55,9 +56,10 @@ async function answerOf(url: string, timeoutMs: number): Promise<Answer> {
  * Returns the address from the flag, or else from the environment of the node, which is the same inside its container.
  */
 function healthAddressFrom(flag: string | undefined, environment: NodeJS.ProcessEnv): Address {
-  const given = flag ?? environment['HOLDFAST_HEALTH_LISTEN'];
-  const listen = environment['HOLDFAST_LISTEN'] ?? '127.0.0.1:7400';
+  const given = flag ?? variableIn(environment, 'healthListen', 'addressOrOff');
+  const listen = variableIn(environment, 'listen', 'hostAndPort') ?? '127.0.0.1:7400';
   const { address } = parseAddress(given ?? listen, 'lenient');
-  if (address === undefined) throw usageFailure(`expected host:port of a health port, got "${given ?? listen}"`);
+  if (address === undefined)
+    throw usageFailure(`expected host:port of a health port, got ${quotedAddress(given ?? listen)}`);
   return given === undefined ? { host: address.host, port: address.port + 1_000 } : address;
 }

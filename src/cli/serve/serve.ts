@@ -1,13 +1,13 @@
 import { constants } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type LoggerOptions, pino, stdTimeFunctions } from 'pino';
+import { type LoggerOptions, pino, stdSerializers, stdTimeFunctions } from 'pino';
 import type { FleetProvider } from '../../api/provider/index.ts';
+import { shellPath } from '../../config/index.ts';
 import { dismissLargeCrowd, Holdfast, HoldfastNode } from '../../holdfast.ts';
 import { codeOf, parseAddress } from '../../platform/index.ts';
-import { shellPath } from '../common/home-path.ts';
-import type { NameOf } from '../common/setting-names.ts';
 import { stopSignals } from '../common/stop-signals.ts';
 import { tokenIn } from '../common/token-file.ts';
+import type { NameOf } from '../common/typed-names.ts';
 import { endBackgroundOutput, writeInBackground } from '../output/background-output.ts';
 import type { BackgroundWriter } from '../output/background-writer.ts';
 import { exitCodeFor, exitCodes, messageFor, usageFailure } from '../output/exit-codes.ts';
@@ -15,7 +15,7 @@ import { printError } from '../output/output.ts';
 import { endProcess } from '../output/process-end.ts';
 import { askHealth, healthUrl } from './health-request.ts';
 import { ServeReport } from './report.ts';
-import { passedTo, type ServeSettings, type UiSettings } from './settings.ts';
+import { nodeOptions, type ServeSettings, type UiSettings } from './settings.ts';
 import { startErrorText } from './start-error.ts';
 import { SystemdNotifier } from './systemd-notifier.ts';
 import { type NodeLog, TerminalLog } from './terminal-log.ts';
@@ -87,11 +87,28 @@ export function mayStopSlowly({ closeTimeout, leaveOnStop }: ServeSettings): boo
 function jsonLogger(settings: ServeSettings, output: BackgroundWriter): NodeLog {
   const options: LoggerOptions = {
     level: settings.logLevel,
-    base: { node: settings.nodeId },
+    base: { node: settings.nodeId, pid: process.pid },
     timestamp: stdTimeFunctions.isoTime,
     formatters: { level: (level) => ({ level }) },
+    serializers: { err: loggedError },
   };
   return pino(options, output);
+}
+
+/** pino appends the message of each cause, which ours mostly contain already. The stack keeps all causes. */
+function loggedError(error: unknown): unknown {
+  if (!(error instanceof Error)) return error;
+  return Object.assign(stdSerializers.err(error), { message: withNewCauses(error) });
+}
+
+function withNewCauses(error: Error): string {
+  const seen = new Set<unknown>();
+  let text = error.message;
+  for (let { cause } = error; cause instanceof Error && !seen.has(cause); cause = cause.cause) {
+    seen.add(cause);
+    if (!text.includes(cause.message)) text += `: ${cause.message}`;
+  }
+  return text;
 }
 
 type ServedProcess = HoldfastNode | FleetProvider;
@@ -177,18 +194,7 @@ async function serveOn(
 
 /** Opens a node, or a process that hosts one when the cluster needs it. */
 async function open(settings: ServeSettings, logger: NodeLog): Promise<ServedProcess> {
-  const { join, founders, discover, founded, onlyFoundersVote, members, tls } = settings;
-  const limits = passedTo('limits', settings);
-  const options = { ...passedTo('options', settings), limits, tls, logger, readyTimeout: readyTimeoutMs };
-  if (join !== 'auto') {
-    if (founded) throw usageFailure('--founded: expected --join auto as well; with --members, --join has that effect');
-    if (onlyFoundersVote) throw usageFailure('--only-founders-vote: expected --join auto as well');
-    if (founders === undefined && discover === undefined) return Holdfast.open({ ...options, members, join });
-    throw usageFailure('--founders, --discover: expected --join auto as well');
-  }
-  if (members !== undefined) throw usageFailure('--members: with --join auto, name these nodes in --founders');
-  if (founders === undefined) throw usageFailure('--founders: expected the nodes that found the cluster');
-  return Holdfast.open({ ...options, join, founders, discover, founded, onlyFoundersVote });
+  return Holdfast.open({ ...nodeOptions(settings), logger, readyTimeout: readyTimeoutMs });
 }
 
 /** Time limit for the node's answer to its own health check. */

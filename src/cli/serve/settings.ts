@@ -1,31 +1,30 @@
-import { type Address, formatAddress, isLoopback } from '../../platform/index.ts';
-import { homePath, tildeFolderWarning } from '../common/home-path.ts';
-import { flagName, type NameOf, variableName } from '../common/setting-names.ts';
-import { type NodeFiles, nodeFiles, tlsNames } from '../common/tls-settings.ts';
-import { usageFailure } from '../output/exit-codes.ts';
-import { type ConfigFile, configFileAt } from './config-file.ts';
-import { type SettingValues, settingKinds } from './setting-kinds.ts';
 import {
+  asFlag,
+  type ConfigFile,
+  clusterOptions,
+  configFileOf,
+  flagName,
+  givenAs,
   isSettingKey,
-  type Setting,
+  nodeIdOf,
+  passedTo,
   type SettingKey,
-  settingKeys,
-  settingOf,
-  type settingTable,
-} from './setting-table.ts';
-import { unknownVariables } from './unknown-variables.ts';
+  type Settings,
+  settingsWithDefaults,
+  tildeFolderWarning,
+  tlsOptions,
+  unknownVariables,
+} from '../../config/index.ts';
+import type { HoldfastOptions, JoiningOptions, TlsOptions } from '../../options.ts';
+import { type Address, formatAddress, isLoopback } from '../../platform/index.ts';
+import { tlsNames } from '../common/tls-settings.ts';
+import type { NameOf } from '../common/typed-names.ts';
+import { usageFailure } from '../output/exit-codes.ts';
+
+export { configFileOf };
 
 /** Validated settings of `holdfast serve`. Times are milliseconds. Undefined settings get the default of the library. */
-export type ServeSettings = Omit<Checked, keyof Derived> & Derived;
-
-type Table = typeof settingTable;
-
-/** Each row of the table, with the type of its kind. */
-type Checked = {
-  readonly [Key in SettingKey]:
-    | SettingValues[Table[Key]['kind']]
-    | (Table[Key] extends { readonly default: unknown } ? never : undefined);
-};
+export type ServeSettings = Omit<Settings, keyof Derived> & Derived;
 
 /** What follows from several settings together. */
 interface Derived {
@@ -33,7 +32,7 @@ interface Derived {
   readonly listen: string;
   readonly dataDir: string;
   /** Undefined: no encryption. */
-  readonly tls: (NodeFiles & { readonly nodeNames: readonly string[] | undefined }) | undefined;
+  readonly tls: TlsOptions | undefined;
   /** Undefined: no dashboard. */
   readonly ui: UiSettings | undefined;
   /** Undefined: no health port. */
@@ -60,13 +59,7 @@ export function serveSettings(
   environment: NodeJS.ProcessEnv,
   file: ConfigFile | undefined = configFileOf(flags, environment),
 ): ServeSettings {
-  return completed(checked({ flags, environment, file }));
-}
-
-/** Reads the configuration file, if one is named. It may be a pipe, which can be read only once. */
-export function configFileOf(flags: ServeFlags, environment: NodeJS.ProcessEnv): ConfigFile | undefined {
-  const path = flags.config ?? environment['HOLDFAST_CONFIG'];
-  return typeof path === 'string' ? fileAt(homePath(path)) : undefined;
+  return completed(settingsWithDefaults({ flags, environment, file }));
 }
 
 /** Returns the name by which the user has given a setting, or its flag if it has its default. */
@@ -75,24 +68,18 @@ export function typedNames(
   environment: NodeJS.ProcessEnv,
   file: ConfigFile | undefined = configFileOf(flags, environment),
 ): NameOf {
-  const givenAs = (key: SettingKey): string | undefined => {
-    const { value, where } = layerOf(key, { flags, environment, file });
-    return value === undefined ? undefined : where;
-  };
+  const nameOf = (key: SettingKey): string | undefined => givenAs(key, { flags, environment, file });
   return (option) =>
-    tlsNames(option, givenAs) ?? (isSettingKey(option) ? (givenAs(option) ?? flagName(option)) : undefined);
+    tlsNames(option, nameOf) ?? (isSettingKey(option) ? (nameOf(option) ?? flagName(option)) : undefined);
 }
 
-type KeysTo<Target> = { [Key in SettingKey]: Table[Key] extends { readonly to: Target } ? Key : never }[SettingKey];
-
-/** The settings whose rows name this part of the options of the library. */
-export function passedTo<Target extends NonNullable<Setting['to']>>(
-  target: Target,
-  settings: ServeSettings,
-): Pick<ServeSettings, KeysTo<Target>> {
-  const keys = settingKeys.filter((key) => settingOf(key).to === target);
-  return Object.fromEntries(keys.map((key) => [key, settings[key]])) as Pick<ServeSettings, KeysTo<Target>>;
-}
+/** The options of `Holdfast.open` that follow from the settings. Throws if these contradict each other. */
+export const nodeOptions = (settings: ServeSettings): HoldfastOptions | JoiningOptions => ({
+  ...passedTo('options', settings),
+  ...clusterOptions(settings, asFlag),
+  limits: passedTo('limits', settings),
+  tls: settings.tls,
+});
 
 /** Describes settings that are valid, but probably not what the user wants. */
 export function serveWarnings(
@@ -109,73 +96,21 @@ export function serveWarnings(
   ].filter((warning) => warning !== undefined);
 }
 
-/** The value of a setting from the source that takes precedence, and its name there. */
-interface Layer {
-  readonly value: unknown;
-  readonly where: string;
-}
-
-interface Sources {
-  readonly flags: ServeFlags;
-  readonly environment: NodeJS.ProcessEnv;
-  readonly file: ConfigFile | undefined;
-}
-
-function layerOf(key: SettingKey, { flags, environment, file }: Sources): Layer {
-  const variable = environment[variableName(key)];
-  if (flags[key] !== undefined) return { value: flags[key], where: flagName(key) };
-  if (variable !== undefined) return { value: variable, where: variableName(key) };
-  return { value: file?.values.get(key), where: `${file?.whereIs(key)}: ${key}` };
-}
-
-/** Throws one error that names all wrong values. */
-function checked(sources: Sources): Checked {
-  const problems: string[] = [];
-  const values = settingKeys.map((key) => {
-    const { kind, default: fallback } = settingOf(key);
-    const { value = fallback, where } = layerOf(key, sources);
-    const result = settingKinds[kind].check.optional().safeParse(value);
-    for (const { message } of result.error?.issues ?? []) problems.push(`${where}: ${shortened(message)}`);
-    return [key, result.data];
-  });
-  if (problems.length > 0) throw usageFailure(problems.join('\n'));
-  return Object.fromEntries(values) as Checked;
-}
-
-/** A key or value in a file can have megabytes. */
-const shortened = (text: string): string => (text.length > 500 ? `${text.slice(0, 500)}...` : text);
-
-function fileAt(path: string): ConfigFile {
-  const file = configFileAt(path);
-  const unknown = [...file.values.keys()].find((key) => !isSettingKey(key));
-  if (unknown === undefined) return file;
-  throw usageFailure(
-    `${file.whereIs(unknown)}: unknown setting "${shortened(unknown)}"; known are ${settingKeys.join(', ')}`,
-  );
-}
-
-function completed(given: Checked): ServeSettings {
+function completed(given: Settings): ServeSettings {
   const { listen } = given;
-  const ids = Object.keys(given.members ?? {});
-  const joins = given.join === true || given.join === 'auto';
-  const nodeId = given.nodeId ?? (ids.length > 1 || joins ? undefined : (ids[0] ?? 'a'));
-  if (nodeId === undefined) {
-    const expected = joins ? 'an id for the new node' : `which of ${shortened(ids.join(', '))} this node is`;
-    throw usageFailure(`--node-id: expected ${expected}`);
-  }
-  const tls = nodeFiles(given);
+  const nodeId = nodeIdOf(given, asFlag) ?? 'a';
   return {
     ...given,
     nodeId,
     listen: formatAddress(listen),
     dataDir: given.dataDir ?? `holdfast-data/${nodeId}`,
-    tls: tls && { ...tls, nodeNames: given.tlsNodeNames },
+    tls: tlsOptions(given, asFlag),
     healthListen: healthAddress(given.healthListen, listen),
     ui: uiSettings(given, listen),
   };
 }
 
-function uiSettings({ ui, uiTokenFile, uiOperate }: Checked, listen: Address): UiSettings | undefined {
+function uiSettings({ ui, uiTokenFile, uiOperate }: Settings, listen: Address): UiSettings | undefined {
   if (ui === undefined || ui === false) {
     if (uiTokenFile === undefined && !uiOperate) return undefined;
     throw usageFailure('--ui-token-file, --ui-operate: expected --ui as well');
@@ -193,7 +128,7 @@ function uiSettings({ ui, uiTokenFile, uiOperate }: Checked, listen: Address): U
   return { listen: formatAddress(at), tokenFile: uiTokenFile, operate: uiOperate };
 }
 
-function healthAddress(given: Checked['healthListen'], listen: Address): string | undefined {
+function healthAddress(given: Settings['healthListen'], listen: Address): string | undefined {
   if (given === 'off' || given === false) return undefined;
   if (given !== undefined) return formatAddress(given);
   // With port 0 the system chooses the port, so there is nothing to add 1,000 to.

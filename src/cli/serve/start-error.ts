@@ -1,5 +1,5 @@
 import { codeOf } from '../../platform/index.ts';
-import { inTypedNames, type NameOf } from '../common/setting-names.ts';
+import { inTypedNames, type NameOf } from '../common/typed-names.ts';
 import { messageFor } from '../output/exit-codes.ts';
 import type { ServeSettings } from './settings.ts';
 

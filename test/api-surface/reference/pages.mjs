@@ -54,6 +54,7 @@ const others = {
   'web-locks': 'The Web Locks API',
   mutex: 'The interface of async-mutex',
   fencing: 'Check fencing tokens in memory, over HTTP and in SQL',
+  env: 'The options of a node from environment variables',
   dashboard: 'A web page that shows the cluster',
   prometheus: 'Metrics for prom-client',
   opentelemetry: 'Metrics and traces for OpenTelemetry',

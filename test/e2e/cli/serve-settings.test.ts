@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { durationMs } from '../../../src/cli/common/duration.ts';
-import { passedTo, serveSettings } from '../../../src/cli/serve/settings.ts';
+import { serveSettings } from '../../../src/cli/serve/settings.ts';
+import { durationMs, passedTo } from '../../../src/config/index.ts';
 import { checkNodeOptions } from '../../../src/settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-settings-'));

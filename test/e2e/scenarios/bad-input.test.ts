@@ -77,6 +77,13 @@ describe('a serving node', () => {
     expect(JSON.parse(out)).toMatchObject({ level: 'fatal', reason: expect.stringContaining('nodeId') });
   });
 
+  it('logs the reason of a failed start once, with its process id', async () => {
+    const { out } = await run(['serve', '--json', '--listen', '127.0.0.1:0', '--data-dir', `${process.execPath}/data`]);
+
+    expect(JSON.parse(out).err.message.match(/is not a directory/g)).toHaveLength(1);
+    expect(out.match(/"pid":/g)).toHaveLength(1);
+  });
+
   it('keeps running when the reader of its log exits', async () => {
     await using serving = await Serving.of(['a'], ['--log-level', 'debug']);
     const { child } = serving.node('a');

@@ -1,11 +1,3 @@
-export const logLevels = ['fatal', 'error', 'warn', 'info', 'debug', 'silent'] as const;
-
-/** Returns the flag of a setting: `sessionTtl` is `--session-ttl`. */
-export const flagName = (key: string): string => `--${key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
-
-export const variableName = (key: string): string =>
-  `HOLDFAST_${key.replace(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase()}`;
-
 /** Returns what the user typed for an option of the library: a flag, a variable, or a place in a file. */
 export type NameOf = (option: string) => string | undefined;
 

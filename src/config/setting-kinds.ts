@@ -1,8 +1,9 @@
 import { z } from 'zod';
-import { type Address, formatAddress, parseAddress } from '../../platform/index.ts';
-import { durationMs } from '../common/duration.ts';
-import { homePath } from '../common/home-path.ts';
-import { logLevels } from '../common/setting-names.ts';
+import { type Address, formatAddress, parseAddress } from '../platform/index.ts';
+import { durationMs } from './duration.ts';
+import { homePath } from './home-path.ts';
+import { logLevels } from './setting-names.ts';
+import { quoted, quotedAddress, switchIn } from './typed-text.ts';
 
 /** The kinds of values that settings take, each with its type after validation. Durations are milliseconds. */
 export interface SettingValues {
@@ -36,18 +37,26 @@ interface Kind<Value> {
   readonly json: object;
 }
 
-const switchTexts = ['true', 'false', '1', '0'] as const;
+/** One of these words, in any letter case. */
+const wordIn = <const Word extends string>(...words: readonly Word[]): z.ZodType<Word> =>
+  z.string().toLowerCase().pipe(z.literal(words));
+
+/** The patterns of JSON Schema have no flag for the letter case. */
+const inAnyCase = (...words: readonly string[]): object => ({
+  type: 'string',
+  pattern: `^(${words.join('|').replace(/[a-z]/g, (letter) => `[${letter}${letter.toUpperCase()}]`)})$`,
+});
 
 const onOrOff: Kind<boolean> = {
-  check: z.union([z.boolean(), z.enum(switchTexts)], 'expected true or false').transform(isOn),
-  json: { enum: [true, false, ...switchTexts] },
+  check: z.union([z.boolean(), z.string().transform(switchIn).pipe(z.boolean())], 'expected true or false'),
+  json: { anyOf: [{ enum: [true, false, 'true', 'false', '1', '0'] }, inAnyCase('true', 'false')] },
 };
 
 const duration: Kind<number> = {
   check: z.union([z.int().nonnegative(), z.string()], 'expected a duration').transform((given, context) => {
     const ms = typeof given === 'number' ? given : durationMs(given);
     if (ms !== undefined) return ms;
-    context.addIssue(`expected a duration such as 250ms, 5s or 2m, got "${given}"`);
+    context.addIssue(`expected a duration such as 250ms, 5s or 2m, got ${quoted(String(given))}`);
     return z.NEVER;
   }),
   json: {
@@ -62,7 +71,7 @@ const hostAndPort: Kind<Address> = {
   check: z.string('expected host:port').transform((given, context) => {
     const { address } = parseAddress(given, 'lenient');
     if (address !== undefined) return address;
-    context.addIssue(`expected host:port with a port from 0 to 65535, got "${given}"`);
+    context.addIssue(`expected host:port with a port from 0 to 65535, got ${quotedAddress(given)}`);
     return z.NEVER;
   }),
   json: { type: 'string', pattern: ':\\d{1,5}$' },
@@ -111,8 +120,8 @@ export const settingKinds: { readonly [Name in SettingKind]: Kind<SettingValues[
   address: { check: hostAndPort.check.transform(formatAddress), json: hostAndPort.json },
   hostAndPort,
   addressOrOff: {
-    check: z.union([z.literal(['off', false]), hostAndPort.check], 'expected host:port or off'),
-    json: { anyOf: [hostAndPort.json, { enum: ['off', false] }] },
+    check: z.union([wordIn('off'), z.literal(false), hostAndPort.check], 'expected host:port or off'),
+    json: { anyOf: [hostAndPort.json, { enum: ['off', false] }, inAnyCase('off')] },
   },
   addressOrSwitch: {
     check: z.union([onOrOff.check, hostAndPort.check], 'expected host:port, or true for a port on this machine'),
@@ -131,28 +140,24 @@ export const settingKinds: { readonly [Name in SettingKind]: Kind<SettingValues[
     json: memberListJson(3, '[={]'),
   },
   join: {
-    check: z.union([z.literal('auto'), onOrOff.check], 'expected true, false or auto'),
-    json: { anyOf: [{ const: 'auto' }, onOrOff.json] },
+    check: z.union([wordIn('auto'), onOrOff.check], 'expected true, false or auto'),
+    json: { anyOf: [{ const: 'auto' }, inAnyCase('auto'), onOrOff.json] },
   },
   discover: { check: z.string('expected dns:name:port'), json: { type: 'string', pattern: '^dns:.+:[0-9]+$' } },
   logLevel: { check: z.enum(logLevels, `expected one of ${logLevels.join(', ')}`), json: { enum: logLevels } },
 };
-
-function isOn(given: boolean | string): boolean {
-  return given === true || given === 'true' || given === '1';
-}
 
 function membersIn(given: Members | string, context: z.RefinementCtx): Members {
   const pairs = typeof given === 'string' ? itemsIn(given).map(pairIn) : Object.entries(given);
   const wrong = pairs.find(([id, at]) => id === '' || parseAddress(at, 'lenient').address === undefined);
   if (wrong !== undefined) {
     const item = wrong[1] === '' ? wrong[0] : wrong.join('=');
-    context.addIssue(`expected a=host:port,b=host:port, got ${item === '' ? 'an empty entry' : `"${item}"`}`);
+    context.addIssue(`expected a=host:port,b=host:port, got ${item === '' ? 'an empty entry' : quotedAddress(item)}`);
   }
   const ids = pairs.map(([id]) => id);
   const unseen = new Set(ids);
   const twice = ids.find((id) => id !== '' && !unseen.delete(id));
-  if (twice !== undefined) context.addIssue(`the member "${twice}" is listed twice`);
+  if (twice !== undefined) context.addIssue(`the member ${quoted(twice)} is listed twice`);
   return Object.fromEntries(pairs);
 }
 

@@ -1,5 +1,5 @@
-// The settings of `holdfast serve`. One row gives a setting its flag, variable, file key, type, validation, help and
-// place in holdfast.schema.json. `--help` loads this file, so it must not import values.
+// The settings of `holdfast serve` and `optionsFromEnv`. One row gives a setting its flag, variable, file key, type,
+// validation, help and place in holdfast.schema.json. `--help` loads this file, so it must not import values.
 
 import type { SettingKind } from './setting-kinds.ts';
 
@@ -10,10 +10,14 @@ export interface Setting {
   readonly kind: SettingKind;
   /** What follows the flag in `--help`. A switch has nothing. */
   readonly value?: string;
-  /** As a user would write it. Without one, the default of the library applies. */
+  /** The default of `serve`, as a user would write it. Otherwise, and for `optionsFromEnv`, that of the library applies. */
   readonly default?: string | boolean;
-  /** Passes it to `Holdfast.open` under its own name, in `options` or `options.limits`. Otherwise `serve` reads it. */
-  readonly to?: 'options' | 'limits';
+  /**
+   * - `options`, `limits`: `Holdfast.open` gets it under its own name, in `options` or `options.limits`.
+   * - `serve`: only that command uses it.
+   * - Absent: it becomes an option together with other settings, in `node-options.ts`.
+   */
+  readonly to?: 'options' | 'limits' | 'serve';
   readonly help: string;
 }
 
@@ -157,12 +161,14 @@ export const settingTable = {
     group: 'Stopping',
     kind: 'durationUpToAnHour',
     value: '<duration>',
+    to: 'serve',
     help: 'after a stop signal, fail /readyz first and serve on for this time; default: none',
   },
   leaveOnStop: {
     group: 'Stopping',
     kind: 'switch',
     default: false,
+    to: 'serve',
     help: 'give up the membership when the node is stopped, if the cluster stays as safe',
   },
   closeTimeout: {
@@ -184,18 +190,21 @@ export const settingTable = {
     group: 'Monitoring',
     kind: 'addressOrSwitch',
     value: '[host:port]',
+    to: 'serve',
     help: 'serve the dashboard; default: on 127.0.0.1, at the port of --listen + 2000',
   },
   uiTokenFile: {
     group: 'Monitoring',
     kind: 'path',
     value: '<file>',
+    to: 'serve',
     help: 'file with the password of the dashboard; required beyond loopback',
   },
   uiOperate: {
     group: 'Monitoring',
     kind: 'switch',
     default: false,
+    to: 'serve',
     help: 'let the dashboard release locks and close sessions',
   },
   logLevel: {
@@ -203,6 +212,7 @@ export const settingTable = {
     kind: 'logLevel',
     value: '<level>',
     default: 'info',
+    to: 'serve',
     help: 'default info; as JSON lines on stdout unless that is a terminal',
   },
   journal: {

@@ -1,7 +1,7 @@
 import { lstatSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { codeOf } from '../../platform/index.ts';
+import { codeOf } from '../platform/index.ts';
 
 /**
  * Replaces a leading `~/` by the home directory. Shells do that only at the begin of a word, so not in `--flag=~/x`, and
@@ -26,7 +26,7 @@ export function tildeFolderWarning(path: string): string | undefined {
 export const shellPath = (path: string): string => (startsAtHome(path) ? `./${path}` : path);
 
 /** A path that cannot be examined may exist, for example in a folder of another user. */
-function isAbsent(path: string): boolean {
+export function isAbsent(path: string): boolean {
   try {
     lstatSync(path);
     return false;

@@ -1,6 +1,6 @@
-import { variableName } from '../common/setting-names.ts';
-import { printError } from '../output/output.ts';
+import { variableName } from './setting-names.ts';
 import { settingKeys } from './setting-table.ts';
+import type { Environment } from './variables.ts';
 
 /** A variable that begins with `HOLDFAST_`, and that no command reads. */
 export interface UnknownVariable {
@@ -17,21 +17,19 @@ const settings = [...settingKeys, 'config', 'endpoints', 'token', 'tokenFile'].m
 const exported = ['lockName', 'lockToken', 'locks', 'lockDeadlineMs', 'electionValue', 'job'].map(variableName);
 
 /** Finds the variables that look like settings, but have no effect. */
-export function unknownVariables(environment: NodeJS.ProcessEnv): readonly UnknownVariable[] {
+export function unknownVariables(environment: Environment): readonly UnknownVariable[] {
   return Object.entries(environment)
-    .filter(([name]) => /^HOLDFAST_/i.test(name) && !settings.includes(name) && !exported.includes(name))
+    .filter(([name]) => /^\s*HOLDFAST_/i.test(name) && !settings.includes(name) && !exported.includes(name))
     .filter(([name, value = '']) => !isServiceLink(name, value))
     .map(([name]) => {
-      const meant = closestTo(name.toUpperCase());
+      const meant = closestTo(name.trim().toUpperCase());
       const advice = meant === undefined ? 'see docs/configuration.md for the variables' : `did you mean ${meant}?`;
-      return { isMisspelt: meant !== undefined, warning: `${name} is not a setting, and is ignored: ${advice}` };
+      return { isMisspelt: meant !== undefined, warning: `${shown(name)} is not a setting, and is ignored: ${advice}` };
     });
 }
 
-/** Prints a warning on standard error for each variable that has almost the name of a setting. */
-export function warnOfMisspeltVariables(environment: NodeJS.ProcessEnv): void {
-  for (const { isMisspelt, warning } of unknownVariables(environment)) if (isMisspelt) printError(warning);
-}
+const shown = (name: string): string =>
+  name === name.trim() ? name : `${name.trim()} with a blank, line break or byte order mark beside its name`;
 
 /**
  * Kubernetes tells each pod the addresses of the services in its namespace. For services named `holdfast` and

@@ -1,6 +1,6 @@
-import { FileError, jsonBytesMax, jsonIn, secretBytesAt } from '../../platform/files/index.ts';
-import { messageOf } from '../../platform/index.ts';
-import { usageFailure } from '../output/exit-codes.ts';
+import { wrongType } from '../errors.ts';
+import { FileError, jsonBytesMax, jsonIn, secretBytesAt } from '../platform/files/index.ts';
+import { messageOf } from '../platform/index.ts';
 
 /** The settings of a configuration file, with their positions. */
 export interface ConfigFile {
@@ -27,8 +27,7 @@ export function configFileAt(path: string): ConfigFile {
     };
   } catch (error) {
     const text = messageOf(error);
-    if (!(error instanceof FileError))
-      throw usageFailure(`${path}: cannot be read as a JSON configuration file: ${text}`);
-    throw usageFailure(text.startsWith(`${path}: `) ? text : `configuration file: ${text}`);
+    if (!(error instanceof FileError)) throw wrongType(`${path}: cannot be read as a JSON configuration file: ${text}`);
+    throw wrongType(text.startsWith(`${path}: `) ? text : `configuration file: ${text}`);
   }
 }

@@ -1,0 +1,14 @@
+const unitsMs: ReadonlyMap<string, number> = new Map([
+  ['ms', 1],
+  ['s', 1_000],
+  ['m', 60_000],
+  ['h', 3_600_000],
+]);
+
+/** Parses `250ms`, `5s`, `1.5m`, `2h` or `0` to milliseconds. Returns undefined for any other text. */
+export function durationMs(text: string): number | undefined {
+  if (/^0+$/.test(text)) return 0;
+  const [, amount = '', unit = ''] = /^(\d{1,12}(?:\.\d{1,6})?)(ms|s|m|h)$/.exec(text.trim()) ?? [];
+  const unitMs = unitsMs.get(unit);
+  return unitMs === undefined ? undefined : Math.round(Number(amount) * unitMs);
+}

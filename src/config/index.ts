@@ -1,0 +1,16 @@
+/**
+ * Reads the settings of a node from flags, `HOLDFAST_` variables and a configuration file, all by one table. `holdfast serve`
+ * uses it through this file, and embedded nodes through the package entry `env.ts`.
+ */
+
+export type { ConfigFile } from './config-file.ts';
+export { durationMs } from './duration.ts';
+export { homePath, shellPath, tildeFolderWarning } from './home-path.ts';
+export { clusterOptions, nodeIdOf, passedTo, tlsOptions } from './node-options.ts';
+export { asFlag, flagName, logLevels, variableName } from './setting-names.ts';
+export { isSettingKey, type SettingKey, settingKeys, settingOf } from './setting-table.ts';
+export { configFileOf, givenAs, type Settings, settingsWithDefaults } from './sources.ts';
+export { type TlsSettings, tlsFiles } from './tls-files.ts';
+export { quoted, quotedAddress, switchIn } from './typed-text.ts';
+export { unknownVariables } from './unknown-variables.ts';
+export { type Environment, unwrapped, variableIn } from './variables.ts';
