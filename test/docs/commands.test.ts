@@ -16,7 +16,7 @@ const typed = documents.flatMap((from) => typedIn(from).map((line) => ({ path: f
 
 /** `npm test` and `npm run x`; what npm does by itself is not ours. */
 const scriptIn = (line: string): string | undefined =>
-  /^npm (?:run )?(?!ci\b|install\b|run\b)([\w:-]+)/.exec(line)?.[1];
+  /^npm (?:run )?(?!ci\b|init\b|pack\b|install\b|run\b)([\w:-]+)/.exec(line)?.[1];
 
 const commandIn = (line: string): string | undefined =>
   /^(?:(?:npx )?holdfast|docker compose run --rm client) ([a-z]+)/.exec(line)?.[1];

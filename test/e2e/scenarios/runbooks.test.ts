@@ -41,7 +41,8 @@ class Rehearsal implements AsyncDisposable {
     const blocks = blocksOf(sectionOf(this.#page, `## ${heading}`)).filter(({ language }) => language === 'sh');
     expect(blocks).not.toEqual([]);
     for (const [at, { code }] of blocks.entries()) {
-      for (const line of code.trim().split(/(?<!&&)\n/)) {
+      // The lines of a function are typed together.
+      for (const line of code.trim().split(/(?<!&&)\n(?![ }])/)) {
         const { code: exitCode, output } = await this.#shell.type(line);
         const logs = exitCode === 0 ? '' : (await this.#shell.type('tail -n 8 *.log')).output;
         expect(exitCode, `${line}\n${output}${logs}`).toBe(0);

@@ -1,0 +1,44 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import express from 'express';
+import { Holdfast, LockError } from 'holdfast';
+import { optionsFromEnv } from 'holdfast/env';
+import { pino } from 'pino';
+import { shipOrder } from './orders.mjs';
+
+const logger = pino();
+const holdfast = await Holdfast.open({
+  ...optionsFromEnv(),
+  thread: true, // the node goes on while your code is busy
+  logger, // says why a lock was lost, or a node is in trouble
+  waitForLeader: false, // the service also starts while the cluster is down
+});
+holdfast.whenFailed().then((err) => {
+  logger.fatal({ err }, 'the node has failed');
+  process.exit(1); // your supervisor starts the service again
+});
+
+const app = express();
+app.get('/healthz', (_request, response) => response.send('ok\n'));
+app.post('/orders/:id/ship', async (request, response) => {
+  const shipped = await shipOrder(holdfast, request.params.id, async ({ fencingToken, signal }) => {
+    await sleep(500, undefined, { signal }); // your work, which stops if the lock is lost
+    return { fencingToken };
+  });
+  response.json(shipped);
+});
+app.use((err, _request, response, next) => {
+  if (!(err instanceof LockError)) return next(err);
+  logger.warn({ err }, 'a request has failed'); // the message names holders and addresses, so do not send it
+  if (err.code === 'INVALID_NAME') return response.sendStatus(400);
+  response.sendStatus(err.retryable || err.code === 'SHUTTING_DOWN' ? 503 : 500);
+});
+const server = app.listen(process.env.PORT ?? 3000);
+
+async function stop() {
+  const gracePeriod = 20_000;
+  server.close(); // no new connections
+  setTimeout(() => server.closeAllConnections(), gracePeriod).unref();
+  await holdfast.close({ gracePeriod }); // work under a lock may finish, then the node hands over
+  server.closeIdleConnections();
+}
+process.once('SIGTERM', stop).once('SIGINT', stop);
