@@ -218,7 +218,15 @@ describe('for random environments', () => {
       }
     });
 
-    fc.assert(property, { numRuns: 1_200 });
+    const examples = shared.map((key): [Environment] => [
+      {
+        ...(key === 'members' ? three : fleet),
+        HOLDFAST_TLS_DIR: 'certs',
+        [variableName(key)]: texts[settingOf(key).kind][0],
+      },
+    ]);
+
+    fc.assert(property, { numRuns: 250, examples });
 
     expect(shared.map(variableName).filter((name) => !effective.has(name))).toEqual([]);
   });
