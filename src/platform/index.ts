@@ -23,6 +23,7 @@ export { keepProcessAlive } from './keep-alive.ts';
 export { limitConnections } from './limit-connections.ts';
 export { guardedLogger, type Logger, report, silentLogger, testLogger } from './logger.ts';
 export { isLoopback, literalOf } from './loopback.ts';
+export { isMemoryLow, type Memory, type MemoryUse, measureMemory } from './memory.ts';
 export { type MessageFirstLogger, messageFirst } from './message-first.ts';
 export { limitOpening } from './opening-limit.ts';
 export { packageFile, packageVersion } from './own-package.ts';

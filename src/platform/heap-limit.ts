@@ -1,0 +1,68 @@
+import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
+import { resourceLimits } from 'node:worker_threads';
+
+/** What Node.js reveals about the size of a heap. */
+export interface HeapSettings {
+  /** `heap_size_limit`, which is the sum of the old space and the young generation. */
+  readonly totalBytes: number;
+  /** `NODE_OPTIONS`, followed by the flags of the command line. */
+  readonly flags: string;
+  /** The memory of the container, or else of the machine. */
+  readonly memoryBytes: number;
+  /** `resourceLimits.maxYoungGenerationSizeMb`. Undefined in the main thread. */
+  readonly workerYoungMiB: number | undefined;
+}
+
+const mib = 2 ** 20;
+
+/** The largest young generation that a version of Node.js has by default. */
+const defaultYoungBytesMax = 192 * mib;
+
+/** The memory limit of this process's container. Undefined if there is none below the memory of the machine. */
+export function containerLimitBytes(): number | undefined {
+  // Without a limit, this is undefined, 0 or about 2^64, depending on the version and the system.
+  const bytes = process.constrainedMemory?.() ?? 0;
+  return bytes > 0 && bytes < totalmem() ? bytes : undefined;
+}
+
+/** The settings of the calling thread. */
+export const heapSettings = (): HeapSettings => ({
+  totalBytes: getHeapStatistics().heap_size_limit,
+  flags: [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' '),
+  memoryBytes: containerLimitBytes() ?? totalmem(),
+  workerYoungMiB: resourceLimits?.maxYoungGenerationSizeMb,
+});
+
+/**
+ * The size of the old space. Everything that lives for long must fit into it, or Node.js ends the process or thread.
+ * Node.js reports only the sum with the young generation, which can be the larger part. The result is exact in a worker
+ * thread and with a flag for either part. Otherwise it is up to a tenth too small.
+ */
+export function oldSpaceBytes(settings: HeapSettings): number {
+  const { totalBytes, flags, workerYoungMiB } = settings;
+  const semiSpaceMiB = numberOf('max-semi-space-size', flags) ?? (workerYoungMiB && workerYoungMiB / 3);
+  // The young generation is three semi-spaces, whose size is rounded up to a power of two.
+  const youngBytes = semiSpaceMiB && 3 * 2 ** Math.ceil(Math.log2(Math.max(1, semiSpaceMiB))) * mib;
+  // A program may have changed NODE_OPTIONS for its children, so a flag counts only if it fits the sum.
+  const fits = (bytes: number): boolean =>
+    bytes < totalBytes && totalBytes - bytes <= Math.max(youngBytes ?? 0, defaultYoungBytesMax);
+  const askedBytes = askedOldSpaceBytes(settings);
+  if (askedBytes !== undefined && fits(askedBytes)) return askedBytes;
+  if (youngBytes !== undefined && youngBytes < totalBytes) return totalBytes - youngBytes;
+  return totalBytes - Math.min(defaultYoungBytesMax, Math.round(totalBytes / 10));
+}
+
+function askedOldSpaceBytes({ flags, memoryBytes }: HeapSettings): number | undefined {
+  const percentage = numberOf('max-old-space-size-percentage', flags);
+  if (percentage !== undefined) return Math.floor((memoryBytes / mib) * (percentage / 100)) * mib;
+  const sizeMiB = numberOf('max-old-space-size', flags);
+  return sizeMiB && sizeMiB * mib;
+}
+
+/** The last value of a flag counts, and 0 stands for the default. V8 also accepts underscores and a single dash. */
+function numberOf(name: string, flags: string): number | undefined {
+  const matches = flags.replaceAll('_', '-').matchAll(new RegExp(`-${name}[= ]"?([\\d.]+)`, 'g'));
+  const value = Number([...matches].at(-1)?.[1]);
+  return value > 0 ? value : undefined;
+}
