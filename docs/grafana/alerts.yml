@@ -84,14 +84,17 @@ groups:
           description: Below the reserve, the node refuses new locks. Free some space outside of the data directory.
 
       - alert: HoldfastMemoryLow
-        # The heap contains garbage before each collection, so only its least size counts.
-        expr: min_over_time(holdfast_node_heap_used_bytes[10m]) > 0.7 * holdfast_node_heap_limit_bytes
+        # Memory contains garbage before each collection, so only its least size counts.
+        expr: |
+          min_over_time(holdfast_node_heap_used_bytes[10m]) > 0.7 * holdfast_node_heap_limit_bytes
+          or min_over_time(holdfast_node_application_heap_used_bytes[10m]) > 0.7 * holdfast_node_application_heap_limit_bytes
+          or min_over_time(holdfast_node_container_used_bytes[10m]) > 0.8 * holdfast_node_container_limit_bytes
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: The heap of node {{ $labels.node }} is never smaller than {{ $value | humanize1024 }}B
-          description: Node.js ends the process when its heap is full. Raise --max-old-space-size, and look for locks that are never released.
+          summary: Node {{ $labels.node }} never uses less than {{ $value | humanize1024 }}B, which is near a limit of its memory
+          description: The process ends when a heap or its container is full, and its log says which is low. Raise --max-old-space-size or the limit of the container, and look for locks, results and registers that pile up.
 
       - alert: HoldfastCertificateEnds
         expr: holdfast_node_certificate_expiry_timestamp_seconds - time() < 14 * 24 * 3600

@@ -76,8 +76,23 @@ export const nodeCatalogue: readonly Metric[] = [
   number('gauge', 'heap_used_bytes', "Used heap of the node's process or thread, garbage included.", ({ heap }) =>
     single(heap?.usedBytes),
   ),
-  number('gauge', 'heap_limit_bytes', 'With a larger heap, Node.js ends that process or thread.', ({ heap }) =>
+  number('gauge', 'heap_limit_bytes', 'That process or thread ends when its heap has about this size.', ({ heap }) =>
     single(heap?.limitBytes),
+  ),
+  number(
+    'gauge',
+    'application_heap_used_bytes',
+    'Used heap of the application. Only if the node has a thread.',
+    (all) => single(all.applicationHeap?.usedBytes),
+  ),
+  number('gauge', 'application_heap_limit_bytes', 'The application ends when its heap has about this size.', (all) =>
+    single(all.applicationHeap?.limitBytes),
+  ),
+  number('gauge', 'container_used_bytes', 'Memory of this process. Only if its container has a limit.', (all) =>
+    single(all.container?.usedBytes),
+  ),
+  number('gauge', 'container_limit_bytes', 'The memory limit of the container.', ({ container }) =>
+    single(container?.limitBytes),
   ),
   number(
     'gauge',

@@ -1,3 +1,4 @@
+import type { MemoryUse } from '../platform/index.ts';
 import type { Histogram } from './histogram.ts';
 import type { LockMetrics } from './lock-metrics.ts';
 
@@ -66,19 +67,16 @@ export interface NodeFigures {
 export interface HostFigures {
   /** When the certificate of the node expires, in milliseconds since 1970. Undefined without TLS. */
   readonly certificateExpiresAt?: number | undefined;
-  /** Undefined in a test cluster. */
-  readonly heap?: HeapFigures | undefined;
+  /** The heap that contains the lock table. Undefined in a test cluster. */
+  readonly heap?: MemoryUse | undefined;
+  /** Undefined unless the node has a thread, and the application asks. */
+  readonly applicationHeap?: MemoryUse | undefined;
+  /** The whole process. Undefined unless its container has a memory limit. */
+  readonly container?: MemoryUse | undefined;
   /** How late the timers of the node fire. Undefined if it is simulated. */
   readonly loopDelays?: Histogram | undefined;
   /** The same for the application, and for how many milliseconds it is blocked. Undefined unless the node has a thread. */
   readonly applicationLoop?: { readonly delays: Histogram; readonly blockedMs: number } | undefined;
-}
-
-/** The heap of JavaScript, which also contains the lock table. Node.js ends a process whose heap is full. */
-export interface HeapFigures {
-  /** Includes what the next garbage collection will free. */
-  readonly usedBytes: number;
-  readonly limitBytes: number;
 }
 
 /** One node or client whose metrics can be read. */

@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
-import { resourceLimits } from 'node:worker_threads';
+import { getEnvironmentData, resourceLimits, setEnvironmentData } from 'node:worker_threads';
 
 /** What Node.js reveals about the size of a heap. */
 export interface HeapSettings {
@@ -16,6 +16,8 @@ export interface HeapSettings {
 
 const mib = 2 ** 20;
 
+const flagsKey = 'holdfast.heapFlags';
+
 /** The largest young generation that a version of Node.js has by default. */
 const defaultYoungBytesMax = 192 * mib;
 
@@ -26,10 +28,13 @@ export function containerLimitBytes(): number | undefined {
   return bytes > 0 && bytes < totalmem() ? bytes : undefined;
 }
 
+/** Call it before the start of a thread with flags of its own: those of the process still decide the size of its heap. */
+export const shareHeapFlags = (): void => setEnvironmentData(flagsKey, processFlags());
+
 /** The settings of the calling thread. */
 export const heapSettings = (): HeapSettings => ({
   totalBytes: getHeapStatistics().heap_size_limit,
-  flags: [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' '),
+  flags: processFlags(),
   memoryBytes: containerLimitBytes() ?? totalmem(),
   workerYoungMiB: resourceLimits?.maxYoungGenerationSizeMb,
 });
@@ -52,6 +57,9 @@ export function oldSpaceBytes(settings: HeapSettings): number {
   if (youngBytes !== undefined && youngBytes < totalBytes) return totalBytes - youngBytes;
   return totalBytes - Math.min(defaultYoungBytesMax, Math.round(totalBytes / 10));
 }
+
+const processFlags = (): string =>
+  String(getEnvironmentData(flagsKey) ?? [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' '));
 
 function askedOldSpaceBytes({ flags, memoryBytes }: HeapSettings): number | undefined {
   const percentage = numberOf('max-old-space-size-percentage', flags);

@@ -18,12 +18,14 @@ export {
   waitingConnectionsMin,
 } from './descriptor-reserve.ts';
 export { fullPath, fullPathIfExists } from './full-path.ts';
+export { shareHeapFlags } from './heap-limit.ts';
 export { inspected } from './inspected.ts';
 export { keepProcessAlive } from './keep-alive.ts';
 export { limitConnections } from './limit-connections.ts';
 export { guardedLogger, type Logger, report, silentLogger, testLogger } from './logger.ts';
 export { isLoopback, literalOf } from './loopback.ts';
-export { isMemoryLow, type Memory, type MemoryUse, measureMemory } from './memory.ts';
+export { canWatchMemory, isMemoryLow, type Memory, type MemoryUse, measureMemory } from './memory.ts';
+export { MemoryWarnings } from './memory-warnings.ts';
 export { type MessageFirstLogger, messageFirst } from './message-first.ts';
 export { limitOpening } from './opening-limit.ts';
 export { packageFile, packageVersion } from './own-package.ts';

@@ -131,8 +131,38 @@ tests:
               cluster: one
               severity: warning
             exp_annotations:
-              summary: The heap of node a is never smaller than 800MiB
-              description: Node.js ends the process when its heap is full. Raise --max-old-space-size, and look for locks that are never released.
+              summary: Node a never uses less than 800MiB, which is near a limit of its memory
+              description: The process ends when a heap or its container is full, and its log says which is low. Raise --max-old-space-size or the limit of the container, and look for locks, results and registers that pile up.
+
+  - name: the heap of an application with a thread is almost full, and so is the container of another node
+    interval: 1m
+    input_series:
+      - series: holdfast_node_application_heap_used_bytes{node="a", cluster="one"}
+        values: 838860800x30
+      - series: holdfast_node_application_heap_limit_bytes{node="a", cluster="one"}
+        values: 1073741824x30
+      - series: holdfast_node_container_used_bytes{node="b", cluster="one"}
+        values: 943718400x30
+      - series: holdfast_node_container_limit_bytes{node="b", cluster="one"}
+        values: 1073741824x30
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: HoldfastMemoryLow
+        exp_alerts:
+          - exp_labels:
+              node: a
+              cluster: one
+              severity: warning
+            exp_annotations:
+              summary: Node a never uses less than 800MiB, which is near a limit of its memory
+              description: The process ends when a heap or its container is full, and its log says which is low. Raise --max-old-space-size or the limit of the container, and look for locks, results and registers that pile up.
+          - exp_labels:
+              node: b
+              cluster: one
+              severity: warning
+            exp_annotations:
+              summary: Node b never uses less than 900MiB, which is near a limit of its memory
+              description: The process ends when a heap or its container is full, and its log says which is low. Raise --max-old-space-size or the limit of the container, and look for locks, results and registers that pile up.
 
   - name: a certificate ends in ten days, another one in a year
     interval: 1m

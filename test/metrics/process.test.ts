@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { afterAll, expect, it } from 'vitest';
 import { Holdfast } from '../../src/index.ts';
+import { measureMemory } from '../../src/platform/index.ts';
 import { quick, temporaryDirectory } from '../api/real-cluster.ts';
 import { Authority } from '../security/authority.ts';
 import { parseText, totalOf } from './parse-text.ts';
@@ -26,9 +27,10 @@ it('a node reports the heap usage of its process', async () => {
   await using node = await Holdfast.open({ ...quick, dataDir: join(directory.path, 'data') });
 
   const families = parseText(node.metrics());
-  const { heap_size_limit: limit } = getHeapStatistics();
+  const limit = totalOf(families, 'holdfast_node_heap_limit_bytes');
 
-  expect(totalOf(families, 'holdfast_node_heap_limit_bytes')).toBe(limit);
+  expect(limit).toBe(measureMemory().heap.limitBytes);
+  expect(limit).toBeLessThan(getHeapStatistics().heap_size_limit);
   expect(totalOf(families, 'holdfast_node_heap_used_bytes')).toBeGreaterThan(1_000_000);
   expect(totalOf(families, 'holdfast_node_heap_used_bytes')).toBeLessThan(limit);
 });

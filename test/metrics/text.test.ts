@@ -43,6 +43,10 @@ describe('the metrics text', () => {
       'disk_free_bytes',
       'heap_used_bytes',
       'heap_limit_bytes',
+      'application_heap_used_bytes',
+      'application_heap_limit_bytes',
+      'container_used_bytes',
+      'container_limit_bytes',
       'certificate_expiry_timestamp_seconds',
     ].map((name) => `holdfast_node_${name}`);
     const names = catalogue.map(({ name }) => name).filter((name) => !absent.includes(name));

@@ -1,5 +1,4 @@
 import { createServer } from 'node:net';
-import { getHeapStatistics } from 'node:v8';
 import { chainOf, type DirectoryLock, LevelDbStore, ThreadFiles } from '../../../storage/index.ts';
 import { invariant, knownLevels } from '../../commands/index.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
@@ -9,9 +8,12 @@ import { type ApplyTrace, defaultNodeLimits, type NodeLimits, Runtime, type Star
 import {
   type Address,
   type Clock,
+  canWatchMemory,
   formatAddress,
   keepProcessAlive,
   limitOpening,
+  MemoryWarnings,
+  measureMemory,
   messageOf,
   type Random,
   systemClock,
@@ -90,7 +92,8 @@ export class NodeHost implements NodeEnvironment {
     this.#settings = settings;
     this.#listen = listen;
     this.#trace = journal;
-    this.#watch = new ProcessWatch({ clock, logger, pauseMs: timings.electionTimeoutMs });
+    const checkMemory = memoryCheck(settings, clock);
+    this.#watch = new ProcessWatch({ clock, logger, pauseMs: timings.electionTimeoutMs, checkMemory });
     const hasTls = settings.tls !== undefined;
     this.#service = new LockService({ clock, logger, access: settings.access, hasTls, node: () => this.runtime });
     this.runtime = new Runtime({
@@ -199,11 +202,10 @@ export class NodeHost implements NodeEnvironment {
 
   readonly figures: NodeEnvironment['figures'] = () => {
     const { tls, application } = this.#settings;
-    const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
     return {
       ...this.runtime.figures(),
       certificateExpiresAt: tls?.certificates.current.expiresAt,
-      heap: { usedBytes, limitBytes },
+      ...measureMemory(),
       loopDelays: this.#watch.delays,
       applicationLoop: application?.loop,
     };
@@ -376,6 +378,13 @@ export const failureIn = ({ role, reason }: NodeStatus): Failure | undefined =>
  */
 function endThread(error: Error): never {
   throw error;
+}
+
+function memoryCheck({ logger, application }: NodeSettings, clock: Clock): (() => void) | undefined {
+  if (!canWatchMemory) return undefined;
+  const warnings = new MemoryWarnings(clock, logger);
+  if (application !== undefined) return () => warnings.checkThread(measureMemory());
+  return () => warnings.checkProcess(measureMemory());
 }
 
 const shown = (address: Address | undefined): string | undefined => address && formatAddress(address);

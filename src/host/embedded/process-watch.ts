@@ -6,6 +6,8 @@ interface ProcessWatchOptions {
   readonly logger: Logger;
   /** A pause from this length on is logged, in milliseconds. */
   readonly pauseMs: number;
+  /** Called twice a second. */
+  readonly checkMemory?: (() => void) | undefined;
 }
 
 const sampleMs = 500;
@@ -29,7 +31,7 @@ export class ProcessWatch {
   }
 
   #next(): Timer {
-    const { clock, logger, pauseMs } = this.#options;
+    const { clock, logger, pauseMs, checkMemory } = this.#options;
     const dueAt = clock.now() + sampleMs;
     return clock.after(sampleMs, () => {
       const ms = Math.max(0, Math.round(clock.now() - dueAt));
@@ -37,6 +39,7 @@ export class ProcessWatch {
       if (ms >= pauseMs) {
         logger.warn({ ms }, `this process did not run for ${ms} ms: it was paused, or its event loop was blocked`);
       }
+      checkMemory?.();
       this.#timer = this.#next();
     });
   }

@@ -1,7 +1,7 @@
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import type { Failure, NodeStatus } from '../../gateway/index.ts';
 import { Histogram, type HostFigures, type NodeFigures } from '../../metrics/index.ts';
-import { systemClock } from '../../platform/index.ts';
+import { measureMemory, systemClock } from '../../platform/index.ts';
 import type { ApplicationCalls, NodeView } from './link/contract.ts';
 import { unpackFigures } from './link/packed-figures.ts';
 
@@ -99,8 +99,12 @@ export class NodeViews {
       this.#isAnswerDue = false;
       this.#isLastReceived = isLast;
       this.#status = status;
-      if (figures !== undefined || status === undefined)
-        this.#figures = figures && unpackFigures(figures, this.#histograms);
+      if (figures !== undefined || status === undefined) {
+        this.#figures = figures && {
+          ...unpackFigures(figures, this.#histograms),
+          applicationHeap: measureMemory().heap,
+        };
+      }
     }
     return !this.#isAnswerDue;
   }

@@ -2,7 +2,7 @@ import { getDefaultResultOrder } from 'node:dns';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { BackendError } from '../../errors.ts';
-import { codeOf, messageOf, packageFile } from '../../platform/index.ts';
+import { codeOf, messageOf, packageFile, shareHeapFlags } from '../../platform/index.ts';
 import type { ThreadTask } from './link/contract.ts';
 
 /** Starts the program of the thread. Throws a `BackendError` that says what to do. */
@@ -11,6 +11,7 @@ export function startWorker(task: ThreadTask): Worker {
   if (refusal !== undefined) throw new BackendError(`the thread cannot start: ${refusal}`);
   const transferList = [task.gatewayPort, task.viewPort, task.stop.port];
   const options = { name: 'holdfast', workerData: task, transferList };
+  shareHeapFlags();
   try {
     const program = packageFile('dist/src/host/thread/worker/main.js');
     return needsAllFlags()

@@ -6,8 +6,11 @@ import { type MetricsFormat, roleChannel } from '../../metrics/index.ts';
 import type { JoiningOptions } from '../../options.ts';
 import {
   type Clock,
+  canWatchMemory,
   keepProcessAlive,
   type Logger,
+  MemoryWarnings,
+  measureMemory,
   messageOf,
   type Random,
   silentLogger,
@@ -198,6 +201,7 @@ export class ThreadHost implements NodeEnvironment {
   }
 
   #applicationCalls({ logger, discover }: ThreadHostSettings): ApplicationCalls {
+    const warnings = new MemoryWarnings(systemClock, logger);
     return {
       started: () => {
         this.#hasStarted = true;
@@ -205,7 +209,10 @@ export class ThreadHost implements NodeEnvironment {
       log: (logLevel, context, text) => logger[logLevel](context, text),
       warn: ({ message, name, code, detail }) => process.emitWarning(message, { type: name, code, detail }),
       publishRole: (message) => roleChannel.publish(message),
-      report: (status, durations) => this.views.report(status, durations),
+      report: (status, durations, garbageBytes) => {
+        this.views.report(status, durations);
+        if (canWatchMemory) warnings.checkProcess(measureMemory(), garbageBytes);
+      },
       lock: (dataDir) => this.#locks.lock(dataDir),
       unlock: (lock) => this.#locks.unlock(lock),
       discover: async () => (typeof discover === 'function' ? await discover() : []),

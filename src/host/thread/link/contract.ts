@@ -9,7 +9,7 @@ import type { HistogramName, PackedFigures } from './packed-figures.ts';
  * Raise it with each change to the messages between the two threads. After an upgrade in place, or in a bundle, the
  * program of the thread can be of another version than the application's side.
  */
-export const contractVersion = 3;
+export const contractVersion = 4;
 
 /** What runs in the thread: `Holdfast.open` in one of its three forms, or `Holdfast.connect`. */
 export type ThreadKind = 'node' | 'shared' | 'joining' | 'client';
@@ -74,8 +74,15 @@ export interface ApplicationCalls {
   log(logLevel: keyof Logger, context: object, text: string): void;
   warn(warning: Error & { readonly code?: string; readonly detail?: string }): void;
   publishRole(message: RoleMessage): void;
-  /** The present status, and the durations that the histograms have counted since the last call. */
-  report(status: NodeStatus | undefined, durations: readonly (readonly [HistogramName, number])[]): void;
+  /**
+   * The present status, and the durations that the histograms have counted since the last call. `garbageBytes`: how much of
+   * the container's memory the thread could free.
+   */
+  report(
+    status: NodeStatus | undefined,
+    durations: readonly (readonly [HistogramName, number])[],
+    garbageBytes?: number,
+  ): void;
   /** One attempt. Resolves to a number for `unlock`. */
   lock(dataDir: string): Promise<number>;
   unlock(lock: number): Promise<void>;

@@ -51,9 +51,10 @@ export class Reports {
     this.#dropped = 0;
     if (dropped > 0) this.logger.warn({ dropped }, 'lines of this log were dropped while the application was blocked');
     if (node === undefined) return;
-    this.#calls.tell('report', node.status(), this.#durations);
-    this.#durations = [];
     const figures = node.figures();
+    const { usedBytes = 0, liveBytes = 0 } = figures?.container ?? {};
+    this.#calls.tell('report', node.status(), this.#durations, usedBytes - liveBytes);
+    this.#durations = [];
     if (figures !== undefined) this.#watch(histogramsIn(figures));
   }
 
