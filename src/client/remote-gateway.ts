@@ -28,6 +28,7 @@ import type { Targets } from './endpoints.ts';
 import { answerToMalformed } from './malformed.ts';
 import { RemoteAdministration } from './remote-administration.ts';
 import { RemoteQueries } from './remote-queries.ts';
+import { RepeatWatch } from './repeat-watch.ts';
 
 interface Opening {
   readonly request: OpenRequest;
@@ -68,6 +69,7 @@ export class RemoteGateway implements Gateway {
   readonly #sessions = new Map<SessionId, RemoteSession>();
   readonly #openings = new Map<number, Opening>();
   readonly #administration: RemoteAdministration;
+  readonly #repeats: RepeatWatch;
   readonly #delayed = new Set<Timer>();
   #holdUp: { readonly failure: Failure; readonly until: number } | undefined;
   #ids = 0;
@@ -79,7 +81,9 @@ export class RemoteGateway implements Gateway {
   constructor(options: ConnectionOptions) {
     this.#clock = options.clock;
     this.#random = options.random;
+    this.#repeats = new RepeatWatch(options.clock, options.logger);
     const lost = (): void => {
+      this.#repeats.lost(() => [...this.#sessions.values()].flatMap(({ open }) => [...open.values()]));
       options.lost?.();
       this.whenServed?.(undefined);
     };
@@ -175,7 +179,7 @@ export class RemoteGateway implements Gateway {
   get delay(): Failure | undefined {
     const holdUp = this.#holdUp;
     const reported = holdUp !== undefined && this.#clock.now() < holdUp.until ? holdUp.failure : undefined;
-    return this.outage ?? this.#connection.silence ?? reported;
+    return this.#repeats.failure ?? this.outage ?? this.#connection.silence ?? reported;
   }
 
   /** Closes the connection and fails everything that is open. End the sessions before. */
@@ -200,10 +204,11 @@ export class RemoteGateway implements Gateway {
     this.#sendOpening(id, request);
   }
 
-  /** The node reports in advance that its disk is full, so that new acquires are refused here, before they are sent. */
+  /** New acquires are refused before they are sent if the node has reported a full disk, or if they could not arrive. */
   refusal(): Failure | undefined {
     const { view, lacksDiskSpace } = this.#connection;
-    return this.dismissal ?? (lacksDiskSpace && view !== undefined ? diskLow(view.nodeId) : undefined);
+    const ofDisk = lacksDiskSpace && view !== undefined ? diskLow(view.nodeId) : undefined;
+    return this.dismissal ?? ofDisk ?? this.#repeats.failure;
   }
 
   submit(request: SessionRequest): void {
@@ -311,6 +316,7 @@ export class RemoteGateway implements Gateway {
       case 'ended': {
         const session = this.#sessions.get(message.session);
         this.#sessions.delete(message.session);
+        this.#repeats.settled(message.session);
         return session?.listener.ended(message.end, message.by);
       }
       case 'failed':
@@ -344,6 +350,7 @@ export class RemoteGateway implements Gateway {
     if (session.unacknowledgedBeat !== undefined) this.beat(id, session.unacknowledgedBeat);
     for (const request of session.open.values()) {
       const answer = answerToMalformed(request);
+      this.#repeats.repeated(request);
       if (answer === undefined) this.#sendRequest(request);
       else this.#clock.soon(() => this.#answered({ kind: 'answer', session: id, sequence: request.sequence, answer }));
     }
@@ -358,6 +365,7 @@ export class RemoteGateway implements Gateway {
   }
 
   #answered({ session, sequence, answer }: ServerMessage & { readonly kind: 'answer' }): void {
+    this.#repeats.answered(session, sequence);
     const known = this.#sessions.get(session);
     if (known?.open.has(sequence) !== true) return;
     if (answer.kind !== 'queued') known.open.delete(sequence);
@@ -366,6 +374,7 @@ export class RemoteGateway implements Gateway {
   }
 
   #later({ session, sequence, retryAfterMs = laterMs }: ServerMessage & { readonly kind: 'later' }): void {
+    this.#repeats.answered(session, sequence);
     const waitMs = jittered(this.#random, retryAfterMs);
     const timer = this.#clock.after(waitMs, () => {
       this.#delayed.delete(timer);

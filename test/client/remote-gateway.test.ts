@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { RemoteGateway } from '../../src/client/remote-gateway.ts';
 import type { SessionListener } from '../../src/gateway/index.ts';
 import {
@@ -32,6 +32,7 @@ const view: ServerMessage & { readonly kind: 'cluster' } = {
 
 /** A client with its connections, and the messages that it sent on the latest one. */
 const setUp = ({ requireLeader = true } = {}) => {
+  const warnings: string[] = [];
   const clock = new VirtualClock();
   const dialled: ConnectOptions[] = [];
   const sent: ClientMessage[] = [];
@@ -40,7 +41,7 @@ const setUp = ({ requireLeader = true } = {}) => {
     endpoints: ['a:1', 'b:1'],
     clock,
     random: countingRandom(),
-    logger,
+    logger: { ...logger, warn: (_fields, text) => void warnings.push(text) },
     label: 'client',
     insecure: true,
     clusterId: undefined,
@@ -79,7 +80,7 @@ const setUp = ({ requireLeader = true } = {}) => {
   clock.pass(0);
   const pass = (ms: number): void => clock.pass(ms);
   const endpoints = (): readonly string[] => dialled.map(({ endpoint }) => endpoint);
-  return { clock, gateway, sent, frames, endpoints, hear, accept, lose, pass };
+  return { clock, gateway, warnings, sent, frames, endpoints, hear, accept, lose, pass };
 };
 
 it('a client that reconnects attaches its existing sessions before it opens new ones', () => {
@@ -274,4 +275,52 @@ it.each([
   if (isAnswered) hear({ kind: 'pong', id: 1 });
   pass(900);
   expect(gateway.isConnected).toBe(isAnswered);
+});
+
+describe('a client whose connections end while it repeats its requests', () => {
+  function withRequests(count: number) {
+    const client = setUp();
+    const { gateway, hear, accept, lose } = client;
+    accept();
+    gateway.open({ nonce: '1'.repeat(32), ttlMs: 5_000, label: 'l', isHome: false }, listener, () => {});
+    hear({ kind: 'opened', id: 1, session: 7 });
+    const body = { kind: 'acquire', name: 'n'.repeat(500), mode: 'X', waits: true } as const;
+    for (let sequence = 1; sequence <= count; sequence += 1) gateway.submit({ ...body, session: 7, sequence, mark: 0 });
+    const queued = (sequence: number): void =>
+      hear({ kind: 'answer', session: 7, sequence, answer: { kind: 'queued' } });
+    /** On each new connection, this request is the last that is answered. */
+    const reconnect = (times: number, lastAnswered: number): void => {
+      for (let done = 0; done < times; done += 1) {
+        lose();
+        accept();
+        hear({ kind: 'attached', session: 7 });
+        queued(lastAnswered);
+      }
+    };
+    return { ...client, queued, reconnect };
+  }
+
+  it('names the limit of a proxy in one warning, and refuses acquires until all requests get through', () => {
+    const { gateway, warnings, queued, reconnect } = withRequests(600);
+    const text = expect.stringMatching(/600 open requests of about 3\d\d KiB.*client_max_body_size 0/);
+
+    reconnect(3, 400);
+    expect(gateway.refusal()).toBeUndefined();
+    reconnect(3, 400);
+    expect([gateway.refusal(), gateway.delay]).toEqual(Array(2).fill({ code: 'CONNECTION', text }));
+    expect(warnings).toEqual([text]);
+    queued(600);
+    expect([gateway.refusal(), gateway.delay]).toEqual([undefined, undefined]);
+  });
+
+  it.each([
+    ['its requests are small', 10, 5],
+    ['all were answered each time', 600, 600],
+  ])('blames no proxy if %s', (_why, count, lastAnswered) => {
+    const { gateway, warnings, reconnect } = withRequests(count);
+
+    reconnect(5, lastAnswered);
+
+    expect([gateway.refusal(), warnings]).toEqual([undefined, []]);
+  });
 });
