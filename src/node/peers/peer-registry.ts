@@ -258,6 +258,13 @@ export class PeerRegistry {
       const remedy = this.#own.founders === undefined ? 'replace it' : 'it joins again by itself';
       return { code: 'QUARANTINED', text: `node ${nodeId} is quarantined: its data is damaged; ${remedy}` };
     }
+    if (hello.nodeId === nodeId && hello.boot === this.#own.boot) {
+      const remedy = 'correct that address, or wait until DNS has the new one';
+      return {
+        code: 'WRONG_NODE',
+        text: `node ${nodeId} has reached itself at the address of another node: ${remedy}`,
+      };
+    }
     if (hello.nodeId === nodeId) {
       return { code: 'WRONG_NODE', text: `both sides are called ${nodeId}: every node needs an id of its own` };
     }

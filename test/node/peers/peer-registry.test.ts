@@ -44,6 +44,13 @@ const helloOf = (run: number, address: string, incarnation = life('b')): Hello =
   genesis: [],
 });
 
+it('a node tells a connection with itself from one with another node of its id', () => {
+  const own = { ...helloOf(1, 'a:1', life('a')), nodeId: 'a' };
+
+  expect(JSON.stringify(nodeA().judge(own, false))).toContain('node a has reached itself');
+  expect(JSON.stringify(nodeA().judge({ ...own, boot: life('2') }, false))).toContain('both sides are called a');
+});
+
 describe('the address of a member', () => {
   it('is proven by the process that answers on an open connection', () => {
     const members = nodeA();
