@@ -22,6 +22,9 @@ export interface Backup {
 /** The most characters in a line. The longest one that can be written is shorter. */
 export const lineCharsMax: number = 64 * 1024;
 
+/** Within a text, the quotes would be escaped. */
+const endKind = /"kind"\s*:\s*"end"/;
+
 /** Any id serves, because the table is thrown away. */
 const trial = { restore: '0'.repeat(32), parts: Number.MAX_SAFE_INTEGER };
 
@@ -76,7 +79,7 @@ class BackupReader {
     if (line.length > lineCharsMax) throw new FieldError(`it is longer than ${lineCharsMax} characters`);
     if (this.#isComplete) throw new FieldError('nothing may follow the last line');
     if (this.#head === undefined) this.#head = headIn(line);
-    else if (line.startsWith('{"kind":"end"')) return this.#end(line);
+    else if (endKind.test(line)) return this.#end(line);
     else this.#fact(factField(line, 'it'));
     this.#hash.add(line);
   }
@@ -96,7 +99,12 @@ class BackupReader {
     const { lines, sha256 } = objectIn(line);
     if (lines !== this.#count)
       throw new FieldError(`${this.#count} lines come before it, expected ${field.shown(lines)}`);
-    if (sha256 !== this.#hash.hex) throw new FieldError('its hash does not match: an earlier line was changed');
+    if (sha256 !== this.#hash.hex) {
+      throw new FieldError(
+        'its hash does not match: an earlier line was changed, if only in its blanks or the order of its keys. ' +
+          'Use the backup as it was written',
+      );
+    }
     this.#isComplete = true;
   }
 }

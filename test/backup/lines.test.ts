@@ -46,6 +46,9 @@ const refused = (given: readonly string[]): Promise<string> =>
     (error: unknown) => (error instanceof RangeError ? error.message : String(error)),
   );
 
+const withSortedKeys = (line: string): string =>
+  JSON.stringify(Object.fromEntries(Object.entries(JSON.parse(line)).sort()));
+
 it('a backup is read as it was written', async () => {
   const backup = await readBackup(lines);
 
@@ -84,6 +87,7 @@ describe('a damaged backup is refused with the line number:', () => {
       sealedAgain([...lines.slice(0, 2), factText(register('r', 'x'.repeat(4_097)))]),
       /^line 3/,
     ],
+    ['sorted keys', lines.map(withSortedKeys), /hash does not match: .* the order of its keys/],
     ['a line without end', [...lines.slice(0, 2), 'x'.repeat(100_000)], /^line 3 .*longer than/],
   ])('%s', async (_what, given, message) => {
     expect(await refused(given)).toMatch(message);
