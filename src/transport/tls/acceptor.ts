@@ -1,4 +1,4 @@
-import type { X509Certificate } from 'node:crypto';
+import { constants, type X509Certificate } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { type Certificates, isAmong } from './certificates.ts';
@@ -26,6 +26,9 @@ export const probeProtocol = 'holdfast-probe';
 /** The first byte of a TLS handshake. HTTP/2 without TLS begins with a letter. */
 export const handshakeByte: number = 0x16;
 
+/** No client or node resumes a session. For each ticket, OpenSSL would encode and parse the client's certificate again. */
+const withoutTickets = { secureOptions: constants.SSL_OP_NO_TICKET };
+
 export interface TlsAcceptorEvents {
   secured(socket: TLSSocket): void;
   failed(host: string, text: string): void;
@@ -43,6 +46,7 @@ export class TlsAcceptor {
     this.#certificates = certificates;
     this.#server = createServer({
       ...certificates.options,
+      ...withoutTickets,
       requestCert: true,
       rejectUnauthorized: false,
       ALPNProtocols: [grpcProtocol, bulkProtocol, probeProtocol],
@@ -56,7 +60,7 @@ export class TlsAcceptor {
   /** Later connections use these certificates. Returns whether they lack an authority that open ones may rely on. */
   renew(next: Certificates): boolean {
     const former = this.#certificates;
-    this.#server.setSecureContext(next.options);
+    this.#server.setSecureContext({ ...next.options, ...withoutTickets });
     this.#certificates = next;
     const hasLostRoot = former.roots.some((each) => !isAmong(each, next.roots));
     return hasLostRoot || former.authorities.some((each) => !isAmong(each, next.authorities));
