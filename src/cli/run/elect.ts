@@ -10,6 +10,7 @@ import { closeClient, graceMsOf, pollIntervalMs, Signals, signalCode } from './l
 import { SupervisedCommand, type SupervisedEnd, unguardedText } from './supervised-command.ts';
 import { terminalUse } from './terminal.ts';
 import { reportWait } from './wait-report.ts';
+import { SpareWatchdog } from './watchdog-process.ts';
 
 export interface ElectFlags extends ClientFlags, ReportFlags {
   readonly value?: string;
@@ -33,16 +34,20 @@ export async function elect(name: string, words: readonly string[], flags: Elect
   if (command === undefined) throw usageFailure('expected a command after --, or --observe');
   const graceMs = graceMsOf(flags);
   const signals = new Signals();
+  const watchdog = new SpareWatchdog();
   try {
+    const watchdogReady = watchdog.start();
     const connecting = connectWith(flags, { sessionTtl: flags.ttl });
     const client = await Promise.race([connecting, signals.came]);
     if (client === undefined) return signalCode(signals.first);
     try {
-      return await new ElectRunner(client, { name, command, args, graceMs, flags }, signals).run();
+      await Promise.race([watchdogReady, signals.came]);
+      return await new ElectRunner(client, { name, command, args, graceMs, flags, watchdog }, signals).run();
     } finally {
       await closeClient(client);
     }
   } finally {
+    await watchdog.close();
     signals.close();
   }
 }
@@ -70,6 +75,7 @@ interface Work {
   readonly args: readonly string[];
   readonly graceMs: number;
   readonly flags: ElectFlags;
+  readonly watchdog: SpareWatchdog;
 }
 
 /** The command of a term could not be started or has failed. The message is printed. */
@@ -131,7 +137,11 @@ class ElectRunner {
     try {
       await this.#serveTerm(leadership);
     } finally {
-      if (this.#work.flags.once !== true && this.#signals.first === undefined) this.#reportWait();
+      const campaignsAgain = this.#work.flags.once !== true && this.#signals.first === undefined;
+      if (campaignsAgain) {
+        void this.#work.watchdog.start();
+        this.#reportWait();
+      }
     }
   }
 
@@ -156,7 +166,7 @@ class ElectRunner {
   }
 
   async #guarded(leadership: Leadership): Promise<SupervisedEnd> {
-    const { command, args, graceMs } = this.#work;
+    const { command, args, graceMs, watchdog } = this.#work;
     const ours = {
       HOLDFAST_LOCK_NAME: leadership.name,
       HOLDFAST_LOCK_TOKEN: String(leadership.fencingToken),
@@ -168,7 +178,7 @@ class ElectRunner {
     // The command gets the terminal only on demand, because Ctrl-C must reach this process and end the whole campaign.
     const terminal = terminalUse() === undefined ? undefined : 'on-demand';
     const run = { command, args, environment, graceMs, pollIntervalMs: pollMs, terminal } as const;
-    const running = new SupervisedCommand(leadership, run);
+    const running = new SupervisedCommand(leadership, run, watchdog.take());
     // The command must also get a signal that arrived between the election and its start.
     if (this.#signals.first !== undefined) running.forward(this.#signals.first);
     this.#signals.forwardTo((signal) => running.forward(signal));

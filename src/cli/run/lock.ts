@@ -11,6 +11,7 @@ import { acquireByKind, type Held, type KindFlags, locksOf, shown, shownLoss } f
 import { SupervisedCommand, type SupervisedEnd, unguardedText } from './supervised-command.ts';
 import { terminalUse } from './terminal.ts';
 import { reportWait } from './wait-report.ts';
+import { SpareWatchdog, type WatchdogProcess } from './watchdog-process.ts';
 
 export interface LockFlags extends ClientFlags, KindFlags, ReportFlags {
   /** Milliseconds. Default: wait without a limit. */
@@ -36,23 +37,27 @@ export async function runUnderLock(
     throw usageFailure('--permits requires --semaphore');
   }
   const signals = new Signals();
+  const watchdog = new SpareWatchdog();
   try {
+    const watchdogReady = watchdog.start();
     const connecting = connectWith(flags, { sessionTtl: flags.ttl });
     // No lock is held yet, so a connection that is established after a signal can be left to the end of the process.
     const client = await Promise.race([connecting, signals.came]);
     if (client === undefined) return signalCode(signals.first);
     try {
+      await Promise.race([watchdogReady, signals.came]);
       const handle = await acquired(client, names, { flags, signals });
       if (handle === undefined) return signalCode(signals.first);
       const report = lockEventPrinter(handle, flags);
       if (isReporting(flags)) printError(`holding ${shown(handle)}`);
       report('acquired', { deadlineMs: Math.floor(Date.now() + handle.remaining()) });
-      const end = await guarded(handle, command, graceMs, signals);
+      const end = await guarded(handle, command, { graceMs, signals, watchdog: watchdog.take() });
       return await concluded(end, handle, report);
     } finally {
       await closeClient(client);
     }
   } finally {
+    await watchdog.close();
     signals.close();
   }
 }
@@ -91,11 +96,16 @@ async function explained(error: unknown, client: HoldfastClient): Promise<unknow
   return new CommandFailure(exitCodes.notInTime, `${messageFor(error)}; ${outage}`, { cause: error });
 }
 
+interface Supervision {
+  readonly graceMs: number;
+  readonly signals: Signals;
+  readonly watchdog: WatchdogProcess;
+}
+
 async function guarded(
   handle: Held,
   [command, ...args]: readonly [string, ...string[]],
-  graceMs: number,
-  signals: Signals,
+  { graceMs, signals, watchdog }: Supervision,
 ): Promise<SupervisedEnd> {
   const [first] = locksOf(handle);
   const ours = {
@@ -107,7 +117,7 @@ async function guarded(
   const environment = { ...process.env, ...ours };
   const pollMs = pollIntervalMs(handle);
   const run = { command, args, environment, graceMs, pollIntervalMs: pollMs, terminal: terminalUse() };
-  const running = new SupervisedCommand(handle, run);
+  const running = new SupervisedCommand(handle, run, watchdog);
   // The command must also get a signal that arrived between the grant and its start.
   if (signals.first !== undefined) running.forward(signals.first);
   signals.forwardTo((signal) => running.forward(signal));

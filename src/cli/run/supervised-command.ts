@@ -1,26 +1,13 @@
-import { type ChildProcess, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { createInterface } from 'node:readline';
-import { Readable, Writable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
-import { packageFile } from '../../platform/index.ts';
 import { WatchdogClock } from '../watchdog/deadline.ts';
-import { watchdogEnvironment } from '../watchdog/environment.ts';
 import { jobVariable } from '../watchdog/job-processes.ts';
-import {
-  controlPipe,
-  type Deadline,
-  type ForwardedSignal,
-  lineOf,
-  reportIn,
-  reportsPipe,
-  type WatchdogCommand,
-  type WatchdogReport,
-} from '../watchdog/protocol.ts';
+import type { Deadline, ForwardedSignal, WatchdogCommand, WatchdogReport } from '../watchdog/protocol.ts';
 import { ForeignGroup } from '../watchdog/supervised-group.ts';
 import { hasProcessGroups } from '../watchdog/windows-tree.ts';
 import type { TerminalUse } from './terminal.ts';
 import { TerminalJob } from './terminal-job.ts';
+import type { WatchdogProcess } from './watchdog-process.ts';
 
 /** The state of the lock that a command runs under. A `LockHandle` has these members. */
 export interface Lease {
@@ -59,9 +46,6 @@ export function unguardedText(): string {
 /** Time limit for the helper process to return the terminal. */
 const terminalBackMs = 500;
 
-/** Time for reading the reports of a watchdog that has ended. */
-const lastReportMs = 20;
-
 type FirstMessage = (deadline: Deadline) => WatchdogCommand & { kind: 'run' | 'guard' };
 
 const startCommandFor = (run: SupervisedRun, deadline: Deadline): WatchdogCommand & { kind: 'run' } => {
@@ -74,7 +58,7 @@ export class SupervisedCommand {
   /** Resolves when the whole process group has ended. Never rejects. */
   readonly ended: Promise<SupervisedEnd>;
   readonly #lease: Lease;
-  readonly #control: Writable;
+  readonly #watchdog: WatchdogProcess;
   readonly #interval: NodeJS.Timeout;
   readonly #job: TerminalJob | undefined;
   readonly #jobId: string = randomUUID();
@@ -88,22 +72,17 @@ export class SupervisedCommand {
   #pid: number | undefined;
   #end: SupervisedEnd | undefined;
 
-  constructor(lease: Lease, run: SupervisedRun) {
+  constructor(lease: Lease, run: SupervisedRun, watchdog: WatchdogProcess) {
     this.#lease = lease;
-    const watchdog = startWatchdog();
-    this.#control = controlPipeOf(watchdog);
-    const reports = reportsOf(watchdog);
+    this.#watchdog = watchdog;
+    watchdog.onReport = (report) => this.#take(report);
     this.#send({ kind: 'clock' });
     this.#job = run.terminal === undefined ? undefined : this.#onTerminal(run, run.terminal);
     if (this.#job === undefined) this.#begin((deadline) => startCommandFor(run, deadline));
     this.#interval = setInterval(this.#extend, run.pollIntervalMs);
     lease.signal.addEventListener('abort', this.#lose, { once: true });
     if (lease.signal.aborted) this.#lose();
-    createInterface({ input: reports }).on('line', (line) => this.#take(reportIn(line)));
-    this.ended = new Promise((resolve) => {
-      // The exit event of the watchdog is not used, because its last report may still be in the pipe at that time.
-      reports.once('close', () => resolve(this.#concluded()));
-    });
+    this.ended = watchdog.closed.then(() => this.#concluded());
   }
 
   /** Passes a signal to the command. Ignored if the command has ended. */
@@ -177,7 +156,7 @@ export class SupervisedCommand {
   readonly #lose = (): void => this.#toWatchdog({ kind: 'lost' });
 
   #send(message: WatchdogCommand): void {
-    if (this.#control.writable) this.#control.write(lineOf(message));
+    this.#watchdog.send(message);
   }
 
   #take(report: WatchdogReport): void {
@@ -198,7 +177,6 @@ export class SupervisedCommand {
 
   #conclude(): SupervisedEnd {
     clearInterval(this.#interval);
-    this.#control.destroy();
     this.#lease.signal.removeEventListener('abort', this.#lose);
     if (this.#end !== undefined) return this.#end;
     // Windows has killed the watchdog's own child with it. The descendants of that child run on, and cannot be found.
@@ -206,36 +184,4 @@ export class SupervisedCommand {
       new ForeignGroup({ pid: this.#pid, job: this.#jobId }).signal('SIGKILL');
     return { kind: 'unguarded' };
   }
-}
-
-/**
- * Starts the watchdog in a session of its own, so that signals from the terminal and the end of this process do not
- * affect it.
- */
-function startWatchdog(): ChildProcess {
-  return spawn(process.execPath, [packageFile('dist/src/cli/watchdog/main.js')], {
-    detached: true,
-    stdio: ['inherit', 'inherit', 'inherit', 'pipe', 'pipe'],
-    env: watchdogEnvironment(process.env),
-  });
-}
-
-function controlPipeOf(watchdog: ChildProcess): Writable {
-  const control = watchdog.stdio[controlPipe];
-  if (!(control instanceof Writable)) throw new Error('there is no pipe to the watchdog');
-  // The watchdog has ended. The end of its reports is handled elsewhere.
-  control.on('error', () => control.destroy());
-  return control;
-}
-
-function reportsOf(watchdog: ChildProcess): Readable {
-  const reports = watchdog.stdio[reportsPipe];
-  if (!(reports instanceof Readable)) throw new Error('there is no pipe from the watchdog');
-  reports.on('error', () => reports.destroy());
-  watchdog.on('error', () => reports.destroy());
-  // On Deno, the command inherits the pipe, and keeps it open after the watchdog was killed.
-  watchdog.once('exit', (code) => {
-    if (code !== 0) setTimeout(() => setImmediate(() => reports.destroy()), lastReportMs);
-  });
-  return reports;
 }

@@ -1,5 +1,6 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { isPosix } from '../../systems.ts';
+import { isLinux, isPosix } from '../../systems.ts';
 import { lastTickOf, processOf, tickingArgs } from '../locking.ts';
 import { withOneNode } from '../one-node.ts';
 import { refusal } from '../refusal.ts';
@@ -74,6 +75,30 @@ describe.runIf(isPosix)('holdfast lock', () => {
     expect(await waiter.kill('SIGTERM')).toBe(143);
 
     expect(await waiting()).toBe(0);
+  });
+
+  it.runIf(isLinux)('has a watchdog while it waits, which ends with it, and is replaced if it is killed', async () => {
+    await using client = await connect();
+    const held = await client.acquireLock('watched');
+    const queued = (count: number) =>
+      until('waiters', async () => (await client.inspect('watched')).queue.length === count);
+    // It comes first, because the request of a killed process stays in the queue.
+    await using bereft = locking('watched', '--', 'true');
+    await queued(1);
+    await using stopped = locking('watched', '--', 'true');
+    await using killed = locking('watched', '--', 'true');
+    await queued(3);
+    const watchdogOf = ({ pid }: Cli): number =>
+      Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'), 10);
+    const watchdogs = [watchdogOf(stopped), watchdogOf(killed), watchdogOf(bereft)] as const;
+    expect(watchdogs.map(isAlive)).toEqual([true, true, true]);
+
+    process.kill(watchdogs[2], 'SIGKILL');
+    expect([await stopped.kill('SIGTERM'), await killed.kill('SIGKILL')]).toEqual([143, 'SIGKILL']);
+    await until('the end of the watchdogs', () => !watchdogs.some(isAlive));
+    await held.release();
+
+    expect(await bereft.end()).toBe(0);
   });
 
   it('exits with 127 for a missing command, and 126 for one that cannot be executed', async () => {

@@ -1,5 +1,6 @@
 // Runs a command under a watchdog and a lease that the test holds in its hands. Argument: JSON of the run and `heldMs`.
 import { SupervisedCommand } from '../../../dist/unbundled/src/cli/run/supervised-command.js';
+import { WatchdogProcess } from '../../../dist/unbundled/src/cli/run/watchdog-process.js';
 import { monotonicNow } from '../../../dist/unbundled/src/cli/watchdog/protocol.js';
 
 const { heldMs, ...run } = JSON.parse(process.argv[2] ?? '{}');
@@ -14,7 +15,8 @@ const lease = {
 };
 
 process.send({ kind: 'held', until: heldUntil });
-const guarded = new SupervisedCommand(lease, { graceMs: 300, pollIntervalMs: 20, environment: process.env, ...run });
+const usual = { graceMs: 300, pollIntervalMs: 20, environment: process.env };
+const guarded = new SupervisedCommand(lease, { ...usual, ...run }, new WatchdogProcess());
 process.on('message', (order) => {
   if (order.kind === 'hold') {
     heldUntil = monotonicNow() + order.heldMs;
