@@ -84,6 +84,17 @@ it('a container that is smaller than the old space is logged once, without the g
   expect(lines).toEqual([expect.stringMatching(/this process uses 480 of 512 MiB.*container's memory limit/)]);
 });
 
+it('garbage counts in a nearly full container only if no collection has to come before its limit', () => {
+  const { lines, warnings } = setUp();
+  const container = { ...use(100, 512), usedBytes: 450 * mib };
+  const heapOf = (limitMiB: number) => ({ ...use(20, limitMiB), usedBytes: 220 * mib });
+
+  warnings.checkProcess({ heap: heapOf(256), container });
+  expect(lines).toEqual([]);
+  warnings.checkProcess({ heap: heapOf(512), container });
+  expect(lines).toEqual([expect.stringMatching(/uses 450 of 512 MiB.*keep --max-old-space-size well below/)]);
+});
+
 it('the heap of a thread is logged as such', () => {
   const { lines, warnings } = setUp();
 
