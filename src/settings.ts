@@ -37,6 +37,8 @@ export interface NodeSettings {
   readonly join: boolean;
   /** Set for a process with `join: 'auto'`. */
   readonly founders: Founders | undefined;
+  /** Its option `founded`. */
+  readonly isFounded?: boolean | undefined;
   readonly onlyFoundersVote: boolean;
   readonly sealed: boolean;
   readonly avoidLeadership: boolean;

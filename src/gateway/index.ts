@@ -25,6 +25,15 @@ export {
 } from './admin-request.ts';
 export { type BackupPage, backupPageOf } from './backup-page.ts';
 export {
+  type Checkup,
+  type ConfigurationCheckup,
+  checkupIn,
+  type FailedSnapshots,
+  type HostCheckup,
+  type ProcessCheckup,
+  withoutConfiguration,
+} from './checkup.ts';
+export {
   type ClusterEvent,
   type EventBody,
   type EventPosition,

@@ -1,7 +1,7 @@
 import { type ChainOf, type CoreLimits, defaultCoreLimits } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
 import { defaultTableLimits, type Founders, type LevelRange, type TableLimits } from '../commands/index.ts';
-import type { Failure } from '../gateway/index.ts';
+import type { Failure, HostCheckup } from '../gateway/index.ts';
 import type { Clock, Logger, Random } from '../platform/index.ts';
 import type { PeerHandlers, PeerTransport } from '../transport/index.ts';
 import type { Observer } from './observer.ts';
@@ -104,6 +104,8 @@ export interface RuntimeOptions {
    */
   readonly onFailed: (failure: Failure) => void;
   readonly observer?: Observer | undefined;
+  /** What the process of the node adds to its `Checkup`. */
+  readonly checkup?: (() => HostCheckup) | undefined;
   /** See `NodeStatus.accessRules`. */
   readonly accessRules?: (() => string | undefined) | undefined;
 }

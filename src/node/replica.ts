@@ -9,6 +9,7 @@ import {
 } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
 import { type Command, type Founders, invariant, knownLevels, type TableEvent } from '../commands/index.ts';
+import type { FailedSnapshots } from '../gateway/index.ts';
 import type { Table } from '../table/index.ts';
 import type { Packet, PeerTransport } from '../transport/index.ts';
 import { Driver, type DriverHandlers, type RequestSource } from './driver/driver.ts';
@@ -168,6 +169,10 @@ export class Replica {
 
   get status(): CoreStatus {
     return this.#core.status;
+  }
+
+  get failedSnapshots(): readonly FailedSnapshots[] {
+    return this.#snapshots.repeatedFailures;
   }
 
   /** The newest configuration in the log, committed or not. */

@@ -38,6 +38,7 @@ import { ContentionWatches } from './requests/contention-watches.ts';
 import { PendingRequests } from './requests/pending-requests.ts';
 import { Queries } from './requests/queries.ts';
 import { digestOf } from './state/row-codec.ts';
+import { checkupOf } from './status/checkup.ts';
 import { isDiskLow } from './status/disk-watch.ts';
 import { hasPlace, sicknessField, statusOf } from './status/node-status.ts';
 
@@ -283,7 +284,8 @@ export class Runtime implements Gateway {
 
   query(query: Query, done: (outcome: QueryOutcome) => void): void {
     if (query.kind === 'status') {
-      const status = { ...this.status(), time: this.#options.clock.wall(), fleetTtlMs: this.fleetTtlMs };
+      const checkup = checkupOf(this.#options, this.#replica?.failedSnapshots);
+      const status = { ...this.status(), time: this.#options.clock.wall(), fleetTtlMs: this.fleetTtlMs, checkup };
       return this.#soon(() => done({ ok: true, value: status, appliedIndex: status.appliedIndex }));
     }
     const failure = this.#unserved();

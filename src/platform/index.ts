@@ -14,6 +14,7 @@ export type { Clock, Random, Timer } from './clock.ts';
 export {
   DescriptorReserve,
   type MeasureDescriptors,
+  measureDescriptors,
   type ReservePart,
   waitingConnectionsMin,
 } from './descriptor-reserve.ts';

@@ -66,6 +66,10 @@ export class ClientPermissions {
     return this.#permissions.may('inspect', name);
   }
 
+  get isAdmin(): boolean {
+    return this.#permissions.may('admin', undefined);
+  }
+
   /**
    * Adds the proved identity to the actor of an operation, which the client can choose freely. The result enters the log
    * without another check, so it must be a valid command for any identity.

@@ -126,7 +126,11 @@ export class ClientStream {
     this.#exemption = deps.exemption;
     this.#batcher = new FrameBatcher(deps.channel, deps.clock);
     const send = (message: ServerMessage): void => this.#send(message);
-    const node = new VisibleQueries(deps.node, (name) => deps.permissions.maySee(name));
+    const node = new VisibleQueries(
+      deps.node,
+      (name) => deps.permissions.maySee(name),
+      () => deps.permissions.isAdmin,
+    );
     this.#queries = new ClientQueries({ node, batcher: this.#batcher, send });
   }
 

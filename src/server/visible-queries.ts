@@ -6,6 +6,7 @@ import {
   type QueryOutcome,
   type RecentLosses,
   recentLossesOf,
+  withoutConfiguration,
 } from '../gateway/index.ts';
 
 type Done = (outcome: QueryOutcome) => void;
@@ -17,18 +18,22 @@ const stepRows = 1_000;
 /**
  * Answers lists, events and losses without the locks that a client may not see. It gets as many rows as it asked for, if
  * there are so many, because a shorter page means the end of the list.
+ * Only administrators see the configuration in a status.
  */
 export class VisibleQueries implements Pick<Gateway, 'query'> {
   readonly #node: Pick<Gateway, 'query'>;
   readonly #maySee: (name: string | undefined) => boolean;
+  readonly #isAdmin: () => boolean;
 
-  constructor(node: Pick<Gateway, 'query'>, maySee: (name: string | undefined) => boolean) {
+  constructor(node: Pick<Gateway, 'query'>, maySee: (name: string | undefined) => boolean, isAdmin: () => boolean) {
+    this.#isAdmin = isAdmin;
     this.#node = node;
     this.#maySee = maySee;
   }
 
   query(query: Query, done: Done): void {
     if (query.kind === 'losses' && !this.#maySee(undefined)) return this.#losses(query, done);
+    if (query.kind === 'status' && !this.#isAdmin()) return this.#status(query, done);
     if ((query.kind !== 'list' && query.kind !== 'events') || this.#maySee(undefined)) {
       return this.#node.query(query, done);
     }
@@ -36,6 +41,12 @@ export class VisibleQueries implements Pick<Gateway, 'query'> {
     if (query.kind === 'list') return this.#list(query, [], done);
     this.#node.query(query, (outcome) =>
       done(outcome.ok ? { ...outcome, value: this.#events(outcome.value) } : outcome),
+    );
+  }
+
+  #status(query: Query, done: Done): void {
+    this.#node.query(query, (outcome) =>
+      done(outcome.ok ? { ...outcome, value: withoutConfiguration(outcome.value) } : outcome),
     );
   }
 

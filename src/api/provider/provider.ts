@@ -1,7 +1,15 @@
 import { type InspectOptions, inspect } from 'node:util';
 import { type HoldName, isLevelHeld, levelHold } from '../../commands/index.ts';
 import { type LockError, wrongType } from '../../errors.ts';
-import { decodeStatus, errorFor, type Failure, type NodeStatus, type Query } from '../../gateway/index.ts';
+import {
+  type Checkup,
+  checkupIn,
+  decodeStatus,
+  errorFor,
+  type Failure,
+  type NodeStatus,
+  type Query,
+} from '../../gateway/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
 import { inspected, type Logger, report } from '../../platform/index.ts';
 import { afterEffect, SessionPool, type SessionPoolOptions } from '../../session/index.ts';
@@ -509,6 +517,15 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
       about: () => this.shown,
     });
     return this.#listeners;
+  }
+
+  /**
+   * The status of the node that serves this provider, with its checkup. Earlier releases have none.
+   * @internal
+   */
+  async askCheckup(options?: SignalOptions): Promise<{ status: NodeStatus; checkup: Checkup | undefined }> {
+    const { value } = await this.#calls.ask({ kind: 'status' }, signalIn(options));
+    return { status: decodeStatus(value), checkup: checkupIn(value) };
   }
 
   /**

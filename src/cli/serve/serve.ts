@@ -4,6 +4,7 @@ import { type LoggerOptions, pino, stdSerializers, stdTimeFunctions } from 'pino
 import type { FleetProvider } from '../../api/provider/index.ts';
 import { shellPath } from '../../config/index.ts';
 import { dismissLargeCrowd, Holdfast, HoldfastNode } from '../../holdfast.ts';
+import { dedicateProcess } from '../../host/embedded/index.ts';
 import { codeOf, parseAddress } from '../../platform/index.ts';
 import { stopSignals } from '../common/stop-signals.ts';
 import { tokenIn } from '../common/token-file.ts';
@@ -124,6 +125,7 @@ interface ServeOutput {
 
 async function serving(settings: ServeSettings, outputs: ServeOutput): Promise<number> {
   const { logger, printMessage } = outputs;
+  using _dedicated = dedicateProcess();
   const signals = new StopSignals(logger);
   const { nodeId, ui, drain, leaveOnStop } = settings;
   let running: ServedProcess | undefined;

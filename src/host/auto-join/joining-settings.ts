@@ -83,7 +83,7 @@ export function checkJoiningOptions(options: JoiningOptions, application?: Appli
     const check = { mayChoosePort: !isFounder, inForce };
     const checked = checkNodeOptions({ ...options_, join: !founds, members: known }, check);
     const recorded: Founders = { nodeIds: Object.keys(founders).sort(), ttlMax: fleetTtlMsMax };
-    return { ...checked, founders: recorded, onlyFoundersVote, application };
+    return { ...checked, founders: recorded, isFounded: founded, onlyFoundersVote, application };
   };
   const own = withOptionErrors(() => settings({ founds: isFounder, members: founders }));
   const source = typeof discover === 'function' ? bindContext(discover) : discover;

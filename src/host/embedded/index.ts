@@ -2,6 +2,7 @@
 
 export { type MemberData, memberDataIn } from '../../../storage/index.ts';
 export { type CheckedNode, type Health, healthOf, type MetricsPage } from './health.ts';
+export { dedicateProcess } from './host-checkup.ts';
 export {
   type HostRecord,
   readHostRecord,

@@ -24,6 +24,7 @@ import { LockService, type StopLimits } from '../../server/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { GrpcTransport, TransportError } from '../../transport/index.ts';
 import { type Health, healthOf, type MetricsPage } from './health.ts';
+import { HostCheckups } from './host-checkup.ts';
 import { lockFor } from './lock-for.ts';
 import { measuredNode } from './measured-node.ts';
 import type { NodeEnvironment } from './node-environment.ts';
@@ -94,6 +95,7 @@ export class NodeHost implements NodeEnvironment {
     this.#trace = journal;
     const checkMemory = memoryCheck(settings, clock);
     this.#watch = new ProcessWatch({ clock, logger, pauseMs: timings.electionTimeoutMs, checkMemory });
+    const checkups = new HostCheckups({ settings, clock, listen, loopDelays: this.#watch.delays });
     const hasTls = settings.tls !== undefined;
     this.#service = new LockService({ clock, logger, access: settings.access, hasTls, node: () => this.runtime });
     this.runtime = new Runtime({
@@ -121,6 +123,7 @@ export class NodeHost implements NodeEnvironment {
       founders: settings.founders,
       onlyFoundersVote: settings.onlyFoundersVote,
       accessRules: () => settings.access.digest,
+      checkup: () => checkups.read(),
       // No peer can know an address that the system has just chosen.
       foundsAfterMs: settings.listen === undefined || settings.listen.port === 0 ? 0 : foundsAfterMs,
       address: this.#address,

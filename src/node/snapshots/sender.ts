@@ -25,7 +25,8 @@ interface SnapshotSenderDeps {
   readonly level: () => number;
   /** How long a transfer may go without an acknowledgement before it fails, in milliseconds. */
   readonly timeoutMs: number;
-  readonly ended: (to: MemberId, delivered: boolean) => void;
+  /** `failure`: why the snapshot was not delivered, in words for people. */
+  readonly ended: (to: MemberId, failure: string | undefined) => void;
   /** The table of this node cannot be read, so the transfer has failed. */
   readonly unreadable: (to: MemberId, error: Error) => void;
 }
@@ -82,8 +83,8 @@ export class SnapshotSender {
     const [kind, id, count] = tuple;
     const transfer = this.#transfers.get(from);
     if (transfer === undefined || transfer.id !== id) return;
-    if (kind === 'done') return this.#end(from, true);
-    if (kind !== 'got' || typeof count !== 'number') return this.#end(from, false);
+    if (kind === 'done') return this.#end(from, undefined);
+    if (kind !== 'got' || typeof count !== 'number') return this.#end(from, 'the receiver refused it');
     transfer.acknowledged = Math.max(transfer.acknowledged, count);
     transfer.timeout.cancel();
     transfer.timeout = this.#startTimeout(from);
@@ -92,7 +93,7 @@ export class SnapshotSender {
 
   /** The connection to this peer broke or was replaced, so its transfer fails. */
   broken(to: MemberId): void {
-    if (this.#transfers.has(to)) this.#end(to, false);
+    if (this.#transfers.has(to)) this.#end(to, 'the connection broke');
   }
 
   close(): void {
@@ -109,7 +110,7 @@ export class SnapshotSender {
       if (this.#transfers.get(to) !== transfer) return;
       if (!outcome.ok) {
         this.#deps.unreadable(to, outcome.error);
-        return this.#end(to, false);
+        return this.#end(to, 'the leader cannot read its table');
       }
       this.#sendChunk(to, transfer, outcome.value);
       this.#pump(to);
@@ -127,12 +128,13 @@ export class SnapshotSender {
   }
 
   #startTimeout(to: MemberId): Timer {
-    return this.#deps.clock.after(this.#deps.timeoutMs, () => this.#end(to, false));
+    const { clock, timeoutMs } = this.#deps;
+    return clock.after(timeoutMs, () => this.#end(to, `the receiver did not answer for ${timeoutMs} ms`));
   }
 
-  #end(to: MemberId, delivered: boolean): void {
+  #end(to: MemberId, failure: string | undefined): void {
     this.#drop(to);
-    this.#deps.ended(to, delivered);
+    this.#deps.ended(to, failure);
   }
 
   #drop(to: MemberId): void {

@@ -1,7 +1,9 @@
 import type { MemberId } from '../../../raft/index.ts';
 import type { Store } from '../../../storage/index.ts';
+import type { FailedSnapshots } from '../../gateway/index.ts';
 import type { Packet, PeerTransport } from '../../transport/index.ts';
 import type { RuntimeOptions } from '../options.ts';
+import { SnapshotFailures } from './failures.ts';
 import { IncomingSnapshot, type ReceivedSnapshot } from './receiver.ts';
 import { SnapshotSender } from './sender.ts';
 
@@ -24,9 +26,11 @@ const timeoutElections = 5;
 export class SnapshotTransfers {
   readonly #sender: SnapshotSender;
   readonly #incoming: IncomingSnapshot;
+  readonly #failures: SnapshotFailures;
 
   constructor({ options, store, transport, term, level, sent, received }: SnapshotTransfersDeps) {
     const { clock, limits, timings, logger } = options;
+    this.#failures = new SnapshotFailures(options);
     this.#sender = new SnapshotSender({
       store,
       transport,
@@ -34,7 +38,11 @@ export class SnapshotTransfers {
       level,
       chunkBytes: limits.snapshotChunkBytes,
       timeoutMs: timings.electionTimeoutMs * timeoutElections,
-      ended: sent,
+      ended: (to, failure) => {
+        if (failure === undefined) this.#failures.delivered(to);
+        else this.#failures.failed(to, failure);
+        sent(to, failure === undefined);
+      },
       unreadable: (to, { message: reason }) =>
         logger.error({ to, reason }, 'the table cannot be read, so that no snapshot of it can be sent'),
     });
@@ -52,6 +60,10 @@ export class SnapshotTransfers {
     return this.#sender.oldestIndex;
   }
 
+  get repeatedFailures(): readonly FailedSnapshots[] {
+    return this.#failures.repeated;
+  }
+
   /** Sends a snapshot as the leader of `term`. */
   send(to: MemberId, term: number): void {
     this.#sender.start(to, term);
@@ -65,6 +77,7 @@ export class SnapshotTransfers {
   /** This node is not the leader any more, so its transfers end. */
   stopSending(): void {
     this.#sender.close();
+    this.#failures.clear();
   }
 
   receive(from: MemberId, packet: Packet & { readonly kind: 'snapshot' }): void {

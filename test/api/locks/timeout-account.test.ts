@@ -72,7 +72,11 @@ it('a caller that waits behind others of its process also gets the holder in its
 it('a client that may not see locks gets its error without the holder', async () => {
   const { VisibleQueries } = await import('../../../src/server/visible-queries.ts');
   const answer = { ok: true, value: [{ name: 'secret' }], appliedIndex: 1 } as const;
-  const visible = new VisibleQueries({ query: (_query, done) => done(answer) }, (name) => name === 'public');
+  const visible = new VisibleQueries(
+    { query: (_query, done) => done(answer) },
+    (name) => name === 'public',
+    () => false,
+  );
   const query = { kind: 'list', limit: 0, after: undefined, consistency: 'local' } as const;
   const reported: unknown[] = [];
   visible.query({ ...query, prefix: 'secret' }, (outcome) => reported.push(outcome));

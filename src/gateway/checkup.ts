@@ -1,0 +1,87 @@
+import { z } from 'zod';
+
+/**
+ * What a node tells `holdfast doctor` about itself. It travels in the field `checkup` of the answer to the query `status`,
+ * which earlier clients ignore and earlier nodes leave out. It is no part of the public `NodeStatus`.
+ */
+export interface Checkup {
+  /** Absent if the system does not tell. With less free space than the reserve, the node accepts no new locks. */
+  readonly disk?: { readonly freeBytes: number; readonly reserveBytes: number } | undefined;
+  /** The members to which this leader keeps failing to send its snapshot. */
+  readonly failedSnapshots: readonly FailedSnapshots[];
+  /** Absent for a simulated node. */
+  readonly process?: ProcessCheckup | undefined;
+  /** Absent for a simulated node, and for a client without the permission `admin`. */
+  readonly configuration?: ConfigurationCheckup | undefined;
+}
+
+/** The part that only the host of a node knows. */
+export type HostCheckup = Pick<Checkup, 'process' | 'configuration'>;
+
+export interface FailedSnapshots {
+  readonly nodeId: string;
+  /** Failures in a row. */
+  readonly count: number;
+  /** Of the last failure, in words for people. */
+  readonly reason: string;
+}
+
+export interface ProcessCheckup {
+  /** Present only while the heap of the node is low, or else the memory of its container. */
+  readonly lowMemory?:
+    | { readonly kind: 'heap' | 'container'; readonly liveBytes: number; readonly limitBytes: number }
+    | undefined;
+  /** Absent if the system does not tell. */
+  readonly descriptors?: { readonly open: number; readonly limit: number } | undefined;
+  /** The last recent block of an event loop that the node shares with an application. Absent without any. */
+  readonly loopBlock?: { readonly ms: number; readonly agoMs: number } | undefined;
+}
+
+export interface ConfigurationCheckup {
+  /** The version of the package. Absent if an application was bundled without its manifest. */
+  readonly release?: string | undefined;
+  /** `host:port`. Absent unless the node listens beyond loopback. */
+  readonly exposedAt?: string | undefined;
+  /** `optional`: the node has both `tls` and `insecure`. */
+  readonly tls: 'off' | 'optional' | 'required';
+  /** Negative once the certificate has expired. Absent without TLS. */
+  readonly certificateLeftMs?: number | undefined;
+  /** With an empty data directory, the options of the node would let it found a cluster that grants locks. */
+  readonly mayFound: boolean;
+}
+
+/** Reads the answer to the query `status`. Undefined if it has no checkup, or one of a form that is not known here. */
+export const checkupIn = (answer: unknown): Checkup | undefined => answerSchema.safeParse(answer).data?.checkup;
+
+/** The answer to the query `status`, for a client without the permission `admin`. */
+export function withoutConfiguration(answer: unknown): unknown {
+  if (!isObject(answer) || !('checkup' in answer) || !isObject(answer.checkup)) return answer;
+  return { ...answer, checkup: { ...answer.checkup, configuration: undefined } };
+}
+
+const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+
+const answerSchema = z.object({
+  checkup: z.object({
+    disk: z.object({ freeBytes: z.number(), reserveBytes: z.number() }).optional(),
+    failedSnapshots: z.array(z.object({ nodeId: z.string(), count: z.number(), reason: z.string() })),
+    process: z
+      .object({
+        lowMemory: z
+          .object({ kind: z.enum(['heap', 'container']), liveBytes: z.number(), limitBytes: z.number() })
+          .optional(),
+        descriptors: z.object({ open: z.number(), limit: z.number() }).optional(),
+        loopBlock: z.object({ ms: z.number(), agoMs: z.number() }).optional(),
+      })
+      .optional(),
+    configuration: z
+      .object({
+        release: z.string().optional(),
+        exposedAt: z.string().optional(),
+        tls: z.enum(['off', 'optional', 'required']),
+        certificateLeftMs: z.number().optional(),
+        mayFound: z.boolean(),
+      })
+      .optional(),
+  }),
+});

@@ -1,0 +1,82 @@
+import { type MemberId, nodeIdOf } from '../../../raft/index.ts';
+import type { FailedSnapshots } from '../../gateway/index.ts';
+import type { Clock, Logger } from '../../platform/index.ts';
+import type { RuntimeOptions } from '../options.ts';
+
+interface Series {
+  readonly count: number;
+  readonly reason: string;
+  readonly firstAt: number;
+  readonly lastAt: number;
+  readonly warnedAt: number;
+}
+
+/** A restart of the receiver explains fewer failures in a row. */
+const repeatedFrom = 3;
+
+/** For one election timeout, a leader keeps trying a member that has just ended. So a series must outlast these. */
+const lastingTimeouts = 2;
+
+/** How often one series is logged, in milliseconds. */
+const warningMs = 60_000;
+
+/** A series is over after so many milliseconds without a failure, for example because its receiver was removed. */
+const forgetMs = 300_000;
+
+/**
+ * Notices that snapshots for a member keep failing. Each transfer starts from the beginning, so a proxy that limits the
+ * size of a request keeps that member from ever catching up, although it answers heartbeats.
+ */
+export class SnapshotFailures {
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #lastingMs: number;
+  readonly #series = new Map<MemberId, Series>();
+
+  constructor({ clock, logger, timings }: RuntimeOptions) {
+    this.#lastingMs = lastingTimeouts * timings.electionTimeoutMs;
+    this.#clock = clock;
+    this.#logger = logger;
+  }
+
+  get repeated(): readonly FailedSnapshots[] {
+    this.#forgetOld();
+    return [...this.#series]
+      .filter(([, series]) => this.#isRepeated(series))
+      .map(([member, { count, reason }]) => ({ nodeId: nodeIdOf(member), count, reason }));
+  }
+
+  failed(to: MemberId, reason: string): void {
+    this.#forgetOld();
+    const now = this.#clock.now();
+    const { count: former = 0, firstAt = now, warnedAt = Number.NEGATIVE_INFINITY } = this.#series.get(to) ?? {};
+    const count = former + 1;
+    const series = { count, reason, firstAt, lastAt: now, warnedAt };
+    const isDue = this.#isRepeated(series) && now - warnedAt >= warningMs;
+    this.#series.set(to, isDue ? { ...series, warnedAt: now } : series);
+    if (!isDue) return;
+    const nodeId = nodeIdOf(to);
+    this.#logger.warn(
+      { to: nodeId, count, reason },
+      `the snapshot for node ${nodeId} has failed ${count} times in a row, so that node cannot catch up: ` +
+        'see its log and its disk, and let a proxy between the nodes pass requests of any size',
+    );
+  }
+
+  delivered(to: MemberId): void {
+    this.#series.delete(to);
+  }
+
+  clear(): void {
+    this.#series.clear();
+  }
+
+  #isRepeated({ count, firstAt, lastAt }: Series): boolean {
+    return count >= repeatedFrom && lastAt - firstAt >= this.#lastingMs;
+  }
+
+  #forgetOld(): void {
+    const now = this.#clock.now();
+    for (const [member, { lastAt }] of this.#series) if (now - lastAt > forgetMs) this.#series.delete(member);
+  }
+}
