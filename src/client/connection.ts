@@ -4,7 +4,7 @@ import type { Timer } from '../platform/index.ts';
 import type { ClientMessage, ClusterView, ServerMessage } from '../protocol/index.ts';
 import type { ConnectionEvents, ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
-import type { Confirmation, Link, LinkEvents, LinkFailure } from './link.ts';
+import type { Confirmation, Link, LinkEvents, LinkFailure, LinkOptions } from './link.ts';
 import { Move, type MoveReason } from './move.ts';
 import { NodeSearch, noLeader } from './node-search.ts';
 import { Placement } from './placement.ts';
@@ -143,6 +143,14 @@ export class Connection {
   /** The latest status of the cluster, as told by the node that serves this client. */
   get view(): ClusterView | undefined {
     return this.#link?.view;
+  }
+
+  /** How to ask the leader. Undefined if it serves this client, is not known, or is not for this client to dial. */
+  get leaderInquiry(): LinkOptions | undefined {
+    const { nodeId, leader, members = [] } = this.view ?? {};
+    const address = members.find(({ id }) => id === leader && id !== nodeId)?.address;
+    if (address === undefined || !this.#search.endpoints.includes(address)) return undefined;
+    return this.#search.inquiryOptions(address);
   }
 
   /** The cluster that this client uses. Undefined before the first node has answered. */

@@ -25,6 +25,7 @@ import { type ClusterView, holdUpId, isCrowded, type ServerMessage } from '../pr
 import { Connection } from './connection.ts';
 import type { ConnectionOptions, ServingNode } from './connection-options.ts';
 import type { Targets } from './endpoints.ts';
+import { LeaderInquiry } from './leader-inquiry.ts';
 import { answerToMalformed } from './malformed.ts';
 import { RemoteAdministration } from './remote-administration.ts';
 import { RemoteQueries } from './remote-queries.ts';
@@ -70,6 +71,7 @@ export class RemoteGateway implements Gateway {
   readonly #openings = new Map<number, Opening>();
   readonly #administration: RemoteAdministration;
   readonly #repeats: RepeatWatch;
+  readonly #leaderInquiry = new LeaderInquiry();
   readonly #delayed = new Set<Timer>();
   #holdUp: { readonly failure: Failure; readonly until: number } | undefined;
   #ids = 0;
@@ -192,6 +194,7 @@ export class RemoteGateway implements Gateway {
     for (const { done } of [...this.#openings.values()]) this.#clock.soon(() => done(outcome));
     this.#administration.close(shuttingDown);
     this.#queries.close(shuttingDown);
+    this.#leaderInquiry.close();
     this.#openings.clear();
     this.#sessions.clear();
   }
@@ -254,8 +257,14 @@ export class RemoteGateway implements Gateway {
 
   query(query: Query, done: (outcome: QueryOutcome) => void, signal?: AbortSignal): void {
     const failure = this.dismissal;
-    if (failure === undefined) this.#queries.ask(query, done, signal);
-    else this.#clock.soon(() => done({ ok: false, failure }));
+    if (failure !== undefined) return this.#clock.soon(() => done({ ok: false, failure }));
+    const inquiry =
+      query.kind === 'status' && query.prefersLeader === true ? this.#connection.leaderInquiry : undefined;
+    if (inquiry === undefined) return this.#queries.ask(query, done, signal);
+    this.#leaderInquiry.ask(inquiry, this.clusterId, (outcome) => {
+      if (outcome === undefined) this.#queries.ask(query, done, signal);
+      else done(outcome);
+    });
   }
 
   /** The request is not repeated. If the connection to the node is lost, the outcome is unknown. */

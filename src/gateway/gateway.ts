@@ -156,7 +156,8 @@ export type Query =
   | { readonly kind: 'verify'; readonly name: string; readonly token: number; readonly consistency: Consistency }
   | EventsQuery
   | (LossesQuery & { readonly consistency: Consistency })
-  | { readonly kind: 'status' }
+  /** `prefersLeader` is not sent: a client asks the leader if it can, which alone knows how far the members are. */
+  | { readonly kind: 'status'; readonly prefersLeader?: boolean }
   /** One page of a backup. Answered with a `BackupPage`. */
   | {
       readonly kind: 'backup';

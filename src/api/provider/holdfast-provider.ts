@@ -195,8 +195,8 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
   raiseTokens(options: RaiseTokensOptions): Promise<void>;
 
   /**
-   * Returns the members of the cluster, as the node sees them that serves this provider. Only the leader knows how far
-   * the others are behind.
+   * Returns the members of the cluster, as a node sees them itself. Only the leader knows how far the others are behind,
+   * so a client asks the leader if it reaches its address, and otherwise the node that serves it.
    *
    * @example
    * ```ts

@@ -399,7 +399,8 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   async members(options?: SignalOptions): Promise<readonly ClusterMember[]> {
-    return membersIn(await this.askStatus(options));
+    const { value } = await this.#calls.ask({ kind: 'status', prefersLeader: true }, signalIn(options));
+    return membersIn(decodeStatus(value));
   }
 
   addMember(nodeId: string | readonly string[], options: AddMemberOptions = {}): Promise<void> {

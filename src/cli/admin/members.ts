@@ -24,7 +24,8 @@ export interface PolicyFlags extends MembersFlags {
 
 /** Prints all members, as the leader sees them. */
 export async function showMembers(flags: MembersFlags): Promise<void> {
-  const members = await membersAtLeader(flags);
+  await using client = await connectWith(flags);
+  const members = await client.members();
   if (flags.json === true) return printJson({ members });
   print(columns(['NODE', 'ADDRESS', 'ROLE', 'BEHIND', 'LAST HEARD'], members.map(rowOf)));
 }
@@ -95,20 +96,6 @@ const isVoter = ({ role }: ClusterMember): boolean => role === 'leader' || role 
 function warnOfEven(voters: number, { json }: MembersFlags): void {
   const warning = evenVotersWarning(voters);
   if (warning !== undefined && json !== true) printError(`warning: ${warning}`);
-}
-
-/** Only the leader knows how far the others are, and when they were last heard. */
-async function membersAtLeader(flags: MembersFlags): Promise<readonly ClusterMember[]> {
-  await using client = await connectWith(flags);
-  const members = await client.members();
-  const leader = members.find(({ role }) => role === 'leader');
-  if (leader === undefined || leader.behind !== undefined) return members;
-  try {
-    await using atLeader = await connectWith(flags, { endpoints: [leader.address] });
-    return await atLeader.members();
-  } catch {
-    return members;
-  }
 }
 
 const rowOf = ({ id, address, role, behind, silentMs }: ClusterMember): readonly string[] => {
