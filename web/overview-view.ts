@@ -6,7 +6,7 @@ import { clockTime, duration } from './times.ts';
 
 const levels = {
   good: 'Locks are granted',
-  warning: 'Locks are granted, without a reserve',
+  warning: 'Locks are granted, with warnings',
   bad: 'Locks are not granted',
 } as const;
 
@@ -16,8 +16,9 @@ export const healthView = ({ health, asOf }: Overview): HTMLElement =>
     'section',
     { class: `health ${health.level}`, 'aria-label': 'Health of the cluster' },
     element('p', { class: 'state' }, levels[health.level]),
-    element('h1', { 'aria-live': 'polite' }, health.sentence),
-    health.detail === '' ? undefined : element('p', {}, health.detail),
+    element('h1', { 'aria-live': 'polite' }, nameText(health.sentence)),
+    health.detail === '' ? undefined : element('p', {}, nameText(health.detail)),
+    health.remarks.map((remark) => element('p', {}, nameText(remark))),
     asOf.staleSince === null
       ? undefined
       : element(
@@ -34,7 +35,7 @@ export const unknownView = (problem: string, last: Overview | undefined): HTMLEl
     { class: 'health bad', 'aria-label': 'Health of the cluster' },
     element('p', { class: 'state' }, 'Unknown'),
     element('h1', { 'aria-live': 'polite' }, `${problem}.`),
-    element('p', {}, 'Check the process that serves this page. "holdfast status" asks the nodes themselves.'),
+    element('p', {}, 'Check the process that serves this page. "holdfast doctor" asks the nodes themselves.'),
     last === undefined
       ? undefined
       : element('p', {}, `Everything below is as of ${clockTime(last.asOf.now, Date.now())}. The page keeps trying.`),

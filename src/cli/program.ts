@@ -16,7 +16,7 @@ import { type End, examples } from './common/flags.ts';
 import { warnOfMisspeltVariables } from './common/misspelt-variables.ts';
 import { addCompletion } from './completion/declarations.ts';
 import { addDemo } from './demo/declarations.ts';
-import { addLocks, addRelease, addSessions, addStatus, addUi, addWatch } from './inspect/declarations.ts';
+import { addDoctor, addLocks, addRelease, addSessions, addStatus, addUi, addWatch } from './inspect/declarations.ts';
 import { addElect, addLock } from './run/declarations.ts';
 import { addHealth, addServe } from './serve/declarations.ts';
 
@@ -29,6 +29,7 @@ const commands: readonly ((root: Command, end: End) => void)[] = [
   addLock,
   addElect,
   addStatus,
+  addDoctor,
   addLocks,
   addSessions,
   addRelease,
@@ -89,7 +90,8 @@ const exitCodeHelp = `
 Exit codes:
   1   release, sessions --close: nothing to release or close
   64  wrong arguments, names, environment or configuration
-  69  no node or no quorum in time; watch: the events are no longer stored
+  69  no node or no quorum in time; doctor: an error was found;
+      watch: the events are no longer stored
   70  a fault in holdfast itself
   73  the data directory is in use, damaged, quarantined, or another node's
   74  the output cannot be written, as on a full disk

@@ -83,6 +83,8 @@ export interface Health {
   readonly sentence: string;
   /** Further sentences; empty if there is nothing to add. */
   readonly detail: string;
+  /** The warnings, each with its remedy. They can contain texts of nodes. */
+  readonly remarks: readonly string[];
 }
 
 /** An event that an operator should know of. */

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { adviceWithoutAnswers } from '../../src/cli/inspect/cluster-advice.ts';
 import { showStatus } from '../../src/cli/inspect/status.ts';
+import { causeOf } from '../../src/cli/inspect/survey.ts';
 
 it('status suggests --connect-timeout if a port stays silent', async () => {
   const server = createServer((socket) => socket.on('error', () => undefined).resume());
@@ -27,7 +27,5 @@ it.each([
 ])('status does not suggest --connect-timeout after "%s"', (reason) => {
   const error = `not connected after 3000 ms: no node that serves could be reached (db:7400: ${reason})`;
 
-  expect(
-    adviceWithoutAnswers([{ endpoint: 'db:7400', error }], { endpoints: 'db:7400', connectTimeout: 3_000 }),
-  ).toBeUndefined();
+  expect(causeOf(error, 69)).not.toBe('timeout');
 });

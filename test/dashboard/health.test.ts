@@ -91,7 +91,7 @@ it('explains why a quarantined node has no data', () => {
 });
 
 it.each<readonly [string, NodeStatus, string]>([
-  ['a majority is gone', statusOf({ gone: ['a', 'c'] }), 'Start or reconnect them'],
+  ['a majority is gone', statusOf({ gone: ['a', 'c'] }), 'Start a and c again'],
   ['no leader is elected', statusOf({}), 'Check the network'],
   ['the node is blank', { ...statusOf({}), role: 'blank' }, 'holdfast status'],
   ['the cluster is sealed', { ...statusOf({ leader: 'b' }), isSealed: true }, 'holdfast unseal'],

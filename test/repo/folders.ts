@@ -61,6 +61,7 @@ export const folders: readonly Folder[] = [
   }),
   folder('fencing', { values: 'errors.ts', entries: ['index', 'token'] }),
   folder('gateway', { values: 'errors.ts commands', types: 'platform', packages: ['zod'] }),
+  folder('diagnosis', { isPure: true, values: 'gateway' }),
   folder('backup', { values: 'errors.ts commands table' }),
   folder('metrics', {
     values: 'errors.ts platform',
@@ -137,12 +138,12 @@ export const folders: readonly Folder[] = [
     entries: ['public', 'index'],
   }),
   folder('dashboard', {
-    values: 'errors.ts commands platform api/arguments.ts',
+    values: 'errors.ts commands platform diagnosis api/arguments.ts',
     types: 'gateway api/queries api/provider',
   }),
   folder('cli', {
     values:
-      'storage errors.ts commands platform gateway backup config api/locks api/election api/partitions api/provider host/embedded holdfast.ts dashboard',
+      'storage errors.ts commands platform gateway diagnosis backup config api/locks api/election api/partitions api/provider host/embedded holdfast.ts dashboard',
     types: 'options.ts api/queries',
     packages: ['commander', 'zod', 'pino', 'string-width'],
     entries: ['main'],

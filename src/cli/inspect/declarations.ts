@@ -15,6 +15,7 @@ export function addStatus(root: Command, end: End): void {
   const command = root
     .command('status')
     .description('show the status of every node; exit code 69 if none knows a leader, 77 if they refuse this client')
+    .addHelpText('after', statusHelp)
     .addHelpText(
       'after',
       examples(['Ask one node, and through it all others', 'holdfast status --endpoints db1:7400 --tls-dir ops']),
@@ -26,6 +27,31 @@ export function addStatus(root: Command, end: End): void {
   // A short time limit, because the status is often requested when nodes are down.
   addClientFlags(addJson(command), statusTimeoutMs);
 }
+
+const statusHelp = `
+The exit code is also 69 if the nodes belong to different clusters, or if the disk of the leader
+is almost full. It is 0 while a member is down. "holdfast doctor" checks more.`;
+
+export function addDoctor(root: Command, end: End): void {
+  const command = root
+    .command('doctor')
+    .description('check the state and set-up of every node, and print each finding with its remedy')
+    .addHelpText('after', doctorHelp)
+    .addHelpText(
+      'after',
+      examples(['Check a cluster through one of its nodes', 'holdfast doctor --endpoints db1:7400 --tls-dir ops']),
+    )
+    .action(async (flags: ClientFlags & { json?: boolean }) => {
+      const { runDoctor } = await import('./doctor.ts');
+      end(await runDoctor(flags));
+    });
+  addClientFlags(addJson(command), statusTimeoutMs);
+}
+
+const doctorHelp = `
+It changes nothing. A finding is an error, a warning, or unknown if a node cannot be asked, runs an
+earlier release, or wants the permission admin. The exit code is 0 unless there is an error: then
+69, or 77 if certificates or tokens keep this client from all nodes.`;
 
 export function addLocks(root: Command): void {
   const command = root

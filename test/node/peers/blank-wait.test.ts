@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { adviceFor } from '../../../src/cli/inspect/cluster-advice.ts';
+import { diagnose, stateOf } from '../../../src/diagnosis/index.ts';
 import { SimulatedCluster } from '../../../src/testing/index.ts';
 import { untilFounded } from '../fleet-clients.ts';
 import { add, ask, clusterWith } from '../member-cluster.ts';
@@ -23,11 +23,12 @@ describe('a blank node', () => {
     const cluster = allJoining();
 
     const reason = reasonOf(cluster, 'a');
-    const advice = adviceFor(first.map((id) => ({ endpoint: id, status: cluster.runtime(id).status() })));
+    const answers = first.map((id) => ({ endpoint: id, status: cluster.runtime(id).status() }));
+    const [finding] = diagnose(stateOf({ answers }));
 
     expect(first.map((id) => cluster.runtime(id).status().role)).toEqual(['blank', 'blank', 'blank']);
     expect(reason).toMatch(/all listed members are blank too: .* start all first members without --join$/);
-    expect(advice).toContain(`\n  a ${reason}`);
+    expect(finding?.message).toContain(`a is blank: ${reason}`);
   });
 
   it('logs its reason after ten seconds, and then once a minute', () => {

@@ -1,16 +1,27 @@
 import { expect, it } from 'vitest';
-import { type Answer, adviceFor, adviceWithoutAnswers } from '../../src/cli/inspect/cluster-advice.ts';
+import { type Answer, diagnose, stateOf } from '../../src/diagnosis/index.ts';
 import type { NodeStatus } from '../../src/gateway/index.ts';
 
 const members = ['a', 'b', 'c'].map((id) => ({ id, address: `${id}:7400`, voter: true, matchIndex: undefined }));
 
+/** The errors and warnings, one on each line. Undefined without any. */
+function adviceFor(answers: readonly Answer[]): string | undefined {
+  const findings = diagnose(stateOf({ answers })).filter(({ severity }) => severity !== 'unknown');
+  return findings.map(({ message, remedy }) => `${message}; ${remedy}`).join('\n') || undefined;
+}
+
 /** The status of a member, or `down` if it is unreachable. */
 const answerOf = (id: string, role: NodeStatus['role'] | 'down', leader?: string): Answer => {
   const endpoint = `${id}:7400`;
-  if (role === 'down') return { endpoint, error: 'nobody listens there' };
+  if (role === 'down') return { endpoint, error: 'nobody listens there', cause: 'refused' };
   const isBlank = role === 'blank';
   const indexes = { term: isBlank ? 0 : 3, commitIndex: isBlank ? 0 : 9, appliedIndex: isBlank ? 0 : 9 };
-  const known = { clusterId: isBlank ? undefined : 'x', members: isBlank ? [] : members, reason: undefined };
+  const known = {
+    clusterId: isBlank ? undefined : 'x',
+    members: isBlank ? [] : members,
+    reason: undefined,
+    levels: { min: 1, max: 5 },
+  };
   return { endpoint, status: { nodeId: id, role, leader: isBlank ? undefined : leader, ...indexes, ...known } };
 };
 
@@ -23,22 +34,22 @@ it.each([
   [
     'one is down',
     [answerOf('a', 'leader', 'a'), answerOf('b', 'follower', 'a'), answerOf('c', 'down')],
-    /^locks are granted; they stop if one more voter fails\. Start c again/,
+    /^c does not answer.*start c again.*\nno failure to spare: grants stop if one more voter fails/,
   ],
   [
     'one has lost its data',
     [answerOf('a', 'leader', 'a'), answerOf('b', 'follower', 'a'), answerOf('c', 'blank')],
-    /^locks are granted; .*The data of c is lost: run "holdfast replace c"$/,
+    /^the data of c is lost; run "holdfast replace c"\nno failure to spare/,
   ],
   [
     'two are down',
     [answerOf('a', 'candidate'), answerOf('b', 'down'), answerOf('c', 'down')],
-    /^nothing is granted: 1 of 3 voters run, and 2 are needed\. Start b and c again.*If too many disks are lost for that, make sure that the lost nodes have ended.*begin a new/,
+    /^nothing is granted: 1 of 3 voters run, and 2 are needed; start b and c again.*If too many disks are lost for that, make sure that the lost nodes have ended.*begin a new/,
   ],
   [
     'two have lost their data',
     [answerOf('a', 'candidate'), answerOf('b', 'blank'), answerOf('c', 'blank')],
-    /^nothing is granted: .*The data of b and c is lost, and "holdfast replace" needs a majority.*begin a new cluster/,
+    /^nothing is granted: .*the data of b and c is lost, and "holdfast replace" needs a majority.*begin a new cluster/,
   ],
   [
     'a majority elects a leader',
@@ -46,8 +57,8 @@ it.each([
     /^nothing is granted at the moment: a majority runs, but has no leader/,
   ],
   ['none has a cluster yet', [answerOf('a', 'blank'), answerOf('b', 'down')], /^no member of a cluster answers/],
-  ['nobody answers', [answerOf('a', 'down')], undefined],
-] as const)('holdfast status says what to do when %s', (_when, answers, advice) => {
+  ['nobody answers', [answerOf('a', 'down')], /^no node answers/],
+] as const)('the findings say what to do when %s', (_when, answers, advice) => {
   if (advice === undefined) expect(adviceFor(answers)).toBeUndefined();
   else expect(adviceFor(answers)).toMatch(advice);
 });
@@ -58,11 +69,11 @@ function withStatus(answer: Answer, more: Partial<NodeStatus>): Answer {
 }
 
 /** The members as a node lists them that is connected to all, and has last heard of c this long ago. */
-const connected = (silentMs?: number): Partial<NodeStatus> => ({
+const connected = (silentMs = 20): Partial<NodeStatus> => ({
   members: members.map((member) => ({
     ...member,
     levels: { min: 1, max: 4 },
-    silentMs: member.id === 'c' ? silentMs : undefined,
+    silentMs: member.id === 'c' ? silentMs : 20,
   })),
 });
 
@@ -75,18 +86,34 @@ it.each(['leader', 'follower'] as const)(
   },
 );
 
+it('a member that only the leader reaches is unknown, and not down', () => {
+  const answers = [
+    withStatus(answerOf('a', 'leader', 'a'), connected()),
+    answerOf('b', 'follower', 'a'),
+    answerOf('c', 'down'),
+  ];
+
+  expect(diagnose(stateOf({ answers }))).toMatchObject([{ check: 'member', severity: 'unknown', nodeId: 'c' }]);
+});
+
+it('nodes with different permissions are a warning', () => {
+  const leader = withStatus(answerOf('a', 'leader', 'a'), { ...connected(), accessRules: '0123' });
+
+  expect(adviceFor([leader, answerOf('b', 'follower', 'a')])).toMatch(/^the nodes have different permissions/);
+});
+
 it('a member that the leader does not hear is down, even if connections to it are open', () => {
   const leader = withStatus(answerOf('a', 'leader', 'a'), connected(60_000));
   const follower = withStatus(answerOf('b', 'follower', 'a'), connected());
 
-  expect(adviceFor([leader, follower, answerOf('c', 'down')])).toContain('Start c again');
+  expect(adviceFor([leader, follower, answerOf('c', 'down')])).toContain('start c again');
 });
 
 it('a sealed cluster is not said to grant locks', () => {
   const leader = withStatus(answerOf('a', 'leader', 'a'), { isSealed: true });
 
   expect(adviceFor([leader, answerOf('b', 'follower', 'a'), answerOf('c', 'down')])).toMatch(
-    /^nothing is granted, because the cluster is sealed.*Start c again/,
+    /^nothing is granted, because the cluster is sealed.*start c again/s,
   );
 });
 
@@ -109,7 +136,27 @@ it.each(['blank', 'down'] as const)('a fleet whose majority is %s is told of fou
 it('if no endpoint listens, the advice names founded as a possible reason', () => {
   const answers = [answerOf('a', 'down'), answerOf('b', 'down')];
 
-  expect(adviceWithoutAnswers(answers, { endpoints: 'a:7400,b:7400', connectTimeout: 3_000 })).toMatch(
-    /founded.*restore/,
-  );
+  expect(adviceFor(answers)).toMatch(/founded.*restore/);
 });
+
+it('a follower that still names a leader which has just ended does not count as proof of grants', () => {
+  const answers = [answerOf('a', 'down'), answerOf('b', 'follower', 'a'), answerOf('c', 'follower', 'a')];
+
+  expect(adviceFor(answers)).toMatch(/^nothing is granted at the moment/);
+});
+
+it.each<readonly [string, Partial<NodeStatus>, Partial<NodeStatus>]>([
+  ['restored', {}, { succeeds: ['x'] }],
+  ['founded again', { founders: ['a', 'b', 'c'], firstToken: 1 }, { founders: ['a', 'b', 'c'], firstToken: 2 }],
+])(
+  'a node that is left of a cluster that was %s is to be stopped, not given its majority back',
+  (_how, former, later) => {
+    const left = withStatus(answerOf('c', 'candidate'), former);
+    const successor = withStatus(answerOf('a', 'leader', 'a'), { ...later, clusterId: 'y' });
+
+    const advice = adviceFor([left, successor, answerOf('b', 'down')]);
+
+    expect(advice).toContain('a new cluster has taken the place of that of c at c:7400. Stop those nodes');
+    expect(advice).not.toMatch(/start \w again/);
+  },
+);

@@ -1,0 +1,148 @@
+import { connect } from 'node:net';
+import type { HoldfastClient } from '../../api/provider/index.ts';
+import { type Answer, lossesWithinMs, type Observation, type Reply, type Silence } from '../../diagnosis/index.ts';
+import { codeOf, parseAddress } from '../../platform/index.ts';
+import { type ClientFlags, connectWith, mayContact } from '../common/connect.ts';
+import { endpointsDefault, endpointsFrom } from '../common/endpoints.ts';
+import { exitCodeFor, exitCodes, messageFor } from '../output/exit-codes.ts';
+
+interface SurveyFlags extends ClientFlags {
+  /** A node logs this question if the client has no permission for it. */
+  readonly asksForLosses?: boolean;
+}
+
+/** Further connections to an endpoint that may be a balancer. One that takes turns reaches all members with these. */
+const balancerTries = 8;
+
+/**
+ * Asks all endpoints, and then all members that they name and that have not answered. It opens no session. Each of the two
+ * rounds ends after `--connect-timeout`. Rejects if the flags are wrong.
+ */
+export async function survey(flags: SurveyFlags): Promise<Observation> {
+  const endpoints = endpointsFrom(flags, process.env);
+  const first = await Promise.all(endpoints.map((endpoint) => ask(endpoint, flags)));
+  const replies = first.filter((answer) => 'status' in answer);
+  const unasked = unheardAddresses(replies).filter((address) => !endpoints.includes(address));
+  const again = replies.filter(isIndirect).flatMap(({ endpoint }) => Array<string>(balancerTries).fill(endpoint));
+  const [members, behindBalancers] = await Promise.all([
+    Promise.all(unasked.map((address) => askMember(address, flags))),
+    Promise.all(again.map((endpoint) => ask(endpoint, flags))),
+  ]);
+  const isDefault = (flags.endpoints ?? process.env['HOLDFAST_ENDPOINTS']) === undefined;
+  return {
+    answers: withFurtherNodes([...first, ...members], behindBalancers),
+    defaultEndpoint: isDefault ? endpointsDefault : undefined,
+  };
+}
+
+function unheardAddresses(replies: readonly Reply[]): readonly string[] {
+  const heard = new Set(replies.map(({ status }) => status.nodeId));
+  const members = replies.flatMap(({ status }) => status.members).filter(({ id }) => !heard.has(id));
+  return [...new Set(new Map(members.map(({ id, address }) => [id, address])).values())];
+}
+
+/** Whether the node advertises another address than the one that has led to it. */
+const isIndirect = ({ endpoint, status }: Reply): boolean =>
+  !status.members.some(({ id, address }) => id === status.nodeId && address === endpoint);
+
+/** Adds the nodes that only a balancer has led to. Their own addresses are then no longer of interest. */
+function withFurtherNodes(answers: readonly Answer[], candidates: readonly Answer[]): readonly Answer[] {
+  const keyOf = ({ status }: Reply): string => `${status.clusterId} ${status.nodeId}`;
+  const known = new Set(answers.filter((answer) => 'status' in answer).map(keyOf));
+  const unknown = candidates.filter((answer) => 'status' in answer).filter((reply) => !known.has(keyOf(reply)));
+  const further = [...new Map(unknown.map((reply) => [keyOf(reply), reply])).values()];
+  const addresses = further.flatMap(
+    ({ status }) => status.members.find(({ id }) => id === status.nodeId)?.address ?? [],
+  );
+  const isOutdated = (answer: Answer): boolean => 'error' in answer && addresses.includes(answer.endpoint);
+  // The balancer passes a failed handshake on, and nothing else would show it.
+  const expired = candidates.filter((answer) => 'error' in answer && answer.cause === 'expired').slice(0, 1);
+  return [...answers.filter((answer) => !isOutdated(answer)), ...further, ...expired];
+}
+
+/** The user has not typed this address, so it is no mistake of theirs if the flags do not allow a connection to it. */
+const askMember = (endpoint: string, flags: SurveyFlags): Promise<Answer> =>
+  ask(endpoint, flags).catch((error: unknown) => ({ endpoint, error: messageFor(error) }));
+
+async function ask(endpoint: string, flags: SurveyFlags): Promise<Answer> {
+  if (!mayContact(endpoint, flags)) return await answerOf(endpoint, flags);
+  const asked = new AbortController();
+  try {
+    // The client would try again until its time limit, because the node may be starting.
+    const answer = await Promise.race([answerOf(endpoint, flags), whenRefused(endpoint, asked.signal)]);
+    return answer === 'refused' ? { endpoint, error: nobodyListens, cause: 'refused' } : answer;
+  } finally {
+    asked.abort();
+  }
+}
+
+const nobodyListens = 'nobody listens there';
+
+/** A node that has accepted the connection late still gets so many milliseconds for its answer. */
+const answerMsMin = 1_000;
+
+async function answerOf(endpoint: string, flags: SurveyFlags): Promise<Answer> {
+  const endsAt = performance.now() + flags.connectTimeout;
+  let signal: AbortSignal | undefined;
+  try {
+    await using client = await connectWith(flags, { endpoints: [endpoint], requireLeader: false });
+    signal = AbortSignal.timeout(Math.max(answerMsMin, Math.round(endsAt - performance.now())));
+    const reply = { endpoint, ...(await replyOf(client, signal)) };
+    const hasTable = reply.status.members.length > 0;
+    return flags.asksForLosses === true && hasTable ? { ...reply, losses: await lossesOf(client, signal) } : reply;
+  } catch (error) {
+    // The user's input is wrong for all endpoints, so the command ends.
+    if (exitCodeFor(error) === exitCodes.usage) throw error;
+    if (signal?.aborted === true) return { endpoint, error: 'no answer in time', cause: 'timeout' };
+    return { endpoint, error: messageFor(error), cause: causeOf(messageFor(error), exitCodeFor(error)) };
+  }
+}
+
+async function replyOf(client: HoldfastClient, signal: AbortSignal): Promise<Omit<Reply, 'endpoint'>> {
+  const askedAt = Date.now();
+  const { status, checkup = 'unsupported' } = await client.askCheckup({ signal });
+  const { time } = status;
+  // The node has read its clock at some moment between question and answer.
+  const clockAheadMs = time === undefined ? undefined : time - Math.min(Math.max(time, askedAt), Date.now());
+  return { status, checkup, clockAheadMs };
+}
+
+/** Enough to find an example behind the locks of a holder that has closed. */
+const lossesListed = 100;
+
+async function lossesOf(client: HoldfastClient, signal: AbortSignal): Promise<Reply['losses']> {
+  try {
+    const options = { withinMs: lossesWithinMs, limit: lossesListed, consistency: 'local', signal } as const;
+    return (await client.recentLosses(options)) ?? 'unsupported';
+  } catch (error) {
+    return exitCodeFor(error) === exitCodes.denied ? 'denied' : 'unanswered';
+  }
+}
+
+/** A refusal, a reset and an unknown name have the same error code as a timeout, so only the text tells them apart. */
+export function causeOf(text: string, exitCode: number): Silence['cause'] {
+  if (text.includes('its certificate, or that of its authority, has expired')) return 'expired';
+  if (exitCode === exitCodes.denied) return 'denied';
+  if (text.includes(nobodyListens)) return 'refused';
+  const isTimeout = /no answer|no TLS handshake within|takes longer than|: silent |none was tried yet|ETIMEDOUT/.test(
+    text,
+  );
+  return isTimeout ? 'timeout' : undefined;
+}
+
+/**
+ * Resolves if the host refuses connections at this address, because nobody listens there. Otherwise it stays pending.
+ * `signal` ends the attempt.
+ */
+function whenRefused(endpoint: string, signal: AbortSignal): Promise<'refused'> {
+  return new Promise((resolve) => {
+    const { address } = parseAddress(endpoint, 'lenient');
+    if (address === undefined || signal.aborted) return;
+    const socket = connect(address);
+    signal.addEventListener('abort', () => socket.destroy(), { once: true });
+    socket.once('connect', () => socket.destroy());
+    socket.once('error', (error) => {
+      if (codeOf(error) === 'ECONNREFUSED') resolve('refused');
+    });
+  });
+}

@@ -1,0 +1,53 @@
+import type { Checkup, NodeStatus, RecentLosses } from '../gateway/index.ts';
+
+/** Everything that the rules know. A member without an answer here was not asked. */
+export interface Observation {
+  /** One for each endpoint, or for each node behind a balancer. */
+  readonly answers: readonly Answer[];
+  /** For how long there has been no leader, if the observer has watched the cluster. */
+  readonly leaderlessMs?: number | undefined;
+  /** Why nobody was asked, if the observer's own certificate has expired. */
+  readonly expiredCredentials?: string | undefined;
+  /** The endpoint that was asked because the user named none. */
+  readonly defaultEndpoint?: string | undefined;
+}
+
+export type Answer = Reply | Silence;
+
+export interface Reply {
+  readonly endpoint: string;
+  readonly status: NodeStatus;
+  /** `unsupported`: the node runs an earlier release. Absent if it was not asked for. */
+  readonly checkup?: Checkup | 'unsupported' | undefined;
+  /** Those of the last `lossesWithinMs`, or why it has told none. Absent if they were not asked for. */
+  readonly losses?: RecentLosses | 'unsupported' | 'denied' | 'unanswered' | undefined;
+  /** How far its clock is at least ahead of the observer's; negative if it is behind. Absent if that is not known. */
+  readonly clockAheadMs?: number | undefined;
+}
+
+export const lossesWithinMs = 3_600_000;
+
+/** An endpoint that has told no status. */
+export interface Silence {
+  readonly endpoint: string;
+  readonly error: string;
+  /** Absent for all other causes. `denied`: one side does not trust the other. `expired`: the certificate there has. */
+  readonly cause?: 'refused' | 'timeout' | 'denied' | 'expired' | undefined;
+}
+
+export const repliesIn = (answers: readonly Answer[]): readonly Reply[] =>
+  answers.filter((answer) => 'status' in answer);
+
+export const silencesIn = (answers: readonly Answer[]): readonly Silence[] =>
+  answers.filter((answer) => 'error' in answer);
+
+/** Whether no node has answered, and some because of credentials. */
+export const isLockedOut = (answers: readonly Answer[]): boolean =>
+  repliesIn(answers).length === 0 && silencesIn(answers).some(({ cause }) => cause === 'denied' || cause === 'expired');
+
+/** Leaves out what the error of a client says beside the reason of its only endpoint. */
+export const reasonOf = ({ endpoint, error }: Silence): string =>
+  error.split(`(${endpoint}: `)[1]?.replace(/\)$/, '') ?? error;
+
+/** Undefined if the node has none, or was not asked for it. */
+export const checkupOf = ({ checkup }: Reply): Checkup | undefined => (checkup === 'unsupported' ? undefined : checkup);

@@ -1,0 +1,155 @@
+import { lostFleetRemedy } from '../../gateway/index.ts';
+import { type ClusterState, isHalted, type MemberState } from '../cluster-state.ts';
+import { about, type Finding } from '../finding.ts';
+import type { Reply } from '../observation.ts';
+import { listOf, numberWord } from '../wording.ts';
+import { unseenFounders } from './endpoints.ts';
+
+/** An election takes one or two seconds. If there is no leader for longer, members cannot reach each other. */
+const electionMsMax = 5_000;
+
+/** Whether the cluster grants locks, and whether it would after one more failure. */
+export function availability(state: ClusterState): readonly Finding[] {
+  const { replies, clusters, members, leader } = state;
+  if (replies.length === 0 || clusters.length > 1) return [];
+  if (members.length === 0) return [withoutMembers(replies)];
+  const votes = votesIn(state);
+  if (votes.spare < 0) return [withoutMajority(votes, state.isFleet)];
+  if (leader === undefined) return [withoutLeader(votes, state.leaderlessMs)];
+  const isSealed = replies.some(({ status }) => status.isSealed === true && status.leader === leader.id);
+  return [
+    ...(isSealed ? [sealed] : []),
+    ...(leader.reply?.status.isDiskLow === true ? [fullLeader(leader.reply)] : []),
+    ...(votes.spare === 0 ? [withoutSpare(votes)] : []),
+  ];
+}
+
+/** One sentence on a cluster that has a leader: how many members answer, and how many may still fail. */
+export function summaryOf(state: ClusterState): string {
+  const { voters, missing, spare, noun } = votesIn(state);
+  const { leader } = state;
+  if (voters.length === 1) return `the only ${noun}, ${leader?.id}, answers`;
+  const verb = leader?.reply === undefined ? 'are connected' : 'answer';
+  const start = `${voters.length - missing.length} of ${voters.length} ${noun}s ${verb}, ${leader?.id} leads`;
+  if (missing.length === 0) return `${start}; ${numberWord(spare)} may fail`;
+  return `${start}; ${spare > 0 ? `${numberWord(spare)} more` : 'no other'} may fail`;
+}
+
+interface Votes {
+  readonly voters: readonly MemberState[];
+  /** The voters that do not take part. */
+  readonly missing: readonly MemberState[];
+  /** How many are a majority. */
+  readonly needed: number;
+  /** How many more may fail. Negative without a majority. */
+  readonly spare: number;
+  /** What the voters are called: all members, or only some of them. */
+  readonly noun: 'member' | 'voter';
+}
+
+function votesIn({ members, leader }: ClusterState): Votes {
+  const voters = members.filter(({ isVoter }) => isVoter);
+  const missing = voters.filter(({ state }) => state !== 'running');
+  const needed = Math.floor(voters.length / 2) + 1;
+  const seen = voters.length - missing.length - needed;
+  // A leader without a majority steps down, so one that was not asked may reach voters that its followers do not.
+  const spare = leader !== undefined && leader.reply === undefined ? Math.max(0, seen) : seen;
+  return { voters, missing, needed, spare, noun: voters.length === members.length ? 'member' : 'voter' };
+}
+
+const idsOf = (members: readonly MemberState[]): string => listOf(members.map(({ id }) => id));
+
+function withoutMajority(votes: Votes, isFleet: boolean): Finding {
+  const { voters, missing, needed, spare } = votes;
+  const count = `${voters.length - missing.length} of ${voters.length} voters run, and ${needed} are needed`;
+  const silent = `${idsOf(missing)} ${missing.length === 1 ? 'does' : 'do'} not answer`;
+  return {
+    check: 'majority',
+    severity: 'error',
+    message: `nothing is granted: ${count}`,
+    remedy: majorityRemedy(votes, isFleet),
+    brief: `${silent}: nothing is granted until ${backAgain(missing.length, -spare)}`,
+  };
+}
+
+function backAgain(missing: number, needed: number): string {
+  if (missing === 1) return 'it is back';
+  if (needed === missing) return 'they are back';
+  return `${numberWord(needed)} of them ${needed === 1 ? 'is' : 'are'} back`;
+}
+
+function majorityRemedy({ voters, missing, needed }: Votes, isFleet: boolean): string {
+  const lost = missing.filter(({ state, reply }) => state === 'blank' || reply?.status.role === 'quarantined');
+  const start = `start ${idsOf(missing.filter((member) => !lost.includes(member)))} again, or mend the network`;
+  const loss = `the data of ${idsOf(lost)} is lost`;
+  const isLost = voters.length - lost.length < needed;
+  if (isFleet) return `${isLost ? loss : `${start}. ${unseenFounders}`}. ${lostFleetRemedy}`;
+  return isLost
+    ? `${loss}, and "holdfast replace" needs a majority. If no disk comes back, ${beginAnew}`
+    : `${start}. If too many disks are lost for that, ${beginAnew}`;
+}
+
+const beginAnew =
+  'make sure that the lost nodes have ended and are not only cut off. Then begin a new cluster with the data that is ' +
+  'left: see "The majority is lost" in docs/backup.md';
+
+function withoutLeader({ voters, needed, noun }: Votes, leaderlessMs: number | undefined): Finding {
+  const message = 'nothing is granted at the moment: a majority runs, but has no leader';
+  const found = { check: 'grants', severity: 'error', message } as const;
+  const remedy = 'check the network between the nodes, and their logs';
+  if (leaderlessMs === undefined || leaderlessMs <= electionMsMax) {
+    const brief = `the ${noun}s elect a leader: nothing is granted until then`;
+    return { ...found, brief, remedy: `elections usually take one or two seconds. If it lasts, ${remedy}` };
+  }
+  const brief = `there is no leader: nothing is granted until ${numberWord(needed)} of ${idsOf(voters)} reach each other`;
+  return { ...found, brief, remedy };
+}
+
+const sealed: Finding = {
+  check: 'grants',
+  severity: 'error',
+  message: 'nothing is granted, because the cluster is sealed',
+  remedy: 'run "holdfast restore" to fill it from a backup, or "holdfast unseal" to begin empty',
+  brief: 'the cluster is sealed: nothing is granted until it is opened',
+};
+
+const fullLeader = (leader: Reply): Finding => ({
+  ...about(leader),
+  check: 'grants',
+  severity: 'error',
+  message: `nothing is granted, because the disk of the leader ${leader.status.nodeId} is almost full`,
+  remedy: 'free space on its disk, outside of the data directory. Another voter takes over if it has room',
+});
+
+function withoutSpare({ voters, missing }: Votes): Finding {
+  const found = { check: 'spare', severity: 'warning' } as const;
+  if (missing.length > 0) {
+    const message = `no failure to spare: grants stop if one more voter fails, beside ${idsOf(missing)}`;
+    return { ...found, message, remedy: `bring ${idsOf(missing)} back before you stop or restart any other node` };
+  }
+  const cause = voters.length === 1 ? `the only voter, ${idsOf(voters)},` : 'one of the two voters';
+  return {
+    ...found,
+    isSetUp: true,
+    message: `no failure to spare: if ${cause} fails, nothing is granted until it is back`,
+    remedy: 'if that matters, run three voters on different machines: see "Adding nodes" in docs/members.md',
+  };
+}
+
+/** All nodes that answer are blank or halted. Blank nodes of releases before 0.3.0 give no reason. */
+function withoutMembers(replies: readonly Reply[]): Finding {
+  const states = replies.map(({ status }) => {
+    const { nodeId, role, reason } = status;
+    return reason === undefined ? `${nodeId} is ${role}` : `${nodeId} is ${role}: ${reason}`;
+  });
+  const isAnyHalted = replies.some(({ status }) => isHalted(status));
+  return {
+    check: 'grants',
+    severity: 'error',
+    message: `no member of a cluster answers: ${states.join('; ')}`,
+    remedy: isAnyHalted
+      ? 'run "holdfast status" with the address of another node'
+      : 'new clusters begin when all their first members run without --join and reach each other. If the cluster exists, run "holdfast status" with the address of a member',
+    brief: `node ${replies[0]?.status.nodeId} ${isAnyHalted ? 'takes no part in its cluster' : 'belongs to no cluster yet'}`,
+  };
+}

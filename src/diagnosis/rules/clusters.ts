@@ -1,0 +1,45 @@
+import type { NodeStatus } from '../../gateway/index.ts';
+import type { ClusterState } from '../cluster-state.ts';
+import type { Finding } from '../finding.ts';
+import type { Reply } from '../observation.ts';
+import { listOf } from '../wording.ts';
+
+type Cluster = readonly Reply[];
+
+/**
+ * Nodes of different clusters. The rules for members and majority are silent then: their advice to start missing nodes
+ * could revive a cluster that has been replaced.
+ */
+export function separateClusters({ clusters }: ClusterState): readonly Finding[] {
+  if (clusters.length < 2) return [];
+  const found = clusters.map((cluster) => `${nodesOf(cluster)} in cluster ${cluster[0]?.status.clusterId}`);
+  const message =
+    `the nodes belong to ${clusters.length} different clusters, which share no locks, so that each can grant the same ` +
+    `lock: ${found.join('; ')}`;
+  const former = clusters.filter((cluster) => clusters.some((other) => succeeds(other, cluster)));
+  const remedy = former.length === clusters.length - 1 ? retire(former.flat()) : unite;
+  return [{ check: 'clusters', severity: 'error', message, remedy }];
+}
+
+const nodesOf = (cluster: Cluster): string =>
+  listOf(cluster.map(({ status, endpoint }) => `${status.nodeId} at ${endpoint}`));
+
+const succeeds = (later: Cluster, earlier: Cluster): boolean =>
+  later.some(({ status }) => earlier.some((other) => isSuccessor(status, other.status)));
+
+/** A restored cluster names its predecessors. A fleet that was founded again has the same founders and higher tokens. */
+function isSuccessor(later: NodeStatus, { clusterId, founders, firstToken }: NodeStatus): boolean {
+  if (clusterId === undefined || clusterId === later.clusterId) return false;
+  if (later.succeeds?.includes(clusterId) === true) return true;
+  const hasSameFounders = founders !== undefined && founders.join() === later.founders?.join();
+  return hasSameFounders && firstToken !== undefined && (later.firstToken ?? 0) > firstToken;
+}
+
+const retire = (former: Cluster): string =>
+  `a new cluster has taken the place of that of ${nodesOf(former)}. Stop those nodes, and start no other node of the ` +
+  'former cluster. Then run "holdfast wipe" on their data directories, and let them join the new one';
+
+const unite =
+  'if they are meant to be separate, ask one at a time. Otherwise keep one cluster: stop the nodes of the others, run ' +
+  '"holdfast wipe" on their data directories, start them with join (--join) and the members of the one that you keep, and ' +
+  'admit them with "holdfast members add". Tokens of different clusters are unrelated: see "holdfast tokens raise --help"';

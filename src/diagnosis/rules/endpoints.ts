@@ -1,0 +1,46 @@
+import type { ClusterState } from '../cluster-state.ts';
+import type { Finding } from '../finding.ts';
+import { reasonOf, type Silence } from '../observation.ts';
+
+export const unseenFounders =
+  'With the option founded, a process that runs without data does not listen until there is a leader';
+
+/** Endpoints without an answer. Those of members, and those with an expired certificate, have rules of their own. */
+export function endpoints(state: ClusterState): readonly Finding[] {
+  const silences = state.silences.filter(({ cause }) => cause !== 'expired');
+  if (silences.length === 0) return [];
+  if (state.replies.length === 0) {
+    const reasons = silences.map((silence) => `${silence.endpoint}: ${reasonOf(silence)}`);
+    const message = `no node answers, so nothing can be checked (${reasons.join('; ')})`;
+    return [{ check: 'endpoint', severity: 'error', message, remedy: remedyWithoutReplies(silences, state) }];
+  }
+  const isOfMember = (silence: Silence): boolean => state.members.some(({ address }) => address === silence.endpoint);
+  return silences.filter((silence) => !isOfMember(silence)).map((silence) => strayEndpoint(silence, state));
+}
+
+const strayEndpoint = (silence: Silence, { isFleet }: ClusterState): Finding => ({
+  check: 'endpoint',
+  severity: isFleet && silence.cause === 'refused' ? 'unknown' : 'warning',
+  message: `no node answers at ${silence.endpoint}: ${reasonOf(silence)}`,
+  remedy: isFleet
+    ? 'check that address. A process of a fleet listens only while it hosts a node'
+    : 'check that address, and the log of the node that should be there',
+});
+
+function remedyWithoutReplies(silences: readonly Silence[], { defaultEndpoint }: ClusterState): string {
+  if (silences.some(({ cause }) => cause === 'denied')) {
+    return 'this client has no access: check --tls-dir and --token-file, or their variables';
+  }
+  if (defaultEndpoint !== undefined) {
+    return `${defaultEndpoint} is only the default: name any node with --endpoints or HOLDFAST_ENDPOINTS. ${needsListen}`;
+  }
+  if (silences.some(({ cause }) => cause === 'timeout')) {
+    return 'if the nodes are far away or busy, raise --connect-timeout. Otherwise check them and the network';
+  }
+  if (silences.length > 1 && silences.every(({ cause }) => cause === 'refused')) {
+    return `start the nodes. If they are a fleet and run already, see their logs. ${unseenFounders}; it may need a restore`;
+  }
+  return `check the address and the TLS settings, or name another node with --endpoints. ${needsListen}`;
+}
+
+const needsListen = 'An embedded or shared node can be asked only if it has the option listen';

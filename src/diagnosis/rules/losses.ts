@@ -1,0 +1,61 @@
+import type { RecentLosses } from '../../gateway/index.ts';
+import type { ClusterState } from '../cluster-state.ts';
+import type { Finding } from '../finding.ts';
+import { lossesWithinMs, type Reply } from '../observation.ts';
+import { timeSpan } from '../wording.ts';
+
+/** A holder that closes or hands over gives its locks up on purpose. */
+const intended: ReadonlySet<string> = new Set(['closed', 'handed-over']);
+
+const causes: ReadonlyMap<string, string> = new Map([
+  ['expired', 'with an expired session'],
+  ['abandoned', 'for lack of acknowledged heartbeats'],
+  ['superseded', 'at the restart of a node'],
+  ['overdue', 'by maxHold'],
+  ['session-closed', 'with a session that an operator closed'],
+  ['force-released', 'by a forced release'],
+  ['stolen', 'by steal'],
+]);
+
+const whyHidden = {
+  unsupported: [
+    'no node that answers remembers losses, because they run an earlier release',
+    'upgrade them: see docs/upgrades.md',
+  ],
+  denied: [
+    'this client may not see losses',
+    'run this command with a certificate or token that has the permission inspect',
+  ],
+  unanswered: ['no node has told its losses in time', 'run this command again, with a longer --connect-timeout'],
+} as const;
+
+/** Locks that were lost lately. All nodes of a cluster learn of the same losses, so the one that remembers most counts. */
+export const losses = ({ clusters }: ClusterState): readonly Finding[] => clusters.flatMap(lossesOf);
+
+function lossesOf(cluster: readonly Reply[]): readonly Finding[] {
+  const answers = cluster.flatMap((reply) => reply.losses ?? []);
+  const [best] = answers.filter((answer) => typeof answer === 'object').toSorted((a, b) => b.count - a.count);
+  if (best !== undefined) return counted(best);
+  const reason = answers.find((answer) => typeof answer === 'string');
+  if (reason === undefined) return [];
+  const [message, remedy] = whyHidden[reason];
+  return [{ check: 'losses', severity: 'unknown', message, remedy }];
+}
+
+function counted({ losses: listed, countsByCause }: RecentLosses): readonly Finding[] {
+  const counts = Object.entries(countsByCause).filter(([cause]) => !intended.has(cause));
+  const total = counts.reduce((sum, [, count]) => sum + count, 0);
+  if (total === 0) return [];
+  const byCause = counts.map(([cause, count]) => `${count} ${causes.get(cause) ?? cause}`).join(', ');
+  const last = listed.find(({ cause }) => !intended.has(cause));
+  const example = last && `. The last was ${JSON.stringify(last.name)}, held by ${JSON.stringify(last.label)}`;
+  const lost = total === 1 ? '1 lock was lost' : `${total} locks were lost`;
+  return [
+    {
+      check: 'losses',
+      severity: 'warning',
+      message: `${lost} in the last ${timeSpan(lossesWithinMs)}: ${byCause}${example ?? ''}`,
+      remedy: '"holdfast locks NAME" shows who lost a lock and when, and the log of that holder names the cause',
+    },
+  ];
+}

@@ -1,0 +1,202 @@
+import { once } from 'node:events';
+import { connect, createServer, type Socket } from 'node:net';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { runDoctor } from '../../src/cli/inspect/doctor.ts';
+import { showStatus } from '../../src/cli/inspect/status.ts';
+import { Holdfast, type HoldfastNode, type HoldfastOptions } from '../../src/index.ts';
+import { freePorts, quick, RealCluster, temporaryDirectory } from '../api/real-cluster.ts';
+import { doctor, flagsFor, printedBy } from './doctor-run.ts';
+
+/** Passes connections to these addresses in turn. Without any, it accepts them and stays silent. */
+async function balancerFor(addresses: readonly string[]): Promise<string> {
+  const sockets: Socket[] = [];
+  let turns = 0;
+  const server = createServer((front) => {
+    sockets.push(front.on('error', () => undefined));
+    if (addresses.length === 0) return;
+    const port = Number(addresses[turns++ % addresses.length]?.split(':')[1]);
+    const back = connect(port, '127.0.0.1').on('error', () => front.destroy());
+    sockets.push(back);
+    front.pipe(back).pipe(front);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  return `127.0.0.1:${Reflect.get(Object(server.address()), 'port')}`;
+}
+
+/** A node that is a cluster of its own. A long election timeout keeps a busy machine from looking like a blocked loop. */
+async function single(options: Partial<HoldfastOptions> = {}): Promise<{ node: HoldfastNode; endpoint: string }> {
+  const directory = await temporaryDirectory();
+  const usual = { dataDir: join(directory.path, 'data'), listen: '127.0.0.1:0', electionTimeout: 60_000 };
+  const node = await Holdfast.open({ ...usual, ...options });
+  onTestFinished(async () => {
+    await node.close();
+    await directory[Symbol.asyncDispose]();
+  });
+  return { node, endpoint: `127.0.0.1:${node.status().members[0]?.address.split(':')[1]}` };
+}
+
+describe('a single node', () => {
+  it('on loopback only lacks a spare, and the check changes nothing', async () => {
+    const { node, endpoint } = await single();
+    // A new cluster raises its level by itself before the first session.
+    await node.acquireLock('held');
+    const before = node.status();
+
+    const { code, findings } = await doctor([endpoint]);
+
+    const texts = {
+      message: expect.stringContaining('the only voter'),
+      remedy: expect.stringContaining('three voters'),
+    };
+    expect(findings).toEqual([{ check: 'spare', severity: 'warning', nodeId: null, ...texts }]);
+    expect(code).toBe(0);
+    expect(node.status()).toMatchObject({ commitIndex: before.commitIndex, level: before.level });
+    expect(await printedBy(() => showStatus(flagsFor([endpoint])))).toMatchObject({ code: 0, errors: '' });
+  });
+
+  it('beyond loopback is warned of plaintext and missing permissions', async () => {
+    const [port] = await freePorts(1);
+    const { endpoint } = await single({ listen: `0.0.0.0:${port}`, advertise: `127.0.0.1:${port}`, insecure: true });
+
+    expect((await doctor([endpoint])).short).toEqual([
+      'warning permissions node',
+      'warning plaintext node',
+      'warning spare',
+    ]);
+  });
+
+  it('hides its configuration and its losses from a client without those permissions', async () => {
+    const { endpoint } = await single({ auth: { rules: [{ who: '*', acquire: ['*'] }] } });
+
+    const { code, short } = await doctor([endpoint]);
+
+    const hidden = [
+      'certificate node',
+      'losses',
+      'permissions node',
+      'plaintext node',
+      'releases node',
+      'second-cluster node',
+    ];
+    expect(short).toEqual([...hidden.map((check) => `unknown ${check}`), 'warning spare']);
+    expect(code).toBe(0);
+  });
+
+  it('reports lost locks, whose names stay text', async () => {
+    const { node, endpoint } = await single();
+    const name = 'orders/\u202e7';
+    const lock = await node.acquireLock(name);
+    await node.forceRelease(name, { actor: 'anna', reason: 'a test' });
+    await lock.release().catch(() => undefined);
+
+    const { out } = await printedBy(() => runDoctor(flagsFor([endpoint])));
+
+    expect(out).toContain('warning: losses\n  1 lock was lost in the last 60 min: 1 by a forced release');
+    expect(out).toContain('orders/\\u{202e}7');
+    expect(out).toMatch(/1 node checked: 0 errors, 2 warnings, 0 unknown\n$/);
+  });
+
+  it('without a thread is warned after its event loop was blocked', async () => {
+    const { endpoint } = await single({ heartbeatInterval: 20, electionTimeout: 100 });
+
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600);
+
+    expect((await doctor([endpoint])).short).toContain('warning event-loop node');
+  });
+
+  it('with a full disk grants nothing, which is an error for doctor and status', async () => {
+    const { endpoint } = await single({ limits: { freeDiskBytes: Number.MAX_SAFE_INTEGER } });
+
+    expect(await doctor([endpoint])).toMatchObject({
+      code: 69,
+      short: ['error grants node', 'warning disk node', 'warning spare'],
+    });
+    expect(await printedBy(() => showStatus(flagsFor([endpoint])))).toMatchObject({
+      code: 69,
+      errors: expect.stringContaining('nothing is granted, because the disk of the leader'),
+    });
+  });
+});
+
+it('nodes of different clusters are an error, also with the same id and behind one balancer', async () => {
+  const endpoints = (await Promise.all([single(), single()])).map(({ endpoint }) => endpoint);
+
+  expect(await doctor(endpoints)).toMatchObject({ code: 69, short: ['error clusters'] });
+  expect(await doctor([await balancerFor(endpoints)])).toMatchObject({ code: 69, short: ['error clusters'] });
+  expect(await printedBy(() => showStatus(flagsFor(endpoints)))).toMatchObject({
+    code: 69,
+    errors: expect.stringContaining('2 different clusters, which share no locks'),
+  });
+});
+
+it('an endpoint that hangs is an error after --connect-timeout', async () => {
+  expect(await doctor([await balancerFor([])], { connectTimeout: 200 })).toMatchObject({
+    code: 69,
+    short: ['error endpoint'],
+  });
+});
+
+describe('a cluster of three', () => {
+  let cluster: RealCluster;
+  beforeAll(async () => {
+    cluster = await RealCluster.start();
+  });
+  afterAll(() => cluster.stop());
+
+  /** Without what a busy machine causes. */
+  const findingsAt = async (endpoints: readonly string[]): Promise<readonly string[]> =>
+    (await doctor(endpoints)).short.filter((finding) => !finding.includes('event-loop'));
+  const patience = { timeout: 4 * quick.readyTimeout, interval: 200 };
+
+  it('that was started without join could form a second one, which any one endpoint shows of all members', async () => {
+    const expected = ['a', 'b', 'c'].map((id) => `warning second-cluster ${id}`);
+
+    await vi.waitFor(async () => expect(await findingsAt(cluster.endpoints.slice(0, 1))).toEqual(expected), patience);
+  });
+
+  it('tells a client of a follower how far the members are behind', async () => {
+    await vi.waitFor(async () => {
+      const { nodeId } = cluster.follower.status();
+      await using client = await cluster.connect([cluster.members[nodeId] ?? ''], { requireLeader: false });
+
+      const members = await client.members();
+
+      expect(await client.status()).toMatchObject({ nodeId, role: 'follower' });
+      expect(members.find(({ id }) => id === nodeId)).toMatchObject({
+        behind: expect.any(Number),
+        silentMs: expect.any(Number),
+      });
+    }, patience);
+  });
+
+  it('with a member down is a warning, and status keeps its exit code and points to doctor', async () => {
+    const id = await cluster.close(await vi.waitFor(() => cluster.follower, patience));
+
+    await vi.waitFor(async () => {
+      const short = expect.arrayContaining([`warning member ${id}`, 'warning spare']);
+      expect(await doctor(cluster.endpoints)).toMatchObject({ code: 0, short });
+      expect(await printedBy(() => showStatus(flagsFor(cluster.endpoints)))).toMatchObject({
+        code: 0,
+        errors: expect.stringMatching(/start . again.*one more voter fails.*"holdfast doctor"/s),
+      });
+    }, patience);
+  });
+
+  it('with rules at one member is warned of that, and counts it as running if it refuses the client', async () => {
+    const running = cluster.nodes.map((node) => node.status().nodeId);
+    const id = Object.keys(cluster.members).find((each) => !running.includes(each)) ?? '';
+    await cluster.open(id, { auth: { rules: [{ who: '*', admin: true }] } });
+    await vi.waitFor(async () => expect(await findingsAt(cluster.endpoints)).toContain('warning permissions'), patience);
+
+    vi.stubEnv('HOLDFAST_TOKEN', 'unknown');
+    onTestFinished(() => void vi.unstubAllEnvs());
+
+    const expected = [`unknown member ${id}`, ...running.toSorted().map((each) => `warning second-cluster ${each}`)];
+    await vi.waitFor(async () => expect(await findingsAt(cluster.endpoints)).toEqual(expected), patience);
+  });
+});

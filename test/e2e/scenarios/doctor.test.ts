@@ -1,0 +1,151 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { Holdfast } from 'holdfast';
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import type { ClientFlags } from '../../../src/cli/common/connect.ts';
+import { freePorts } from '../../../src/cli/demo/free-ports.ts';
+import { doctor } from '../../cli/doctor-run.ts';
+import { Issuer, ofAuthority } from '../../security/issuer.ts';
+import { needsLinux } from '../../systems.ts';
+import { MixedCluster } from '../mixed-cluster.ts';
+import { builtRelease, commitOf } from '../released-build.ts';
+import { run } from '../serving.ts';
+
+const issuer = new Issuer();
+afterAll(() => issuer.remove());
+const authority = issuer.issue('authority', { extensions: ofAuthority });
+const ca = issuer.write('ca.crt', authority.cert);
+const three = ['a', 'b', 'c'];
+const patience = { timeout: 60_000, interval: 500 };
+
+let directories = 0;
+const newDataDir = (): string => join(issuer.directory, `data-${++directories}`);
+
+function tlsOfNode(id: string, days = 60): { cert: string; key: string; ca: string } {
+  const extensions = [`subjectAltName=URI:holdfast:node:${id},IP:127.0.0.1`];
+  return { ...issuer.issue(id, { by: authority, extensions, to: days }), ca };
+}
+
+function flagsOfClient(name: string, days = 60): Partial<ClientFlags> {
+  const { cert, key } = issuer.issue(name, { by: authority, extensions: ['extendedKeyUsage=clientAuth'], to: days });
+  return { tlsCa: ca, tlsCert: issuer.write(`${name}.crt`, cert), tlsKey: issuer.write(`${name}.key`, key) };
+}
+
+async function addressesOf(ids: readonly string[]): Promise<Readonly<Record<string, string>>> {
+  const ports = await freePorts(ids.length);
+  return Object.fromEntries(ids.map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
+}
+
+async function closedAtEnd<T extends { close(): Promise<void> }>(opening: Promise<T>): Promise<T> {
+  const opened = await opening;
+  onTestFinished(() => opened.close());
+  return opened;
+}
+
+it('finds nothing in a cluster of three with TLS, permissions, threads and join', async () => {
+  const members = await addressesOf(three);
+  const auth = { rules: [{ who: 'ops', inspect: ['*'], admin: true }] };
+  const options = three.map((nodeId) => {
+    const listen = `0.0.0.0:${members[nodeId]?.split(':')[1]}`;
+    return { nodeId, members, listen, dataDir: newDataDir(), tls: tlsOfNode(nodeId), auth };
+  });
+  const founders = await Promise.all(options.map((each) => Holdfast.open(each)));
+  await Promise.all(founders.map((node) => node.close()));
+  await Promise.all(options.map((each) => closedAtEnd(Holdfast.open({ ...each, thread: true, join: true }))));
+  const { tlsCert, tlsKey } = flagsOfClient('ops');
+  const environment = {
+    HOLDFAST_ENDPOINTS: members['a'],
+    HOLDFAST_TLS_CA: ca,
+    HOLDFAST_TLS_CERT: tlsCert,
+    HOLDFAST_TLS_KEY: tlsKey,
+  };
+
+  await vi.waitFor(async () => {
+    expect(await run(['doctor'], environment)).toEqual({ code: 0, out: '3 nodes checked: no findings', stderr: '' });
+  }, patience);
+});
+
+it('warns of a certificate near its end, and finds an error when that of a node or its own has expired', async () => {
+  const { a = '', b = '' } = await addressesOf(['a', 'b']);
+  const flags = flagsOfClient('ops');
+  const open = (nodeId: string, listen: string, days: number): Promise<unknown> =>
+    closedAtEnd(Holdfast.open({ nodeId, listen, dataDir: newDataDir(), tls: tlsOfNode(nodeId, days) }));
+  await Promise.all([open('a', a, 20), open('b', b, 4 / 86_400)]);
+
+  const ending = {
+    check: 'certificate',
+    severity: 'warning',
+    nodeId: 'a',
+    message: expect.stringContaining('in 20 days'),
+  };
+  expect((await doctor([a], flags)).findings).toContainEqual(expect.objectContaining(ending));
+  await vi.waitFor(
+    async () => expect(await doctor([b], flags)).toMatchObject({ code: 77, short: ['error certificate'] }),
+    patience,
+  );
+  expect(await doctor([a, b], flags)).toMatchObject({ code: 69, short: expect.arrayContaining(['error certificate']) });
+  expect(await doctor([a], flagsOfClient('former', -0.5))).toMatchObject({ code: 77, short: ['error certificate'] });
+});
+
+it('warns of little heap, few descriptors and a clock that is ahead', async () => {
+  needsLinux('the count of descriptors');
+  const { a: listen = '' } = await addressesOf(['a']);
+  const program = fileURLToPath(new URL('../programs/strained-node.mjs', import.meta.url));
+  const options = JSON.stringify({ nodeId: 'a', listen, dataDir: newDataDir() });
+  const words = [process.execPath, '--expose-gc', '--max-old-space-size=80', program, options, '80', '170'];
+  const child = spawn('sh', ['-c', 'ulimit -n 256 && exec "$@"', 'sh', ...words], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const ended = once(child, 'exit');
+  onTestFinished(async () => {
+    child.kill('SIGKILL');
+    await ended;
+  });
+  await once(child.stdout, 'data');
+
+  const expected = expect.arrayContaining(['warning clock a', 'warning descriptors a', 'warning heap a']);
+  await vi.waitFor(async () => expect((await doctor([listen])).short).toEqual(expected), patience);
+});
+
+it('warns only the founders of a fleet that lack founded, and a shared node of nothing but its missing spare', async () => {
+  const { shared: listen = '', ...founders } = await addressesOf([...three, 'shared']);
+  const open = (nodeId: string, dataDir: string, founded: boolean) =>
+    closedAtEnd(Holdfast.open({ join: 'auto', nodeId, listen: founders[nodeId] ?? '', founders, dataDir, founded }));
+  const dataDir = newDataDir();
+  const [first] = await Promise.all([
+    open('a', dataDir, false),
+    open('b', newDataDir(), false),
+    open('c', newDataDir(), false),
+  ]);
+  await first.close();
+  await open('a', dataDir, true);
+  await closedAtEnd(Holdfast.open({ shared: true, listen, dataDir: newDataDir() }));
+  const findingsAt = async (endpoints: readonly string[]): Promise<readonly string[]> =>
+    (await doctor(endpoints)).short.filter((finding) => !finding.includes('event-loop'));
+
+  const expected = ['warning second-cluster b', 'warning second-cluster c'];
+  await vi.waitFor(async () => expect(await findingsAt(Object.values(founders))).toEqual(expected), patience);
+  expect(await findingsAt([listen])).toEqual(['warning spare']);
+});
+
+it('calls unknown what nodes of release 0.3.0 do not report, and warns of mixed releases', async (context) => {
+  const released = await builtRelease(commitOf['0.3.0']);
+  if ('missing' in released) return context.skip(released.missing);
+  const members = await addressesOf(three);
+  await using cluster = new MixedCluster(members, released.root);
+  cluster.presentOptions.set('c', { thread: true });
+  await Promise.all(three.map((id) => cluster.start(id, id === 'c' ? 'present' : 'released')));
+
+  await vi.waitFor(async () => {
+    const { code, short } = await doctor(Object.values(members));
+    expect(short.filter((finding) => !finding.startsWith('unknown'))).toEqual([
+      'warning releases',
+      'warning second-cluster c',
+    ]);
+    expect(short).toEqual(expect.arrayContaining(['unknown certificate a', 'unknown second-cluster b']));
+    expect(short.filter((finding) => /^unknown .* c$/.test(finding))).toEqual([]);
+    expect(code).toBe(0);
+  }, patience);
+});
