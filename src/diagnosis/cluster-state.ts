@@ -45,7 +45,8 @@ export function stateOf(observation: Observation): ClusterState {
   const clusters = [...clusterIds].map((id) => replies.filter(({ status }) => status.clusterId === id));
   const isFleet = replies.some(({ status }) => status.founders !== undefined);
   const known = { ...observation, replies, silences, clusters, isFleet };
-  const [best] = replies.filter(({ status }) => status.members.length > 0).toSorted(byKnowledge);
+  const informed = replies.filter(({ status }) => status.role !== 'blank' && status.members.length > 0);
+  const [best] = informed.toSorted(byKnowledge);
   if (best === undefined || clusters.length !== 1) return { ...known, members: [], leader: undefined };
   const members = onePerNode(best.status).map((member) => memberState(member, best.status, known));
   const leader = members.find(({ id, state }) => id === best.status.leader && state === 'running');

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runDoctor } from '../../src/cli/inspect/doctor.ts';
 import { showStatus } from '../../src/cli/inspect/status.ts';
+import { dedicateProcess } from '../../src/host/embedded/index.ts';
 import { Holdfast, type HoldfastNode, type HoldfastOptions } from '../../src/index.ts';
 import { freePorts, quick, RealCluster, temporaryDirectory } from '../api/real-cluster.ts';
 import { doctor, flagsFor, printedBy } from './doctor-run.ts';
@@ -101,12 +102,16 @@ describe('a single node', () => {
     expect(out).toMatch(/1 node checked: 0 errors, 2 warnings, 0 unknown\n$/);
   });
 
-  it('without a thread is warned after its event loop was blocked', async () => {
-    const { endpoint } = await single({ heartbeatInterval: 20, electionTimeout: 100 });
+  it('without a thread is warned after its event loop was blocked, unless it has its process to itself', async () => {
+    const timings = { heartbeatInterval: 20, electionTimeout: 100 };
+    const { endpoint } = await single(timings);
+    using _dedicated = dedicateProcess();
+    const served = await single(timings);
 
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600);
 
     expect((await doctor([endpoint])).short).toContain('warning event-loop node');
+    expect((await doctor([served.endpoint])).short).not.toContain('warning event-loop node');
   });
 
   it('with a full disk grants nothing, which is an error for doctor and status', async () => {
@@ -191,7 +196,10 @@ describe('a cluster of three', () => {
     const running = cluster.nodes.map((node) => node.status().nodeId);
     const id = Object.keys(cluster.members).find((each) => !running.includes(each)) ?? '';
     await cluster.open(id, { auth: { rules: [{ who: '*', admin: true }] } });
-    await vi.waitFor(async () => expect(await findingsAt(cluster.endpoints)).toContain('warning permissions'), patience);
+    await vi.waitFor(
+      async () => expect(await findingsAt(cluster.endpoints)).toContain('warning permissions'),
+      patience,
+    );
 
     vi.stubEnv('HOLDFAST_TOKEN', 'unknown');
     onTestFinished(() => void vi.unstubAllEnvs());

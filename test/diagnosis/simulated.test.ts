@@ -91,6 +91,16 @@ it('tells a member that has lost its disk how to get its place back', () => {
   ]);
 });
 
+it('warns of a node that runs, but was not admitted', () => {
+  const { cluster } = readyCluster();
+  cluster.join('d');
+  cluster.time.advance(5_000);
+
+  const answers = [...three, 'd'].map((id) => ({ endpoint: `${id}:7400`, status: cluster.runtime(id).status() }));
+
+  expect(diagnose(stateOf({ answers }))).toMatchObject([{ nodeId: 'd', message: 'd at d:7400 is not a member' }]);
+});
+
 it('warns of a sick member, also on the dashboard', () => {
   const { cluster, leader, followers } = readyCluster();
   const [slow] = followers;

@@ -108,7 +108,8 @@ function sentFrom(store: LevelDbStore, level: number): Promise<readonly Value[]>
       chunkBytes: 4 * 1024,
       timeoutMs: 60_000,
       level: () => level,
-      ended: (_to, delivered) => (delivered ? resolve(sent.bodies) : reject(new Error('the transfer failed'))),
+      ended: (_to, failure) =>
+        failure === undefined ? resolve(sent.bodies) : reject(new Error('the transfer failed')),
       unreadable: (_to, error) => reject(error),
     });
     sender.start('b/2', 3);

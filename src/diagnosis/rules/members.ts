@@ -107,17 +107,20 @@ function sickNodes({ replies, members: all, leader }: ClusterState): readonly Fi
     return sickness === undefined || reply?.status.sickness !== undefined ? [] : [{ nodeId, sickness, reply }];
   });
   // If all nodes are slow, for example because they are far apart, none of them is to blame.
-  const areAllSlow = leader !== undefined && replies.length > 1 && replies.every(({ status }) => status.sickness !== undefined);
+  const areAllSlow =
+    leader !== undefined && replies.length > 1 && replies.every(({ status }) => status.sickness !== undefined);
   const remedy = areAllSlow
     ? 'all nodes are slow: relieve their machines, or raise electionTimeout if they are far apart'
     : 'check its machine and its links: see "A node is sick" in docs/operations.md';
   const isAbsent = (nodeId: string): boolean => all.some(({ id, state }) => id === nodeId && state !== 'running');
-  return [...ofItself, ...ofLeader].filter(({ nodeId }) => !isAbsent(nodeId)).map(({ nodeId, sickness, reply }) => ({
-    ...warning,
-    nodeId,
-    reply,
-    message: `${nodeId} ${sickness}`,
-    remedy,
-    brief: `${areAllSlow ? '' : 'sick: '}it ${sickness}`,
-  }));
+  return [...ofItself, ...ofLeader]
+    .filter(({ nodeId }) => !isAbsent(nodeId))
+    .map(({ nodeId, sickness, reply }) => ({
+      ...warning,
+      nodeId,
+      reply,
+      message: `${nodeId} ${sickness}`,
+      remedy,
+      brief: `${areAllSlow ? '' : 'sick: '}it ${sickness}`,
+    }));
 }
