@@ -20,7 +20,7 @@ import { chainOf } from '../../../storage/index.ts';
 import { CoreObserver } from '../core-observer.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
 import { LogImage } from '../log-image.ts';
-import type { ExecutedLosses, LossChecker } from './loss-checker.ts';
+import type { ExecutedLosses, LossMemoryChecker } from './loss-memory-checker.ts';
 import type { MemberChecker } from './member-checker.ts';
 import type { TableChecker } from './table-checker.ts';
 
@@ -35,7 +35,7 @@ function mayCommitFirst(input: Input): boolean {
 
 export interface NodeObserverCallbacks {
   readonly members: MemberChecker;
-  readonly losses: LossChecker;
+  readonly losses: LossMemoryChecker;
   /** Whether the disk of the member was replaced by an older copy. */
   isOldCopy(member: MemberId): boolean;
   /** The core has asked for these effects. Throws if a rule is violated. */

@@ -18,7 +18,7 @@ import { Leadership } from './leadership.ts';
 import { LinkDelays } from './link-delays.ts';
 import { LockChecker } from './lock-checker.ts';
 import { LockDelayChecker } from './lock-delay-checker.ts';
-import { LossChecker } from './loss-checker.ts';
+import { LossMemoryChecker } from './loss-memory-checker.ts';
 import { Machines } from './machines.ts';
 import { MemberChecker } from './member-checker.ts';
 import { clockSpreadMax, type NodeConditions } from './node-conditions.ts';
@@ -84,7 +84,7 @@ export class NodeSimulation {
   readonly #trace = new Trace();
   readonly #tableChecker: TableChecker;
   readonly #eventChecker: EventChecker;
-  readonly #lossChecker: LossChecker;
+  readonly #lossMemoryChecker: LossMemoryChecker;
   readonly heartbeats: HeartbeatChecker;
   readonly #heartbeatObservers = new Map<string, HeartbeatObserver>();
   readonly #firstTokens: FirstTokenChecker;
@@ -112,7 +112,7 @@ export class NodeSimulation {
     this.electionChecker = new ElectionChecker(this.checker);
     this.links = new LinkDelays(network, { seed, time: this.cluster.time, checker: this.checker });
     this.#eventChecker = new EventChecker(this.checker, (check) => this.check(check));
-    this.#lossChecker = new LossChecker(this.checker);
+    this.#lossMemoryChecker = new LossMemoryChecker(this.checker);
     const clocks = { now: () => this.cluster.time.now, rateMax: 1 + clockSpread };
     const delays = new LockDelayChecker(this.checker, clocks);
     this.resultChecker = new ResultChecker(this.checker, clocks);
@@ -181,7 +181,7 @@ export class NodeSimulation {
     this.checker.newCluster();
     this.#tableChecker.newCluster();
     this.#eventChecker.newCluster();
-    this.#lossChecker.newCluster();
+    this.#lossMemoryChecker.newCluster();
     this.lockChecker.newCluster();
     this.resultChecker.newCluster();
     this.#addressChanges.newCluster();
@@ -367,7 +367,7 @@ export class NodeSimulation {
     cluster.observerOf = (nodeId) => {
       const observer = new NodeObserver(this.checker, this.#tableChecker, {
         members: this.memberChecker,
-        losses: this.#lossChecker,
+        losses: this.#lossMemoryChecker,
         isOldCopy: (member) => this.oldCopies.has(member),
         asked: (effects, status) => this.versionChanges.asked(nodeId, effects, status),
         violated: (error) => {

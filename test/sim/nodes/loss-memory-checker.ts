@@ -20,10 +20,10 @@ const nobody: Holder = { label: '', node: null, ttlMs: 0 };
 const all = { kind: 'losses', prefix: '', isExact: false, withinMs: undefined, limit: 10_000 } as const;
 
 /**
- * O18: a node remembers exactly the losses in the entries that its process has executed, each with holder and cause. It
+ * O19: a node remembers exactly the losses in the entries that its process has executed, each with holder and cause. It
  * does not claim to remember the time of the entries that a checkpoint or snapshot has replaced.
  */
-export class LossChecker {
+export class LossMemoryChecker {
   readonly #checker: InvariantChecker;
   readonly #holders = new Map<SessionId, Holder>();
   /** By log index: the losses of the entry, and the time of the last command up to it. */
@@ -46,13 +46,13 @@ export class LossChecker {
     if (known.losses.length === 0 && !hasSkipped) return;
     for (const loss of known.losses) process.losses.unshift(loss);
     const { losses, since } = memory.read(all, Number.MAX_SAFE_INTEGER);
-    this.#checker.assert(isDeepStrictEqual(losses, process.losses), 'O18', () =>
+    this.#checker.assert(isDeepStrictEqual(losses, process.losses), 'O19', () =>
       JSON.stringify({ index: entry.index, remembered: losses, expected: process.losses }),
     );
     for (const _ of known.losses) this.#checker.count('remembered losses');
     if (!hasSkipped) return;
     const skippedUpTo = this.#entries.get(entry.index - 1)?.time ?? 0;
-    this.#checker.assert(since >= skippedUpTo, 'O18', () => `losses up to ${skippedUpTo} are unknown, not ${since}`);
+    this.#checker.assert(since >= skippedUpTo, 'O19', () => `losses up to ${skippedUpTo} are unknown, not ${since}`);
     this.#checker.count('gaps in remembered losses');
   }
 
