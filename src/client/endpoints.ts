@@ -113,7 +113,8 @@ export class Endpoints {
     this.#rounds = 0;
     this.#round = [];
     this.#denials = 0;
-    this.#failures.delete(endpoint);
+    // The reasons of this outage would mislead in the next one.
+    this.#failures.clear();
     this.#avoidUntil.delete(endpoint);
   }
 

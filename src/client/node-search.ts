@@ -58,7 +58,12 @@ export class NodeSearch {
 
   /** Why no node serves this client, with the reason for each endpoint. */
   get failure(): Failure {
-    return unreachable(this.#endpoints.failures, [...new Set(this.#attempts.links.map(({ endpoint }) => endpoint))]);
+    const { links } = this.#attempts;
+    const failures = new Map(this.#endpoints.failures);
+    for (const link of [...links, ...this.#deps.links()]) {
+      if (link?.view?.isReady === false && !link.isSilent && awaitsElection(link)) failures.set(link.endpoint, noLeader);
+    }
+    return unreachable(failures, [...new Set(links.map(({ endpoint }) => endpoint))]);
   }
 
   /** Stops, and dials others from now on. `serving`: the link in use, whose node has reported the members. */

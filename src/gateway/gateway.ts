@@ -23,6 +23,8 @@ import type { LossesQuery } from './losses.ts';
 export interface Gateway {
   /** Present if messages can arrive while the event loop of the sessions is blocked. */
   readonly inbox?: Inbox | undefined;
+  /** Present with a thread: the pause between two calls of `threadTicked`, and the option `maxEventLoopBlock` or 0. */
+  readonly thread?: { readonly tickMs: number; readonly blockMsMax: number } | undefined;
   /** The cluster that a client uses, which can change. Absent for a node. */
   readonly clusterId?: string | undefined;
   /** The longest session TTL in milliseconds, if the cluster has founders. Known before any heartbeat is acknowledged. */
@@ -112,6 +114,8 @@ export interface SessionListener {
   beatAcknowledged(counter: number): void;
   /** The same for a heartbeat that a thread has sent by itself, at this time of the monotonic clock or later. */
   keptAlive?(sentAt: number): void;
+  /** A timer of the thread has fired. That tells a blocked application from a process that did not run. */
+  threadTicked?(): void;
   /**
    * A hold was released by force or taken over, and the session continues. Repeated whenever the session is attached to
    * a node, until the session releases the hold. May come before the answer that grants the hold.

@@ -79,10 +79,13 @@ export {
 } from './losses.ts';
 export { decode, decodeStatus, type NodeStatus } from './node-status.ts';
 export {
+  aloneText,
   failureWithOutage,
   fullLeader,
   isFullLeader,
+  type OutageKind,
   type OutageSource,
+  outageKindOf,
   sealedCluster,
   timeoutError,
   withOutage,

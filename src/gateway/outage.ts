@@ -23,6 +23,21 @@ export const fullLeader = (nodeId: string): Failure => ({
 
 export const isFullLeader = ({ text }: Failure): boolean => text.startsWith(fullLeaderText);
 
+/** Ends the outage of a node that knows no leader, if it has reason to think that it is cut off. */
+export const aloneText = 'it hears from no other node';
+
+/** `silent`: one node does not answer, and others may. `other`: such as a disk that hangs, or a client that is refused. */
+export type OutageKind = 'unreachable' | 'leaderless' | 'silent' | 'other';
+
+/** Sorts the outages of nodes and clients. Only their codes and texts cross connections and threads. */
+export function outageKindOf({ code, text }: Failure): OutageKind {
+  if (text.endsWith(aloneText)) return 'unreachable';
+  if (text.includes('knows no leader')) return 'leaderless';
+  if (text.endsWith(' does not answer')) return 'silent';
+  const isUnanswered = code === 'CONNECTION' || (code === 'NOT_READY' && text.includes('it does not respond'));
+  return isUnanswered && text.startsWith('no node that serves could be reached') ? 'unreachable' : 'other';
+}
+
 /** The error for a call that was not confirmed in time, with the reason if it is known. */
 export const timeoutError = (
   text: string,

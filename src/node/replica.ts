@@ -93,6 +93,7 @@ export class Replica {
   /** As of the last change of leader, term or members. */
   #status: CoreStatus;
   #sweptAt = 0;
+  #heardAt: number | undefined;
   /** A snapshot was received, and the core has not yet decided whether to install it. */
   #isSnapshotUndecided = false;
 
@@ -222,6 +223,11 @@ export class Replica {
     this.driver.start([this.#forwarder, leader, dueQueries, this.admin, leader.proposals]);
   }
 
+  /** When another member was last heard. Appends are left out, because they are frequent and heartbeats accompany them. */
+  get heardAt(): number | undefined {
+    return this.#heardAt;
+  }
+
   /** Messages are dropped after the node has stopped. */
   receive(from: MemberId, packet: Packet): void {
     if (!this.driver.isStopped) this.#guarded(() => this.#received(from, packet));
@@ -231,6 +237,8 @@ export class Replica {
     switch (packet.kind) {
       case 'raft': {
         const { message } = packet;
+        if (message.kind !== 'append' && message.kind !== 'append-reply')
+          this.#heardAt = this.#deps.options.clock.now();
         if (message.kind === 'heartbeat-reply') this.fitness.delays.roundTrips.heartbeatAnswered(from, message.round);
         return this.driver.feed({ kind: 'message', message });
       }

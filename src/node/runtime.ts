@@ -45,6 +45,9 @@ import { hasPlace, sicknessField, statusOf } from './status/node-status.ts';
 /** After this many election timeouts without a confirmation, a linearizable query fails. */
 const queryElections = 5;
 
+/** See `isAlone`. The quarter is for the round trip. */
+const aloneElections = 2.25;
+
 /**
  * One node: opens its store, becomes a member, and handles the requests of its sessions. It stops for good at the first
  * storage error or violated invariant, and then leaves its data unchanged.
@@ -118,6 +121,17 @@ export class Runtime implements Gateway {
     const { canServe, sickness } = replica.fitness;
     if (!canServe) return { code: 'CONNECTION', text: `node ${this.#options.nodeId} ${sickness}` };
     return this.#pendingRequests.waitsForSpace ? fullLeader(nodeIdOf(leader)) : undefined;
+  }
+
+  /**
+   * For a node that knows no leader: whether no other node answers it either. Followers do not talk to each other, but
+   * a voter asks for votes at least once in two election timeouts, so a longer silence means that nobody has replied.
+   */
+  get isAlone(): boolean {
+    const { clock, timings } = this.#options;
+    const replica = this.#lifecycle.phase === 'member' ? this.#replica : undefined;
+    if (replica?.heardAt === undefined || this.status().role === 'learner') return false;
+    return clock.now() - replica.heardAt >= aloneElections * timings.electionTimeoutMs;
   }
 
   get level(): number {

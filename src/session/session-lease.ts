@@ -92,6 +92,11 @@ export class SessionLease {
     return this.#deadline - this.#clock.now();
   }
 
+  /** When the newest acknowledged heartbeat was sent. */
+  get confirmedAt(): number {
+    return this.#deadline - this.#ttlMs + this.marginMs;
+  }
+
   /** Milliseconds since the newest acknowledged heartbeat was sent. */
   get heartbeatAgeMs(): number {
     return this.#ttlMs - this.marginMs - this.remainingMs;
@@ -171,6 +176,13 @@ export class SessionLease {
     this.#doubtedUpTo = this.#counter;
     this.#inDoubt = true;
     return true;
+  }
+
+  /** How long the machine was suspended since the newest acknowledged heartbeat, also if `observe` has not noticed it yet. */
+  measureSuspendMs(): number {
+    const unnoticedMs = this.#clock.uptime() * 1_000 - this.#clock.now() - this.#uptimeLeadMs;
+    const slackMs = this.#isUptimeWhole ? uptimeStepMs : 0;
+    return this.#suspendedMs + (unnoticedMs > this.marginMs + slackMs ? unnoticedMs : 0);
   }
 
   #uptimeJumped(now: number): boolean {

@@ -13,11 +13,12 @@ import { type AcquireOutcome, type AcquireParams, Acquisition, type AcquisitionD
 import { surveyHolders } from './acquire/wait-survey.ts';
 import { LocalQueues } from './hand-off/local-queues.ts';
 import type { HoldView } from './holds/hold-view.ts';
+import { LossLog } from './losses/loss-log.ts';
 import { OutageWatch } from './outage-watch.ts';
 import { PendingReleases } from './pending-releases.ts';
 import { nameOf } from './requests/acquire-request.ts';
 import { type ImmediateOutcome, ImmediateRequest, type ImmediateRequestParams } from './requests/immediate-request.ts';
-import type { PendingCall, WaitReport } from './requests/reply-handler.ts';
+import type { PendingCall, TerminationCause, WaitReport } from './requests/reply-handler.ts';
 import type { SessionDeps } from './requests/request-session.ts';
 import { Session } from './session.ts';
 import { StateChanges } from './state-changes.ts';
@@ -29,7 +30,7 @@ export interface SessionPoolOptions extends Pick<SessionDeps, 'gateway' | 'clock
   readonly label: string;
   /** Whether this is the session of a node's own process. */
   readonly isHome: boolean;
-  /** Logs that requests wait for an unreachable cluster. Without it nothing is logged. */
+  /** Logs losses, and that requests wait for an unreachable cluster. Without it nothing is logged. */
   readonly logger?: Logger | undefined;
 }
 
@@ -100,6 +101,7 @@ export class SessionPool implements OutageSource {
       changes,
       releases,
       unreported,
+      losses: new LossLog({ clock, changes, logger, label }),
       outage: () => this.outage,
       stoppedBy,
     };
@@ -210,6 +212,11 @@ export class SessionPool implements OutageSource {
     return request;
   }
 
+  /** Logs a loss that a layer above has decided. */
+  logLoss(name: string, cause: TerminationCause): void {
+    this.#deps.losses.add(name, cause);
+  }
+
   /** Asks the node who holds these locks. Resolves after 10 ms at the latest. */
   holdersOf(names: readonly string[]): Promise<WaitReport> {
     return surveyHolders(this.#options.gateway, this.#options.clock, names);
@@ -276,7 +283,7 @@ export class SessionPool implements OutageSource {
   close(done: () => void): void {
     const refuse = (outcome: LockOutcome): LockError =>
       new ShuttingDownError('this node or client is closed', { outcome });
-    this.#stop('closed', 'this node or client was closed', refuse);
+    this.#stop('closed', 'this node or client was closed. Release first, or close with a grace period', refuse);
     this.#whenGone = done;
     this.#notifyIfGone();
   }
@@ -292,12 +299,13 @@ export class SessionPool implements OutageSource {
   #stop(reason: 'closed' | 'failed', text: string, refuse: (outcome: LockOutcome) => LockError | RangeError): void {
     this.#refusal ??= refuse;
     this.#outage?.close();
-    const { changes } = this.#deps;
+    const { changes, losses } = this.#deps;
     changes.make(() => {
       for (const session of [...this.#known]) if (session.isOpen) session.finish(reason, text, refuse);
       for (const each of this.#takeAsleep()) each.refuse(refuse);
       for (const listener of this.#onStop) changes.tell(() => void (this.#onStop.has(listener) && listener()));
     });
+    losses.flush();
   }
 
   /**

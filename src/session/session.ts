@@ -12,10 +12,12 @@ import {
   withHeader,
 } from '../commands/index.ts';
 import type { LossReason } from '../errors.ts';
-import { errorFor, type SessionListener, withOutage } from '../gateway/index.ts';
+import { errorFor, type SessionListener } from '../gateway/index.ts';
 import type { Timer } from '../platform/index.ts';
 import type { AcquiringSession } from './acquire/acquisition.ts';
 import { Grants } from './holds/grants.ts';
+import { diagnose } from './losses/diagnosis.ts';
+import { EvidenceRecord } from './losses/evidence-record.ts';
 import {
   type ParkedRequest,
   type ReplyHandler,
@@ -25,7 +27,7 @@ import {
 } from './requests/reply-handler.ts';
 import type { SessionDeps } from './requests/request-session.ts';
 import { SequenceTracker } from './requests/sequence-tracker.ts';
-import { sessionEndCause, sessionExpiredError } from './requests/termination-cause.ts';
+import { replacedCluster, sessionEndCause, sessionExpiredError } from './requests/termination-cause.ts';
 import { SessionLease, uptimeEveryMsAtGrant } from './session-lease.ts';
 
 /** Each method is called at most once, in this order. */
@@ -38,7 +40,11 @@ export interface SessionLifecycleListener {
 
 const ignoreReply = whenAnswered(() => undefined);
 
-const jumped: TerminationCause = { reason: 'overdue', text: 'the clocks jumped while its time was bounded' };
+const jumped: TerminationCause = {
+  reason: 'overdue',
+  finding: 'jump',
+  text: 'the clocks jumped while its time was bounded. A hold with maxHold survives no suspend and no step of the clock',
+};
 
 /**
  * One session of this process in the cluster. It numbers requests, sends heartbeats, and knows by its own clocks until
@@ -49,6 +55,7 @@ export class Session implements AcquiringSession {
   readonly grants: Grants;
   readonly #lifecycle: SessionLifecycleListener;
   readonly #lease: SessionLease;
+  readonly #evidence: EvidenceRecord;
   readonly #sequences = new SequenceTracker();
   readonly #handlers = new ChurnMap<Sequence, ReplyHandler>();
   readonly #parked = new ChurnSet<ParkedRequest>();
@@ -67,6 +74,7 @@ export class Session implements AcquiringSession {
     this.deps = deps;
     this.#lifecycle = lifecycle;
     this.#lease = new SessionLease(deps.clock, deps.ttlMs, deps.clock.now());
+    this.#evidence = new EvidenceRecord(deps, this.#lease);
     this.grants = new Grants(this, this.#sequences);
   }
 
@@ -77,6 +85,7 @@ export class Session implements AcquiringSession {
       answered: (sequence, answer) => changes.make(() => this.#answered(sequence, answer)),
       beatAcknowledged: (counter) => changes.make(() => this.#acknowledged(() => this.#lease.acknowledge(counter))),
       keptAlive: (sentAt) => changes.make(() => this.#acknowledged(() => this.#lease.keptAlive(sentAt))),
+      threadTicked: () => this.#evidence.onThreadTick(),
       holdRevoked: (revoked) => changes.make(() => void (this.isOpen && this.grants.revoke(revoked))),
       revokeRequested: ({ token, by: { actor, reason } }) =>
         changes.make(() => this.grants.get(token)?.revokeRequested({ actor, reason })),
@@ -132,6 +141,7 @@ export class Session implements AcquiringSession {
     if (this.#termination !== undefined) return;
     this.#id = id;
     this.#clusterId = this.deps.gateway.clusterId;
+    this.#evidence.onOpened();
     this.#scheduleBeat(Math.max(0, this.#lease.intervalMs - this.heartbeatAgeMs));
     this.#armDeadline();
   }
@@ -203,9 +213,14 @@ export class Session implements AcquiringSession {
     const at = inbox?.arrivedAt ?? this.checkedAt;
     const hasLapsed = this.#lease.hasLapsed(this.deps.gateway.fleetTtlMs, at);
     if (!hasLapsed && !(areHeld && this.#lease.deadline <= at)) return;
-    const text = withOutage('no heartbeat was acknowledged in time', this.deps.outage?.());
-    const refuse = sessionExpiredError({ reason: 'deadline', text });
-    this.#close({ reason: 'deadline', text, refuse, hasLapsed: hasLapsed && !areHeld, clusterId: this.#clusterId });
+    const cause = this.explainSilence();
+    const refuse = sessionExpiredError(cause);
+    this.#close({ ...cause, refuse, hasLapsed: hasLapsed && !areHeld, clusterId: this.#clusterId });
+  }
+
+  explainSilence(): TerminationCause {
+    const { kind, text } = diagnose(this.#evidence.read());
+    return { reason: 'deadline', finding: kind, text: `no heartbeat was acknowledged in time: ${text}` };
   }
 
   /**
@@ -252,6 +267,7 @@ export class Session implements AcquiringSession {
     this.check();
     if (!this.isOpen) return;
     extend();
+    this.#evidence.onAcknowledged();
     if (!this.isSure) return;
     this.#armDeadline();
     this.#setJeopardy(false);
@@ -264,13 +280,27 @@ export class Session implements AcquiringSession {
     if (this.#termination === undefined) {
       const failure = end === 'unknown' ? this.deps.stoppedBy?.() : undefined;
       const cause =
-        failure === undefined ? sessionEndCause(end, by) : ({ reason: 'failed', text: failure.text } as const);
+        failure === undefined ? this.#explainEnd(end, by) : ({ reason: 'failed', text: failure.text } as const);
       const refuse: Refuse =
         failure === undefined ? sessionExpiredError(cause) : (outcome) => errorFor(failure, { outcome });
       this.#endHere({ ...cause, refuse, hasLapsed: false });
     }
     this.deps.unreported.remove(this);
     this.#lifecycle.gone();
+  }
+
+  /** A session that the cluster does not know may have expired while this process was away. */
+  #explainEnd(end: SessionEnd, by: OperatorAction | undefined): TerminationCause {
+    const cause = sessionEndCause(end, by);
+    if (by !== undefined || (end !== 'expired' && end !== 'unknown')) return cause;
+    const isReplaced = this.#clusterId !== undefined && this.deps.gateway.clusterId !== this.#clusterId;
+    if (isReplaced) return replacedCluster;
+    const evidence = this.#evidence.read();
+    const { kind, text } = diagnose(evidence);
+    // Before its TTL is over, a session is not ended by an outage or a block, but by something that this process has missed.
+    const mayHaveExpired = end === 'expired' || this.remainingMs <= evidence.suspendedMs;
+    const why = mayHaveExpired ? `: ${text}` : '. "holdfast locks NAME" shows how it ended';
+    return { ...cause, finding: kind, text: `${cause.text}${why}` };
   }
 
   #endHere(termination: SessionTermination): void {
@@ -299,6 +329,7 @@ export class Session implements AcquiringSession {
 
   #scheduleBeat(ms: number): void {
     const dueAt = this.deps.clock.now() + ms;
+    this.#evidence.onBeatScheduled(dueAt);
     this.#beatTimer = this.deps.changes.after(ms, () => {
       this.check();
       this.deps.metrics.heartbeatDelays.observe(this.checkedAt - dueAt);

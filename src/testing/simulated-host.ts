@@ -33,7 +33,7 @@ export class SimulatedHost implements NodeEnvironment {
   }
 
   get outage(): Failure | undefined {
-    return leaderlessness(this.runtime.status(), undefined) ?? this.runtime.holdUp;
+    return leaderlessness(this.runtime, undefined) ?? this.runtime.holdUp;
   }
 
   set onFailed(listener: (failure: Failure) => void) {

@@ -1,6 +1,6 @@
 import type { SessionId } from '../commands/index.ts';
 import type { Failure, Gateway, OpenRequest, SessionListener } from '../gateway/index.ts';
-import type { Clock } from '../platform/index.ts';
+import type { Clock, Timer } from '../platform/index.ts';
 import { heartbeatIntervalOf } from '../session/index.ts';
 import { ApplicationWatch } from './application-watch.ts';
 import { type CallBatch, decodeCalls, encodeReplies, type ReplyBatch } from './batches.ts';
@@ -51,6 +51,8 @@ export class GatewayRelay {
   /** What the application was told last. */
   #facts: GatewayFacts | undefined;
   #hasFailed = false;
+  /** Runs while there are sessions. */
+  #tickTimer: Timer | undefined;
   #outageAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: GatewayRelayDeps) {
@@ -181,6 +183,21 @@ export class GatewayRelay {
       this.#sessions.set(slot, { id, heartbeats });
       if (!this.#hasFailed) heartbeats.begin((counter) => gateway.beat(id, counter));
       this.#outbox.add({ kind: 'opened', slot, session: id });
+      this.#scheduleTick();
+    });
+  }
+
+  /**
+   * Ticks wait in the port while the application is blocked, each with the outage of its time. From them it learns afterwards
+   * that this thread ran, and what it saw. Ticks after the deadline explain nothing, and would only fill the port.
+   */
+  #scheduleTick(): void {
+    const { clock, ttlMs, blockMsMax } = this.#deps;
+    this.#tickTimer ??= clock.after(pulseMsFor(heartbeatIntervalOf(ttlMs)), () => {
+      this.#tickTimer = undefined;
+      if (this.#sessions.size === 0) return;
+      if (this.application.silentMs < blockMsMax + 2 * ttlMs) this.#outbox.add({ kind: 'tick' });
+      this.#scheduleTick();
     });
   }
 

@@ -38,7 +38,10 @@ export type Call =
   | { readonly kind: 'administer'; readonly slot: Slot; readonly request: AdminRequest }
   | { readonly kind: 'pulse'; readonly lateMs: number };
 
-/** A call of a `SessionListener`, or an outcome. `done` has that of a query, a change or a failed opening, packed if it is a failure. */
+/**
+ * A call of a `SessionListener`, or an outcome. `done` has that of a query, a change or a failed opening, packed if it is a
+ * failure. A `tick` tells all sessions that the thread runs.
+ */
 export type Reply =
   | { readonly kind: 'opened'; readonly slot: Slot; readonly session: SessionId }
   | { readonly kind: 'answered'; readonly slot: Slot; readonly sequence: Sequence; readonly answer: Answer }
@@ -47,6 +50,7 @@ export type Reply =
   | { readonly kind: 'holdRevoked' | 'revokeRequested'; readonly slot: Slot; readonly hold: RevokedHold }
   | { readonly kind: 'contended'; readonly slot: Slot; readonly hold: HoldName }
   | { readonly kind: 'ended'; readonly slot: Slot; readonly end: SessionEnd; readonly by: OperatorAction | undefined }
+  | { readonly kind: 'tick' }
   | { readonly kind: 'done'; readonly slot: Slot; readonly ok: boolean; readonly outcome: unknown };
 
 /** What the application reads from its gateway without waiting. See `Gateway` and `SessionDeps`. */
@@ -77,5 +81,5 @@ export interface Replies {
   readonly replies: readonly Reply[];
 }
 
-/** The pause between two pulses, in milliseconds. It is never longer than that between two heartbeats. */
+/** The pause between two pulses or ticks, in milliseconds. It is never longer than that between two heartbeats. */
 export const pulseMsFor = (heartbeatIntervalMs: number): number => Math.min(500, heartbeatIntervalMs);

@@ -65,6 +65,7 @@ const noFacts: GatewayFacts = {
  */
 export class ThreadGateway implements Gateway {
   readonly inbox: Inbox;
+  readonly thread: NonNullable<Gateway['thread']>;
   /** The clock for all users of this gateway. Its timers fire after the replies that have arrived before them. */
   readonly clock: Clock;
   readonly #deps: ThreadGatewayDeps;
@@ -84,6 +85,7 @@ export class ThreadGateway implements Gateway {
     const inbox = new ReplyInbox(port, clock, (replies) => this.#receive(replies));
     this.#deps = deps;
     this.inbox = inbox;
+    this.thread = { tickMs: pulseMsFor(heartbeatIntervalOf(deps.ttlMs)), blockMsMax: deps.blockMsMax };
     this.clock = inbox.clock;
     this.#outbox = new Outbox(clock, (calls) => {
       if (calls.length > 0 && this.#closedBy === undefined) port.send(encodeCalls({ sentAt: clock.now(), calls }));
@@ -216,8 +218,8 @@ export class ThreadGateway implements Gateway {
   }
 
   #pulse(lateMs: number): void {
-    const { clock, ttlMs } = this.#deps;
-    const pulseMs = pulseMsFor(heartbeatIntervalOf(ttlMs));
+    const { clock } = this.#deps;
+    const pulseMs = this.thread.tickMs;
     const dueAt = clock.now() + pulseMs;
     this.#send({ kind: 'pulse', lateMs }, true);
     this.#pulseTimer = clock.after(pulseMs, () => this.#pulse(Math.max(0, Math.round(clock.now() - dueAt))));
@@ -228,7 +230,12 @@ export class ThreadGateway implements Gateway {
     for (const reply of replies) this.#handle(reply);
   }
 
+  #onTick(): void {
+    for (const { id, listener } of this.#sessions.values()) if (id !== undefined) listener.threadTicked?.();
+  }
+
   #handle(reply: Reply): void {
+    if (reply.kind === 'tick') return this.#onTick();
     if (reply.kind === 'done') return this.#settle(reply.slot, reply.ok ? reply.outcome : unpacked(reply.outcome));
     const session = this.#sessions.get(reply.slot);
     if (session === undefined) return;

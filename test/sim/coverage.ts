@@ -6,6 +6,8 @@ export interface Coverage {
   readonly frequent: readonly string[];
   /** Each must occur at least once. */
   readonly rare: readonly string[];
+  /** Of the two events of each, `good` must have at least the share `min`. */
+  readonly shares?: readonly { readonly good: string; readonly bad: string; readonly min: number }[];
 }
 
 /** How often an event occurred in a search, and in how many of its seeds. */
@@ -43,7 +45,8 @@ export function tableOfCounts({ frequent, rare }: Coverage, { counts }: SearchCo
 }
 
 /** Says whether a search has reached all that it must, or that it was too short to tell. */
-export function judgeCounts({ seedsMin, frequent, rare }: Coverage, { seeds, counts }: SearchCounts): CoverageVerdict {
+export function judgeCounts(coverage: Coverage, { seeds, counts }: SearchCounts): CoverageVerdict {
+  const { seedsMin, frequent, rare, shares = [] } = coverage;
   if (seeds < seedsMin) {
     return { fails: false, text: `the counts are not judged: that takes ${seedsMin} seeds, and ${seeds} ran` };
   }
@@ -53,6 +56,9 @@ export function judgeCounts({ seedsMin, frequent, rare }: Coverage, { seeds, cou
   const problems: string[] = [];
   if (missing.length > 0) problems.push(`never reached: ${missing.join(', ')}`);
   if (scarce.length > 0) problems.push(`too rare: ${scarce.join(', ')}`);
+  for (const { good, bad, min } of shares) {
+    if (timesOf(good) < min * (timesOf(good) + timesOf(bad))) problems.push(`too frequent: ${bad}`);
+  }
   if (problems.length > 0) return { fails: true, text: problems.join('\n') };
   return { fails: false, text: `all ${frequent.length + rare.length} expected events were reached` };
 }

@@ -2,6 +2,7 @@ import { type CoreFault, type CoreOverrides, coreFaults } from './core-condition
 import type { Coverage } from './coverage.ts';
 import { expectedEvents as expectedCoreEvents, rareEvents as rareCoreEvents } from './expected-events.ts';
 import { expectedFleetEvents, fleetFaults, simulateFleet } from './fleet/simulate.ts';
+import { lossCoverage, lossFaults, replayLoss, simulateLoss } from './losses/simulate.ts';
 import { expectedEvents as expectedNodeEvents, rareEvents as rareNodeEvents } from './nodes/expected-events.ts';
 import { type NodeFault, type NodeOverrides, nodeFaults } from './nodes/node-conditions.ts';
 import { replayNodes, reportNodes, shrinkNodes } from './nodes/report.ts';
@@ -94,7 +95,14 @@ const sick: Layer = {
   },
 };
 
-export const layers = { core, nodes, fleet, sick } as const;
+const losses: Layer = {
+  faults: lossFaults,
+  coverage: lossCoverage,
+  run: simulateLoss,
+  shrink: (seed, _, options) => replayLoss(seed, options),
+};
+
+export const layers = { core, nodes, fleet, sick, losses } as const;
 
 export type LayerName = keyof typeof layers;
 

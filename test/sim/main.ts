@@ -9,7 +9,7 @@ import { sickRoles } from './sick/sick-conditions.ts';
 import { sicknessKinds } from './sickness.ts';
 import { simulateCores } from './simulate.ts';
 
-const usage = `npm run sim -- [--layer nodes|core|fleet|sick] [--seed N | --from N] [--seeds N] [--minutes M] [--keep]
+const usage = `npm run sim -- [--layer nodes|core|fleet|sick|losses] [--seed N | --from N] [--seeds N] [--minutes M] [--keep]
                [--jobs N] [--without FAULTS] [--safety-ms MS] [--clients N] [--mutant TEXT]
                [--sickness KIND] [--role ROLE] [--ttl MS] [--logs]
 
@@ -19,7 +19,7 @@ each event occurred, and fails if an expected one was missing or too rare. The c
 ${layers.nodes.coverage.seedsMin} for nodes, ${layers.core.coverage.seedsMin} for core, ${layers.fleet.coverage.seedsMin} for fleet, and ${layers.sick.coverage.seedsMin} for sick.
 
 --layer      nodes: whole nodes and clients (default); core: only the Raft cores; fleet: processes that join by themselves;
-             sick: whole nodes with default settings and a lasting sickness
+             sick: whole nodes with default settings and a lasting sickness; losses: a holder must name the cause of its loss
 --seed       runs only this seed
 --from       first seed (default 1)
 --seeds      number of seeds (default 1,000)
@@ -37,7 +37,8 @@ ${layers.nodes.coverage.seedsMin} for nodes, ${layers.core.coverage.seedsMin} fo
   nodes: ${layers.nodes.faults.join(' ')}
   core:  ${layers.core.faults.join(' ')}
   fleet: ${layers.fleet.faults.join(' ')}
-  sick:  ${layers.sick.faults.join(' ')}`;
+  sick:  ${layers.sick.faults.join(' ')}
+  losses: ${layers.losses.faults.join(' ')}`;
 
 const seedsDefault = 1_000;
 
@@ -155,7 +156,7 @@ function summary(layer: LayerName, { seeds, seconds, virtualHours, steps, failur
 
 async function run(): Promise<number> {
   const { layer } = values;
-  if (!isLayer(layer)) throw new RangeError(`--layer takes nodes, core, fleet or sick, not ${layer}`);
+  if (!isLayer(layer)) throw new RangeError(`--layer takes nodes, core, fleet, sick or losses, not ${layer}`);
   const seed = numberOf('seed', values.seed);
   if (values.mutant !== undefined) return runMutant(values.mutant);
   return seed === undefined ? await runMany(layer) : runOne(layer, seed);

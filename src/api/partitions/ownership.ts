@@ -158,12 +158,15 @@ export class Ownership {
     const { pool, logger } = this.#context;
     const { name } = this.#hold;
     const text = `own has not ended ${pool.ttlMs} ms after stop aborted`;
-    if (!this.#hold.isGone) {
-      const error = new LockLostError(`partition ${JSON.stringify(name)} is lost: ${text}`, { reason: 'overdue' });
+    const givenUp = `${text}, so the partition is given up`;
+    if (this.#hold.isGone) report(logger, { logLevel: 'warn', text: givenUp, about: { lock: name } });
+    else {
+      const cause = `${givenUp}. End own when stop aborts, or raise sessionTtl`;
+      const error = new LockLostError(`partition ${JSON.stringify(name)} is lost: ${cause}`, { reason: 'overdue' });
       this.#loss.abort(error);
       pool.metrics.lostInRelease(this.#hold, error);
+      pool.logLoss(name, { reason: 'overdue', finding: 'partition', text: cause });
     }
-    report(logger, { logLevel: 'warn', text: `${text}, so the partition is given up`, about: { lock: name } });
     this.#end();
     this.#abandon?.();
   }

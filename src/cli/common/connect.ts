@@ -89,6 +89,8 @@ const slowMs = 1_500;
 const ignore = (): void => undefined;
 
 const printWarning = (context: object, text: string): void => {
+  // Commands report their losses themselves, together with what became of the child process.
+  if ('lost' in context) return;
   const reason = 'err' in context && context.err instanceof Error ? `: ${context.err.message}` : '';
   printError(`${text}${reason}`);
 };

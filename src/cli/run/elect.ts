@@ -7,6 +7,7 @@ import { isReporting, outputTaken, print, printError, printJson, type ReportFlag
 import { shownTime } from '../output/times.ts';
 import { visible } from '../output/visible.ts';
 import { closeClient, graceMsOf, pollIntervalMs, Signals, signalCode } from './lock.ts';
+import { whyKilled } from './loss-text.ts';
 import { SupervisedCommand, type SupervisedEnd, unguardedText } from './supervised-command.ts';
 import { terminalUse } from './terminal.ts';
 import { reportWait } from './wait-report.ts';
@@ -157,7 +158,8 @@ class ElectRunner {
     }
     if (end.kind === 'exited' && end.cause !== 'itself') {
       const { name, fencingToken } = leadership;
-      printError(`leadership of ${JSON.stringify(name)} (token ${fencingToken}) was lost; the command was killed`);
+      const shown = `leadership of ${JSON.stringify(name)} (token ${fencingToken})`;
+      printError(`${shown} was lost; the command was killed${whyKilled(leadership)}`);
     } else if (this.#code !== 0 && this.#signals.first === undefined) {
       throw new TermFailure(
         end.kind === 'failed' ? inPlainWords(end.text) : `the command ended with exit code ${this.#code}`,

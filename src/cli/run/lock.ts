@@ -8,6 +8,7 @@ import { CommandFailure, exitCodes, inPlainWords, messageFor, usageFailure } fro
 import { isReporting, printError, type ReportFlags } from '../output/output.ts';
 import { type ForwardedSignal, forwardedSignals } from '../watchdog/protocol.ts';
 import { acquireByKind, type Held, type KindFlags, locksOf, shown, shownLoss } from './lock-kind.ts';
+import { whyKilled } from './loss-text.ts';
 import { SupervisedCommand, type SupervisedEnd, unguardedText } from './supervised-command.ts';
 import { terminalUse } from './terminal.ts';
 import { reportWait } from './wait-report.ts';
@@ -146,7 +147,7 @@ const namesAndTokens = (handle: Held): readonly { readonly name: string; readonl
 async function concluded(end: SupervisedEnd, handle: Held, report: ReportEvent): Promise<number> {
   if (end.kind === 'exited' && end.cause !== 'itself') {
     report('lost');
-    printError(`${shownLoss(handle)} was lost while the command ran; it was killed`);
+    printError(`${shownLoss(handle)} was lost while the command ran; it was killed${whyKilled(handle)}`);
     // A release that is not confirmed soon is left to the end of the session.
     await Promise.race([handle.release().catch(() => undefined), moment()]);
     return exitCodes.lost;

@@ -2,7 +2,7 @@ import { createServer } from 'node:net';
 import { chainOf, type DirectoryLock, LevelDbStore, ThreadFiles } from '../../../storage/index.ts';
 import { invariant, knownLevels } from '../../commands/index.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
-import { errorFor, type Failure, type Gateway, type NodeStatus, withOutage } from '../../gateway/index.ts';
+import { aloneText, errorFor, type Failure, type Gateway, type NodeStatus, withOutage } from '../../gateway/index.ts';
 import { metricsText } from '../../metrics/index.ts';
 import { type ApplyTrace, defaultNodeLimits, type NodeLimits, Runtime, type StartOutcome } from '../../node/index.ts';
 import {
@@ -192,7 +192,7 @@ export class NodeHost implements NodeEnvironment {
   }
 
   get outage(): Failure | undefined {
-    return leaderlessness(this.runtime.status(), this.#peerOutage) ?? this.runtime.holdUp;
+    return leaderlessness(this.runtime, this.#peerOutage) ?? this.runtime.holdUp;
   }
 
   get gateway(): Gateway {
@@ -363,13 +363,12 @@ export class NodeHost implements NodeEnvironment {
 /**
  * Returns why a running node cannot serve requests: it knows no leader. The reasons of its peers are added if known.
  */
-export const leaderlessness = (
-  { nodeId, role, leader }: NodeStatus,
-  peers: Failure | undefined,
-): Failure | undefined =>
-  leader === undefined
-    ? { code: 'NOT_READY', text: withOutage(`node ${nodeId} is ${role} and knows no leader`, peers) }
-    : undefined;
+export function leaderlessness(runtime: Runtime, peers: Failure | undefined): Failure | undefined {
+  const { nodeId, role, leader } = runtime.status();
+  if (leader !== undefined) return undefined;
+  const text = withOutage(`node ${nodeId} is ${role} and knows no leader`, peers);
+  return { code: 'NOT_READY', text: runtime.isAlone ? `${text}; ${aloneText}` : text };
+}
 
 /** Why a node has stopped by itself; undefined if it has not. */
 export const failureIn = ({ role, reason }: NodeStatus): Failure | undefined =>

@@ -3,7 +3,7 @@ import type { ForcedBy } from '../../errors.ts';
 import type { Timer } from '../../platform/index.ts';
 import { type ReplyHandler, type TerminationCause, whenAnswered } from '../requests/reply-handler.ts';
 import type { RequestSession } from '../requests/request-session.ts';
-import { unknownHold } from '../requests/termination-cause.ts';
+import { overdueAfter, unknownHold } from '../requests/termination-cause.ts';
 import { maxHoldMargin } from '../session-lease.ts';
 import type { Conversions, ConvertedGrant } from './conversion.ts';
 
@@ -33,8 +33,6 @@ export interface GrantRegistry {
   /** The cluster has no reentry of this grant that this process knows of. */
   emptied(grant: Grant): void;
 }
-
-const overdue: TerminationCause = { reason: 'overdue', text: 'its maximum hold has passed' };
 
 /**
  * One hold of the cluster, from the first answer that grants it until the cluster has ended it. It keeps its identity
@@ -70,6 +68,8 @@ export class Grant implements ConvertedGrant {
   #isCounted = false;
   /** On the monotonic clock. The leader starts to count later, so the holder gives up first. */
   #deadline: number | undefined;
+  /** The maximum hold time from which the deadline was computed. */
+  #limitMs = 0;
   /** Runs while there is a deadline and a held view. */
   #timer: Timer | undefined;
 
@@ -131,11 +131,12 @@ export class Grant implements ConvertedGrant {
     const { clock, changes, ttlMs } = this.session.deps;
     if (holdMsMax !== undefined && this.#deadline === undefined) {
       const limitMs = Math.min(this.#holdMsMax, holdMsMax);
+      this.#limitMs = limitMs;
       this.#deadline = clock.now() + limitMs - maxHoldMargin(limitMs, ttlMs);
       if (Number.isFinite(this.#holdMsMax)) this.#reportStart();
     }
     if (this.#deadline !== undefined)
-      this.#timer ??= changes.after(this.remainingMs, () => this.end(overdue, 'holder'));
+      this.#timer ??= changes.after(this.remainingMs, () => this.end(this.#overdue, 'holder'));
   }
 
   /** The view is not held any more. Its reentry is not released: another view has it now, or the caller sees to it. */
@@ -169,7 +170,7 @@ export class Grant implements ConvertedGrant {
   /** Nobody uses a hold that was taken over. It stays, because its ticket is valid, but its maximum hold time starts. */
   leaveUnused(options: HoldOptions | undefined): void {
     if (options?.holdMsMax !== undefined) {
-      this.end(overdue, 'holder');
+      this.end(overdueAfter(options.holdMsMax), 'holder');
       this.#awaitLeader(1, options.holdMsMax);
     } else if (this.#cause === undefined) this.#unused += 1;
     else this.#leave(1);
@@ -177,7 +178,7 @@ export class Grant implements ConvertedGrant {
 
   /** Ends the grant if its deadline has passed, even if no timer could fire. */
   checkDeadline(): void {
-    if (this.remainingMs <= 0) this.end(overdue, 'holder');
+    if (this.remainingMs <= 0) this.end(this.#overdue, 'holder');
   }
 
   /**
@@ -244,6 +245,10 @@ export class Grant implements ConvertedGrant {
 
   contended(): void {
     for (const watcher of this.#watchers ?? []) watcher.contended();
+  }
+
+  get #overdue(): TerminationCause {
+    return overdueAfter(this.#limitMs);
   }
 
   #tellGateway(call: 'watchHold' | 'unwatchHold'): void {

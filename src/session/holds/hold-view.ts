@@ -124,6 +124,13 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     return afterDeliveries(this.#deps.gateway, read);
   }
 
+  explainLoss(): string | undefined {
+    const { cause, session } = this.grant;
+    const { ttlMs } = this.#deps;
+    const isOverdue = session.isInJeopardy || session.remainingMs < ttlMs / 2;
+    return (cause ?? (isOverdue ? session.explainSilence() : undefined))?.text;
+  }
+
   listen(listener: HoldListener): void {
     this.#listener = listener;
     const { session } = this.grant;
@@ -181,13 +188,14 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     const details = { reason: cause.reason, by: cause.by, outcome: 'not-applied' } as const;
     const error = new LockLostError(`${shownHold(this)} is lost: ${cause.text}${advice}`, details);
     this.#state = { kind: 'lost', error };
-    const { changes, metrics } = this.#deps;
+    const { changes, metrics, losses } = this.#deps;
     const listener = this.#listener;
     metrics.lost(this.mode, this.since, cause.reason);
     changes.tell(() => {
       listener?.lost(error);
       metrics.publishLoss(this, error);
     });
+    losses.add(this.name, cause);
     const { sharing } = this;
     if (sharing !== undefined) changes.tell(() => sharing.ended());
     this.grant.conversions?.lose(error);
@@ -246,9 +254,13 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     this.#deps.changes.tell(() => void (!this.#isLetGo && call(listener)));
   }
 
-  #loseRelease({ reason, text, by }: TerminationCause, advice = ''): void {
+  #loseRelease(cause: TerminationCause, advice = ''): void {
+    const { reason, text, by } = cause;
+    // A program that closes need not await its releases.
+    const isLogged = this.#state.kind === 'releasing' && reason !== 'closed';
     const message = `${shownHold(this)} was lost before its release: ${text}${advice}`;
     this.#settleRelease({ kind: 'lost', error: new LockLostError(message, { reason, by, outcome: 'unknown' }) });
+    if (isLogged) this.#deps.losses.add(this.name, cause);
   }
 
   #settleRelease(outcome: ReleaseOutcome): void {

@@ -49,6 +49,8 @@ export interface Hold {
   readonly remainingMs: number;
   /** For a `read` of several holds of this process: repeats it until the check of one cannot have ended another. */
   afterDeliveries<T>(read: () => T): T;
+  /** Why the hold was lost, or else why it is about to be. Undefined while its heartbeats are acknowledged in time. */
+  explainLoss(): string | undefined;
   /** Sets the listener. There is at most one: the handle. */
   listen(listener: HoldListener): void;
   /** Starts to report `contended`. If a request waits already, that is reported soon. */

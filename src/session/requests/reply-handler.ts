@@ -6,6 +6,8 @@ import type { QueryOutcome } from '../../gateway/index.ts';
 export interface TerminationCause {
   readonly reason: LossReason;
   readonly text: string;
+  /** Tells apart causes with the same reason, so that many losses from one do not keep another out of the log. */
+  readonly finding?: string | undefined;
   /** Who ended it; only if it was ended by force. */
   readonly by?: Attribution | undefined;
 }

@@ -2,10 +2,11 @@ import type { RequestBody, Sequence, SessionId } from '../../commands/index.ts';
 import type { Failure, Gateway } from '../../gateway/index.ts';
 import type { LockMetrics } from '../../metrics/index.ts';
 import type { Clock } from '../../platform/index.ts';
+import type { LossLog } from '../losses/loss-log.ts';
 import type { PendingReleases } from '../pending-releases.ts';
 import type { StateChanges } from '../state-changes.ts';
 import type { UnreportedLosses } from '../unreported-losses.ts';
-import type { ParkedRequest, ReplyHandler } from './reply-handler.ts';
+import type { ParkedRequest, ReplyHandler, TerminationCause } from './reply-handler.ts';
 
 /** What all sessions of a process share. */
 export interface SessionDeps {
@@ -16,6 +17,7 @@ export interface SessionDeps {
   readonly changes: StateChanges;
   readonly unreported: UnreportedLosses;
   readonly releases: PendingReleases;
+  readonly losses: LossLog;
   /** Why the cluster cannot be reached; undefined if it can. */
   readonly outage?: (() => Failure | undefined) | undefined;
   /**
@@ -45,6 +47,8 @@ export interface RequestSession {
    * is called only at the start of a change of state. `uptimeAgeMsMax`: see `SessionLease.observe`.
    */
   check(uptimeAgeMsMax?: number): void;
+  /** Why no heartbeat is acknowledged, as far as that is known by now. */
+  explainSilence(): TerminationCause;
   /** Sends a request and returns its sequence number. After the end of the session, the request fails at once. */
   ask(body: RequestBody, handler?: ReplyHandler): Sequence;
   /** Withdraws a request. Its handler still gets a final answer, which can be a grant. */

@@ -2,6 +2,8 @@ import type { OperatorAction, RevokedHold, SessionEnd } from '../../commands/ind
 import { type LockOutcome, SessionExpiredError } from '../../errors.ts';
 import type { TerminationCause } from './reply-handler.ts';
 
+const askFirst = 'Asking first, as with "holdfast release --ask", lets a holder finish';
+
 /** Why a single hold ended that was released by force or taken over. */
 export const revocationCause = ({ by, isHandedOver }: RevokedHold): TerminationCause =>
   isHandedOver
@@ -9,7 +11,23 @@ export const revocationCause = ({ by, isHandedOver }: RevokedHold): TerminationC
     : byForce(by, 'ended it by force');
 
 /** Why a hold ended that the cluster does not know, if no revocation has said more. */
-export const unknownHold: TerminationCause = { reason: 'session', text: 'the cluster knows no such hold' };
+export const unknownHold: TerminationCause = {
+  reason: 'session',
+  text: 'the cluster knows no such hold. "holdfast locks NAME" shows how it ended',
+};
+
+/** Why a hold ended that had this maximum hold time. */
+export const overdueAfter = (holdMsMax: number): TerminationCause => ({
+  reason: 'overdue',
+  text: `its maximum hold has passed. Raise maxHold (${holdMsMax} ms), or find out why the work took so long`,
+});
+
+/** Why a session ended whose client has moved to another cluster. */
+export const replacedCluster: TerminationCause = {
+  reason: 'session',
+  finding: 'replaced',
+  text: 'a new cluster has taken the place of the former one. The logs of its nodes say why it was founded',
+};
 
 /** Why a session ended that the cluster has ended. `by`: the administrator who closed it, if any. */
 export const sessionEndCause = (end: SessionEnd, by: OperatorAction | undefined): TerminationCause =>
@@ -21,15 +39,21 @@ export const sessionExpiredError =
   (outcome: LockOutcome): SessionExpiredError =>
     new SessionExpiredError(`the session ended: ${text}`, { outcome });
 
+/** Escapes what could begin a line of a log, control a terminal, or reorder text. */
+export const escapeControls = (text: string): string =>
+  text.replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, (found) => {
+    return `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  });
+
 const byForce = ({ actor, reason }: OperatorAction, what: string): TerminationCause => ({
   reason: 'forced',
-  text: `${JSON.stringify(actor)} ${what}${reason === '' ? '' : `: ${reason}`}`,
+  text: escapeControls(`${JSON.stringify(actor)} ${what}${reason === '' ? '' : `: ${reason}`}. ${askFirst}`),
   by: { actor, reason },
 });
 
 const endTexts: Readonly<Record<SessionEnd, string>> = {
   expired: 'the cluster heard no heartbeat for the session TTL',
   closed: 'the session was closed',
-  superseded: 'a newer run of this node took over',
+  superseded: 'a newer run of this node took over. Run only one process with this nodeId',
   unknown: 'the cluster does not know the session',
 };

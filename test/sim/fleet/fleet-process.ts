@@ -207,7 +207,7 @@ export class FleetProcess implements LockUser {
       service: process.service,
       runtime,
       get outage() {
-        return leaderlessness(runtime.status(), undefined);
+        return leaderlessness(runtime, undefined);
       },
       status: () => runtime.status(),
       figures: () => undefined,

@@ -10,6 +10,7 @@ import { type AcquireSpec, acquireParams } from '../../acquire-params.ts';
 import type { SimulatedThread } from '../../thread/simulated-thread.ts';
 import { ElectionWorker } from './election-worker.ts';
 import type { Claim, HolderProcess } from './lock-checker.ts';
+import { LossChecker } from './loss-checker.ts';
 import type { NodeSimulation } from './node-simulation.ts';
 import { OperatorWorker } from './operator-worker.ts';
 import { RegisterWorker } from './register-worker.ts';
@@ -52,6 +53,7 @@ export class Worker implements HolderProcess {
   /** A separate random stream, so that runs without local hand-off do not change. */
   readonly #sharing: RandomStream;
   readonly #entries: RandomStream;
+  readonly #lossChecker: LossChecker;
   readonly #lossListeners = new WeakMap<Hold, (error: LockLostError) => void>();
   /** The number of requests without a result. */
   #open = 0;
@@ -61,6 +63,7 @@ export class Worker implements HolderProcess {
     this.name = connection.name;
     this.#simulation = simulation;
     this.#connection = connection;
+    this.#lossChecker = new LossChecker(connection.clock, connection.thread?.clock);
     const who = `${connection.name} at ${simulation.cluster.time.now}`;
     // The name of a random stream determines its numbers, so it must stay the same for recorded seeds.
     this.#stream = new RandomStream(seed, `party ${who}`);
@@ -301,7 +304,16 @@ export class Worker implements HolderProcess {
     });
   }
 
+  #checkCause(error: LockLostError, heldMs: number): void {
+    const { checker, conditions } = this.#simulation;
+    for (const { cause, isTrue } of this.#lossChecker.judge(error, heldMs + conditions.ttl)) {
+      checker.count(`named causes: ${cause}`);
+      this.#simulation.check(() => checker.assert(isTrue, 'O18', () => `${this.name} is told: ${error.message}`));
+    }
+  }
+
   #listened(claim: Claim): Claim {
+    const grantedAt = this.clock.now();
     claim.hold.listen({
       jeopardy: () => this.#simulation.trace(this.name, `${claim.hold.name} in jeopardy`, claim.hold.token),
       contended: () => {
@@ -315,6 +327,7 @@ export class Worker implements HolderProcess {
       lost: (error) => {
         if (error.reason === 'overdue') this.#simulation.count('bounded holds');
         claim.knowsLoss = true;
+        this.#checkCause(error, this.clock.now() - grantedAt);
         this.#lossListeners.get(claim.hold)?.(error);
         this.#simulation.trace(this.name, `${claim.hold.name} lost: ${error.reason}`, claim.hold.token);
       },

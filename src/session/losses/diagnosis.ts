@@ -1,0 +1,175 @@
+import { type Failure, type OutageKind, outageKindOf } from '../../gateway/index.ts';
+import { heartbeatIntervalOf } from '../session-lease.ts';
+
+/** A period on the monotonic clock, in milliseconds. */
+export interface Span {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** What the gateway said at a moment at which an acknowledgement was overdue. */
+export interface OutageSample {
+  readonly at: number;
+  readonly outage: Failure | undefined;
+}
+
+/** What a process has measured while its session went unconfirmed. */
+export interface Evidence {
+  readonly ttlMs: number;
+  /** From the sending of the last acknowledged heartbeat to the deadline, or to the present if that is earlier. */
+  readonly silence: Span;
+  /** When the acknowledgement of that heartbeat arrived. */
+  readonly acknowledgedAt: number;
+  /** When a timer of the application was due and did not fire. The loop has stopped up to a heartbeat interval earlier. */
+  readonly loopStalls: readonly Span[];
+  /** Undefined without a thread. `blockMsMax` is the option `maxEventLoopBlock`; 0 without it. */
+  readonly thread: { readonly stalls: readonly Span[]; readonly blockMsMax: number } | undefined;
+  /** The monotonic clock does not count this time. */
+  readonly suspendedMs: number;
+  /** Oldest first. */
+  readonly samples: readonly OutageSample[];
+}
+
+export interface Diagnosis {
+  readonly kind: 'suspended' | 'not-running' | 'unreachable' | 'leaderless' | 'late' | 'unclear';
+  /** The cause, and then a sentence with what would have helped. */
+  readonly text: string;
+}
+
+/**
+ * A delay is named as the cause from this many heartbeat intervals on. A block or a pause that costs a lock by itself
+ * measures two or more.
+ */
+const decisiveIntervals = 1.5;
+
+/** A shorter stall is ignored. A longer one can make a node or a connection report an outage that is only its effect. */
+const notableIntervals = 0.5;
+
+/** A single sample may have caught a client between two nodes, or a short election. */
+const samplesMin = 2;
+
+/** A client gives up a connection whose answers take a few times as long as this, although the node can be reached. */
+const slowConnectionMs = 1_000;
+
+/**
+ * Says why no heartbeat was acknowledged in time. The process itself is suspected first, because after a stall it also
+ * finds its connections silent and its leader gone. If no measurement is decisive, the text lists what was observed.
+ */
+export function diagnose(evidence: Evidence): Diagnosis {
+  const found = suspend(evidence) ?? stall(evidence);
+  if (found !== undefined) return found;
+  const isUndisturbed = stalledMs(evidence) < intervals(evidence, notableIntervals);
+  return (isUndisturbed ? (lateAnswers(evidence) ?? outage(evidence)) : undefined) ?? unclear(evidence);
+}
+
+function suspend(evidence: Evidence): Diagnosis | undefined {
+  if (evidence.suspendedMs < intervals(evidence, decisiveIntervals)) return undefined;
+  const cause = `the machine was suspended for ${ms(evidence.suspendedMs)}`;
+  return { kind: 'suspended', text: `${cause}. Keep it awake while it holds locks, or ${raiseTtl(evidence)}` };
+}
+
+function stall(evidence: Evidence): Diagnosis | undefined {
+  const { silence, loopStalls, thread } = evidence;
+  const isDecisive = (spans: readonly Span[]): boolean =>
+    overlapMs(spans, silence) >= intervals(evidence, decisiveIntervals);
+  const named = (what: string, spans: readonly Span[], remedy: string): Diagnosis => {
+    const during = spans.filter((span) => overlapMs([span], silence) > 0);
+    const lengthMs = during.reduce((sum, { from, to }) => sum + to - from, 0);
+    const earlier = lastOutage(evidence.samples.filter(({ at }) => at <= (during[0]?.from ?? 0)));
+    const before = earlier === undefined ? '' : `, and before that: ${earlier.text}`;
+    return { kind: 'not-running', text: `${what} for at least ${ms(lengthMs)}${before}. ${remedy}` };
+  };
+  if (thread !== undefined && isDecisive(thread.stalls)) {
+    const remedy = `Look for a stop, a CPU limit or swapping, or ${raiseTtl(evidence)}`;
+    const ofBoth = thread.stalls.flatMap((span) => loopStalls.map((other) => intersection(span, other)));
+    if (isDecisive(ofBoth)) return named('this process did not run', ofBoth, remedy);
+    return named('the thread of Holdfast did not run', thread.stalls, remedy);
+  }
+  if (!isDecisive(uncoveredStalls(evidence))) return undefined;
+  if (thread === undefined) {
+    const remedy = `Raise sessionTtl (${ms(evidence.ttlMs)}); against blocks, set thread: true and maxEventLoopBlock`;
+    return named('the event loop was blocked or this process did not run', loopStalls, remedy);
+  }
+  const setting =
+    thread.blockMsMax === 0 ? 'Set maxEventLoopBlock' : `Raise maxEventLoopBlock (${ms(thread.blockMsMax)})`;
+  return named('the event loop was blocked', loopStalls, `${setting} above the longest block, or shorten the block`);
+}
+
+/** A node is also silent for a while when its answers begin to take longer, so only other outages speak against this. */
+function lateAnswers(evidence: Evidence): Diagnosis | undefined {
+  if (!isSlow(evidence) || kindsIn(evidence).some((kind) => kind !== 'silent')) return undefined;
+  const cause = `answers came too late: the last one took ${ms(roundTripMs(evidence))}`;
+  return { kind: 'late', text: `${cause}. Check the network and the load of the nodes, or ${raiseTtl(evidence)}` };
+}
+
+/** The last finding counts, because it knows most: a node that is cut off first misses only its leader. */
+function outage(evidence: Evidence): Diagnosis | undefined {
+  const kinds = kindsIn(evidence);
+  const kind = kinds.findLast((each) => each !== 'silent');
+  const last = lastOutage(evidence.samples, kind);
+  const supporting = kinds.filter((each) => each !== 'other');
+  if (last === undefined || supporting.length < samplesMin) return undefined;
+  const outlast = `${raiseTtl(evidence)} to outlast such an outage`;
+  if (kind === 'leaderless') {
+    const remedy = `Check with "holdfast status" that most voters run and reach each other, or ${outlast}`;
+    return { kind, text: `no leader was known: ${last.text}. ${remedy}` };
+  }
+  const mayHaveTimedOut = roundTripMs(evidence) >= Math.min(intervals(evidence, 1), slowConnectionMs);
+  if (kind !== 'unreachable' || mayHaveTimedOut) return undefined;
+  return { kind, text: `no node was reachable: ${last.text}. Check the network and that the nodes run, or ${outlast}` };
+}
+
+function unclear(evidence: Evidence): Diagnosis {
+  const { silence, samples, suspendedMs } = evidence;
+  const stallMs = stalledMs(evidence);
+  const observed = [
+    `the last acknowledged heartbeat was ${ms(silence.to - silence.from)} old by the clock of this process`,
+    `its answer took ${ms(roundTripMs(evidence))}`,
+    stallMs > 0 ? `timers were late by ${ms(stallMs)}` : 'timers were on time',
+    ...(suspendedMs > 0 ? [`the machine was suspended for ${ms(suspendedMs)}`] : []),
+    lastOutage(samples)?.text ?? 'no outage was reported',
+  ];
+  const remedy = `Read the logs of the nodes for that time, or ${raiseTtl(evidence)}`;
+  return { kind: 'unclear', text: `the cause is unclear; observed: ${observed.join('; ')}. ${remedy}` };
+}
+
+/** The parts of the loop's stalls in which no thread has sent heartbeats in its place. */
+function uncoveredStalls(evidence: Evidence): readonly Span[] {
+  const coveredMs = Math.max(0, (evidence.thread?.blockMsMax ?? 0) - intervals(evidence, 1));
+  return evidence.loopStalls.map(({ from, to }) => ({ from: from + coveredMs, to }));
+}
+
+/** For how long this process has certainly kept heartbeats from being sent. */
+const stalledMs = (evidence: Evidence): number =>
+  Math.max(
+    overlapMs(uncoveredStalls(evidence), evidence.silence),
+    overlapMs(evidence.thread?.stalls ?? [], evidence.silence),
+  );
+
+const roundTripMs = ({ silence, acknowledgedAt }: Evidence): number => Math.max(0, acknowledgedAt - silence.from);
+
+/** An answer may have waited in this process, for up to one interval more than the stall that was measured. */
+const isSlow = (evidence: Evidence): boolean =>
+  roundTripMs(evidence) - stalledMs(evidence) >= intervals(evidence, decisiveIntervals);
+
+const kindsIn = ({ samples }: Evidence): readonly OutageKind[] =>
+  samples.flatMap(({ outage }) => (outage === undefined ? [] : [outageKindOf(outage)]));
+
+const lastOutage = (samples: readonly OutageSample[], kind?: OutageKind): Failure | undefined =>
+  samples.findLast(({ outage }) => outage !== undefined && (kind === undefined || outageKindOf(outage) === kind))
+    ?.outage;
+
+/** It ends before it begins if the two do not overlap. */
+const intersection = (one: Span, other: Span): Span => ({
+  from: Math.max(one.from, other.from),
+  to: Math.min(one.to, other.to),
+});
+
+const overlapMs = (spans: readonly Span[], within: Span): number =>
+  spans.reduce((sum, { from, to }) => sum + Math.max(0, Math.min(to, within.to) - Math.max(from, within.from)), 0);
+
+const intervals = ({ ttlMs }: Evidence, count: number): number => count * heartbeatIntervalOf(ttlMs);
+
+const raiseTtl = ({ ttlMs }: Evidence): string => `raise sessionTtl (${ms(ttlMs)})`;
+
+const ms = (value: number): string => `${Math.floor(value)} ms`;

@@ -1,0 +1,115 @@
+import type { SessionDeps } from '../requests/request-session.ts';
+import type { SessionLease } from '../session-lease.ts';
+import type { Evidence, OutageSample, Span } from './diagnosis.ts';
+
+/** Of each list, only so many of the latest entries are kept. */
+const entriesMax = 64;
+
+/** Timers are always a little late. A delay counts from this share of the heartbeat interval on. */
+const stallShareMin = 0.05;
+
+/** The gateway is asked for an outage only when the last acknowledged heartbeat is so many intervals old. */
+const overdueIntervals = 1.5;
+
+/**
+ * Notes for one session what could explain its end: late timers, a silent thread, and outages. It only observes, and has
+ * no timer of its own. While heartbeats are on time, it notes nothing but their times.
+ */
+export class EvidenceRecord {
+  readonly #deps: SessionDeps;
+  readonly #lease: SessionLease;
+  readonly #loopStalls: Span[] = [];
+  readonly #threadStalls: Span[] = [];
+  readonly #samples: OutageSample[] = [];
+  #beatDueAt = Number.POSITIVE_INFINITY;
+  #tickDueAt = Number.POSITIVE_INFINITY;
+  /** The newest acknowledged heartbeat: when it was sent, and when the answer arrived. */
+  #roundTrip: Span;
+
+  constructor(deps: SessionDeps, lease: SessionLease) {
+    this.#deps = deps;
+    this.#lease = lease;
+    this.#roundTrip = { from: lease.confirmedAt, to: lease.confirmedAt };
+  }
+
+  /** The session is open, so a thread begins to tick for it. */
+  onOpened(): void {
+    this.#expectTick();
+  }
+
+  /** The timer of the next heartbeat was set, at the start or because the former one has fired. */
+  onBeatScheduled(dueAt: number): void {
+    const now = this.#deps.clock.now();
+    this.#noteStall(this.#loopStalls, { from: this.#beatDueAt, to: now });
+    this.#beatDueAt = dueAt;
+    this.#sampleOutage(now);
+  }
+
+  /** A tick of the thread is delivered. It may have waited for long, together with the outage of its time. */
+  onThreadTick(): void {
+    const at = this.#messageTime;
+    this.#noteStall(this.#threadStalls, { from: this.#tickDueAt, to: at });
+    this.#expectTick();
+    this.#sampleOutage(at);
+  }
+
+  /** Call it after the lease has learned of the acknowledgement. */
+  onAcknowledged(): void {
+    const from = this.#lease.confirmedAt;
+    if (from > this.#roundTrip.from) this.#roundTrip = { from, to: this.#messageTime };
+  }
+
+  /** Includes the stalls that last until now: after a block, the loss is usually noticed before the late timer fires. */
+  read(): Evidence {
+    const { clock, ttlMs, gateway, outage } = this.#deps;
+    const { confirmedAt, deadline, intervalMs } = this.#lease;
+    const at = this.#messageTime;
+    const untilNow = (stalls: readonly Span[], last: Span): readonly Span[] =>
+      this.#isStall(last) ? [...stalls, last] : stalls;
+    const threadStalls = untilNow(this.#threadStalls, { from: this.#tickDueAt, to: at });
+    const samples = this.#samples.filter((sample) => sample.at >= confirmedAt);
+    // Long after the deadline, the gateway no longer tells what was wrong before it.
+    if (at < deadline + intervalMs / 2) samples.push({ at, outage: outage?.() });
+    return {
+      ttlMs,
+      silence: { from: confirmedAt, to: Math.min(at, deadline) },
+      acknowledgedAt: this.#roundTrip.to,
+      loopStalls: untilNow(this.#loopStalls, { from: this.#beatDueAt, to: clock.now() }),
+      thread: gateway.thread && { stalls: threadStalls, blockMsMax: gateway.thread.blockMsMax },
+      suspendedMs: this.#lease.measureSuspendMs(),
+      samples,
+    };
+  }
+
+  get #messageTime(): number {
+    return this.#deps.gateway.inbox?.arrivedAt ?? this.#deps.clock.now();
+  }
+
+  #expectTick(): void {
+    const { thread } = this.#deps.gateway;
+    if (thread !== undefined) this.#tickDueAt = this.#messageTime + thread.tickMs;
+  }
+
+  #isStall({ from, to }: Span): boolean {
+    return to - from >= stallShareMin * this.#lease.intervalMs;
+  }
+
+  #noteStall(stalls: Span[], span: Span): void {
+    if (this.#isStall(span)) append(stalls, span);
+  }
+
+  /** A sample that follows another one closely would add nothing, and yet count as its confirmation. */
+  #sampleOutage(at: number): void {
+    const { confirmedAt, deadline, intervalMs } = this.#lease;
+    const isOverdue = at - confirmedAt >= overdueIntervals * intervalMs;
+    const isSoon = at - (this.#samples.at(-1)?.at ?? Number.NEGATIVE_INFINITY) < intervalMs / 4;
+    if (isOverdue && !isSoon && at < deadline - intervalMs / 4) {
+      append(this.#samples, { at, outage: this.#deps.outage?.() });
+    }
+  }
+}
+
+function append<Entry>(list: Entry[], entry: Entry): void {
+  list.push(entry);
+  if (list.length > entriesMax) list.shift();
+}

@@ -1,0 +1,126 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { setTimeout as pause } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Link } from '../../chaos/proxy.ts';
+import { type Cause, causesIn } from '../../sim/losses/named-causes.ts';
+import { Cli, run, Serving } from '../serving.ts';
+import { until } from '../waiting.ts';
+
+const program = fileURLToPath(new URL('../programs/losing.mjs', import.meta.url));
+
+const sessionTtl = 3_000;
+
+/** Longer than any holder survives here. */
+const stallMs = 4_500;
+
+/** Starts a process, and waits until it holds the lock. */
+async function hold(
+  name: string,
+  options: object,
+  { maxHold, env }: { maxHold?: number; env?: NodeJS.ProcessEnv } = {},
+) {
+  const args = [JSON.stringify({ sessionTtl, ...options }), name, JSON.stringify({ maxHold })];
+  const child = spawn(process.execPath, [program, ...args], { env: { ...process.env, ...env } });
+  const closed = once(child, 'close');
+  const out: string[] = [];
+  const errors: string[] = [];
+  createInterface({ input: child.stdout }).on('line', (line) => out.push(line));
+  createInterface({ input: child.stderr }).on('line', (line) => errors.push(line));
+  const warnings = (): readonly string[] => errors.filter((line) => line.includes('HoldfastWarning: lost'));
+  await until(`${name} to be held`, () => out.length > 0 || child.exitCode !== null, 60_000);
+  return {
+    child,
+    /** The error and the only warning both name this cause and no other. */
+    async expectCause(cause: Cause): Promise<void> {
+      await until(`the loss of ${name}`, () => out.length > 1 && warnings().length > 0, 60_000);
+      const texts = [out[1] ?? '', ...warnings()];
+      const named = texts.map((text) => causesIn(text).map((each) => each.cause));
+      expect(named, texts.join('\n')).toEqual([[cause], [cause]]);
+    },
+    async [Symbol.asyncDispose](): Promise<void> {
+      child.kill('SIGKILL');
+      await closed;
+    },
+  };
+}
+
+let serving: Serving;
+beforeAll(async () => {
+  serving = await Serving.of(['a', 'b', 'c'], ['--election-timeout', '500ms']);
+});
+afterAll(() => serving[Symbol.asyncDispose]());
+
+describe('a process in a healthy cluster names the cause of its loss:', () => {
+  it.concurrent.each([
+    ['blocked or stopped', {}],
+    ['blocked', { thread: true, maxEventLoopBlock: 500 }],
+  ] as const)('%s', async (cause, options) => {
+    await using holder = await hold(cause, { endpoints: serving.endpoints, ...options });
+    holder.child.stdin.write(String(stallMs));
+    await holder.expectCause(cause);
+  });
+
+  it.concurrent('a stop, which a thread tells from a block', async () => {
+    await using holder = await hold('stop', { endpoints: serving.endpoints, thread: true });
+    holder.child.kill('SIGSTOP');
+    await pause(stallMs);
+    holder.child.kill('SIGCONT');
+    await holder.expectCause('stopped');
+  });
+
+  it('maxHold', async () => {
+    await using holder = await hold('bounded', { endpoints: serving.endpoints }, { maxHold: 1_000 });
+    await holder.expectCause('maxHold');
+  });
+
+  it('an operator', async () => {
+    await using holder = await hold('forced', { endpoints: serving.endpoints });
+    await run(['release', 'forced', '--force', '--reason', 'it hangs', '--endpoints', serving.endpoints.join()]);
+    await holder.expectCause('operator');
+  });
+
+  it('late answers', async () => {
+    const link = await Link.to(Number(serving.addressOf('a').split(':')[1]));
+    // The client would otherwise move to the addresses that the nodes advertise.
+    const routes = serving.endpoints.map((endpoint) => [endpoint, { port: link.port, connectMs: 0 }]);
+    const preload = new URL('../programs/routes.mjs', import.meta.url).href;
+    const env = { NODE_OPTIONS: `--import=${preload}`, TEST_ROUTES: JSON.stringify(Object.fromEntries(routes)) };
+    await using holder = await hold('late', { endpoints: [serving.addressOf('a')] }, { env });
+    const start = performance.now();
+    const growing = setInterval(() => link.delay((performance.now() - start) / 6), 20);
+    try {
+      await holder.expectCause('late');
+    } finally {
+      clearInterval(growing);
+      await link.close();
+    }
+  });
+});
+
+describe('processes in a failing cluster name the cause of their loss:', () => {
+  it('no leader, and then no node', async () => {
+    const endpoints = ['--endpoints', serving.endpoints.join()];
+    await using command = new Cli(['lock', 'command', '--ttl', '4s', ...endpoints, '--', 'sleep', '600']);
+    await using leaderless = await hold('leaderless', { endpoints: serving.endpoints });
+    await using unreachable = await hold('unreachable', { endpoints: serving.endpoints, sessionTtl: 9_000 });
+    await using client = await serving.connect();
+    await until(
+      'the command to hold its lock',
+      async () => (await client.list({ prefix: 'command' })).locks.length > 0,
+    );
+    await client.close();
+
+    await Promise.all(['a', 'b'].map((id) => serving.node(id).kill()));
+    await leaderless.expectCause('leaderless');
+    await until('the report of the command', () => command.stderr.includes('was lost'));
+    await serving.node('c').kill();
+
+    await unreachable.expectCause('unreachable');
+    expect(command.errors).toEqual([
+      expect.stringMatching(/it was killed: .*no leader was known.*raise --ttl \(4000 ms\)/),
+    ]);
+  });
+});

@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+import { faults } from './faults.ts';
+import { simulateLoss } from './simulate.ts';
+
+// `npm run sim -- --layer losses` runs more seeds, and checks the share of each fault that is named.
+it.each(Object.keys(faults))('a holder names the cause of its loss after the fault %s', (fault) => {
+  const without = ['mixed', ...Object.keys(faults).filter((other) => other !== fault)];
+  for (const seed of [1, 2, 3]) {
+    const { failure, counts, hash: message } = simulateLoss(seed, { without });
+
+    expect(failure?.report).toBeUndefined();
+    expect(counts[0]?.[0], message).toBe(`${fault}: named`);
+  }
+});

@@ -1,0 +1,100 @@
+import { RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
+import type { Coverage } from '../coverage.ts';
+import type { SeedResult } from '../seed-result.ts';
+import { type Fault, faults, type Injected, type Scene } from './faults.ts';
+import { HoldingProcess, modes } from './holding-process.ts';
+import { causesIn, type NamedCause } from './named-causes.ts';
+
+interface LossOptions {
+  readonly without?: readonly string[];
+}
+
+const isFault = (name: string): name is Fault => Object.hasOwn(faults, name);
+
+const singleFaults: readonly Fault[] = Object.keys(faults).filter(isFault);
+
+/** With `mixed`, some runs have a second fault. */
+export const lossFaults: readonly string[] = [...singleFaults, 'mixed'];
+
+export const lossCoverage: Coverage = {
+  seedsMin: 1_000,
+  frequent: [...singleFaults.map((fault) => `${fault}: named`), 'mixed: named'],
+  rare: modes.flatMap((mode) => [`mode: ${mode}`, `mode: ${mode}, thread`]),
+  shares: singleFaults.map((fault) => ({ good: `${fault}: named`, bad: `${fault}: not named`, min: 0.95 })),
+};
+
+export const replayLoss = (seed: number, { without = [] }: LossOptions): string =>
+  `npm run sim -- --layer losses --seed ${seed}${without.length > 0 ? ` --without ${without.join()}` : ''}`;
+
+/** A holder in a healthy cluster loses its lock by a fault, and must not name a cause that did not occur. */
+export function simulateLoss(seed: number, options: LossOptions = {}): SeedResult {
+  const { without = [] } = options;
+  const stream = new RandomStream(seed, 'loss');
+  const allowed = singleFaults.filter((fault) => !without.includes(fault));
+  const first = allowed[seed % allowed.length] ?? 'block';
+  const isMixed = stream.chance(0.2) && !without.includes('mixed');
+  const chosen = isMixed ? [first, stream.pick(allowed.filter((fault) => fault !== first))] : [first];
+  const scene = prepare(seed, stream, chosen);
+  const { cluster, holder } = scene;
+  const { time } = cluster;
+  const { ttlMs, mode, blockMsMax } = holder.options;
+  const injected: Injected[] = [];
+  for (const fault of chosen) time.at(ttlMs * stream.between(0, 0.8), () => injected.push(faults[fault](scene)));
+  time.until(() => holder.loss !== undefined || time.now > 100 * ttlMs, Number.POSITIVE_INFINITY, 'a loss');
+
+  const message = holder.loss?.message ?? 'no loss';
+  const named = causesIn(message);
+  const isNamed = named.some(({ cause }) => injected.some((each) => each.cause === cause));
+  const outcome = holder.loss === undefined ? 'no loss' : isNamed ? 'named' : 'not named';
+  const events = [
+    `${isMixed ? 'mixed' : first}: ${outcome}`,
+    `mode: ${mode}${blockMsMax === undefined ? '' : ', thread'}`,
+  ];
+  const counts = events.map((event) => [event, 1] as const);
+  const result = { seed, steps: time.steps, virtualMs: time.now, counts, hash: message };
+  const isFalse = named.some((each) => !hasOccurred(each, injected));
+  const rule = isFalse ? 'D1' : isWarned(holder) ? undefined : 'D2';
+  if (rule === undefined) return { ...result, failure: undefined };
+  const text = `${rule}: after ${chosen.join(' and ')} [${JSON.stringify(holder.options)}]: ${message}`;
+  const report = [text, ...holder.warnings, `repeat: ${replayLoss(seed, options)}`].join('\n');
+  return { ...result, failure: { rule, message: text, report } };
+}
+
+function prepare(seed: number, stream: RandomStream, chosen: readonly Fault[]): Scene {
+  const ttlMs = Math.round(stream.logUniform(1_000, 30_000));
+  const mode = stream.pick(modes);
+  // With less, a node cannot notice before the deadline that its leader is gone.
+  const electionTimeoutMs = Math.round(ttlMs / stream.between(5, 20));
+  const timings = { electionTimeoutMs, heartbeatIntervalMs: electionTimeoutMs / 5, diskStallTimeoutMs: 1_000 };
+  // Among three nodes, one without a majority is also alone.
+  const needsFive = chosen.includes('leaderless') && (mode === 'embedded' || mode === 'host');
+  const nodeIds = ['n1', 'n2', 'n3', 'n4', 'n5'].slice(0, needsFive || stream.chance(0.2) ? 5 : 3);
+  const cluster = new SimulatedCluster(nodeIds, { seed, timings, redialMs: electionTimeoutMs / 2 });
+  const delayMs = electionTimeoutMs * stream.logUniform(0.001, 0.04);
+  cluster.linkMs = () => delayMs * stream.between(0.8, 1.2);
+  cluster.startAll();
+  cluster.untilReady();
+  // A leader with a slow network would be replaced.
+  const nodeId = stream.pick(chosen.includes('late') ? cluster.followers() : nodeIds);
+  const blockMsMax = stream.chance(0.4) ? undefined : stream.pick([0, Math.round(ttlMs * stream.logUniform(0.1, 4))]);
+  const holder = new HoldingProcess(cluster, { mode, nodeId, ttlMs, blockMsMax });
+  holder.acquire('x', chosen.includes('max-hold') ? Math.round(ttlMs * stream.between(1.2, 3)) : undefined);
+  return { cluster, holder, stream };
+}
+
+/** D1. Two faults can make a statement true that neither does alone. */
+function hasOccurred({ cause, ms }: NamedCause, injected: readonly Injected[]): boolean {
+  const has = (one: Injected['cause']): boolean => injected.some((each) => each.cause === one);
+  const totalMs = injected.reduce((sum, { msMax = Number.POSITIVE_INFINITY }) => sum + msMax, 0);
+  const own = injected.filter((each) => each.cause === cause || each.also?.includes(cause) === true);
+  if (own.length > 0) return ms <= (own.length > 1 ? totalMs : (own[0]?.msMax ?? ms)) + 1;
+  if (cause === 'stopped') return has('blocked') && has('thread stopped');
+  if (cause === 'thread stopped' || cause === 'blocked') return has('stopped');
+  return false;
+}
+
+/** D2: a loss gives one warning, with the cause that its error has. */
+function isWarned({ loss, warnings }: HoldingProcess): boolean {
+  const expected = loss === undefined ? [] : [loss.message.replace(/^.*? is lost: /, 'lost lock "x": ')];
+  return JSON.stringify(warnings) === JSON.stringify(expected);
+}
