@@ -329,7 +329,9 @@ export class Link {
       if (!this.#isPingDue) return this.#schedulePing();
       this.#misses += 1;
       if (this.#misses > missesMax) {
-        const silent = this.#isAfterPause ? 'since a pause of this process' : `for ${Math.round(missesMax * intervalMs)} ms`;
+        const silent = this.#isAfterPause
+          ? 'since a pause of this process'
+          : `for ${Math.round(missesMax * intervalMs)} ms`;
         this.#closed({ text: `${this.endpoint}: silent ${silent}`, code: undefined });
         return this.#channel.close();
       }

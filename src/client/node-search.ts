@@ -61,7 +61,8 @@ export class NodeSearch {
     const { links } = this.#attempts;
     const failures = new Map(this.#endpoints.failures);
     for (const link of [...links, ...this.#deps.links()]) {
-      if (link?.view?.isReady === false && !link.isSilent && awaitsElection(link)) failures.set(link.endpoint, noLeader);
+      if (link?.view?.isReady === false && !link.isSilent && awaitsElection(link))
+        failures.set(link.endpoint, noLeader);
     }
     return unreachable(failures, [...new Set(links.map(({ endpoint }) => endpoint))]);
   }

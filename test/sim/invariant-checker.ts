@@ -7,6 +7,7 @@ import { assertRule } from './violation.ts';
 
 /** Events that are counted during a run, to show that it has tested something. */
 export type CountedEvent =
+  | `named causes: ${string}`
   | BalancerEvent
   | 'distant connections'
   | 'timeouts of connection steps'

@@ -31,8 +31,8 @@ describe('the holder', () => {
     void work(await cluster.settle(worker.createElection('election').campaign('')));
     const partitions = worker.createPartitions('partitions', 2);
     partitions.run({ own: (partition, stop) => Promise.race([work(partition), once(stop, 'abort')]) }).catch(() => {});
-    const flight = worker.singleFlight('flight', () => new Promise<string>(() => {})).catch((error: unknown) => error);
-    await cluster.until(() => signals.length === 5);
+    const flight = worker.singleFlight('flight', work).catch((error: unknown) => error);
+    await cluster.until(() => signals.length === 6);
     let linesAtLoss: number | undefined;
     lock.on('lost', () => {
       linesAtLoss = lines.length;
@@ -41,7 +41,7 @@ describe('the holder', () => {
     await scene.block();
 
     const cause = /the event loop was blocked or this process did not run for at least 2\d\d\d ms\. Raise sessionTtl/;
-    for (const error of [...signals.slice(0, 5).map(({ reason }) => reason), await flight]) {
+    for (const error of [...signals.slice(0, 6).map(({ reason }) => reason), await flight]) {
       expect(error).toMatchObject({ code: 'LOCK_LOST', reason: 'deadline', message: expect.stringMatching(cause) });
     }
     expect(linesAtLoss).toBe(0);

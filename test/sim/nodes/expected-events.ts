@@ -113,4 +113,7 @@ export const rareEvents: readonly CountedEvent[] = [
   'heartbeats that a new leader acknowledges',
   'heartbeats of clients after revocations',
   'revocations behind a blocked loop',
+  'named causes: blocked',
+  'named causes: blocked or stopped',
+  'named causes: thread stopped',
 ];
