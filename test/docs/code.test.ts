@@ -23,6 +23,13 @@ const runnable = documents.flatMap((from) =>
 /** Blocks that need nothing beside them. */
 const plain = runnable.filter(({ block }) => block.lead.startsWith('<!-- runs -->'));
 
+/** Blocks that show `maxHold` or a forced release lose a lock on purpose, and have no logger for the warning. */
+const withoutShownLosses = (stderr: string): string =>
+  stderr.replace(
+    /^.*HoldfastWarning: lost .*reason "(?:overdue|forced)".*\n(?:\(Use `node --trace-warnings.*\n)?/gm,
+    '',
+  );
+
 const addressesIn = (code: string): readonly string[] => [...new Set(code.match(/127\.0\.0\.1:\d+/g) ?? [])];
 
 function freePort(): Promise<number> {
@@ -155,7 +162,7 @@ describe('code in documents', () => {
 
       const { code, stderr, silent } = await runInTurn(path.replace(/\W/g, '-'), codes);
 
-      expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+      expect({ code, stderr: withoutShownLosses(stderr) }).toEqual({ code: 0, stderr: '' });
       expect(silent.map((at) => `line ${blocks[at]?.line}`)).toEqual([]);
     },
     blockMsMax,
@@ -173,7 +180,7 @@ describe('code in documents', () => {
 
       const ended = await (address === undefined ? perform() : servedAt(address, perform));
 
-      expect(ended).toMatchObject({ code: 0, stderr: '' });
+      expect({ ...ended, stderr: withoutShownLosses(ended.stderr) }).toMatchObject({ code: 0, stderr: '' });
       expect(ended.out).not.toBe('');
     },
     blockMsMax,

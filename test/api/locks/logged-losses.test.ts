@@ -31,7 +31,9 @@ describe('the holder', () => {
     void work(await cluster.settle(worker.createElection('election').campaign('')));
     const partitions = worker.createPartitions('partitions', 2);
     partitions.run({ own: (partition, stop) => Promise.race([work(partition), once(stop, 'abort')]) }).catch(() => {});
-    const flight = worker.singleFlight('flight', work).catch((error: unknown) => error);
+    const flight = worker
+      .singleFlight('flight', (handle) => work(handle).then(() => 'done'))
+      .catch((error: unknown) => error);
     await cluster.until(() => signals.length === 6);
     let linesAtLoss: number | undefined;
     lock.on('lost', () => {
