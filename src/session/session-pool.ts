@@ -77,6 +77,7 @@ export class SessionPool implements OutageSource {
   #whenIdle: (() => void) | undefined;
   #isRetiring = false;
   readonly #outage: OutageWatch | undefined;
+  readonly #losses: LossLog;
   readonly #local: LocalQueues;
   readonly #deps: SessionDeps;
   readonly #left = (leaver: SessionWaiter): void => void this.#waiting.delete(leaver);
@@ -92,6 +93,7 @@ export class SessionPool implements OutageSource {
     if (gateway.inbox !== undefined) gateway.inbox.changes = changes;
     const releases = new PendingReleases(clock, ttlMs);
     this.metrics = metrics;
+    this.#losses = new LossLog({ clock, changes, logger, label });
     const unreported = new UnreportedLosses();
     this.#deps = {
       gateway,
@@ -101,7 +103,7 @@ export class SessionPool implements OutageSource {
       changes,
       releases,
       unreported,
-      losses: new LossLog({ clock, changes, logger, label }),
+      losses: this.#losses,
       outage: () => this.outage,
       stoppedBy,
     };
@@ -214,7 +216,7 @@ export class SessionPool implements OutageSource {
 
   /** Logs a loss that a layer above has decided. */
   logLoss(name: string, cause: TerminationCause): void {
-    this.#deps.losses.add(name, cause);
+    this.#losses.add(name, cause);
   }
 
   /** Asks the node who holds these locks. Resolves after 10 ms at the latest. */
@@ -299,13 +301,13 @@ export class SessionPool implements OutageSource {
   #stop(reason: 'closed' | 'failed', text: string, refuse: (outcome: LockOutcome) => LockError | RangeError): void {
     this.#refusal ??= refuse;
     this.#outage?.close();
-    const { changes, losses } = this.#deps;
+    const { changes } = this.#deps;
     changes.make(() => {
       for (const session of [...this.#known]) if (session.isOpen) session.finish(reason, text, refuse);
       for (const each of this.#takeAsleep()) each.refuse(refuse);
       for (const listener of this.#onStop) changes.tell(() => void (this.#onStop.has(listener) && listener()));
     });
-    losses.flush();
+    this.#losses.flush();
   }
 
   /**

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { withoutShownLosses } from '../shown-losses.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 /**
@@ -24,7 +25,7 @@ const run = (file: string): Promise<{ readonly code: number | null; readonly err
       errors += part;
     });
     child.on('error', reject);
-    child.on('close', (code) => resolve({ code, errors }));
+    child.on('close', (code) => resolve({ code, errors: withoutShownLosses(errors) }));
   });
 
 /** They use the package as its users do: built, and by its name. */

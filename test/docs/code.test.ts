@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { withoutShownLosses } from '../shown-losses.ts';
 import { type Block, blocksOf, documents } from './markdown.ts';
 
 /** A block may start a cluster; on a busy machine that takes its time. */
@@ -22,13 +23,6 @@ const runnable = documents.flatMap((from) =>
 
 /** Blocks that need nothing beside them. */
 const plain = runnable.filter(({ block }) => block.lead.startsWith('<!-- runs -->'));
-
-/** Blocks that show `maxHold` or a forced release lose a lock on purpose, and have no logger for the warning. */
-const withoutShownLosses = (stderr: string): string =>
-  stderr.replace(
-    /^.*HoldfastWarning: lost .*reason "(?:overdue|forced)".*\n(?:\(Use `node --trace-warnings.*\n)?/gm,
-    '',
-  );
 
 const addressesIn = (code: string): readonly string[] => [...new Set(code.match(/127\.0\.0\.1:\d+/g) ?? [])];
 

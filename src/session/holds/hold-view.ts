@@ -195,7 +195,8 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
       listener?.lost(error);
       metrics.publishLoss(this, error);
     });
-    losses.add(this.name, cause);
+    // A sticky hold is meant to outlive a process that closes.
+    if (!(isSticky && cause.reason === 'closed')) losses.add(this.name, cause);
     const { sharing } = this;
     if (sharing !== undefined) changes.tell(() => sharing.ended());
     this.grant.conversions?.lose(error);

@@ -2,7 +2,6 @@ import type { RequestBody, Sequence, SessionId } from '../../commands/index.ts';
 import type { Failure, Gateway } from '../../gateway/index.ts';
 import type { LockMetrics } from '../../metrics/index.ts';
 import type { Clock } from '../../platform/index.ts';
-import type { LossLog } from '../losses/loss-log.ts';
 import type { PendingReleases } from '../pending-releases.ts';
 import type { StateChanges } from '../state-changes.ts';
 import type { UnreportedLosses } from '../unreported-losses.ts';
@@ -17,7 +16,8 @@ export interface SessionDeps {
   readonly changes: StateChanges;
   readonly unreported: UnreportedLosses;
   readonly releases: PendingReleases;
-  readonly losses: LossLog;
+  /** Logs the loss of a hold. */
+  readonly losses: { add(name: string, cause: TerminationCause): void };
   /** Why the cluster cannot be reached; undefined if it can. */
   readonly outage?: (() => Failure | undefined) | undefined;
   /**
