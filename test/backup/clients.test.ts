@@ -61,16 +61,17 @@ const eventsAfter = (cluster: SimulatedCluster, gateway: Gateway, after: EventsQ
 
 describe('a client that was never restarted', () => {
   it.each([
-    ['deadline', 15_000],
-    ['session', 0],
-  ])('loses its lock (reason: %s), reconnects to the restored cluster, and gets a higher token', (reason, waitMs) => {
-    const { cluster, events, acquire } = setUp();
+    ['deadline', 15_000, 'no heartbeat was acknowledged in time'],
+    ['session', 0, 'a new cluster has taken the place of the former one'],
+  ])('loses its lock (reason: %s), reconnects to the restored cluster, and gets a higher token', (reason, waitMs, text) => {
+    const { cluster, events, holds, acquire } = setUp();
     const before = acquire();
     const former = idOf(cluster);
 
     recover(cluster, factsOf(cluster), former, waitMs);
 
     cluster.time.until(() => events.includes(`lost: ${reason}`), 10_000, 'the client hears of the loss');
+    expect(holds[0]?.loss?.message).toContain(text);
     expect(acquire()).toBeGreaterThan(before);
     expect(events.filter((each) => each !== 'jeopardy')).toEqual([`lost: ${reason}`]);
     expect([idOf(cluster) === former, cluster.runtime('a').status().succeeds]).toEqual([false, [former]]);
