@@ -63,19 +63,22 @@ describe('a client that was never restarted', () => {
   it.each([
     ['deadline', 15_000, 'no heartbeat was acknowledged in time'],
     ['session', 0, 'a new cluster has taken the place of the former one'],
-  ])('loses its lock (reason: %s), reconnects to the restored cluster, and gets a higher token', (reason, waitMs, text) => {
-    const { cluster, events, holds, acquire } = setUp();
-    const before = acquire();
-    const former = idOf(cluster);
+  ])(
+    'loses its lock (reason: %s), reconnects to the restored cluster, and gets a higher token',
+    (reason, waitMs, text) => {
+      const { cluster, events, holds, acquire } = setUp();
+      const before = acquire();
+      const former = idOf(cluster);
 
-    recover(cluster, factsOf(cluster), former, waitMs);
+      recover(cluster, factsOf(cluster), former, waitMs);
 
-    cluster.time.until(() => events.includes(`lost: ${reason}`), 10_000, 'the client hears of the loss');
-    expect(holds[0]?.loss?.message).toContain(text);
-    expect(acquire()).toBeGreaterThan(before);
-    expect(events.filter((each) => each !== 'jeopardy')).toEqual([`lost: ${reason}`]);
-    expect([idOf(cluster) === former, cluster.runtime('a').status().succeeds]).toEqual([false, [former]]);
-  });
+      cluster.time.until(() => events.includes(`lost: ${reason}`), 10_000, 'the client hears of the loss');
+      expect(holds[0]?.loss?.message).toContain(text);
+      expect(acquire()).toBeGreaterThan(before);
+      expect(events.filter((each) => each !== 'jeopardy')).toEqual([`lost: ${reason}`]);
+      expect([idOf(cluster) === former, cluster.runtime('a').status().succeeds]).toEqual([false, [former]]);
+    },
+  );
 
   it.each([
     ['has given up its lock when the longest session has ended', 10_000, false],
