@@ -115,5 +115,4 @@ export const rareEvents: readonly CountedEvent[] = [
   'revocations behind a blocked loop',
   'named causes: blocked',
   'named causes: blocked or stopped',
-  'named causes: thread stopped',
 ];
