@@ -359,7 +359,7 @@ export class RemoteGateway implements Gateway {
     if (session.unacknowledgedBeat !== undefined) this.beat(id, session.unacknowledgedBeat);
     for (const request of session.open.values()) {
       const answer = answerToMalformed(request);
-      this.#repeats.repeated(request);
+      this.#repeats.repeated(request, this.view?.nodeId);
       if (answer === undefined) this.#sendRequest(request);
       else this.#clock.soon(() => this.#answered({ kind: 'answer', session: id, sequence: request.sequence, answer }));
     }

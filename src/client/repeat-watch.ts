@@ -3,13 +3,13 @@ import type { Failure } from '../gateway/index.ts';
 import type { Clock, Logger } from '../platform/index.ts';
 import { clientTuple } from '../protocol/index.ts';
 
-/** One or two connections can also end because their nodes stop. */
+/** So many connections to one node must end within `memoryMs`. Failovers end those to different nodes, and restarts take longer. */
 const cutsMin = 3;
 
 /** Below this size of the open requests, the limit of a proxy is no likely cause. That of nginx is 1 MiB. */
 const bytesMin = 256 * 1_024;
 
-/** For how long the last cut counts, in milliseconds. */
+/** For how long a cut counts, in milliseconds. */
 const memoryMs = 10_000;
 
 const logIntervalMs = 60_000;
@@ -24,8 +24,10 @@ export class RepeatWatch {
   readonly #logger: Logger;
   /** By session: the last request that was repeated on this connection, until it or a later one is answered. */
   readonly #awaited = new Map<SessionId, Sequence>();
-  /** Connections in a row that ended before that. */
-  #cuts = 0;
+  /** The latest connections in a row that ended before that. */
+  #cuts: readonly { readonly nodeId: string | undefined; readonly at: number }[] = [];
+  /** The node that got the repetition. */
+  #nodeId: string | undefined;
   #loop: { readonly failure: Failure; readonly until: number } | undefined;
   #loggedAt = Number.NEGATIVE_INFINITY;
 
@@ -40,7 +42,8 @@ export class RepeatWatch {
     return loop !== undefined && this.#clock.now() < loop.until ? loop.failure : undefined;
   }
 
-  repeated({ session, sequence }: SessionRequest): void {
+  repeated({ session, sequence }: SessionRequest, nodeId: string | undefined): void {
+    this.#nodeId = nodeId;
     this.#awaited.set(session, sequence);
   }
 
@@ -51,15 +54,17 @@ export class RepeatWatch {
   /** Nothing is awaited for this session any more. */
   settled(session: SessionId): void {
     if (!this.#awaited.delete(session) || this.#awaited.size > 0) return;
-    this.#cuts = 0;
+    this.#cuts = [];
     this.#loop = undefined;
   }
 
   /** The connection has ended. */
   lost(openRequests: () => readonly SessionRequest[]): void {
-    this.#cuts = this.#awaited.size === 0 ? 0 : this.#cuts + 1;
+    const cut = { nodeId: this.#nodeId, at: this.#clock.now() };
+    const recent = this.#cuts.filter(({ at }) => cut.at - at < memoryMs);
+    this.#cuts = this.#awaited.size === 0 ? [] : [...recent, cut];
     this.#awaited.clear();
-    if (this.#cuts < cutsMin) return;
+    if (this.#cuts.filter(({ nodeId }) => nodeId === cut.nodeId).length < cutsMin) return;
     const open = openRequests();
     const bytes = open.reduce((sum, request) => sum + roughBytesOf(request), 0);
     if (bytes >= bytesMin) this.#report(open.length, bytes);
@@ -68,7 +73,7 @@ export class RepeatWatch {
   #report(requests: number, bytes: number): void {
     const now = this.#clock.now();
     const text =
-      `${this.#cuts} connections in a row ended while this client repeated its ${requests} open requests of about ` +
+      `${this.#cuts.length} connections in a row ended while this client repeated its ${requests} open requests of about ` +
       `${Math.round(bytes / 1_024)} KiB, so later ones, also releases, do not arrive. If a proxy limits the size of a ` +
       'request, lift that limit (nginx: client_max_body_size 0), or let it pass TCP through';
     this.#loop = { failure: { code: 'CONNECTION', text }, until: now + memoryMs };

@@ -68,13 +68,13 @@ const setUp = ({ requireLeader = true } = {}) => {
     clock.pass(0);
   };
   /** The last node accepts the client. */
-  const accept = (): void => {
-    dialled.at(-1)?.opened?.({ clusterId: 'c', nodeId: 'a' });
-    hear(view);
+  const accept = (nodeId = 'a'): void => {
+    dialled.at(-1)?.opened?.({ clusterId: 'c', nodeId });
+    hear({ ...view, view: { ...view.view, nodeId, leader: nodeId } });
   };
-  const lose = (): void => {
+  const lose = (waitMs = 5_000): void => {
     dialled.at(-1)?.handlers.closed({ text: 'lost', refused: undefined });
-    clock.pass(5_000);
+    clock.pass(waitMs);
   };
   gateway.start(() => {});
   clock.pass(0);
@@ -289,10 +289,10 @@ describe('a client whose connections end while it repeats its requests', () => {
     const queued = (sequence: number): void =>
       hear({ kind: 'answer', session: 7, sequence, answer: { kind: 'queued' } });
     /** On each new connection, this request is the last that is answered. */
-    const reconnect = (times: number, lastAnswered: number): void => {
+    const reconnect = (times: number, lastAnswered: number, { nodes = ['a'], gapMs = 500 } = {}): void => {
       for (let done = 0; done < times; done += 1) {
-        lose();
-        accept();
+        lose(gapMs);
+        accept(nodes[done % nodes.length]);
         hear({ kind: 'attached', session: 7 });
         queued(lastAnswered);
       }
@@ -314,12 +314,14 @@ describe('a client whose connections end while it repeats its requests', () => {
   });
 
   it.each([
-    ['its requests are small', 10, 5],
-    ['all were answered each time', 600, 600],
-  ])('blames no proxy if %s', (_why, count, lastAnswered) => {
+    ['its requests are small', 10, 5, {}],
+    ['all were answered each time', 600, 600, {}],
+    ['one node after another fails', 600, 400, { nodes: ['a', 'b', 'c'] }],
+    ['its node fails again and again', 600, 400, { gapMs: 6_000 }],
+  ])('blames no proxy if %s', (_why, count, lastAnswered, course) => {
     const { gateway, warnings, reconnect } = withRequests(count);
 
-    reconnect(5, lastAnswered);
+    reconnect(7, lastAnswered, course);
 
     expect([gateway.refusal(), warnings]).toEqual([undefined, []]);
   });
