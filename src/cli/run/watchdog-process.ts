@@ -37,7 +37,9 @@ export class WatchdogProcess {
     });
     this.#control = controlPipeOf(this.#child);
     this.#reports = reportsOf(this.#child);
-    const lines = createInterface({ input: this.#reports }).on('line', (line) => this.onReport(reportIn(line)));
+    const lines = createInterface({ input: this.#reports });
+    // The first line answers the question below. The owner counts the answers to its own.
+    lines.once('line', () => lines.on('line', (line) => this.onReport(reportIn(line))));
     this.closed = new Promise((resolve) => this.#reports.once('close', () => resolve()));
     this.ready = Promise.race([this.closed, new Promise<void>((resolve) => lines.once('line', () => resolve()))]);
     void this.closed.then(() => this.#control.destroy());
