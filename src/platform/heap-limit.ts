@@ -1,6 +1,6 @@
-import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import { getEnvironmentData, resourceLimits, setEnvironmentData } from 'node:worker_threads';
+import { availableBytes } from './container-limit.ts';
 
 /** What Node.js reveals about the size of a heap. */
 export interface HeapSettings {
@@ -21,13 +21,6 @@ const flagsKey = 'holdfast.heapFlags';
 /** The largest young generation that a version of Node.js has by default. */
 const defaultYoungBytesMax = 192 * mib;
 
-/** The memory limit of this process's container. Undefined if there is none below the memory of the machine. */
-export function containerLimitBytes(): number | undefined {
-  // Without a limit, this is undefined, 0 or about 2^64, depending on the version and the system.
-  const bytes = process.constrainedMemory?.() ?? 0;
-  return bytes > 0 && bytes < totalmem() ? bytes : undefined;
-}
-
 /** Call it before the start of a thread with flags of its own: those of the process still decide the size of its heap. */
 export const shareHeapFlags = (): void => setEnvironmentData(flagsKey, processFlags());
 
@@ -35,7 +28,7 @@ export const shareHeapFlags = (): void => setEnvironmentData(flagsKey, processFl
 export const heapSettings = (): HeapSettings => ({
   totalBytes: getHeapStatistics().heap_size_limit,
   flags: processFlags(),
-  memoryBytes: containerLimitBytes() ?? totalmem(),
+  memoryBytes: availableBytes(),
   workerYoungMiB: resourceLimits?.maxYoungGenerationSizeMb,
 });
 

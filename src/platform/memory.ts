@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
-import { containerLimitBytes, heapSettings, oldSpaceBytes } from './heap-limit.ts';
+import { containerLimitBytes } from './container-limit.ts';
+import { heapSettings, oldSpaceBytes } from './heap-limit.ts';
 
 /** How much of one kind of memory is in use. */
 export interface MemoryUse {
