@@ -24,6 +24,8 @@ export function hasPlainChain({ lineage, authorities, roots, options }: Certific
   if (!hasOpenSsl || top === undefined || lineage.length < 2 || !isAmong(top, roots)) return false;
   if (String(options.ca).includes('BEGIN TRUSTED')) return false;
   // TLS looks for issuers by their names, and may choose another one of the same name.
+  const strangers = lineage.reduce((rest, each) => rest.replace(String(each), ''), String(options.cert));
+  if (strangers !== '') return false;
   const known = [...lineage, ...authorities.filter((each) => !isAmong(each, lineage))];
   const hasOwnName = ({ subject }: X509Certificate): boolean =>
     known.filter((each) => each.subject === subject).length === 1;

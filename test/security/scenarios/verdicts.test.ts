@@ -131,6 +131,10 @@ describe('A client makes a trial handshake', () => {
     for (const files of [plain, chained, withUsage('digitalSignature')]) expect(await skipsTrial(files)).toBe(true);
   });
 
+  it('if cert has a certificate outside its chain, which TLS might take for the issuer', async () => {
+    expect(await skipsTrial({ ...chained, cert: chained.cert + other.cert })).toBe(false);
+  });
+
   it('if its key is not meant for signatures, and warns', async () => {
     expect(await startWith(() => storeOfClient(withUsage('keyEncipherment')))).toMatch(/^warns.*its key usage/);
   });
