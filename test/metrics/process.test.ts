@@ -32,5 +32,5 @@ it('a node reports the heap usage of its process', async () => {
   expect(limit).toBe(measureMemory().heap.limitBytes);
   expect(limit).toBeLessThan(getHeapStatistics().heap_size_limit);
   expect(totalOf(families, 'holdfast_node_heap_used_bytes')).toBeGreaterThan(1_000_000);
-  expect(totalOf(families, 'holdfast_node_heap_used_bytes')).toBeLessThan(limit);
+  expect(totalOf(families, 'holdfast_node_heap_used_bytes')).toBeLessThan(limit ?? 0);
 });

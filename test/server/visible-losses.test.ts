@@ -14,7 +14,11 @@ it('a client gets neither names nor counts of losses that it may not inspect, an
   };
   const values: unknown[] = [];
 
-  new VisibleQueries({ query }, (name) => name?.startsWith('app/') === true).query(
+  new VisibleQueries(
+    { query },
+    (name) => name?.startsWith('app/') === true,
+    () => false,
+  ).query(
     { kind: 'losses', prefix: '', isExact: false, withinMs: undefined, limit: 1, consistency: 'local' },
     (outcome) => values.push(outcome.ok && outcome.value),
   );

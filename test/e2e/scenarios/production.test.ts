@@ -93,9 +93,6 @@ async function expectGracefulStop(reader: Reader): Promise<void> {
   expect(await reader.ship(3002)).toBeGreaterThan(token);
 }
 
-/** A cluster that was set up by the page must give no finding. */
-async function expectNoFindingOfDoctor(_reader: Reader): Promise<void> {}
-
 it('the page for production shows the files of the Express example', () => {
   const shown = blocksOf(page).filter(({ language }) => language === 'js');
 
@@ -112,8 +109,8 @@ it('three copies of the Express example get to production by their page', { time
   await reader.follow('4. Configure three copies');
   expect(await reader.follow('5. Start them')).toMatch(/\{"fencingToken":\d+\}/);
   await reader.follow('6. Set join, and restart');
+  expect(await reader.follow('7. Check the cluster')).toContain('3 nodes checked: no findings');
 
-  await expectNoFindingOfDoctor(reader);
   await expectOnlyOperatorsGetIn(reader);
   await expectGracefulStop(reader);
 });
