@@ -25,6 +25,8 @@ const programs = [
   'bench/sick/main',
   'bench/sick/case/main',
   'bench/sick/host/main',
+  'bench/soak/main',
+  'bench/soak/process/main',
   'bench/floor/main',
   'bench/floor/follower',
 ];
