@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { defineConfig } from 'rolldown';
 
-/** The programs for developers: `npm run sim`, `combinations`, `mutants`, `chaos` and `bench`, and the processes that they start. */
+/** The programs for developers: `npm run sim`, `combinations`, `mutants`, `chaos`, `fuzz` and `bench`, and the processes that they start. */
 const programs = [
   'test/sim/main',
   'test/sim/search-worker/main',
@@ -12,6 +12,8 @@ const programs = [
   'test/chaos/scenario',
   'test/chaos/child/main',
   'test/chaos/child/thread/main',
+  'test/fuzz/main',
+  'test/fuzz/worker/main',
   'bench/main',
   'bench/load-generator/main',
   'bench/guard/main',

@@ -12,8 +12,11 @@ export type Release = (typeof releases)[number];
 /** The highest feature level that each release knows. Its samples were written at that level, except those of fleets. */
 export const levelOf: Readonly<Record<Release, number>> = { '0.1.0': 1, '0.2.0': 3, '0.3.0': 5 };
 
+/** The fuzzers run the translation of this file in `.programs/`, which has no samples. */
+const source = import.meta.url.replace('/.programs/test/', '/test/');
+
 const fileOf = (release: Release, name: string): string =>
-  fileURLToPath(new URL(`../golden/${release}/${name}`, import.meta.url));
+  fileURLToPath(new URL(`../golden/${release}/${name}`, source));
 
 /** The data directories of one cluster of a release. */
 export interface Directories {
