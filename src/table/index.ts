@@ -4,5 +4,6 @@
 
 export type { RowTuple } from './changed-rows.ts';
 export type { TableFacts } from './facts.ts';
+export { MalformedRowError } from './load-rows.ts';
 export { type Restoring, Table } from './table.ts';
 export { TableReader } from './table-reader.ts';

@@ -1,5 +1,5 @@
 import { Packr } from 'msgpackr';
-import { type Command, parseCommand } from '../../commands/index.ts';
+import { type Command, field, parseCommand } from '../../commands/index.ts';
 import { inScratchBuffer, pooledCopy } from '../../platform/index.ts';
 
 /** Raise it when the format of a batch changes, but write the new format only when all voters can read it. */
@@ -20,22 +20,31 @@ export function encodeBatch(stamp: number, tuples: readonly (readonly unknown[])
 }
 
 /**
- * Throws if the batch is malformed. The leader validates commands before it proposes them, so the log is then damaged
- * or newer.
+ * Throws a `BatchError` if the batch is malformed. The leader validates commands before it proposes them, so the log is
+ * then damaged or newer.
  */
 export function decodeBatch(payload: Uint8Array): Batch {
-  const batch: unknown = packr.unpack(inScratchBuffer(payload) ?? payload, payload.length);
+  const batch = unpack(payload);
   if (!Array.isArray(batch) || batch.length !== 3) throw new BatchError('it is not a batch');
   const [version, stamp, tuples]: readonly unknown[] = batch;
   if (version !== batchVersion) {
     throw new BatchError(
-      `its format is ${String(version)}, this version of holdfast reads ${batchVersion}: upgrade this node`,
+      `its format is ${field.shown(version)}, this version of holdfast reads ${batchVersion}: upgrade this node`,
     );
   }
   if (typeof stamp !== 'number' || !Number.isSafeInteger(stamp))
     throw new BatchError('its timestamp is not a safe integer');
   if (!Array.isArray(tuples)) throw new BatchError('it holds no list of commands');
   return { stamp, commands: tuples.map(commandOf) };
+}
+
+function unpack(payload: Uint8Array): unknown {
+  try {
+    return packr.unpack(inScratchBuffer(payload) ?? payload, payload.length);
+  } catch {
+    // The message of msgpackr can quote the entry, with the values that users have stored.
+    throw new BatchError('it is not valid MessagePack');
+  }
 }
 
 function commandOf(tuple: unknown): Command {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { Packr } from 'msgpackr';
 import type { Row, RowChange } from '../../../storage/index.ts';
-import type { RowTuple, Table } from '../../table/index.ts';
+import { MalformedRowError, type RowTuple, type Table } from '../../table/index.ts';
 
 const packr = new Packr({ useRecords: false, variableMapSize: true, copyBuffers: true });
 
@@ -14,13 +14,17 @@ export function rowChangeOf(row: RowTuple): RowChange {
   return { key: Buffer.from(row.key, 'utf8'), value };
 }
 
-/** Decodes a stored row. The table validates its contents. */
+/** Decodes a stored row, or throws a `MalformedRowError`. The table validates its contents. */
 export function rowTupleOf(row: Row): { readonly key: string; readonly value: unknown } {
   const { length } = row.value;
   const isSmall = length > 0 && length <= scratch.length;
   if (isSmall) scratch.set(row.value);
-  const value: unknown = packr.unpack(isSmall ? scratch : row.value, length);
-  return { key: asBuffer(row.key).toString(), value };
+  const key = asBuffer(row.key).toString();
+  try {
+    return { key, value: packr.unpack(isSmall ? scratch : row.value, length) };
+  } catch {
+    throw new MalformedRowError(key, 'its value is not valid MessagePack');
+  }
 }
 
 const asBuffer = (bytes: Uint8Array): Buffer =>

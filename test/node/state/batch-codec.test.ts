@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { commandTuple } from '../../../src/commands/index.ts';
-import { decodeBatch, encodeBatch } from '../../../src/node/state/batch-codec.ts';
+import { BatchError, decodeBatch, encodeBatch } from '../../../src/node/state/batch-codec.ts';
 import { acquire } from '../../table/table-harness.ts';
 
 it('a batch that is cut short is not completed by the bytes of the batch before it', () => {
@@ -9,6 +9,15 @@ it('a batch that is cut short is not completed by the bytes of the batch before 
 
   for (let length = 0; length < payload.length; length += 1) {
     expect(decodeBatch(payload)).toEqual({ stamp: 7, commands: [command] });
-    expect(() => decodeBatch(payload.subarray(0, length)), `${length} bytes`).toThrow();
+    expect(() => decodeBatch(payload.subarray(0, length)), `${length} bytes`).toThrow(BatchError);
   }
+});
+
+it.each([
+  ['bytes after the end', '9301019000'],
+  ['arrays that are nested too deeply for the stack', '91'.repeat(100_000)],
+  ['an unknown extension', 'd47f00'],
+  ['a version that is a map with the key toString', '9381a8746f537472696e67010190'],
+])('says that the entry cannot be executed if it has %s', (_what, hex) => {
+  expect(() => decodeBatch(Buffer.from(hex, 'hex'))).toThrow(BatchError);
 });
