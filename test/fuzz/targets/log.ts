@@ -5,7 +5,7 @@ import { defaultTableLimits, knownLevels } from '../../../src/commands/index.ts'
 import { BatchError, decodeBatch } from '../../../src/node/state/batch-codec.ts';
 import { rowChangeOf } from '../../../src/node/state/row-codec.ts';
 import { TableLoader } from '../../../src/node/state/table-loader.ts';
-import { Table } from '../../../src/table/index.ts';
+import { MalformedRowError, Table } from '../../../src/table/index.ts';
 import { poolFiles } from '../../../storage/files/pool-files.ts';
 import { decodeChunk, encodeChunk } from '../../../storage/format/chunk.ts';
 import { decodeEntry, encodeEntry } from '../../../storage/format/record.ts';
@@ -22,6 +22,7 @@ import { assertSurvivesLog } from './commands.ts';
 const tag = 7;
 const ignore = (): void => undefined;
 const isBatchError = (error: unknown): boolean => error instanceof BatchError;
+const isRowError = (error: unknown): boolean => error instanceof MalformedRowError;
 
 const entriesOf = (log: Log): readonly Entry[] =>
   loggedEntries(log).map(({ payload, ...rest }) => ({ ...rest, payload: Buffer.from(payload, 'hex') }));
@@ -52,22 +53,20 @@ function tableAfter(payloads: readonly Uint8Array[]): Table {
 const rowsOf = (table: Table): readonly Row[] =>
   [...table.canonicalRows()].map(rowChangeOf).map(({ key, value = new Uint8Array() }) => ({ key, value }));
 
-function load(rows: readonly Row[]): ReturnType<TableLoader['finish']> {
+function load(rows: readonly Row[]): void {
   const loader = new TableLoader(defaultTableLimits);
   loader.add(rows);
-  return loader.finish();
-}
-
-/** Whatever the commands are, a node must be able to start from the table that they leave. */
-function executeAndRestart(bytes: Buffer): void {
-  const loaded = load(rowsOf(tableAfter(piecesOf(bytes))));
+  const loaded = loader.finish();
   if (!loaded.ok) throw loaded.error;
 }
 
-/** The pieces are keys and values in turn. The loader reports each mistake as its outcome. */
-function acceptsRows(bytes: Buffer): boolean {
+/** Whatever the commands are, a node must be able to start from the table that they leave. */
+const executeAndRestart = (bytes: Buffer): void => load(rowsOf(tableAfter(piecesOf(bytes))));
+
+/** The pieces are keys and values in turn. */
+function rowsIn(bytes: Buffer): readonly Row[] {
   const pieces = piecesOf(bytes);
-  return load(pieces.flatMap((key, at) => (at % 2 === 0 ? [{ key, value: pieces[at + 1] ?? key }] : []))).ok;
+  return pieces.flatMap((key, at) => (at % 2 === 0 ? [{ key, value: pieces[at + 1] ?? key }] : []));
 }
 
 function changeWith(entry: Entry): Buffer {
@@ -149,7 +148,7 @@ export const log: Target = {
     'rows of tables': {
       seeds: () =>
         histories().map((history) => joined(rowsOf(tableAfter(history)).flatMap(({ key, value }) => [key, value]))),
-      accepts: acceptsRows,
+      accepts: (bytes) => unless(isRowError, () => load(rowsIn(bytes))),
     },
   },
 };

@@ -34,8 +34,8 @@ export function fuzz(input: Buffer): Promise<void> | undefined {
     saveEachSecond();
   };
   const fail = (error: unknown): undefined => {
-    const place = /^\s+at .*\.programs.*$/m.exec(inspect(error))?.[0];
-    results.addFind(`${name} ${place}`, input, `${name}: ${inspect(error)}`);
+    const text = `${name}: ${inspect(error)}`;
+    results.addFind(`${name} ${signatureOf(error)}`, input, text);
     finish(false);
   };
   try {
@@ -44,6 +44,12 @@ export function fuzz(input: Buffer): Promise<void> | undefined {
   } catch (error) {
     return fail(error);
   }
+}
+
+/** Equal for most errors with the same cause: the two innermost functions, and the first words of the message. */
+function signatureOf(error: unknown): string {
+  const functions = [...inspect(error).matchAll(/^ +at (\S+) \(/gm)].slice(0, 2).map(([, name]) => name);
+  return `${functions.join(' ')} ${/^[a-z :]{0,60}/i.exec(String(error))?.[0]}`;
 }
 
 /** After a timeout or a lack of memory, the process ends without its exit handlers. */
