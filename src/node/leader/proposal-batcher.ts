@@ -99,7 +99,7 @@ export class ProposalBatcher {
 
   #propose(now: number): void {
     const { clock, logger, limits } = this.#deps.options;
-    const stamp = Math.round(clock.wall());
+    const stamp = Math.max(0, Math.round(clock.wall()));
     const level = this.#deps.level();
     const mustWait = this.#deps.delayed();
     let tuples: (readonly unknown[])[] = [];

@@ -32,8 +32,8 @@ export function decodeBatch(payload: Uint8Array): Batch {
       `its format is ${field.shown(version)}, this version of holdfast reads ${batchVersion}: upgrade this node`,
     );
   }
-  if (typeof stamp !== 'number' || !Number.isSafeInteger(stamp))
-    throw new BatchError('its timestamp is not a safe integer');
+  if (typeof stamp !== 'number' || !Number.isSafeInteger(stamp) || stamp < 0)
+    throw new BatchError('its timestamp is not a non-negative integer');
   if (!Array.isArray(tuples)) throw new BatchError('it holds no list of commands');
   return { stamp, commands: tuples.map(commandOf) };
 }

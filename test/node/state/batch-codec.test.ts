@@ -16,6 +16,7 @@ it('a batch that is cut short is not completed by the bytes of the batch before 
 it.each([
   ['bytes after the end', '9301019000'],
   ['arrays that are nested too deeply for the stack', '91'.repeat(100_000)],
+  ['a negative timestamp', '9301ff90'],
   ['an unknown extension', 'd47f00'],
   ['a version that is a map with the key toString', '9381a8746f537472696e67010190'],
 ])('says that the entry cannot be executed if it has %s', (_what, hex) => {
