@@ -31,18 +31,34 @@ const { values } = parseArgs({
   },
 });
 
+/** Far above the limit of resident memory, because only the fuzzer stores the input when memory runs out. */
+const heapLimit = '--max-old-space-size=4096';
 const limits = ['-rss_limit_mb=1024', '-max_len=65536', '-report_slow_units=3600'];
 
 /** Resolves with whether the fuzzer ended by itself, and not because of an input. */
-async function runEngine(target: string, folder: string, flags: readonly string[], ownFlags: readonly string[]) {
+async function runEngine(
+  target: string,
+  folder: string,
+  flags: readonly string[],
+  libFuzzerFlags: readonly string[],
+): Promise<boolean> {
   const { corpus, finds } = new Results(folder);
   const instrumented = ['src', 'raft', 'storage'].flatMap((each) => ['--includes', `.programs/${each}/`]);
   const options = [...instrumented, '--disableBugDetectors', '.*', '--timeout', '20000', ...flags];
   if (!targetCalled(target).isAsync) options.push('--sync');
-  const command = [engine, worker, corpus, ...options, '--', ...limits, `-artifact_prefix=${finds}/`, ...ownFlags];
+  const command = [
+    engine,
+    worker,
+    corpus,
+    ...options,
+    '--',
+    ...limits,
+    `-artifact_prefix=${finds}/`,
+    ...libFuzzerFlags,
+  ];
   const log = openSync(join(folder, 'log'), 'a');
   const env = { ...process.env, FUZZ_TASK: JSON.stringify({ target, folder }) };
-  const child = spawn(values.node, ['--max-old-space-size=512', ...command], { env, stdio: ['ignore', log, log] });
+  const child = spawn(values.node, [heapLimit, ...command], { env, stdio: ['ignore', log, log] });
   closeSync(log);
   adopt(child);
   const [code] = await once(child, 'exit');
@@ -54,9 +70,9 @@ async function fuzzFor(seconds: number, target: string, folder: string): Promise
   const results = new Results(folder);
   const endsAtMs = performance.now() + seconds * 1_000;
   for (let left = seconds; left > 0; left = Math.ceil((endsAtMs - performance.now()) / 1_000)) {
-    const known = results.listFinds().length;
+    const known = results.countFatalFinds();
     if (await runEngine(target, folder, [], [`-max_total_time=${left}`])) return;
-    if (results.listFinds().length === known) throw new Error(`the fuzzer failed: see ${join(folder, 'log')}`);
+    if (results.countFatalFinds() === known) throw new Error(`the fuzzer failed: see ${join(folder, 'log')}`);
   }
 }
 
@@ -110,7 +126,15 @@ async function fuzzAll(): Promise<void> {
   if (!existsSync(engine)) throw new Error('the fuzzer is not installed: npm ci --prefix test/fuzz/engine');
   dieTogether(() => undefined);
   const rows: (readonly string[])[] = [];
-  for (const target of chosen) rows.push(await fuzzTarget(target, seconds));
+  for (const target of chosen) {
+    try {
+      rows.push(await fuzzTarget(target, seconds));
+    } catch (error) {
+      console.error(error);
+      process.exitCode = 1;
+      rows.push([target, 'FAILED']);
+    }
+  }
   console.log(textTable(['target', 'inputs', 'edges', 'branches', 'finds'], rows));
 }
 

@@ -35,6 +35,11 @@ export class Results {
     return readdirSync(this.finds).flatMap((name) => (name.endsWith('.txt') ? [] : [join(this.finds, name)]));
   }
 
+  /** The number of inputs that have ended the fuzzer's process. */
+  countFatalFinds(): number {
+    return readdirSync(this.finds).filter((name) => !name.startsWith('error-')).length;
+  }
+
   readCounts(): Counts {
     return existsSync(this.#counts) ? JSON.parse(readFileSync(this.#counts, 'utf8')) : {};
   }
