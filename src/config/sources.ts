@@ -68,7 +68,10 @@ function checked(keys: readonly SettingKey[], sources: Sources): Partial<Setting
     const { kind, default: fallback } = settingOf(key);
     const { value = fallback, where } = layerOf(key, sources);
     const result = settingKinds[kind].check.optional().safeParse(value);
-    for (const { message } of result.error?.issues ?? []) problems.push(`${where}: ${shortened(message)}`);
+    for (const { message } of result.error?.issues ?? []) {
+      const got = value === '' && !message.includes(', got ') ? ', got nothing' : '';
+      problems.push(`${where}: ${shortened(message)}${got}`);
+    }
     return [key, result.data];
   });
   if (problems.length > 0) throw wrongType(problems.join('\n'));

@@ -6,14 +6,9 @@ import { variableName } from './setting-names.ts';
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Without one of these, a node would form a cluster of its own, start without its data, or let everybody in. So the empty
- * text that a template leaves for a missing `${NAME}` is passed on, and refused.
- */
-const neverEmpty: ReadonlySet<SettingKind> = new Set(['members', 'nodeId', 'path', 'names']);
-
-/**
- * Returns the variable of a setting, or undefined if it is not set or empty. Some readers of env files leave quotes, blanks
- * or a carriage return around a value, which are removed.
+ * Returns the variable of a setting, without the quotes, blanks or carriage return that some readers of env files leave
+ * around a value. An empty variable stays empty, so that it is refused: a template leaves it for a missing `${NAME}`, and
+ * the default could mean a second cluster, lost data or no protection.
  */
 export function variableIn(environment: Environment, key: string, kind: SettingKind): string | undefined {
   const given = environment[variableName(key)];
@@ -21,7 +16,7 @@ export function variableIn(environment: Environment, key: string, kind: SettingK
   const text = unwrapped(given);
   // Releases up to 0.3.0 took these characters for a part of the path, and a node must still find its data there.
   if (kind === 'path' && text !== given && !isAbsent(homePath(given))) return given;
-  return text === '' && !neverEmpty.has(kind) ? undefined : text;
+  return text;
 }
 
 /** Removes blanks and line ends around a text, and one pair of quotes. */

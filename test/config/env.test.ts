@@ -72,7 +72,7 @@ describe('optionsFromEnv', () => {
     await using directory = await temporaryDirectory();
     const path = join(directory.path, 'holdfast.json');
     writeFileSync(path, '{ "auth": "old", "auth": "rules.json", "nodeId": "c", "join": true, "ui": true }');
-    const env = { ...three, HOLDFAST_CONFIG: path, HOLDFAST_JOIN: '' };
+    const env = { ...three, HOLDFAST_CONFIG: path };
 
     expect(warningsFor(env)).toEqual([expect.stringContaining('"auth" is there twice')]);
     expect(optionsFromEnv(env)).toStrictEqual({ ...optionsFromEnv(three), auth: 'rules.json', join: true });
@@ -82,11 +82,11 @@ describe('optionsFromEnv', () => {
     ['nothing', {}, 'HOLDFAST_MEMBERS is not set, so each copy of this program would be a cluster of its own'],
     ['join without members', { ...ofNode, HOLDFAST_JOIN: 'true' }, 'HOLDFAST_MEMBERS is not set'],
     ['founders without auto', { ...fleet, HOLDFAST_JOIN: 'true' }, 'expected HOLDFAST_JOIN=auto as well'],
-    ['auto without founders', { ...fleet, HOLDFAST_FOUNDERS: '' }, 'HOLDFAST_FOUNDERS: expected the nodes'],
+    ['auto without founders', { ...fleet, HOLDFAST_FOUNDERS: undefined }, 'HOLDFAST_FOUNDERS: expected the nodes'],
     ['auto with members', { ...three, ...fleet }, 'HOLDFAST_MEMBERS: with HOLDFAST_JOIN=auto, name these nodes in'],
     ['no node id', { ...three, HOLDFAST_NODE_ID: undefined }, 'HOLDFAST_NODE_ID: expected which of a, b, c'],
     ['no data directory', { ...three, HOLDFAST_DATA_DIR: undefined }, 'HOLDFAST_DATA_DIR is not set'],
-    ['no address', { ...three, HOLDFAST_LISTEN: '' }, 'HOLDFAST_LISTEN is not set'],
+    ['no address', { ...three, HOLDFAST_LISTEN: undefined }, 'HOLDFAST_LISTEN is not set'],
     ['no address in a fleet', { ...fleet, HOLDFAST_LISTEN: undefined }, 'HOLDFAST_LISTEN is not set'],
     ['one TLS file', { ...three, HOLDFAST_TLS_CERT: 'a.crt' }, 'HOLDFAST_TLS_KEY: expected the path'],
     ['a wrong switch', { ...three, HOLDFAST_JOIN: 'yes' }, 'HOLDFAST_JOIN: expected true, false or auto'],
@@ -130,18 +130,15 @@ describe.each([
     expect(read({ ...three, HOLDFAST_JOIN: text, HOLDFAST_SEALED: text })).toMatchObject({ join: isOn, sealed: isOn });
   });
 
-  it('takes an empty switch, time or address for one that is not set', () => {
-    const empty = { HOLDFAST_JOIN: '', HOLDFAST_SESSION_TTL: ' ', HOLDFAST_ADVERTISE: '""' };
+  // A template leaves an empty text for a missing value. The default could mean a second cluster, or no protection.
+  const checkedByOpen = ['tlsNodeNames', 'discover'];
+  const mustHaveValue = settingKeys.filter((key) => settingOf(key).to !== 'serve' && !checkedByOpen.includes(key));
 
-    expect(read({ ...three, ...empty })).toStrictEqual(read(three));
+  it.each([...mustHaveValue, 'config'].map(variableName))('refuses an empty %s', (name) => {
+    const refusal = new RegExp(`^${name}: expected .*, got (nothing|""|an empty entry)$`);
+
+    for (const text of ['', '\r', '""']) expect(() => read({ ...three, [name]: text })).toThrow(refusal);
   });
-
-  it.each(['members', 'nodeId', 'dataDir', 'auth', 'tlsDir', 'config'].map(variableName))(
-    'refuses an empty %s, whose default would be dangerous',
-    (name) => {
-      for (const text of ['', '\r', '""']) expect(() => read({ ...single, [name]: text })).toThrow(`${name}: expected`);
-    },
-  );
 
   it('keeps a data directory that an earlier release has made with a carriage return', async () => {
     needsPosix('such a name');
@@ -203,9 +200,6 @@ describe('for random environments', () => {
     const property = fc.property(environments, (env) => {
       const embedded = outcome(() => optionsFromEnv(env));
       const served = outcome(() => nodeOptions(serveSettings({}, env)));
-      // Only `serve` has a default address, and runs without members.
-      if (env['HOLDFAST_LISTEN'] === '') return;
-      if (served?.join !== 'auto' && served?.members === undefined) return void expect(embedded).toBeUndefined();
       expect(embedded === undefined).toBe(served === undefined);
       if (embedded === undefined) return;
       const off = { sealed: false, avoidLeadership: false, insecure: false };

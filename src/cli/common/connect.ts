@@ -141,7 +141,7 @@ function tokenFrom({ tokenFile }: ClientFlags, environment: NodeJS.ProcessEnv): 
 function isInsecure(flags: ClientFlags, environment: NodeJS.ProcessEnv): boolean {
   const given = variableIn(environment, 'insecure', 'switch');
   if (flags.insecure !== undefined || given === undefined) return flags.insecure ?? false;
-  const isOn = switchIn(given);
+  const isOn = given === '' ? false : switchIn(given);
   if (isOn !== undefined) return isOn;
   throw usageFailure(`HOLDFAST_INSECURE: expected true or false, got ${quoted(given)}`);
 }
