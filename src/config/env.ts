@@ -7,7 +7,7 @@ import { clusterOptions, nodeIdOf, passedTo, tlsOptions } from './node-options.t
 import { asVariable } from './setting-names.ts';
 import { configFileOf, givenNodeSettings, type Settings } from './sources.ts';
 import { unknownVariables } from './unknown-variables.ts';
-import type { Environment } from './variables.ts';
+import { type Environment, variableIn } from './variables.ts';
 
 /**
  * Returns the options for `Holdfast.open` from the `HOLDFAST_` variables of `holdfast serve`, and from the file that
@@ -34,6 +34,7 @@ export function optionsFromEnv(
   try {
     const file = configFileOf({}, environment);
     const options = optionsOf(givenNodeSettings({ flags: {}, environment, file }));
+    if (/^[^,]+,$/.test(variableIn(environment, 'members', 'members') ?? '')) throw wrongType(cutMembers);
     if (file?.repetition !== undefined) warn(`${file.repetition}, and only the last one counts`);
     for (const warning of ignored) warn(warning);
     return options;
@@ -75,6 +76,11 @@ const noMembers =
   'HOLDFAST_MEMBERS is not set, so each copy of this program would be a cluster of its own, and all could hold the same lock. ' +
   'List all nodes, as in a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400; a single node lists itself. ' +
   'For a fleet, set HOLDFAST_JOIN=auto and HOLDFAST_FOUNDERS instead';
+
+/** What `${SELF},${PEERS}` becomes without peers. */
+const cutMembers =
+  'HOLDFAST_MEMBERS has a comma after its only member. Add the others, or each copy would be a cluster of its own; ' +
+  'for a single node, remove the comma';
 
 const noDataDir =
   'HOLDFAST_DATA_DIR is not set: name a directory for this node alone that survives restarts and deployments';

@@ -81,6 +81,7 @@ describe('optionsFromEnv', () => {
   it.each<[string, unknown, string]>([
     ['nothing', {}, 'HOLDFAST_MEMBERS is not set, so each copy of this program would be a cluster of its own'],
     ['join without members', { ...ofNode, HOLDFAST_JOIN: 'true' }, 'HOLDFAST_MEMBERS is not set'],
+    ['a list that ends after one member', { ...ofNode, HOLDFAST_MEMBERS: 'b=b:1,' }, 'a comma after its only member'],
     ['founders without auto', { ...fleet, HOLDFAST_JOIN: 'true' }, 'expected HOLDFAST_JOIN=auto as well'],
     ['auto without founders', { ...fleet, HOLDFAST_FOUNDERS: undefined }, 'HOLDFAST_FOUNDERS: expected the nodes'],
     ['auto with members', { ...three, ...fleet }, 'HOLDFAST_MEMBERS: with HOLDFAST_JOIN=auto, name these nodes in'],
