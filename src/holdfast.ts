@@ -350,6 +350,12 @@ export const Holdfast: {
    */
   open(options: HoldfastOptions | JoiningOptions): Promise<HoldfastNode | FleetProvider>;
   /**
+   * Repeated, because `ReturnType` and `Parameters` read the last form, and programs rely on this one.
+   *
+   * @hidden
+   */
+  open(options: JoiningOptions): Promise<FleetProvider>;
+  /**
    * Connects to any node that knows a leader. The client then follows the cluster and changes nodes when it has to.
    *
    * @example

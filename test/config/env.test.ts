@@ -6,7 +6,7 @@ import { nodeOptions, serveSettings } from '../../src/cli/serve/settings.ts';
 import { optionsFromEnv } from '../../src/config/env.ts';
 import { type Environment, settingKeys, settingOf, variableName } from '../../src/config/index.ts';
 import type { SettingKind } from '../../src/config/setting-kinds.ts';
-import type { FleetProvider, Holdfast, HoldfastNode } from '../../src/index.ts';
+import type { FleetProvider, Holdfast, HoldfastNode, HoldfastOptions, JoiningOptions } from '../../src/index.ts';
 import { temporaryDirectory } from '../api/real-cluster.ts';
 import { needsPosix } from '../systems.ts';
 
@@ -43,6 +43,15 @@ describe('optionsFromEnv', () => {
     expectTypeOf((given: typeof Holdfast) => given.open(options)).returns.resolves.toEqualTypeOf<
       HoldfastNode | FleetProvider
     >();
+  });
+
+  it('leaves the other types of open as they were in 0.3.0', () => {
+    type Open = typeof Holdfast.open;
+
+    expectTypeOf<Awaited<ReturnType<Open>>>().toEqualTypeOf<FleetProvider>();
+    expectTypeOf<Parameters<Open>>().toEqualTypeOf<[JoiningOptions]>();
+    expectTypeOf((open: Open, given: HoldfastOptions) => open(given)).returns.resolves.toEqualTypeOf<HoldfastNode>();
+    expectTypeOf((open: Open, given: JoiningOptions) => open(given)).returns.resolves.toEqualTypeOf<FleetProvider>();
   });
 
   it('gives the options of a fleet', () => {
