@@ -68,6 +68,9 @@ type Way = 'taken' | 'given';
 /** Public in the declarations only because other files of the package call them. */
 const internal: readonly string[] = ['typeof CompositeHandle.new', 'typeof TestCluster.start'];
 
+/** Callers pass the results of these on to the package, so the options may still come to accept more. */
+const makersOfOptions: readonly string[] = ['typeof optionsFromEnv'];
+
 const isInternal = (declaration: ts.Declaration): boolean =>
   (ts.getCombinedModifierFlags(declaration) & (ts.ModifierFlags.Private | ts.ModifierFlags.Protected)) !== 0;
 
@@ -189,7 +192,8 @@ class Reader {
         (declaration.questionToken !== undefined || declaration.dotDotDotToken !== undefined);
       return isOptional ? ['absent', ...values.filter((value) => value !== 'undefined')] : values;
     });
-    return { takes, gives: this.#values(signature.getReturnType(), `${path}()`, way) };
+    const wayOfResult = makersOfOptions.includes(path) ? 'taken' : way;
+    return { takes, gives: this.#values(signature.getReturnType(), `${path}()`, wayOfResult) };
   }
 
   /** Not private, and of types only that callers can have. */
