@@ -47,18 +47,24 @@ export class LossLog {
   }
 
   add(name: string, cause: TerminationCause): void {
-    const { changes, logger } = this.#deps;
-    if (logger === undefined) return;
+    if (this.#deps.logger === undefined) return;
     const isFirst = this.#unwritten.size === 0;
     const kind = kindOf(cause);
     this.#unwritten.set(kind, joined(this.#unwritten.get(kind), { cause, names: [name], count: 1 }));
-    // The inner call is queued behind all that this change has to tell.
-    if (isFirst) changes.tell(() => changes.tell(() => this.#writeAll()));
+    if (isFirst) this.#afterHoldersAreTold(() => this.#writeAll());
   }
 
   /** Writes the counts of the losses that were left out, without waiting for the ends of their periods. */
   flush(): void {
-    for (const kind of [...this.#periods.keys()]) this.#endPeriod(kind);
+    this.#afterHoldersAreTold(() => {
+      for (const kind of [...this.#periods.keys()]) this.#endPeriod(kind);
+    });
+  }
+
+  /** A logger may be slow. The inner call is queued behind all that the current change has to tell. */
+  #afterHoldersAreTold(write: () => void): void {
+    const { changes } = this.#deps;
+    changes.tell(() => changes.tell(write));
   }
 
   #writeAll(): void {

@@ -73,6 +73,30 @@ describe('the holder', () => {
     ]);
   });
 
+  it('is told of all its losses before the log gets the count of earlier ones, also if a listener closes', async () => {
+    await using scene = await setUp();
+    const { cluster, worker, lines } = scene;
+    await cluster.settle(
+      Promise.all([0, 1, 2, 3].map((at) => worker.acquireLock(`job/${at}`, { maxHold: 1_000 + at }))),
+    );
+    await cluster.advance(2_000);
+    const first = await cluster.settle(worker.acquireLock('first'));
+    const second = await cluster.settle(worker.acquireLock('second'));
+    let linesAtLoss: number | undefined;
+    first.on('lost', () => void worker.close());
+    second.on('lost', () => {
+      linesAtLoss = lines.length;
+    });
+
+    await scene.block();
+
+    expect(linesAtLoss).toBe(3);
+    expect(lines.slice(3).map(({ text }) => text)).toEqual([
+      expect.stringContaining('lost 2 locks ("first", "second")'),
+      expect.stringContaining('lost 1 more lock ("job/3")'),
+    ]);
+  });
+
   it('keeps names and reasons from reordering or breaking the line', async () => {
     await using scene = await setUp();
     const { cluster, worker, lines } = scene;
@@ -83,6 +107,16 @@ describe('the holder', () => {
     await cluster.until(() => lines.length > 0);
 
     expect(lines[0]?.text).toContain('lost lock "a\\u202e\\"b": "ann" ended it by force: one\\u2028two');
+  });
+
+  it('emits no process warning in a test cluster, where losses are provoked on purpose', async () => {
+    using emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+    await using cluster = await createTestCluster({ nodes: 1, sessionTtl: 2_000 });
+    const { signal } = await cluster.settle(cluster.client().acquireLock('lock', { maxHold: 1_000 }));
+
+    await cluster.until(() => signal.aborted);
+
+    expect(emitWarning).not.toHaveBeenCalled();
   });
 
   it('emits a process warning without a logger, except for the locks that it closes with', async () => {
