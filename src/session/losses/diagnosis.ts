@@ -116,7 +116,9 @@ function outage(evidence: Evidence): Diagnosis | undefined {
   }
   const mayHaveTimedOut = roundTripMs(evidence) >= Math.min(intervals(evidence, 1), slowConnectionMs);
   if (kind !== 'unreachable' || mayHaveTimedOut) return undefined;
-  return { kind, text: `no node was reachable: ${last.text}. Check the network and that the nodes run, or ${outlast}` };
+  // Until an answer arrives, a sudden delay or a blocked node cannot be told from a node that is gone.
+  const remedy = `Check the network for breaks and delays, and that the nodes run and are not blocked, or ${outlast}`;
+  return { kind, text: `no node was reachable in time: ${last.text}. ${remedy}` };
 }
 
 function unclear(evidence: Evidence): Diagnosis {

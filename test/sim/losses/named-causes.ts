@@ -5,7 +5,7 @@ const words = {
   stopped: /: this process did not run for at least (\d+) ms.*sessionTtl/,
   'thread stopped': /: the thread of Holdfast did not run for at least (\d+) ms.*sessionTtl/,
   suspended: /: the machine was suspended for (\d+) ms\. .*sessionTtl/,
-  unreachable: /: no node was reachable: .*sessionTtl/,
+  unreachable: /: no node was reachable in time: .*sessionTtl/,
   leaderless: /: no leader was known: .*holdfast status/,
   late: /: answers came too late: the last one took (\d+) ms.*sessionTtl/,
   maxHold: /: its maximum hold has passed\. Raise maxHold \((\d+) ms\)/,
