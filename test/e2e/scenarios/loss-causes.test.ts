@@ -63,6 +63,12 @@ describe('a process in a healthy cluster names the cause of its loss:', () => {
     await holder.expectCause(cause);
   });
 
+  it.concurrent('a block of an embedded node without a thread', async () => {
+    await using holder = await hold('embedded', { dataDir: serving.dataDir('embedded') });
+    holder.child.stdin.write(String(stallMs));
+    await holder.expectCause('blocked or stopped');
+  });
+
   it.concurrent('a stop, which a thread tells from a block', async () => {
     await using holder = await hold('stop', { endpoints: serving.endpoints, thread: true });
     holder.child.kill('SIGSTOP');
