@@ -89,7 +89,7 @@ function hasOccurred({ cause, ms }: NamedCause, injected: readonly Injected[]): 
   const own = injected.filter((each) => each.cause === cause || each.also?.includes(cause) === true);
   if (own.length > 0) return ms <= (own.length > 1 ? totalMs : (own[0]?.msMax ?? ms)) + 1;
   if (cause === 'stopped') return has('blocked') && has('thread stopped');
-  if (cause === 'thread stopped' || cause === 'blocked') return has('stopped');
+  if (cause === 'thread stopped' || cause === 'blocked') return has('stopped') && injected.length > 1;
   return false;
 }
 
