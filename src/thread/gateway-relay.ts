@@ -113,14 +113,14 @@ export class GatewayRelay {
   }
 
   /**
-   * At the end of a session its releases still count, and so do its cancels, or a release could grant a sticky lock to a
+   * At the end of a session its releases and reported losses still count. So do its cancels, or a sticky lock could go to a
    * waiter that has given up. Its other requests are dropped, because nobody would use their grants.
    */
   #makeWithheldReleases(slot: Slot): void {
     const own = this.#withheld.filter((call) => call.slot === slot);
     this.#withheld = this.#withheld.filter((call) => call.slot !== slot);
     for (const call of own) {
-      if (call.kind === 'submit' && ['release', 'cancel'].includes(call.request.kind)) this.#make(call);
+      if (call.kind === 'submit' && ['release', 'abandon', 'cancel'].includes(call.request.kind)) this.#make(call);
     }
   }
 

@@ -91,6 +91,18 @@ describe('calls of an application that is blocked beyond its limit', () => {
     expect(kindsAt(boundary)).toEqual(['acquire', 'release']);
     expect(boundary.inner.ended).toEqual([1]);
   });
+
+  it('reach it before the end of their session if they give a hold up as lost', () => {
+    const boundary = new Boundary({ blockMsMax: 0 });
+    boundary.hold();
+    boundary.block(6_000);
+
+    boundary.thread.gateway.submit({ kind: 'abandon', session: 1, sequence: 2, mark: 1, name: 'x', token: 1 });
+    boundary.pool.close(() => undefined);
+    boundary.unblock();
+
+    expect(kindsAt(boundary)).toEqual(['acquire', 'abandon']);
+  });
 });
 
 describe('calls for a session that has ended', () => {
