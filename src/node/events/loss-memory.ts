@@ -1,4 +1,4 @@
-import { type Loss, type LossesQuery, type RecentLosses, recentLossesOf } from '../../gateway/index.ts';
+import { type Loss, type LossCause, type LossesQuery, type RecentLosses, recentLossesOf } from '../../gateway/index.ts';
 
 export interface LossMemoryLimits {
   readonly lossesMax: number;
@@ -10,6 +10,8 @@ export interface LossMemoryLimits {
 export type Circumstances = Omit<Loss, 'name' | 'token'>;
 
 interface StoredLoss {
+  /** A later loss has a higher one. */
+  readonly order: number;
   readonly name: string;
   readonly token: number;
   readonly circumstances: Circumstances;
@@ -17,18 +19,23 @@ interface StoredLoss {
 
 const defaultLimits: LossMemoryLimits = { lossesMax: 10_000, bytesMax: 4 * 1024 * 1024 };
 
-/** The latest losses. They are kept apart from the other events, so that grants and releases do not displace them. */
+/** Each shutdown with locks, and each transfer of a hold, has one of these causes. */
+const routineCauses: readonly string[] = ['closed', 'handed-over'] satisfies LossCause[];
+
+/**
+ * The latest losses. They are kept apart from the other events, so that grants and releases do not displace them. For the
+ * same reason, the limits apply separately to those with routine causes and to the others.
+ */
 export class LossMemory {
-  readonly #limits: LossMemoryLimits;
-  /** A ring, by sequence number. */
-  readonly #slots: (StoredLoss | undefined)[] = [];
-  #oldest = 0;
-  #next = 0;
-  #bytes = 0;
+  readonly #routine: LossRing;
+  readonly #others: LossRing;
+  #added = 0;
   #since: number | undefined;
 
   constructor(limits: LossMemoryLimits = defaultLimits) {
-    this.#limits = limits;
+    const dropped = ({ time }: Circumstances): void => this.mayLackUpTo(time);
+    this.#routine = new LossRing(limits, dropped);
+    this.#others = new LossRing(limits, dropped);
   }
 
   /** Losses up to this time may be missing, and later ones are not. */
@@ -37,25 +44,51 @@ export class LossMemory {
   }
 
   add(name: string, token: number, circumstances: Circumstances): void {
-    const { lossesMax, bytesMax } = this.#limits;
-    if (this.#next - this.#oldest === lossesMax) this.#dropOldest();
-    const isShared = this.#at(this.#next - 1)?.circumstances === circumstances;
-    this.#bytes += bytesOfName(name) + (isShared ? 0 : bytesOf(circumstances));
-    this.#slots[this.#next % lossesMax] = { name, token, circumstances };
-    this.#next += 1;
-    while (this.#bytes > bytesMax) this.#dropOldest();
+    const ring = routineCauses.includes(circumstances.cause) ? this.#routine : this.#others;
+    this.#added += 1;
+    ring.add({ order: this.#added, name, token, circumstances });
   }
 
   /** `present`: the wall clock of this node. No later time is shown, although the clock of a leader may be ahead. */
   read({ prefix, isExact, withinMs, limit }: LossesQuery, present: number): RecentLosses {
     const earliest = present - (withinMs ?? Number.POSITIVE_INFINITY);
-    const matching: Loss[] = [];
-    for (let at = this.#next - 1; at >= this.#oldest; at -= 1) {
-      const stored = this.#at(at);
-      if (stored === undefined || stored.circumstances.time < earliest) continue;
-      if (isExact ? stored.name === prefix : stored.name.startsWith(prefix)) matching.push(lossOf(stored, present));
-    }
+    const matches = ({ name, circumstances }: StoredLoss): boolean =>
+      circumstances.time >= earliest && (isExact ? name === prefix : name.startsWith(prefix));
+    const matching = [...this.#routine.filter(matches), ...this.#others.filter(matches)]
+      .sort((one, other) => other.order - one.order)
+      .map((stored) => lossOf(stored, present));
     return recentLossesOf(matching, limit, Math.min(this.#since ?? present, present));
+  }
+}
+
+/** Losses within limits. It drops the oldest. */
+class LossRing {
+  readonly #limits: LossMemoryLimits;
+  readonly #dropped: (circumstances: Circumstances) => void;
+  /** By sequence number. */
+  readonly #slots: (StoredLoss | undefined)[] = [];
+  #oldest = 0;
+  #next = 0;
+  #bytes = 0;
+
+  constructor(limits: LossMemoryLimits, dropped: (circumstances: Circumstances) => void) {
+    this.#limits = limits;
+    this.#dropped = dropped;
+  }
+
+  add(loss: StoredLoss): void {
+    const { lossesMax, bytesMax } = this.#limits;
+    if (this.#next - this.#oldest === lossesMax) this.#dropOldest();
+    const isShared = this.#at(this.#next - 1)?.circumstances === loss.circumstances;
+    this.#bytes += bytesOfName(loss.name) + (isShared ? 0 : bytesOf(loss.circumstances));
+    this.#slots[this.#next % lossesMax] = loss;
+    this.#next += 1;
+    while (this.#bytes > bytesMax) this.#dropOldest();
+  }
+
+  /** In any order. */
+  filter(matches: (loss: StoredLoss) => boolean): readonly StoredLoss[] {
+    return this.#slots.filter((loss): loss is StoredLoss => loss !== undefined && matches(loss));
   }
 
   #at(sequence: number): StoredLoss | undefined {
@@ -71,7 +104,7 @@ export class LossMemory {
     this.#oldest += 1;
     const isShared = this.#at(this.#oldest)?.circumstances === circumstances;
     this.#bytes -= bytesOfName(name) + (isShared ? 0 : bytesOf(circumstances));
-    this.mayLackUpTo(circumstances.time);
+    this.#dropped(circumstances);
   }
 }
 

@@ -39,6 +39,8 @@ export class LossRecorder {
 
   onLost({ name, token, session }: TableEvent & { readonly kind: 'lost' }): void {
     if (this.#circumstances?.session !== session) this.#circumstances = this.#circumstancesOf(session);
+    // Attaching a sticky hold that had no session takes it from nobody.
+    if (session === 0 && this.#circumstances.cause === 'handed-over') return;
     this.memory.add(name, token, this.#circumstances);
   }
 

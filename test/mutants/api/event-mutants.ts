@@ -28,8 +28,8 @@ export const eventMutants: readonly Mutant[] = [
     id: 'loss-dropped-unsaid',
     guard: 'a node that has dropped losses does not claim to remember their time',
     in: 'LossMemory',
-    find: '    this.mayLackUpTo(circumstances.time);\n',
-    plant: '',
+    find: 'void => this.mayLackUpTo(time);',
+    plant: 'void => void time;',
     killer: { tests: ['test/node/events/loss-memory.test.ts'] },
   },
   {

@@ -20,6 +20,19 @@ describe('the memory of losses', () => {
     });
   });
 
+  it.each(['closed', 'handed-over'])('does not let routine losses displace the others: %s', (cause) => {
+    const memory = new LossMemory({ lossesMax: 3, bytesMax: 30_000 });
+    memory.add('x', 1, at(1));
+    for (let token = 2; token <= 10; token += 1) memory.add('x', token, { ...at(token), cause });
+    memory.add('x', 11, at(11));
+
+    expect(read(memory)).toMatchObject({
+      countsByCause: { expired: 2, [cause]: 3 },
+      since: 7,
+      losses: [{ token: 11 }, { token: 10 }],
+    });
+  });
+
   it('keeps fewer if their names are long, and more again when they are short', () => {
     const memory = new LossMemory({ lossesMax: 100, bytesMax: 30_000 });
     for (let token = 1; token <= 100; token += 1) memory.add('x'.repeat(500), token, at(token));

@@ -52,6 +52,19 @@ describe('the losses that a node remembers', () => {
     ]);
   });
 
+  it('include a hand-over only if a session had the hold', async () => {
+    const cluster = await startCluster(1);
+    const scheduler = cluster.client('scheduler');
+    const ticket = { name: 'job', secret: 'a'.repeat(32) };
+    await cluster.settle(scheduler.acquireLock('job', { sticky: true, secret: ticket.secret }));
+    await cluster.settle(scheduler.close());
+    for (const label of ['first', 'second']) await cluster.settle(cluster.client(label).attachLock(ticket));
+
+    expect(await cluster.settle(cluster.node('a').recentLosses({ limit: 9 }))).toMatchObject({
+      losses: [{ label: 'first', cause: 'handed-over', by: { actor: 'second' } }],
+    });
+  });
+
   it('are asked for by a list, whose answer shows that an earlier release remembers none', async () => {
     const sent: unknown[] = [];
     const earlierNode = async (query: Query) => {

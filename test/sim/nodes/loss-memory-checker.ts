@@ -61,7 +61,7 @@ export class LossMemoryChecker {
     const { stamp: time, commands } = decodeBatch(payload);
     const losses = events.flatMap((event, at): readonly Loss[] => {
       if (event.kind === 'session-opened') this.#opened(event, commands);
-      if (event.kind !== 'lost') return [];
+      if (event.kind !== 'lost' || (event.session === 0 && event.reason === 'handed-over')) return [];
       const { name, token, session } = event;
       const holder = this.#holders.get(session) ?? nobody;
       return [{ name, token, session, ...holder, index, time, ...causeOf(event, events.slice(at + 1), commands) }];
