@@ -1,9 +1,10 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ExplainedLoss, LossList } from '../../src/api/queries/index.ts';
 import { EventContext } from '../../src/cli/inspect/event-context.ts';
-import { lossesText, mergeLosses } from '../../src/cli/inspect/lock-losses.ts';
+import { lossesOfLock, lossesText, mergeLosses } from '../../src/cli/inspect/lock-losses.ts';
 import { eventLine } from '../../src/cli/inspect/watch.ts';
 import { createTestCluster } from '../../src/testing/public.ts';
+import { RealCluster } from '../api/real-cluster.ts';
 
 const loss = (token: number, texts = 'plain'): ExplainedLoss => {
   const holder = { session: 2, label: texts, node: null, ttlMs: 10_000 };
@@ -26,6 +27,30 @@ describe('the losses in holdfast locks NAME', () => {
   it('tell a node that remembers none apart from a lock that was not lost', () => {
     expect(lossesText(mergeLosses([null]))).toMatch(/^this node does not remember losses/);
     expect(lossesText(mergeLosses([list(1)]))).toMatch(/^no loss of this lock since 1970-/);
+  });
+
+  it('come with the step that completes them, if the feature level hides some', () => {
+    const losses = mergeLosses([list(1)]);
+
+    expect(lossesText(losses, 3)).toMatch(/\nat feature level 3, .*"holdfast level --raise"/);
+    expect(lossesText(losses, 4)).not.toContain('level');
+  });
+
+  it('come from the members that answer if the connected node has just started, unless --local is given', async () => {
+    const cluster = await RealCluster.start();
+    onTestFinished(() => cluster.stop());
+    await (await cluster.connect(cluster.endpoints, { label: 'worker' })).acquireLock('x');
+    await cluster.leader.forceRelease('x', { actor: 'ann', reason: 'stuck' });
+    await cluster.close(cluster.follower);
+    const connected = await cluster.connect([cluster.members[cluster.leader.status().nodeId] ?? '']);
+    const client = { status: () => connected.status(), recentLosses: async () => list(Date.now()) };
+    const flags = { connectTimeout: 5_000 };
+
+    expect(await lossesOfLock(client, 'x', { ...flags, local: true })).toMatchObject({ losses: [] });
+    // On a busy machine, a member can miss its time limit.
+    await expect
+      .poll(() => lossesOfLock(client, 'x', flags), { timeout: 20_000 })
+      .toMatchObject({ losses: [{ label: 'worker', why: '"ann" released it by force: "stuck"' }], lossCount: 1 });
   });
 
   it('have no characters that could control the terminal', () => {

@@ -1,5 +1,6 @@
 import type { HoldfastClient } from '../../api/provider/index.ts';
 import type { ExplainedLoss, LossList } from '../../api/queries/index.ts';
+import { abandonLevel } from '../../commands/index.ts';
 import { type ClientFlags, connectWith, mayContact } from '../common/connect.ts';
 import { columns } from '../output/columns.ts';
 import { holderText } from '../output/holder-text.ts';
@@ -26,7 +27,7 @@ const otherMsMax = 1_000;
 
 /** Reads the losses of one lock. With `--local`, only the connected node is asked. */
 export async function lossesOfLock(
-  client: HoldfastClient,
+  client: Pick<HoldfastClient, 'recentLosses' | 'status'>,
   name: string,
   flags: ClientFlags & { readonly local?: boolean },
 ): Promise<LockLosses> {
@@ -52,7 +53,15 @@ export function mergeLosses(answers: readonly (LossList | null)[]): LockLosses {
   };
 }
 
-export function lossesText({ losses, lossCount, lossesSince }: LockLosses): string {
+/** `level`: the feature level of the cluster, if it is known. */
+export function lossesText(losses: LockLosses, level?: number): string {
+  const text = rememberedText(losses);
+  if (losses.lossesSince === null || level === undefined || level >= abandonLevel) return text;
+  const hidden = 'a holder that notices its loss first appears to release the lock or to close its session';
+  return `${text}\nat feature level ${level}, ${hidden}: run "holdfast level --raise" when no node has to go back`;
+}
+
+function rememberedText({ losses, lossCount, lossesSince }: LockLosses): string {
   if (lossesSince === null) return 'this node does not remember losses: it runs a release before 0.4.0';
   const since = `${shownTime(lossesSince)} (${ago(lossesSince)})`;
   if (losses.length === 0) return `no loss of this lock since ${since}; earlier ones are not remembered`;
