@@ -156,7 +156,26 @@ it.each<readonly [string, Partial<NodeStatus>, Partial<NodeStatus>]>([
 
     const advice = adviceFor([left, successor, answerOf('b', 'down')]);
 
-    expect(advice).toContain('a new cluster has taken the place of that of c at c:7400. Stop those nodes');
+    expect(advice).toContain('a new cluster has taken the place of that of c at c:7400: stop those nodes');
+    expect(advice).toContain('if they are meant to be separate');
     expect(advice).not.toMatch(/start \w again/);
   },
 );
+
+it.each<readonly [string, Partial<NodeStatus>, Partial<NodeStatus>]>([
+  ['its backup was restored elsewhere', {}, { succeeds: ['x'] }],
+  ['a later fleet has founders of the same names', { founders: ['a'], firstToken: 1 }, { founders: ['a'], firstToken: 2 }],
+])('a cluster that has a leader is not called replaced because %s', (_why, former, later) => {
+  const inUse = withStatus(answerOf('c', 'leader', 'c'), former);
+  const other = withStatus(answerOf('a', 'leader', 'a'), { ...later, clusterId: 'y' });
+
+  expect(adviceFor([inUse, other])).not.toContain('has taken the place');
+});
+
+it('before separate clusters are united, holders stop, data is saved and tokens are raised', () => {
+  const other = withStatus(answerOf('a', 'leader', 'a'), { clusterId: 'y' });
+
+  expect(adviceFor([answerOf('c', 'leader', 'c'), other])).toMatch(
+    /stop the applications.*"holdfast backup".*"holdfast tokens raise".*"holdfast wipe"/,
+  );
+});

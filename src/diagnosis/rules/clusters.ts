@@ -16,13 +16,17 @@ export function separateClusters({ clusters }: ClusterState): readonly Finding[]
   const message =
     `the nodes belong to ${clusters.length} different clusters, which share no locks, so that each can grant the same ` +
     `lock: ${found.join('; ')}`;
-  const former = clusters.filter((cluster) => clusters.some((other) => succeeds(other, cluster)));
-  const remedy = former.length === clusters.length - 1 ? retire(former.flat()) : unite;
+  // One with a leader may be in use and have the newer data: a trial of its backup also names it as a predecessor.
+  const former = clusters.filter((cluster) => !hasLeader(cluster) && clusters.some((other) => succeeds(other, cluster)));
+  const steps = former.length === clusters.length - 1 ? retire(former.flat()) : unite;
+  const remedy = `if they are meant to be separate, ask one at a time. Otherwise ${steps}`;
   return [{ check: 'clusters', severity: 'error', message, remedy }];
 }
 
 const nodesOf = (cluster: Cluster): string =>
   listOf(cluster.map(({ status, endpoint }) => `${status.nodeId} at ${endpoint}`));
+
+const hasLeader = (cluster: Cluster): boolean => cluster.some(({ status }) => status.leader !== undefined);
 
 const succeeds = (later: Cluster, earlier: Cluster): boolean =>
   later.some(({ status }) => earlier.some((other) => isSuccessor(status, other.status)));
@@ -36,10 +40,11 @@ function isSuccessor(later: NodeStatus, { clusterId, founders, firstToken }: Nod
 }
 
 const retire = (former: Cluster): string =>
-  `a new cluster has taken the place of that of ${nodesOf(former)}. Stop those nodes, and start no other node of the ` +
+  `a new cluster has taken the place of that of ${nodesOf(former)}: stop those nodes, and start no other node of the ` +
   'former cluster. Then run "holdfast wipe" on their data directories, and let them join the new one';
 
 const unite =
-  'if they are meant to be separate, ask one at a time. Otherwise keep one cluster: stop the nodes of the others, run ' +
-  '"holdfast wipe" on their data directories, start them with join (--join) and the members of the one that you keep, and ' +
-  'admit them with "holdfast members add". Tokens of different clusters are unrelated: see "holdfast tokens raise --help"';
+  'keep one cluster. First stop the applications that use the others, and save each of those with "holdfast backup": ' +
+  'their registers are not carried over. Run "holdfast tokens raise" in the one that you keep, above every token that a ' +
+  'resource has seen. Then stop the other nodes, run "holdfast wipe" on their data directories, start them with join ' +
+  '(--join) and the members of the one that you keep, and admit them with "holdfast members add"';
