@@ -114,7 +114,7 @@ describe('a single node', () => {
     expect((await doctor([served.endpoint])).short).not.toContain('warning event-loop node');
   });
 
-  it('with a full disk grants nothing, which is an error for doctor and status', async () => {
+  it('with a full disk grants nothing, which is an error for doctor and a remark for status', async () => {
     const { endpoint } = await single({ limits: { freeDiskBytes: Number.MAX_SAFE_INTEGER } });
 
     expect(await doctor([endpoint])).toMatchObject({
@@ -122,7 +122,7 @@ describe('a single node', () => {
       short: ['error grants node', 'warning disk node', 'warning spare'],
     });
     expect(await printedBy(() => showStatus(flagsFor([endpoint])))).toMatchObject({
-      code: 69,
+      code: 0,
       errors: expect.stringContaining('nothing is granted, because the disk of the leader'),
     });
   });

@@ -29,8 +29,8 @@ export function addStatus(root: Command, end: End): void {
 }
 
 const statusHelp = `
-The exit code is also 69 if the nodes belong to different clusters, or if the disk of the leader
-is almost full. It is 0 while a member is down. "holdfast doctor" checks more.`;
+The exit code is also 69 if the nodes belong to different clusters. It is 0 while a member is
+down, a disk is full or the cluster is sealed. "holdfast doctor" checks more.`;
 
 export function addDoctor(root: Command, end: End): void {
   const command = root

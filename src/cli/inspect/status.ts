@@ -26,11 +26,10 @@ export async function showStatus(flags: ClientFlags & { readonly json?: boolean 
 }
 
 /** Scripts wait for 0 before they restore a sealed cluster, or while a member is down. `doctor` is stricter. */
-function exitCodeOf({ answers, replies, clusters, leader }: ClusterState): number {
+function exitCodeOf({ answers, replies, clusters }: ClusterState): number {
   if (isLockedOut(answers)) return exitCodes.denied;
   const hasLeader = replies.some(({ status }) => status.leader !== undefined);
-  const isUsable = hasLeader && clusters.length < 2 && leader?.reply?.status.isDiskLow !== true;
-  return isUsable ? 0 : exitCodes.unavailable;
+  return hasLeader && clusters.length < 2 ? 0 : exitCodes.unavailable;
 }
 
 const jsonOf = (answer: Answer): object =>
