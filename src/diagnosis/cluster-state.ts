@@ -1,5 +1,5 @@
 import type { NodeStatus } from '../gateway/index.ts';
-import { type Observation, type Reply, repliesIn, type Silence, silencesIn } from './observation.ts';
+import { checkupOf, type Observation, type Reply, repliesIn, type Silence, silencesIn } from './observation.ts';
 
 type ListedMember = NodeStatus['members'][number];
 
@@ -35,7 +35,7 @@ export interface MemberState {
   readonly witness: string | undefined;
 }
 
-/** A member that the leader has not heard for this long does not answer, in milliseconds. Heartbeats come every 100 ms. */
+/** A member that the leader has not heard for this long, and for an election timeout, does not answer. In milliseconds. */
 const silentMsMax = 3_000;
 
 export function stateOf(observation: Observation): ClusterState {
@@ -48,18 +48,22 @@ export function stateOf(observation: Observation): ClusterState {
   const informed = replies.filter(({ status }) => status.role !== 'blank' && status.members.length > 0);
   const [best] = informed.toSorted(byKnowledge);
   if (best === undefined || clusters.length !== 1) return { ...known, members: [], leader: undefined };
-  const members = onePerNode(best.status).map((member) => memberState(member, best.status, known));
+  const members = onePerNode(best).map((member) => memberState(member, best, known));
   const leader = members.find(({ id, state }) => id === best.status.leader && state === 'running');
   return { ...known, members, leader };
 }
 
 /** The leader hears of all members. Another node only knows to which of them it is connected, even if they hang. */
-export function contactOf(member: ListedMember, { nodeId, leader }: NodeStatus): 'answers' | 'connected' | 'none' {
+export function contactOf(member: ListedMember, { nodeId, leader }: NodeStatus, electionTimeoutMs = 0): 'answers' | 'connected' | 'none' {
   if (member.id === nodeId || member.id === leader) return 'answers';
   if (member.levels === undefined) return 'none';
   if (nodeId !== leader) return 'connected';
-  return member.silentMs !== undefined && member.silentMs <= silentMsMax ? 'answers' : 'none';
+  const { silentMs = Number.POSITIVE_INFINITY } = member;
+  return silentMs <= Math.max(silentMsMax, electionTimeoutMs) ? 'answers' : 'none';
 }
+
+const isHeardBy = (reply: Reply, member: ListedMember): boolean =>
+  contactOf(member, reply.status, checkupOf(reply)?.electionTimeoutMs) !== 'none';
 
 export const isHalted = ({ role }: NodeStatus): boolean =>
   role === 'quarantined' || role === 'failed' || role === 'stopped';
@@ -78,10 +82,10 @@ function byKnowledge({ status: one }: Reply, { status: other }: Reply): number {
 }
 
 /** While a node is replaced, it is a member with its lost and with its new data. The one that can vote now counts. */
-function onePerNode(status: NodeStatus): readonly ListedMember[] {
-  const rank = (member: ListedMember): number => (member.voter ? 2 : 0) + Number(contactOf(member, status) !== 'none');
+function onePerNode(reply: Reply): readonly ListedMember[] {
+  const rank = (member: ListedMember): number => (member.voter ? 2 : 0) + Number(isHeardBy(reply, member));
   const best = new Map<string, ListedMember>();
-  for (const member of status.members) {
+  for (const member of reply.status.members) {
     const other = best.get(member.id);
     if (other === undefined || rank(member) > rank(other)) best.set(member.id, member);
   }
@@ -90,16 +94,17 @@ function onePerNode(status: NodeStatus): readonly ListedMember[] {
 
 function memberState(
   member: ListedMember,
-  best: NodeStatus,
+  source: Reply,
   { replies, silences }: Pick<ClusterState, 'replies' | 'silences'>,
 ): MemberState {
+  const best = source.status;
   const { id, address, voter: isVoter } = member;
   const named = replies.filter(({ status }) => status.nodeId === id);
   const reply = named.find(({ status }) => status.clusterId !== undefined) ?? named[0];
   const silence = reply === undefined ? silences.find(({ endpoint }) => endpoint === address) : undefined;
   // Release 0.1.0 does not say whom it reaches.
   const hasLeaderView = best.role === 'leader' && best.members.some(({ levels }) => levels !== undefined);
-  const isHeard = contactOf(member, best) !== 'none';
+  const isHeard = isHeardBy(source, member);
   const witness = hasLeaderView ? (isHeard ? best.nodeId : undefined) : connectedTo(id, replies);
   const known = { id, address, isVoter, reply, silence, witness };
   if (reply === undefined) {

@@ -5,6 +5,8 @@ import { z } from 'zod';
  * which earlier clients ignore and earlier nodes leave out. It is no part of the public `NodeStatus`.
  */
 export interface Checkup {
+  /** An idle leader hears of its members only five times in this span. */
+  readonly electionTimeoutMs: number;
   /** Absent if the system does not tell. With less free space than the reserve, the node accepts no new locks. */
   readonly disk?: { readonly freeBytes: number; readonly reserveBytes: number } | undefined;
   /** The members to which this leader keeps failing to send its snapshot. */
@@ -63,6 +65,7 @@ const isObject = (value: unknown): value is object => typeof value === 'object' 
 
 const answerSchema = z.object({
   checkup: z.object({
+    electionTimeoutMs: z.number(),
     disk: z.object({ freeBytes: z.number(), reserveBytes: z.number() }).optional(),
     failedSnapshots: z.array(z.object({ nodeId: z.string(), count: z.number(), reason: z.string() })),
     process: z

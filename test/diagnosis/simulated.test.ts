@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { healthOf } from '../../src/dashboard/health.ts';
 import { type Answer, diagnose, type Finding, stateOf } from '../../src/diagnosis/index.ts';
 import { checkupIn, decodeStatus } from '../../src/gateway/index.ts';
-import { SimulatedCluster } from '../../src/testing/index.ts';
+import { SimulatedCluster, simulatedTimings } from '../../src/testing/index.ts';
 import { grantedTo, openOn, readyCluster, three } from '../node/client.ts';
 import { laggingFollower, untilCaughtUp } from '../node/forwarding/lagging-follower.ts';
 
@@ -42,6 +42,17 @@ it('warns of a member that is down and of the missing spare, and finds an error 
   cluster.kill(followers[1]);
   cluster.time.advance(5_000);
   expect(findingsOf(cluster)[0]).toMatchObject({ severity: 'error', check: 'majority' });
+});
+
+it('finds nothing in an idle cluster whose long election timeout makes heartbeats rare', () => {
+  const cluster = new SimulatedCluster(three, { timings: { ...simulatedTimings, electionTimeoutMs: 25_000 } });
+  cluster.startAll();
+  cluster.time.advance(120_000);
+
+  for (let seconds = 0; seconds < 10; seconds += 1) {
+    cluster.time.advance(1_000);
+    expect(shortly(findingsOf(cluster))).toEqual([]);
+  }
 });
 
 it('does not count a member as running that answers, but is cut off from the leader', () => {
