@@ -99,13 +99,15 @@ function memberState(
 ): MemberState {
   const best = source.status;
   const { id, address, voter: isVoter } = member;
-  const named = replies.filter(({ status }) => status.nodeId === id);
-  const reply = named.find(({ status }) => status.clusterId !== undefined) ?? named[0];
-  const silence = reply === undefined ? silences.find(({ endpoint }) => endpoint === address) : undefined;
   // Release 0.1.0 does not say whom it reaches.
   const hasLeaderView = best.role === 'leader' && best.members.some(({ levels }) => levels !== undefined);
   const isHeard = isHeardBy(source, member);
   const witness = hasLeaderView ? (isHeard ? best.nodeId : undefined) : connectedTo(id, replies);
+  const named = replies.filter(({ status }) => status.nodeId === id);
+  // While the leader hears the member, a blank node of that name at another address is not that member.
+  const blank = named.find(({ endpoint }) => endpoint === address || !(hasLeaderView && isHeard));
+  const reply = named.find(({ status }) => status.clusterId !== undefined) ?? blank;
+  const silence = reply === undefined ? silences.find(({ endpoint }) => endpoint === address) : undefined;
   const known = { id, address, isVoter, reply, silence, witness };
   if (reply === undefined) {
     // A follower names its leader for a moment after that has died.

@@ -179,3 +179,13 @@ it('before separate clusters are united, holders stop, data is saved and tokens 
     /stop the applications.*"holdfast backup".*"holdfast tokens raise".*"holdfast wipe"/,
   );
 });
+
+it('a member that the leader hears is not to be replaced because a blank node elsewhere has its id', () => {
+  const leader = withStatus(answerOf('a', 'leader', 'a'), connected());
+  const namesake = { ...answerOf('c', 'blank'), endpoint: 'other:7400' };
+
+  const advice = adviceFor([leader, answerOf('b', 'follower', 'a'), namesake]);
+
+  expect(advice).toMatch(/^c at other:7400 is not a member; a member has that id/);
+  expect(advice).not.toMatch(/holdfast replace|no failure to spare/);
+});

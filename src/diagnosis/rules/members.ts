@@ -90,8 +90,10 @@ function halted(reply: Reply): Finding {
   };
 }
 
-function outsider(reply: Reply, { isFleet }: ClusterState): Finding {
-  const remedy = isFleet ? 'the fleet admits it by itself' : 'see "holdfast members add"';
+function outsider(reply: Reply, { isFleet, members: all }: ClusterState): Finding {
+  const admission = isFleet ? 'the fleet admits it by itself' : 'see "holdfast members add"';
+  const isIdTaken = all.some(({ id }) => id === reply.status.nodeId);
+  const remedy = isIdTaken ? 'a member has that id, so stop this node or give it another one' : admission;
   const message = `${reply.status.nodeId} at ${reply.endpoint} is not a member`;
   return { ...warning, ...about(reply), message, remedy, brief: `not a member: ${remedy}` };
 }
