@@ -54,7 +54,11 @@ export function stateOf(observation: Observation): ClusterState {
 }
 
 /** The leader hears of all members. Another node only knows to which of them it is connected, even if they hang. */
-export function contactOf(member: ListedMember, { nodeId, leader }: NodeStatus, electionTimeoutMs = 0): 'answers' | 'connected' | 'none' {
+export function contactOf(
+  member: ListedMember,
+  { nodeId, leader }: NodeStatus,
+  electionTimeoutMs = 0,
+): 'answers' | 'connected' | 'none' {
   if (member.id === nodeId || member.id === leader) return 'answers';
   if (member.levels === undefined) return 'none';
   if (nodeId !== leader) return 'connected';

@@ -102,6 +102,41 @@ describe('a single node', () => {
     expect(out).toMatch(/1 node checked: 0 errors, 2 warnings, 0 unknown\n$/);
   });
 
+  it('does not call locks lost that were handed over, or given up by closing a client', async () => {
+    const { node, endpoint } = await single();
+    const client = await Holdfast.connect({ endpoints: [endpoint] });
+    await client.acquireLock('closed');
+    const { ticket } = await client.acquireLock('handed-over', { transferable: true });
+    if (ticket !== undefined) await node.attachLock(ticket);
+    await client.close();
+
+    expect((await node.recentLosses({ limit: 0 }))?.countsByCause).toEqual({ closed: 1, 'handed-over': 1 });
+    expect((await doctor([endpoint])).short).toEqual(['warning spare']);
+  });
+
+  it('beside an endpoint where nobody listens is a warning on that endpoint', async () => {
+    const { endpoint } = await single();
+    const [port] = await freePorts(1);
+
+    const { code, short } = await doctor([endpoint, `127.0.0.1:${port}`]);
+
+    expect(short).toEqual(['warning endpoint', 'warning spare']);
+    expect(code).toBe(0);
+  });
+
+  it('keeps its checkup out of every public status', async () => {
+    const { node, endpoint } = await single();
+    await using client = await Holdfast.connect({ endpoints: [endpoint] });
+
+    const { out } = await printedBy(() => showStatus({ ...flagsFor([endpoint]), json: true }));
+
+    for (const status of [node.status(), await client.status(), JSON.parse(out).nodes[0].status]) {
+      expect(status).toHaveProperty('nodeId', 'node');
+      expect(status).not.toHaveProperty('checkup');
+    }
+    expect(Object.keys(JSON.parse(out).nodes[0])).toEqual(['endpoint', 'status']);
+  });
+
   it('without a thread is warned after its event loop was blocked, unless it has its process to itself', async () => {
     const timings = { heartbeatInterval: 20, electionTimeout: 100 };
     const { endpoint } = await single(timings);

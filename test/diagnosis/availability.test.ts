@@ -164,7 +164,11 @@ it.each<readonly [string, Partial<NodeStatus>, Partial<NodeStatus>]>([
 
 it.each<readonly [string, Partial<NodeStatus>, Partial<NodeStatus>]>([
   ['its backup was restored elsewhere', {}, { succeeds: ['x'] }],
-  ['a later fleet has founders of the same names', { founders: ['a'], firstToken: 1 }, { founders: ['a'], firstToken: 2 }],
+  [
+    'a later fleet has founders of the same names',
+    { founders: ['a'], firstToken: 1 },
+    { founders: ['a'], firstToken: 2 },
+  ],
 ])('a cluster that has a leader is not called replaced because %s', (_why, former, later) => {
   const inUse = withStatus(answerOf('c', 'leader', 'c'), former);
   const other = withStatus(answerOf('a', 'leader', 'a'), { ...later, clusterId: 'y' });

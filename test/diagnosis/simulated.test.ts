@@ -102,6 +102,38 @@ it('tells a member that has lost its disk how to get its place back', () => {
   ]);
 });
 
+it('tells the operator to wait while a member is being replaced', () => {
+  const { cluster, leader, followers } = readyCluster();
+  const [lost] = followers;
+  cluster.kill(lost);
+  cluster.disks.delete(lost);
+  cluster.start(lost);
+  cluster.time.advance(5_000);
+
+  cluster.linkMs = () => 20;
+  cluster.runtime(leader).administer({ kind: 'replace', nodeId: lost }, () => undefined);
+  cluster.time.until(() => cluster.runtime(lost).status().role === 'learner', 5_000, 'it is admitted');
+
+  expect(findingsOf(cluster)).toMatchObject([
+    { nodeId: lost, message: expect.stringContaining('gets its data again'), remedy: expect.stringContaining('wait') },
+    { check: 'spare' },
+  ]);
+});
+
+it('warns of a member in quarantine, and does not count its vote', () => {
+  const { cluster, followers } = readyCluster();
+  const [damaged] = followers;
+  cluster.kill(damaged);
+  cluster.disks.get(damaged)?.damage('a checksum is wrong');
+  cluster.start(damaged);
+  cluster.time.advance(5_000);
+
+  expect(findingsOf(cluster)).toMatchObject([
+    { nodeId: damaged, message: expect.stringMatching(/is in quarantine: .*a checksum is wrong/) },
+    { check: 'spare' },
+  ]);
+});
+
 it('warns of a node that runs, but was not admitted', () => {
   const { cluster } = readyCluster();
   cluster.join('d');

@@ -17,7 +17,9 @@ export function separateClusters({ clusters }: ClusterState): readonly Finding[]
     `the nodes belong to ${clusters.length} different clusters, which share no locks, so that each can grant the same ` +
     `lock: ${found.join('; ')}`;
   // One with a leader may be in use and have the newer data: a trial of its backup also names it as a predecessor.
-  const former = clusters.filter((cluster) => !hasLeader(cluster) && clusters.some((other) => succeeds(other, cluster)));
+  const former = clusters.filter(
+    (cluster) => !hasLeader(cluster) && clusters.some((other) => succeeds(other, cluster)),
+  );
   const steps = former.length === clusters.length - 1 ? retire(former.flat()) : unite;
   const remedy = `if they are meant to be separate, ask one at a time. Otherwise ${steps}`;
   return [{ check: 'clusters', severity: 'error', message, remedy }];

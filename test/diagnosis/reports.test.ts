@@ -1,0 +1,59 @@
+import { expect, it } from 'vitest';
+import { diagnose, type Finding, type Reply, stateOf } from '../../src/diagnosis/index.ts';
+import { readyCluster, three } from '../node/client.ts';
+
+const { cluster } = readyCluster();
+
+/** The errors and warnings of a healthy cluster whose answers were changed. */
+function findingsWith(change: (reply: Reply) => Partial<Reply>): readonly Finding[] {
+  const replies = three.map((id) => ({ endpoint: `${id}:7400`, status: cluster.runtime(id).status() }));
+  const answers = replies.map((reply) => ({ ...reply, ...change(reply) }));
+  return diagnose(stateOf({ answers })).filter(({ severity }) => severity !== 'unknown');
+}
+
+it('a node whose container is almost full is told to raise that limit', () => {
+  const lowMemory = { kind: 'container', liveBytes: 200 * 2 ** 20, limitBytes: 256 * 2 ** 20 } as const;
+  const checkup = { electionTimeoutMs: 1_000, failedSnapshots: [], process: { lowMemory } };
+
+  expect(findingsWith(({ status }) => (status.nodeId === 'a' ? { checkup } : {}))).toMatchObject([
+    {
+      check: 'heap',
+      message: expect.stringContaining('a uses 200 MiB of the 256 MiB of its container'),
+      remedy: expect.stringContaining('the memory limit of the container'),
+    },
+  ]);
+});
+
+it('nodes of release 0.1, which do not say whom they reach, are told to upgrade and count as running', () => {
+  const findings = findingsWith(({ status }) => {
+    const members = status.members.map(({ id, address, voter, matchIndex }) => ({ id, address, voter, matchIndex }));
+    return { status: { ...status, members, levels: undefined }, checkup: 'unsupported' };
+  });
+
+  expect(findings.map(({ message }) => message)).toEqual(three.map((id) => `${id} runs release 0.1`));
+});
+
+it('clocks that agree, but differ from that of the observer, are one warning that blames no node', () => {
+  const findings = findingsWith(() => ({ clockAheadMs: -60_000 }));
+
+  expect(findings).toMatchObject([{ message: 'the clocks of the nodes agree, but are 60 s behind this machine' }]);
+  expect(findings[0]?.nodeId).toBeUndefined();
+});
+
+it('a node with both tls and insecure is told to remove insecure, if it listens beyond loopback', () => {
+  const findingsAt = (exposedAt: string | undefined): readonly Finding[] =>
+    findingsWith(({ status }) => {
+      const configuration = {
+        exposedAt,
+        tls: status.nodeId === 'a' ? 'optional' : 'required',
+        mayFound: false,
+      } as const;
+      const checkup = { electionTimeoutMs: 1_000, failedSnapshots: [], configuration };
+      return { status: { ...status, accessRules: '0123' }, checkup };
+    });
+
+  expect(findingsAt('0.0.0.0:7400')).toMatchObject([
+    { check: 'plaintext', nodeId: 'a', remedy: expect.stringContaining('remove insecure') },
+  ]);
+  expect(findingsAt(undefined)).toEqual([]);
+});
