@@ -112,6 +112,14 @@ export class HoldfastDeployment implements Deployment {
     return holder;
   }
 
+  /** A further process with so many remote clients, which take its calls in turn. */
+  async clients(count: number): Promise<LoadProcess> {
+    const clients = this.#client('clients', { ttlMs: 10_000, sessions: count });
+    this.#holders.push(clients);
+    await clients.ready();
+    return clients;
+  }
+
   async killLeader(): Promise<number> {
     const leader = await this.leader();
     const killedAt = nowMs();

@@ -1,3 +1,4 @@
+import { burst } from './burst.ts';
 import { contended, handOff } from './contended.ts';
 import { failover, holder, restart } from './failures.ts';
 import { floor } from './floor.ts';
@@ -26,7 +27,7 @@ export const workloads: readonly Workload[] = [
 ];
 
 /**
- * Run only when they are named: one runs for a given duration, another needs an option that earlier revisions lack, and
- * the others say what a figure is made of.
+ * Run only when they are named: one runs for a given duration, another needs an option that earlier revisions lack, one
+ * overloads the cluster, and the others say what a figure is made of.
  */
-export const onlyByName: readonly Workload[] = [soak, ...profiles, floor, handOff, scaling];
+export const onlyByName: readonly Workload[] = [soak, ...profiles, floor, handOff, scaling, burst];

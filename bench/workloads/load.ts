@@ -61,7 +61,8 @@ async function costDuring({ fromMs, untilMs }: Window, readCost: () => Cost): Pr
   return costBetween(before, readCost());
 }
 
-function checkFailures(reports: readonly LoadReport[]): void {
+/** Throws if too many requests have failed. */
+export function checkFailures(reports: readonly LoadReport[]): void {
   const failures = reports.reduce((sum, report) => sum + report.failures, 0);
   const pairs = reports.reduce((sum, report) => sum + report.pairs, 0);
   if (failures <= pairs * failureRatioMax) return;
