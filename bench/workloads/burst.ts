@@ -49,5 +49,7 @@ async function measure(round: Round, place: Place, others: LoadProcess): Promise
   });
   note(round, metric('pair p50 of others', 'ms', 'lower'), beside.pair.p50);
   note(round, metric('pair p99 of others', 'ms', 'lower'), beside.pair.p99);
-  note(round, metric('pairs/s of the sender', '/s', 'higher'), sent.pairs / ((untilMs - fromMs) / 1_000));
+  // The calls advance in waves of acquires and of releases, so each of the two counts as half a pair.
+  const pairs = (sent.pairs + sent.grants.reduce((sum, count) => sum + count, 0)) / 2;
+  note(round, metric('pairs/s of the sender', '/s', 'higher'), pairs / ((untilMs - fromMs) / 1_000));
 }
