@@ -24,6 +24,10 @@ export interface NodeLimits {
   readonly batchBytesMax: number;
   /** The most unanswered requests of all sessions of this node. More are refused with `OVERLOADED`. */
   readonly openRequestsMax: number;
+  /** How many requests of one connection may be on their way through the log. More wait; see `RequestLanes`. */
+  readonly inProgressMax: number;
+  /** For how many milliseconds expensive queries may occupy the node before others get a turn; see `QuerySlices`. */
+  readonly querySliceMs: number;
   /** A checkpoint is taken after this many changed rows. */
   readonly checkpointRows: number;
   /** A checkpoint is taken after this many applied entries. */
@@ -48,6 +52,8 @@ export const defaultNodeLimits: NodeLimits = {
   table: defaultTableLimits,
   batchBytesMax: 1024 * 1024,
   openRequestsMax: 50_000,
+  inProgressMax: 256,
+  querySliceMs: 5,
   checkpointRows: 20_000,
   checkpointEntries: 8_192,
   checkpointBytes: 16 * 1024 * 1024,

@@ -37,6 +37,7 @@ import type { Replica } from './replica.ts';
 import { ContentionWatches } from './requests/contention-watches.ts';
 import { PendingRequests } from './requests/pending-requests.ts';
 import { Queries } from './requests/queries.ts';
+import { QuerySlices } from './requests/query-slices.ts';
 import { digestOf } from './state/row-codec.ts';
 import { checkupOf } from './status/checkup.ts';
 import { isDiskLow } from './status/disk-watch.ts';
@@ -56,6 +57,7 @@ export class Runtime implements Gateway {
   readonly #options: RuntimeOptions;
   readonly #pendingRequests: PendingRequests;
   readonly #queries: Queries;
+  readonly #slices: QuerySlices;
   readonly #watches: ContentionWatches;
   readonly #lifecycle: NodeLifecycle;
   /** Undefined until this node is a member. */
@@ -63,8 +65,11 @@ export class Runtime implements Gateway {
 
   constructor(options: RuntimeOptions) {
     this.#options = options;
-    this.#pendingRequests = new PendingRequests(options.clock, options.limits.openRequestsMax, () => this.level);
-    this.#queries = new Queries(options.clock, options.timings.electionTimeoutMs * queryElections);
+    const { clock, limits } = options;
+    const wake = (): void => this.#replica?.driver.wake();
+    this.#pendingRequests = new PendingRequests({ clock, limits, wake, level: () => this.level });
+    this.#slices = new QuerySlices({ clock, wake, sliceMs: limits.querySliceMs });
+    this.#queries = new Queries(clock, options.timings.electionTimeoutMs * queryElections, this.#slices);
     this.#watches = new ContentionWatches({
       clock: options.clock,
       perSessionMax: options.limits.table.holdsPerSessionMax,
@@ -268,8 +273,9 @@ export class Runtime implements Gateway {
     return this.isDiskLow ? diskLow(this.#options.nodeId) : undefined;
   }
 
-  submit(request: SessionRequest): void {
-    this.#pendingRequests.submit(request);
+  /** `sender`: stands for the connection of the request, or by default for this process. Senders take turns. */
+  submit(request: SessionRequest, sender: object = this): void {
+    this.#pendingRequests.submit(request, sender);
     this.#replica?.driver.wake();
   }
 
@@ -352,6 +358,11 @@ export class Runtime implements Gateway {
   /** Whether another request can be accepted. */
   get hasRoom(): boolean {
     return this.#pendingRequests.hasRoom;
+  }
+
+  /** How many requests and expensive queries wait for their turn. */
+  get backlog(): { readonly requests: number; readonly queries: number } {
+    return { requests: this.#pendingRequests.backlog, queries: this.#slices.backlog };
   }
 
   /** Whether this node's table has an answer to the request already, including `queued`. */

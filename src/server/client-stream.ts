@@ -41,10 +41,11 @@ import { DeniedRequests, limitExceeded } from './denied-requests.ts';
 import type { HeartbeatBatcher } from './heartbeat-batcher.ts';
 import { VisibleQueries } from './visible-queries.ts';
 
-export type ServingNode = Gateway &
+export type ServingNode = Omit<Gateway, 'submit'> &
   Pick<
     Runtime,
     | 'attach'
+    | 'submit'
     | 'takenFrom'
     | 'detach'
     | 'forgetOpening'
@@ -357,7 +358,7 @@ export class ClientStream {
       member.open.add(sequence);
       this.#requests += 1;
     }
-    this.#deps.node.submit(request);
+    this.#deps.node.submit(request, this);
   }
 
   /**

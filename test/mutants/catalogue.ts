@@ -24,6 +24,7 @@ import { backupMutants } from './cluster/backup-mutants.ts';
 import { certificateMutants } from './cluster/certificate-mutants.ts';
 import { delayMutants } from './cluster/delay-mutants.ts';
 import { endpointMutants } from './cluster/endpoint-mutants.ts';
+import { fairnessMutants } from './cluster/fairness-mutants.ts';
 import { familyMutants } from './cluster/family-mutants.ts';
 import { fleetMutants } from './cluster/fleet-mutants.ts';
 import { followerCommitMutants } from './cluster/follower-commit-mutants.ts';
@@ -71,6 +72,7 @@ export const catalogue: readonly Mutant[] = [
   ...networkMutants,
   ...endpointMutants,
   ...spareLinkMutants,
+  ...fairnessMutants,
   ...certificateMutants,
   ...addressMutants,
   ...admissionMutants,

@@ -11,6 +11,7 @@ import {
   type SessionRequest,
   type Started,
   type TableEvent,
+  withoutGuard,
 } from '../../commands/index.ts';
 import {
   type OpenOutcome,
@@ -21,22 +22,35 @@ import {
 } from '../../gateway/index.ts';
 import { type BackoffRange, backoffMs, type Clock } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
+import type { NodeLimits } from '../options.ts';
+import { type Lane, RequestLanes } from './request-lanes.ts';
 
 /** A command that is sent repeatedly, with the same sequence number, until this node's own table has its outcome. */
 export interface PendingRequest {
-  readonly command: Command;
+  command: Command;
   /**
-   * When to send it again. `Infinity` once the table has the request in a queue, so that only the final answer is
-   * missing.
+   * When to send it again. `Infinity` while it waits in its lane, and once the table has the request in a queue, so that
+   * only the final answer is missing.
    */
   due: number;
   attempts: number;
+}
+
+export interface PendingRequestsDeps {
+  readonly clock: Clock;
+  readonly limits: Pick<NodeLimits, 'openRequestsMax' | 'inProgressMax'>;
+  /** The feature level in this node's table. */
+  readonly level: () => number;
+  /** Requests a turn, in which `takeOutbox` is called. */
+  readonly wake: () => void;
 }
 
 interface Attachment {
   readonly nonce: string;
   listener: SessionListener;
   readonly open: ChurnMap<Sequence, PendingRequest>;
+  /** The lane of all open requests. Undefined before the first one. */
+  lane: Lane<PendingRequest> | undefined;
   /** The command that closes the session, once that was requested. */
   closeRequest: PendingRequest | undefined;
   /** The counter of the last heartbeat until it is acknowledged, and when that heartbeat arrived. */
@@ -72,12 +86,14 @@ const beatRepeatMs = 2_000;
 
 /**
  * The open requests of all sessions attached to this node. Outcomes come only from the events of the local table, by
- * session and sequence number. The answers of the leader only affect when a request is sent again.
+ * session and sequence number. The answers of the leader only affect when a request is sent again. `RequestLanes` decides
+ * when it is sent first.
  */
 export class PendingRequests {
   readonly #clock: Clock;
   readonly #openMax: number;
   readonly #level: () => number;
+  readonly #lanes: RequestLanes<PendingRequest>;
   readonly #attached = new Map<SessionId, Attachment>();
   readonly #openings = new Map<string, Opening>();
   #started: { readonly pending: PendingRequest; readonly done: (isCurrent: boolean) => void } | undefined;
@@ -89,11 +105,22 @@ export class PendingRequests {
   /** When the present leader last answered `no-space`. */
   #noSpaceAt: number | undefined;
 
-  /** `level`: the feature level in this node's table. */
-  constructor(clock: Clock, openMax: number, level: () => number) {
+  constructor({ clock, limits, level, wake }: PendingRequestsDeps) {
     this.#clock = clock;
-    this.#openMax = openMax;
+    this.#openMax = limits.openRequestsMax;
     this.#level = level;
+    this.#lanes = new RequestLanes({
+      clock,
+      wake,
+      inProgressMax: limits.inProgressMax,
+      weightOf: ({ command }) => locksIn(command),
+      send: (pending) => this.#resend(pending),
+    });
+  }
+
+  /** How many requests wait in lanes. */
+  get backlog(): number {
+    return this.#lanes.backlog;
   }
 
   /** Whether another request can be accepted. */
@@ -125,7 +152,8 @@ export class PendingRequests {
     const known = this.#attached.get(session);
     if (known === undefined) {
       const open = new ChurnMap<Sequence, PendingRequest>();
-      this.#attached.set(session, { nonce, listener, open, closeRequest: undefined, beat: undefined, beatAt: 0 });
+      const unused = { lane: undefined, closeRequest: undefined, beat: undefined, beatAt: 0 };
+      this.#attached.set(session, { nonce, listener, open, ...unused });
       return;
     }
     const former = known.listener;
@@ -137,8 +165,7 @@ export class PendingRequests {
   detach(session: SessionId, listener: SessionListener): void {
     const attachment = this.#attached.get(session);
     if (attachment === undefined || attachment.listener !== listener) return;
-    this.#openCount -= attachment.open.size;
-    this.#attached.delete(session);
+    this.#remove(session, attachment);
   }
 
   listenerOf(session: SessionId): SessionListener | undefined {
@@ -154,12 +181,18 @@ export class PendingRequests {
     this.#openings.set(command.nonce, { pending: this.#issue(command), openers: [...before, { listener, done }] });
   }
 
-  submit(request: SessionRequest): void {
+  /** `sender`: the same object for all requests of one connection. A repeated request keeps its place in the lane. */
+  submit(request: SessionRequest, sender: object): void {
     const attachment = this.#attached.get(request.session);
     if (attachment === undefined) return;
+    // In two lanes, the requests of a session could overtake each other.
+    if (attachment.lane === undefined || attachment.open.size === 0) attachment.lane = this.#lanes.of(sender);
     const known = attachment.open.get(request.sequence);
-    if (known === undefined) this.#openCount += 1;
-    attachment.open.set(request.sequence, this.#issue(request));
+    if (known !== undefined) return this.#repeat(known, request, attachment.lane);
+    const pending: PendingRequest = { command: request, due: Number.POSITIVE_INFINITY, attempts: 0 };
+    this.#openCount += 1;
+    attachment.open.set(request.sequence, pending);
+    attachment.lane.add(pending);
   }
 
   /** Heartbeats are sent in the next turn, and again only when a leader is found or reconnected. */
@@ -186,7 +219,12 @@ export class PendingRequests {
   }
 
   forget(session: SessionId, sequence: Sequence): void {
-    if (this.#attached.get(session)?.open.delete(sequence) === true) this.#openCount -= 1;
+    const attachment = this.#attached.get(session);
+    const pending = attachment?.open.get(sequence);
+    if (attachment === undefined || pending === undefined) return;
+    attachment.lane?.remove(pending);
+    attachment.open.delete(sequence);
+    this.#openCount -= 1;
   }
 
   /** The listener does not wait for this session any more. Others that opened it with the same nonce still do. */
@@ -198,14 +236,25 @@ export class PendingRequests {
     else this.#openings.set(nonce, { ...opening, openers });
   }
 
+  /**
+   * The close does not wait in the lane, because its sender may be about to exit. Earlier requests, such as releases and
+   * writes, are sent ahead of it. Acquires that still wait are left out: their callers have been told that the session ended.
+   */
   end(session: SessionId, isLost: boolean): void {
     const attachment = this.#attached.get(session);
     if (attachment === undefined || attachment.closeRequest !== undefined) return;
+    const { open, lane } = attachment;
+    for (const pending of open.values()) {
+      if (lane?.isWaiting(pending) !== true) continue;
+      lane.remove(pending);
+      if (!isAcquire(pending.command)) this.#resend(pending);
+    }
     attachment.closeRequest = this.#issue({ kind: isLost ? 'abandon-session' : 'close', session });
   }
 
   /** The requests to send in this turn: new ones, and those that are due to be sent again. */
   takeOutbox(): readonly PendingRequest[] {
+    this.#lanes.advance();
     const outbox = this.#outbox;
     this.#outbox = [];
     return outbox;
@@ -320,6 +369,13 @@ export class PendingRequests {
     return pending;
   }
 
+  #repeat(pending: PendingRequest, request: SessionRequest, lane: Lane<PendingRequest>): void {
+    pending.command = request;
+    pending.attempts = 0;
+    if (lane.isInProgress(pending)) this.#resend(pending);
+    else if (!lane.isWaiting(pending)) lane.add(pending);
+  }
+
   #resend(pending: PendingRequest): void {
     pending.due = this.#clock.now() + backoffMs(retryBackoff, pending.attempts);
     pending.attempts += 1;
@@ -341,8 +397,11 @@ export class PendingRequests {
 
   #answered(session: SessionId, sequence: Sequence, answer: Answer): void {
     const attachment = this.#attached.get(session);
+    this.#lanes.served(attachment?.lane);
     const pending = attachment?.open.get(sequence);
     if (attachment === undefined || pending === undefined) return;
+    // Also if it is only queued: the release that it waits for may be behind it in the lane.
+    attachment.lane?.remove(pending);
     if (answer.kind === 'queued') {
       pending.due = Number.POSITIVE_INFINITY;
     } else {
@@ -381,9 +440,15 @@ export class PendingRequests {
   #ended(session: SessionId, end: SessionEnd, by?: OperatorAction): void {
     const attachment = this.#attached.get(session);
     if (attachment === undefined) return;
-    this.#openCount -= attachment.open.size;
-    this.#attached.delete(session);
+    this.#remove(session, attachment);
     attachment.listener.ended(end, by);
+  }
+
+  /** Requests that still wait in the lane are never sent from here. A client repeats them on its next connection. */
+  #remove(session: SessionId, { open, lane }: Attachment): void {
+    for (const pending of open.values()) lane?.remove(pending);
+    this.#openCount -= open.size;
+    this.#attached.delete(session);
   }
 
   #isOwnStart({ incarnation, boot }: Pick<Started, 'incarnation' | 'boot'>): boolean {
@@ -401,3 +466,13 @@ export class PendingRequests {
 }
 
 const isHomeOpening = (command: Command): boolean => command.kind === 'open' && command.home !== undefined;
+
+function isAcquire(command: Command): boolean {
+  const { kind } = withoutGuard(command);
+  return kind === 'acquire' || kind === 'acquire-all';
+}
+
+function locksIn(command: Command): number {
+  const request = withoutGuard(command);
+  return request.kind === 'acquire-all' ? request.parts.length : 1;
+}

@@ -5,6 +5,7 @@ import type { Table } from '../../table/index.ts';
 import { EventPolls } from '../events/event-polls.ts';
 import type { Applier } from '../state/applier.ts';
 import { BackupPages } from '../state/backup-pages.ts';
+import { isExpensive, type QuerySlices } from './query-slices.ts';
 import type { ReadBarriers } from './read-barriers.ts';
 
 type TableQuery = Exclude<Query, { readonly kind: 'status' | 'events' }>;
@@ -29,15 +30,17 @@ export class Queries {
   readonly #backups: BackupPages;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
+  readonly #slices: QuerySlices;
   readonly #open = new Set<PendingQuery>();
   /** Unanswered queries for which no read is under way, with the time from which on they can be read. */
   #waiting: { readonly asked: PendingQuery; readonly from: number }[] = [];
 
-  constructor(clock: Clock, timeoutMs: number) {
+  constructor(clock: Clock, timeoutMs: number, slices: QuerySlices) {
     this.events = new EventPolls(clock);
     this.#backups = new BackupPages(clock);
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
+    this.#slices = slices;
   }
 
   ask(query: TableQuery, done: (outcome: QueryOutcome) => void): void {
@@ -54,6 +57,7 @@ export class Queries {
 
   /** Starts all queries that are due, with one read for all linearizable ones. Call it within a turn. */
   flush(now: number, reads: ReadBarriers, applier: Applier): void {
+    this.#slices.advance();
     if (this.#waiting.length > 0) this.#flushDue(now, reads, applier);
   }
 
@@ -70,14 +74,20 @@ export class Queries {
       const value = query.kind === 'backup' ? this.#backups.read(query, applier) : answerTo(query, applier, present);
       this.#settle(asked, { ok: true, value, appliedIndex: head.position.index });
     };
+    const answerInTurn = (asked: PendingQuery): void => {
+      if (!isExpensive(asked.query)) return answer(asked);
+      // The time limit is for the quorum, which has done its part.
+      asked.timer.cancel();
+      if (this.#open.has(asked)) this.#slices.add(() => answer(asked));
+    };
     const linearizable: PendingQuery[] = [];
     for (const { asked } of due) {
-      if (asked.query.consistency === 'local') answer(asked);
+      if (asked.query.consistency === 'local') answerInTurn(asked);
       else linearizable.push(asked);
     }
     if (linearizable.length === 0) return;
     reads.ask(now, (outcome) => {
-      if (outcome.ok) return reads.whenApplied(outcome.index, () => linearizable.forEach(answer));
+      if (outcome.ok) return reads.whenApplied(outcome.index, () => linearizable.forEach(answerInTurn));
       const from = this.#clock.now() + retryMs;
       for (const asked of linearizable) this.#waiting.push({ asked, from });
     });
@@ -88,6 +98,7 @@ export class Queries {
     for (const asked of [...this.#open]) this.#settle(asked, outcome);
     this.events.close(outcome);
     this.#backups.close();
+    this.#slices.close();
   }
 
   #settle(asked: PendingQuery, outcome: QueryOutcome): void {

@@ -1,0 +1,76 @@
+import type { Query } from '../../gateway/index.ts';
+import type { Clock, Timer } from '../../platform/index.ts';
+
+export interface QuerySlicesDeps {
+  readonly clock: Clock;
+  readonly sliceMs: number;
+  /** Asks for a call of `advance`. */
+  readonly wake: () => void;
+}
+
+/** Long enough for a request to be committed and answered, in milliseconds. */
+const pauseMs = 5;
+
+const aboutOneName: ReadonlySet<Query['kind']> = new Set([
+  'inspect',
+  'register',
+  'result',
+  'verify',
+  'position',
+] as const);
+
+/** Whether the work for this query of the table grows with the number of locks or sessions. */
+export const isExpensive = (query: Query): boolean =>
+  query.kind === 'list' ? query.limit > 0 : !aboutOneName.has(query.kind);
+
+/**
+ * Keeps expensive queries, such as lists of locks, from occupying the event loop. They are executed in order of arrival. When
+ * they have taken a slice of time, the rest wait for a short pause, in which the node serves requests and heartbeats. A
+ * connection has one such query here at a time (see `ClientQueries`), so connections take turns.
+ */
+export class QuerySlices {
+  readonly #deps: QuerySlicesDeps;
+  readonly #waiting: (() => void)[] = [];
+  /** The time that queries have taken since the last pause, in milliseconds. */
+  #spentMs = 0;
+  #pause: Timer | undefined;
+
+  constructor(deps: QuerySlicesDeps) {
+    this.#deps = deps;
+  }
+
+  /** How many queries wait. */
+  get backlog(): number {
+    return this.#waiting.length;
+  }
+
+  /** Calls `execute` now or within a later `advance`. */
+  add(execute: () => void): void {
+    this.#waiting.push(execute);
+    this.advance();
+  }
+
+  advance(): void {
+    const { clock, sliceMs } = this.#deps;
+    while (this.#pause === undefined) {
+      const execute = this.#waiting.shift();
+      if (execute === undefined) return;
+      const startedAt = clock.now();
+      execute();
+      this.#spentMs += clock.now() - startedAt;
+      if (this.#spentMs >= sliceMs) this.#pause = clock.after(pauseMs, () => this.#onPauseEnd());
+    }
+  }
+
+  /** Drops the queries that wait. */
+  close(): void {
+    this.#waiting.length = 0;
+    this.#pause?.cancel();
+  }
+
+  #onPauseEnd(): void {
+    this.#pause = undefined;
+    this.#spentMs = 0;
+    if (this.#waiting.length > 0) this.#deps.wake();
+  }
+}

@@ -1,0 +1,180 @@
+import { ChurnMap } from '../../commands/index.ts';
+import type { Clock, Timer } from '../../platform/index.ts';
+
+export interface RequestLanesDeps<T> {
+  readonly clock: Clock;
+  /** The bound of a lane while others use the cluster, and no other lane has a backlog. */
+  readonly inProgressMax: number;
+  /** As how many requests this one counts. */
+  readonly weightOf: (request: T) => number;
+  /** It is the turn of this request. */
+  readonly send: (request: T) => void;
+  /** Asks for a call of `advance`. */
+  readonly wake: () => void;
+}
+
+/** The requests of one sender. */
+export interface Lane<T> {
+  /** Sends the request at once if the lane has room, and otherwise after all earlier ones. */
+  add(request: T): void;
+  /** The request has been answered, or is not wanted any more. Has no effect on one that is not in the lane. */
+  remove(request: T): void;
+  isWaiting(request: T): boolean;
+  isInProgress(request: T): boolean;
+}
+
+interface LaneState<T> {
+  /** In order, with the times at which they were added. */
+  readonly waiting: ChurnMap<T, number>;
+  /** With their weights. */
+  readonly inProgress: ChurnMap<T, number>;
+  inProgressWeight: number;
+}
+
+/** No request waits in a lane for longer than `ms`. That is checked every `checkMs`. */
+const patience = { ms: 2_000, checkMs: 100 };
+
+/** A sender that has been the only one in the cluster for `afterMs` gets a bound that is `factor` times as high. */
+const alone = { afterMs: 1_000, factor: 8 };
+
+/** Many lanes with a backlog each get at least this part of the bound. */
+const sharesMax = 16;
+
+/**
+ * Keeps a burst of one sender from delaying the others.
+ *
+ * The log is first in, first out, so a request waits for all that were sent before it. Therefore each sender, which is a
+ * connection or the node's own process, has a lane. A lane has only a bounded number of requests *in progress*: sent, and
+ * without a first answer of the table. The rest wait here in order, and each answer lets the next one go. If A submits 9,000
+ * requests and B then submits one, B's request is behind 256 of them in the log, and not behind 9,000. As each node does that,
+ * it does not matter where A and B are connected.
+ *
+ * - Lanes with a backlog share the bound equally, so they advance in turn.
+ * - A request that waits for a lock has had its first answer, and does not count. Heartbeats and queries use no lane.
+ * - A lane does not depend on answers. After two seconds, a request is sent in any case, and does not count. So a slow cluster
+ *   does not multiply the time of a burst, and a release gets past acquires that a leader with a full disk refuses.
+ * - Larger batches are cheaper, so the bound is higher while nobody else uses the cluster.
+ *
+ * Nothing is refused here. The limits on open requests bound the memory.
+ */
+export class RequestLanes<T> {
+  readonly #deps: RequestLanesDeps<T>;
+  readonly #lanes = new WeakMap<object, Lane<T>>();
+  /** The lanes in which requests wait. */
+  readonly #backlogged = new Map<LaneState<T>, Lane<T>>();
+  /** Set while there is a backlog. */
+  #overdueCheck: Timer | undefined;
+  /** The lane that has got all answers of the table since `#servedSince`. */
+  #served: Lane<T> | undefined;
+  #servedSince = 0;
+
+  constructor(deps: RequestLanesDeps<T>) {
+    this.#deps = deps;
+  }
+
+  /** How many requests wait in all lanes. */
+  get backlog(): number {
+    return [...this.#backlogged.keys()].reduce((sum, { waiting }) => sum + waiting.size, 0);
+  }
+
+  of(sender: object): Lane<T> {
+    const known = this.#lanes.get(sender);
+    if (known !== undefined) return known;
+    const lane = this.#newLane();
+    this.#lanes.set(sender, lane);
+    return lane;
+  }
+
+  /** Call it for each answer of the table. `lane` is undefined if the request came through another node. */
+  served(lane: Lane<T> | undefined): void {
+    if (lane === this.#served) return;
+    this.#served = lane;
+    this.#servedSince = this.#deps.clock.now();
+  }
+
+  /** Sends the waiting requests for which there is room. */
+  advance(): void {
+    if (this.#backlogged.size === 0) return;
+    const { clock, inProgressMax } = this.#deps;
+    const share = Math.ceil(inProgressMax / Math.min(this.#backlogged.size, sharesMax));
+    for (const [state, lane] of this.#backlogged) {
+      const isAlone = lane === this.#served && clock.now() - this.#servedSince >= alone.afterMs;
+      this.#fill(state, isAlone ? inProgressMax * alone.factor : share);
+    }
+  }
+
+  #newLane(): Lane<T> {
+    const [waiting, inProgress] = [new ChurnMap<T, number>(), new ChurnMap<T, number>()];
+    const state: LaneState<T> = { waiting, inProgress, inProgressWeight: 0 };
+    const lane: Lane<T> = {
+      add: (request) => this.#add(request, state, lane),
+      remove: (request) => this.#remove(request, state),
+      isWaiting: (request) => waiting.has(request),
+      isInProgress: (request) => inProgress.has(request),
+    };
+    return lane;
+  }
+
+  #add(request: T, state: LaneState<T>, lane: Lane<T>): void {
+    if (state.waiting.size === 0) {
+      if (state.inProgressWeight < this.#deps.inProgressMax) return this.#send(request, state);
+      this.#backlogged.set(state, lane);
+      this.#overdueCheck ??= this.#deps.clock.after(patience.checkMs, this.#sendOverdue);
+    }
+    state.waiting.set(request, this.#deps.clock.now());
+  }
+
+  #remove(request: T, state: LaneState<T>): void {
+    const weight = state.inProgress.get(request);
+    if (weight === undefined) {
+      if (state.waiting.delete(request)) this.#reviewBacklog(state);
+      return;
+    }
+    state.inProgress.delete(request);
+    state.inProgressWeight -= weight;
+    if (state.waiting.size > 0) this.#deps.wake();
+  }
+
+  #send(request: T, state: LaneState<T>): void {
+    const weight = this.#deps.weightOf(request);
+    state.inProgress.set(request, weight);
+    state.inProgressWeight += weight;
+    this.#deps.send(request);
+  }
+
+  #fill(state: LaneState<T>, bound: number): void {
+    if (state.inProgressWeight >= bound) return;
+    for (const request of state.waiting.keys()) {
+      state.waiting.delete(request);
+      this.#send(request, state);
+      if (state.inProgressWeight >= bound) break;
+    }
+    this.#reviewBacklog(state);
+  }
+
+  #reviewBacklog(state: LaneState<T>): void {
+    if (state.waiting.size > 0) return;
+    this.#backlogged.delete(state);
+    if (this.#backlogged.size > 0) return;
+    this.#overdueCheck?.cancel();
+    this.#overdueCheck = undefined;
+  }
+
+  readonly #sendOverdue = (): void => {
+    const { clock, send, wake } = this.#deps;
+    this.#overdueCheck = clock.after(patience.checkMs, this.#sendOverdue);
+    const addedAtMax = clock.now() - patience.ms;
+    for (const state of this.#backlogged.keys()) {
+      for (const [request, addedAt] of state.waiting) {
+        if (addedAt > addedAtMax) break;
+        // Those in progress are older still. If they went on counting, each later request could have to wait as long.
+        if (state.inProgressWeight > 0) state.inProgress.clear();
+        state.inProgressWeight = 0;
+        state.waiting.delete(request);
+        send(request);
+        wake();
+      }
+      this.#reviewBacklog(state);
+    }
+  };
+}

@@ -1,0 +1,212 @@
+import { describe, expect, it } from 'vitest';
+import { type Answer, answers, knownLevels, type SessionRequest } from '../../../src/commands/index.ts';
+import type { SessionListener } from '../../../src/gateway/index.ts';
+import { PendingRequests } from '../../../src/node/requests/pending-requests.ts';
+import { VirtualClock } from '../../api/virtual-clock.ts';
+
+const ignore = (): void => {};
+
+const newListener = (): SessionListener => ({
+  answered: ignore,
+  beatAcknowledged: ignore,
+  holdRevoked: ignore,
+  revokeRequested: ignore,
+  contended: ignore,
+  ended: ignore,
+});
+
+/** The requests of a node whose table is played by the test. Sessions 1 to 3 are attached, each through its own connection. */
+class Node {
+  readonly clock = new VirtualClock();
+  readonly requests: PendingRequests;
+  readonly listener = newListener();
+  readonly #connections = [{}, {}, {}, {}];
+  wakes = 0;
+
+  constructor(inProgressMax: number) {
+    this.requests = new PendingRequests({
+      clock: this.clock,
+      limits: { openRequestsMax: 1_000, inProgressMax },
+      level: () => knownLevels.max,
+      wake: () => {
+        this.wakes += 1;
+      },
+    });
+    for (const session of [1, 2, 3]) this.requests.attach(session, 'nonce', this.listener);
+  }
+
+  submit(request: SessionRequest, connection: number = request.session): void {
+    this.requests.submit(request, this.#connections[connection] ?? {});
+  }
+
+  acquire(session: number, from: number, to: number = from, connection: number = session): void {
+    for (let sequence = from; sequence <= to; sequence += 1) {
+      this.submit({ kind: 'acquire', session, sequence, mark: 0, name: 'x', mode: 'X', waits: true }, connection);
+    }
+  }
+
+  release(session: number, sequence: number): void {
+    this.submit({ kind: 'release', session, sequence, mark: 0, name: 'y', token: 1 });
+  }
+
+  answer(session: number, sequences: readonly number[], answer: Answer = answers.busy): void {
+    for (const sequence of sequences) this.requests.onEvent({ kind: 'answered', session, sequence, answer });
+  }
+
+  /** What the next turn sends, as `session.sequence`. */
+  turn(): readonly string[] {
+    return this.requests
+      .takeOutbox()
+      .map(({ command }) => ('sequence' in command ? `${command.session}.${command.sequence}` : command.kind));
+  }
+}
+
+describe('the requests of one connection', () => {
+  it('are sent up to the bound, and then in order, one for each answer', () => {
+    const node = new Node(2);
+    node.acquire(1, 1, 5);
+    const first = node.turn();
+
+    node.answer(1, [1]);
+    node.acquire(1, 6);
+
+    expect([first, node.wakes, node.turn(), node.turn()]).toEqual([['1.1', '1.2'], 1, ['1.3'], []]);
+  });
+
+  it('share the bound and keep their order across its sessions', () => {
+    const node = new Node(1);
+    node.acquire(1, 1, 2);
+    node.acquire(2, 1, 1, 1);
+    const first = node.turn();
+
+    node.answer(1, [1]);
+
+    expect([first, node.turn()]).toEqual([['1.1'], ['1.2']]);
+  });
+
+  it('do not count while they wait for a lock, or after they were forgotten', () => {
+    const node = new Node(2);
+    node.acquire(1, 1, 5);
+    node.turn();
+
+    node.answer(1, [1], answers.queued);
+    node.requests.forget(1, 2);
+    node.requests.forget(1, 3);
+
+    expect(node.turn()).toEqual(['1.4', '1.5']);
+  });
+
+  it('count once for each of their locks', () => {
+    const node = new Node(2);
+    const parts = ['x', 'y'].map((name) => ({ name, mode: 'X', permits: 1, limit: 0 }) as const);
+    const all = { kind: 'acquire-all', waits: true, owner: undefined, reenters: false, parts } as const;
+
+    node.submit({ ...all, session: 1, sequence: 1, mark: 0 });
+    node.acquire(1, 2);
+
+    expect(node.turn()).toEqual(['1.1']);
+  });
+
+  it('are sent after two seconds without answers, and then hold up no later one', () => {
+    const node = new Node(1);
+    node.acquire(1, 1, 3);
+    node.release(1, 4);
+    node.turn();
+
+    node.clock.pass(1_900);
+    const early = node.turn();
+    node.clock.pass(200);
+    node.release(1, 5);
+
+    expect([early, node.turn()]).toEqual([[], ['1.2', '1.3', '1.4', '1.5']]);
+  });
+
+  it('are not sent ahead of their turn to a new leader', () => {
+    const node = new Node(1);
+    node.acquire(1, 1, 3);
+    node.turn();
+
+    node.requests.resendAll();
+
+    expect(node.turn()).toEqual(['1.1']);
+  });
+
+  it('keep their places when the client repeats them on a new connection to the same node', () => {
+    const node = new Node(1);
+    node.acquire(1, 1, 3);
+    node.turn();
+
+    node.requests.attach(1, 'nonce', newListener());
+    node.acquire(1, 1, 4, 0);
+    const turns = [1, 2, 3, 4].map((sequence) => {
+      const sent = node.turn();
+      node.answer(1, [sequence]);
+      return sent;
+    });
+
+    expect(turns).toEqual([['1.1'], ['1.2'], ['1.3'], ['1.4']]);
+  });
+
+  it('are dropped from the lane when the connection ends', () => {
+    const node = new Node(1);
+    node.acquire(1, 1, 3);
+    node.turn();
+
+    node.requests.detach(1, node.listener);
+    node.clock.pass(3_000);
+
+    expect([node.requests.backlog, node.turn()]).toEqual([0, []]);
+  });
+
+  it('go ahead of the close of their session at once, except for acquires', () => {
+    const node = new Node(1);
+    node.acquire(1, 1, 2);
+    node.release(1, 3);
+    node.turn();
+
+    node.requests.end(1, false);
+    node.requests.detach(1, node.listener);
+
+    expect(node.turn()).toEqual(['1.3', 'close']);
+  });
+
+  it('have eight times the bound while only they have been answered for a second', () => {
+    const node = new Node(2);
+    node.acquire(1, 1, 40);
+    node.turn();
+    node.answer(1, [1]);
+    node.clock.pass(1_000);
+    node.answer(1, [2]);
+
+    const alone = node.turn().length;
+    node.answer(1, [3, 4, 5]);
+    node.answer(9, [1]);
+
+    expect([alone, node.turn()]).toEqual([16, []]);
+  });
+});
+
+describe('beside a connection with a backlog', () => {
+  it('a request of another one is sent at once, and so is a heartbeat of the same one', () => {
+    const node = new Node(2);
+    node.acquire(1, 1, 100);
+    node.turn();
+
+    node.acquire(2, 1);
+    node.requests.beat({ session: 1, counter: 1 });
+
+    expect([node.turn(), node.requests.takeBeats()]).toEqual([['2.1'], [{ session: 1, counter: 1 }]]);
+  });
+
+  it('a second one with a backlog gets half of the bound', () => {
+    const node = new Node(4);
+    node.acquire(1, 1, 100);
+    node.acquire(2, 1, 100);
+    node.turn();
+
+    node.answer(1, [1, 2, 3, 4]);
+    node.answer(2, [1, 2, 3, 4]);
+
+    expect(node.turn()).toEqual(['1.5', '1.6', '2.5', '2.6']);
+  });
+});
