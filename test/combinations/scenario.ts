@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { knownLevels } from '../../src/commands/index.ts';
+import { hasSmallBounds } from '../sim/backlogs.ts';
 import { isCrowdedSeed } from '../sim/crowd.ts';
 import { oneOf } from './arbitraries.ts';
 import { stepsOf } from './episodes.ts';
@@ -12,7 +13,8 @@ import { withThreads } from './thread-steps.ts';
 export function scenarioOf(seed: number): Scenario {
   const [scenario] = fc.sample(scenarios, { seed, numRuns: 1, unbiased: true });
   if (scenario === undefined) throw new Error(`seed ${seed} has no scenario`);
-  return withThreads(withFailures(withClosingLeader({ ...scenario, seed, isCrowded: isCrowdedSeed(seed) })));
+  const load = { isCrowded: isCrowdedSeed(seed), hasSmallBounds: hasSmallBounds(seed) };
+  return withThreads(withFailures(withClosingLeader({ ...scenario, seed, ...load })));
 }
 
 /** A crowded node ends the streams of its clients in a way of its own, which episodes reach too rarely. */

@@ -7,10 +7,10 @@ import type { Scenario, Step } from './steps.ts';
 export async function reportOf(seed: number, rule: Rule): Promise<string> {
   const scenario = await shrink(scenarioOf(seed), rule);
   const { lines } = await run(scenario);
-  const { sessionTtl, networkDelay, level, polls, isCrowded, maxEventLoopBlock, steps } = scenario;
+  const { sessionTtl, networkDelay, level, polls, isCrowded, hasSmallBounds, maxEventLoopBlock, steps } = scenario;
   return [
     `seed ${seed} violates ${rule}. Repeat it with: npm run combinations -- --seed ${seed}`,
-    `shrunk to ${steps.length} steps, with ${JSON.stringify({ sessionTtl, networkDelay, level, polls, isCrowded, maxEventLoopBlock })}:`,
+    `shrunk to ${steps.length} steps, with ${JSON.stringify({ sessionTtl, networkDelay, level, polls, isCrowded, hasSmallBounds, maxEventLoopBlock })}:`,
     ...lines.slice(0, lines.findIndex((line) => line.includes(`VIOLATION of ${rule}`)) + 1),
   ].join('\n');
 }

@@ -17,6 +17,8 @@ export interface Scenario {
   readonly maxEventLoopBlock?: number;
   /** Whether the nodes treat their few clients like thousands. */
   readonly isCrowded?: boolean;
+  /** Whether the nodes treat two calls of a process like a burst of thousands. */
+  readonly hasSmallBounds?: boolean;
   readonly steps: readonly Step[];
 }
 

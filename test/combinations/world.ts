@@ -3,6 +3,7 @@ import type { HoldTicket } from '../../src/index.ts';
 import type { SimulatedCluster, VirtualTime } from '../../src/testing/index.ts';
 import { TestCluster } from '../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../src/testing/test-cluster-options.ts';
+import { type BacklogEvent, countBacklogEvents, smallBounds } from '../sim/backlogs.ts';
 import { countingStreamEvents, crowdedSpreadMsPerClient, type StreamEvent } from '../sim/crowd.ts';
 import type { Call } from './call.ts';
 import { ClusterProbe } from './cluster-probe.ts';
@@ -64,7 +65,7 @@ export class World {
   #started = 0;
 
   static async start(scenario: Scenario): Promise<World> {
-    const { seed, sessionTtl, networkDelay, level, isCrowded } = scenario;
+    const { seed, sessionTtl, networkDelay, level, isCrowded, hasSmallBounds } = scenario;
     const messages = new HeldMessages();
     const threads = new Threads(scenario);
     const probe = new ClusterProbe(threads);
@@ -76,6 +77,7 @@ export class World {
         failIfStuck(simulation.time);
         simulation.observerOf = () => probe.observer;
         if (isCrowded === true) makeCrowded(simulation, (event) => world?.journal.count(event));
+        if (hasSmallBounds === true) lowerBounds(simulation, (event) => world?.journal.count(event));
         simulation.arriving = (from, to, packet, deliver) => messages.arrive({ from, to, packet, deliver });
         if (level > 1)
           for (const id of Object.keys(simulation.members)) simulation.levelsOf.set(id, { min: 1, max: level });
@@ -201,6 +203,16 @@ function makeCrowded(simulation: SimulatedCluster, count: (event: StreamEvent) =
   const dialFrom = simulation.dialFrom.bind(simulation);
   simulation.dialFrom = (name, clock) => countingStreamEvents(dialFrom(name, clock), count);
   simulation.loadLimits = { spreadMsPerClient: crowdedSpreadMsPerClient };
+}
+
+function lowerBounds(simulation: SimulatedCluster, count: (event: BacklogEvent) => void): void {
+  const start = simulation.start.bind(simulation);
+  simulation.start = (nodeId) => {
+    simulation.limitsOf.set(nodeId, smallBounds);
+    const runtime = start(nodeId);
+    countBacklogEvents(runtime, count);
+    return runtime;
+  };
 }
 
 /** Without a network delay, a process that repeats a request without a rest would keep the run from ever ending. */

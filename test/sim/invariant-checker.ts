@@ -1,4 +1,5 @@
 import type { Chain, Configuration, CoreStatus, Entry, LogIndex, MemberId, Term } from '../../raft/index.ts';
+import type { BacklogEvent } from './backlogs.ts';
 import type { BalancerEvent } from './balancer.ts';
 import type { StreamEvent } from './crowd.ts';
 import type { LogImage } from './log-image.ts';
@@ -103,6 +104,9 @@ export type CountedEvent =
   | 'spare links after silence'
   | 'moves to a better node'
   | StreamEvent
+  | BacklogEvent
+  | 'revocations beside a backlog'
+  | 'crashes with a backlog'
   | 'heartbeats of clients after revocations'
   | 'raised levels'
   | 'removed members'

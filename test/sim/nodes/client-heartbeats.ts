@@ -27,6 +27,9 @@ export function checkClientHeartbeats(simulation: NodeSimulation, name: string, 
     holdRevoked: (hold) => {
       held.delete(hold.token);
       revoked.add(hold.token);
+      const processes = [...simulation.cluster.processes.values()];
+      const hasBacklog = processes.some(({ isAlive, runtime }) => isAlive && runtime.backlog.requests > 0);
+      if (hasBacklog) simulation.count('revocations beside a backlog');
       listener.holdRevoked(hold);
     },
     beatAcknowledged: (counter) => {

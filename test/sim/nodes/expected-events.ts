@@ -73,6 +73,9 @@ export const expectedEvents: readonly CountedEvent[] = [
   'heartbeats of threads',
   'blocked applications',
   'sick leaders',
+  'requests that wait in a lane',
+  'heartbeats beside a backlog',
+  'queries that wait for a slice',
 ];
 
 /** Events that must occur at least once in a search of 1,000 seeds. */
@@ -108,6 +111,10 @@ export const rareEvents: readonly CountedEvent[] = [
   'paused threads',
   'spare links after silence',
   'shed requests',
+  'closes behind a backlog',
+  'connections that end with a backlog',
+  'crashes with a backlog',
+  'revocations beside a backlog',
   'views with other messages',
   'streams that a crowded node ends',
   'heartbeats that a new leader acknowledges',

@@ -2,6 +2,7 @@ import { defaultCoreLimits } from '../../../raft/index.ts';
 import type { LockKind } from '../../../src/commands/index.ts';
 import { defaultNodeLimits, type NodeLimits, type Timings } from '../../../src/node/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
+import { hasSmallBounds, smallBounds } from '../backlogs.ts';
 import { isCrowdedSeed } from '../crowd.ts';
 import { type Administration, drawAdministration, longTimeouts } from './member-conditions.ts';
 
@@ -264,6 +265,7 @@ function drawWithFirstMembers(seed: number, overrides: NodeOverrides): NodeCondi
     limits: {
       ...drawLimits(stream, faults.includes('compaction')),
       openRequestsMax: drawOpenRequestsMax(seed),
+      ...(hasSmallBounds(seed) ? smallBounds : {}),
     },
     ...drawEnvironment(stream, electionTimeoutMs, { faults, appendReplyDelay }),
     ...drawFaultTimes(stream, electionTimeoutMs, faults),

@@ -3,6 +3,7 @@ import type { RemoteGateway } from '../../../src/client/index.ts';
 import type { Runtime } from '../../../src/node/index.ts';
 import { RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
 import type { Hello, Packet } from '../../../src/transport/index.ts';
+import { countBacklogEvents } from '../backlogs.ts';
 import { type CountedEvent, InvariantChecker } from '../invariant-checker.ts';
 import { Trace } from '../trace.ts';
 import { AddressChanges } from './address-changes.ts';
@@ -215,6 +216,7 @@ export class NodeSimulation {
     const process = cluster.processes.get(nodeId);
     this.trace(nodeId, 'starts');
     this.#observeHeartbeats(nodeId, runtime);
+    countBacklogEvents(runtime, (event) => this.count(event));
     const connection = mayUseThread(this, {
       name: nodeId,
       gateway: runtime,
@@ -235,6 +237,7 @@ export class NodeSimulation {
     if (!cluster.isAlive(nodeId)) return;
     const left = { log: this.#disk.int(0, 2), table: this.#disk.int(0, 2) };
     this.trace(nodeId, 'dies');
+    if (cluster.runtime(nodeId).backlog.requests > 0) this.count('crashes with a backlog');
     cluster.kill(nodeId, ({ kind }) => {
       const database = kind === 'checkpoint' ? 'table' : 'log';
       left[database] -= 1;

@@ -1,4 +1,4 @@
-import { decodeLock } from '../../../src/api/queries/views.ts';
+import { decodeLock, decodeLocks } from '../../../src/api/queries/views.ts';
 import { DeadlockError, type LockLostError, QueueFullError } from '../../../src/errors.ts';
 import type { Gateway } from '../../../src/gateway/index.ts';
 import type { Hold } from '../../../src/session/holds/hold.ts';
@@ -376,6 +376,20 @@ export class Worker implements HolderProcess {
         this.#simulation.check(() => this.#simulation.lockChecker.shown(name, holders));
       }
       this.#pauseThenAct(outcome.ok);
+    });
+    if (this.#simulation.conditions.limits.querySliceMs === 0) for (let list = 0; list < 3; list += 1) this.#list(name);
+  }
+
+  /** A list that has waited for its turn must be as current as an inspection. */
+  #list(name: string): void {
+    const expect = this.#simulation.lockChecker.expectation(name);
+    const settle = this.#ask(`list ${name}`);
+    const query = { kind: 'list', prefix: name, limit: 1, after: undefined, consistency: 'linearizable' } as const;
+    this.#connection.gateway.query(query, (outcome) => {
+      settle();
+      if (!outcome.ok) return;
+      const holders = decodeLocks(outcome.value).find((lock) => lock.name === name)?.holders ?? [];
+      this.#simulation.check(() => expect({ name, tokens: holders.map(({ token }) => token) }));
     });
   }
 
