@@ -13,7 +13,6 @@ import { figuresTable, ratiosTable } from './report.ts';
 import { Revision } from './revisions/worktree.ts';
 import { runRounds } from './run.ts';
 import { type BenchSettings, defaultSettings } from './settings.ts';
-import type { Place } from './subjects/deployment.ts';
 import { features } from './subjects/feature.ts';
 import { holdfast } from './subjects/holdfast.ts';
 import type { Subject } from './subjects/subject.ts';
@@ -36,8 +35,6 @@ bench/README.md. With --compare or two --subjects, the load alternates between b
 --only takes some of the workloads:
 ${[...workloads, ...onlyByName].map(({ name, about }) => `  ${name.padEnd(17)} ${about}`).join('\n')}`;
 
-const allPlaces: readonly Place[] = ['leader', 'follower', 'remote'];
-
 const { values } = parseArgs({
   options: {
     only: { type: 'string', default: '' },
@@ -54,7 +51,7 @@ const { values } = parseArgs({
     subjects: { type: 'string', default: '' },
     compare: { type: 'string' },
     alternate: { type: 'boolean', default: false },
-    places: { type: 'string', default: allPlaces.join(',') },
+    places: { type: 'string', default: defaultSettings.places.join(',') },
     features: { type: 'string', default: '' },
     out: { type: 'string' },
     help: { type: 'boolean', default: false },
@@ -95,6 +92,7 @@ const settingsOf = (): BenchSettings => ({
   warmMs: numberOf('warm-ms', values['warm-ms'], defaults.warmMs),
   warmPairs: numberOf('warm-pairs', values['warm-pairs'], defaults.warmPairs),
   widths: listOf('widths', values.widths, defaults.widths),
+  places: defaults.places.filter((place) => values.places.split(',').includes(place)),
   crowds: listOf('crowds', values.crowds, defaults.crowds),
   kills: numberOf('kills', values.kills, defaults.kills),
   locks: numberOf('locks', values.locks, defaults.locks),
@@ -179,8 +177,8 @@ async function measureAlternately(
   subjects: Parameters<typeof alternate>[0]['subjects'],
 ): Promise<void> {
   const loads = values.only === '' ? ['pairs'] : values.only.split(',');
-  const places = allPlaces.filter((place) => values.places.split(',').includes(place));
-  console.log(await alternate({ subjects, settings: settingsOf(), loads, places, folder, say }));
+  const settings = settingsOf();
+  console.log(await alternate({ subjects, settings, loads, places: settings.places, folder, say }));
 }
 
 function alternatedSubjects(): Parameters<typeof alternate>[0]['subjects'] {

@@ -1,3 +1,5 @@
+import type { Place } from './subjects/deployment.ts';
+
 /** What a run does, from the command line. Times are milliseconds. */
 export interface BenchSettings {
   readonly rounds: number;
@@ -9,6 +11,8 @@ export interface BenchSettings {
   readonly warmMs: number;
   /** Pairs under way at once, with distinct names. */
   readonly widths: readonly number[];
+  /** Where a burst, or a load that alternates, comes from. */
+  readonly places: readonly Place[];
   /** Waiters for one lock. */
   readonly crowds: readonly number[];
   /** Leaders killed in all rounds together. */
@@ -25,6 +29,7 @@ export const defaultSettings: BenchSettings = {
   warmPairs: 5_000,
   warmMs: 1_000,
   widths: [1, 16, 64, 256, 1_024],
+  places: ['leader', 'follower', 'remote'],
   crowds: [16, 64],
   kills: 20,
   locks: 100_000,

@@ -23,7 +23,7 @@ export const burst: Workload = {
     const others = await deployment.clients(otherClients);
     try {
       await others.ask('warm', { pairs: warmPairs, workers: otherClients, name: 'bench/others' });
-      for (const place of round.subject.places) await measure(round, place, others);
+      for (const place of round.settings.places) await measure(round, place, others);
     } finally {
       await others.stop();
     }
