@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../platform/index.ts';
 
 export interface RequestLanesDeps<T> {
   readonly clock: Clock;
-  /** The bound of a lane while others use the cluster, and no other lane has a backlog. */
+  /** The bound: with so many requests in progress, a lane begins to have a backlog. */
   readonly inProgressMax: number;
   /** As how many requests this one counts. */
   readonly weightOf: (request: T) => number;
@@ -32,7 +32,7 @@ interface LaneState<T> {
 }
 
 /** No request waits in a lane for longer than `ms`. That is checked every `checkMs`. */
-const patience = { ms: 2_000, checkMs: 100 };
+const patience = { ms: 3_000, checkMs: 100 };
 
 /** A sender that has been the only one in the cluster for `afterMs` gets a bound that is `factor` times as high. */
 const alone = { afterMs: 1_000, factor: 8 };
@@ -45,13 +45,13 @@ const sharesMax = 16;
  *
  * The log is first in, first out, so a request waits for all that were sent before it. Therefore each sender, which is a
  * connection or the node's own process, has a lane. A lane has only a bounded number of requests *in progress*: sent, and
- * without a first answer of the table. The rest wait here in order, and each answer lets the next one go. If A submits 9,000
- * requests and B then submits one, B's request is behind 256 of them in the log, and not behind 9,000. As each node does that,
+ * without a first answer of the table. The rest wait here in order, and answers let the next ones go. If A submits 9,000
+ * requests and B then submits one, B's request is behind at most 256 in the log, and not behind 9,000. As each node does that,
  * it does not matter where A and B are connected.
  *
- * - Lanes with a backlog share the bound equally, so they advance in turn.
+ * - Lanes with a backlog get equal shares of the bound, so they advance in turn. One share is left for everybody else.
  * - A request that waits for a lock has had its first answer, and does not count. Heartbeats and queries use no lane.
- * - A lane does not depend on answers. After two seconds, a request is sent in any case, and does not count. So a slow cluster
+ * - A lane does not depend on answers. After three seconds, a request is sent in any case, and does not count. So a slow cluster
  *   does not multiply the time of a burst, and a release gets past acquires that a leader with a full disk refuses.
  * - Larger batches are cheaper, so the bound is higher while nobody else uses the cluster.
  *
@@ -96,7 +96,7 @@ export class RequestLanes<T> {
   advance(): void {
     if (this.#backlogged.size === 0) return;
     const { clock, inProgressMax } = this.#deps;
-    const share = Math.ceil(inProgressMax / Math.min(this.#backlogged.size, sharesMax));
+    const share = Math.ceil(inProgressMax / Math.min(this.#backlogged.size + 1, sharesMax));
     for (const [state, lane] of this.#backlogged) {
       const isAlone = lane === this.#served && clock.now() - this.#servedSince >= alone.afterMs;
       this.#fill(state, isAlone ? inProgressMax * alone.factor : share);

@@ -62,15 +62,15 @@ class Node {
 }
 
 describe('the requests of one connection', () => {
-  it('are sent up to the bound, and then in order, one for each answer', () => {
+  it('are sent up to the bound, and then in order, with half of the bound in progress', () => {
     const node = new Node(2);
     node.acquire(1, 1, 5);
     const first = node.turn();
 
-    node.answer(1, [1]);
+    node.answer(1, [1, 2]);
     node.acquire(1, 6);
 
-    expect([first, node.wakes, node.turn(), node.turn()]).toEqual([['1.1', '1.2'], 1, ['1.3'], []]);
+    expect([first, node.wakes > 0, node.turn(), node.turn()]).toEqual([['1.1', '1.2'], true, ['1.3'], []]);
   });
 
   it('share the bound and keep their order across its sessions', () => {
@@ -93,7 +93,7 @@ describe('the requests of one connection', () => {
     node.requests.forget(1, 2);
     node.requests.forget(1, 3);
 
-    expect(node.turn()).toEqual(['1.4', '1.5']);
+    expect(node.turn()).toEqual(['1.4']);
   });
 
   it('count once for each of their locks', () => {
@@ -107,13 +107,13 @@ describe('the requests of one connection', () => {
     expect(node.turn()).toEqual(['1.1']);
   });
 
-  it('are sent after two seconds without answers, and then hold up no later one', () => {
+  it('are sent after three seconds without answers, and then hold up no later one', () => {
     const node = new Node(1);
     node.acquire(1, 1, 3);
     node.release(1, 4);
     node.turn();
 
-    node.clock.pass(1_900);
+    node.clock.pass(2_900);
     const early = node.turn();
     node.clock.pass(200);
     node.release(1, 5);
@@ -153,7 +153,7 @@ describe('the requests of one connection', () => {
     node.turn();
 
     node.requests.detach(1, node.listener);
-    node.clock.pass(3_000);
+    node.clock.pass(4_000);
 
     expect([node.requests.backlog, node.turn()]).toEqual([0, []]);
   });
@@ -198,15 +198,14 @@ describe('beside a connection with a backlog', () => {
     expect([node.turn(), node.requests.takeBeats()]).toEqual([['2.1'], [{ session: 1, counter: 1 }]]);
   });
 
-  it('a second one with a backlog gets half of the bound', () => {
-    const node = new Node(4);
+  it('a second one with a backlog gets an equal share of the bound', () => {
+    const node = new Node(6);
     node.acquire(1, 1, 100);
     node.acquire(2, 1, 100);
     node.turn();
 
-    node.answer(1, [1, 2, 3, 4]);
-    node.answer(2, [1, 2, 3, 4]);
+    for (const session of [1, 2]) node.answer(session, [1, 2, 3, 4, 5, 6]);
 
-    expect(node.turn()).toEqual(['1.5', '1.6', '2.5', '2.6']);
+    expect(node.turn()).toEqual(['1.7', '1.8', '2.7', '2.8']);
   });
 });
