@@ -137,7 +137,8 @@ describe('the requests of one connection', () => {
     node.turn();
 
     node.requests.attach(1, 'nonce', newListener());
-    node.acquire(1, 1, 4, 0);
+    node.acquire(1, 1, 2, 0);
+    node.acquire(1, 4, 4, 0);
     const turns = [1, 2, 3, 4].map((sequence) => {
       const sent = node.turn();
       node.answer(1, [sequence]);
