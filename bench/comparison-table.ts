@@ -11,8 +11,7 @@ interface Best {
 }
 
 /** Ours through the best of the others that are replicated as ours is, and through each other one. */
-export function comparisonTable(figures: Figures, ours: string, subjects: readonly Subject[]): string {
-  const others = subjects.filter(({ name }) => name !== ours);
+export function comparisonTable(figures: Figures, ours: string, others: readonly Subject[]): string {
   const equals = others.filter(({ isReplicated }) => isReplicated).map(({ name }) => name);
   const rest = others.filter(({ isReplicated }) => !isReplicated).map(({ name }) => name);
   const rows = figures.metrics.flatMap((metric) => {

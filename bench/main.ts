@@ -26,7 +26,7 @@ const usage = `npm run bench -- [--only NAMES] [--rounds N] [--window-ms MS] [--
 Measures a cluster of three processes on loopback, each with an embedded node that syncs. Prints the median, least
 and largest of all rounds, marks with ~ what differs by more than 30 %, and writes every sample to FILE as JSON lines.
 
---peers measures other lock services in the same run, each that is installed; --subjects takes some of all.
+--peers also measures Holdfast with threads, and each other lock service that is installed; --subjects takes some of all.
 --features measures the cluster also with each of these: ${features.join(', ')}.
 --compare builds the revision BASE in a worktree of its own, runs both in turn, and prints the ratios of each round.
 BASE can also be a folder in which another revision is built.
@@ -118,12 +118,14 @@ function withFeatures(): readonly Subject[] {
 }
 
 function chosenSubjects(): readonly Subject[] {
-  const all = [holdfast('holdfast', root), ...withFeatures(), ...(values.peers ? peersOf(root) : [])];
+  const withPeers = values.peers ? [holdfast('holdfast-thread', root, 'thread'), ...peersOf(root)] : [];
+  const all = [holdfast('holdfast', root), ...withFeatures(), ...withPeers];
   if (values.subjects === '') return all;
-  const names = values.subjects.split(',');
-  const unknown = names.find((name) => all.every((subject) => subject.name !== name));
-  if (unknown === undefined) return all.filter(({ name }) => names.includes(name));
-  throw new RangeError(`nothing to measure is called ${unknown}; there are ${namesOf(all).join(', ')}`);
+  return values.subjects.split(',').map((name) => {
+    const found = all.find((subject) => subject.name === name);
+    if (found !== undefined) return found;
+    throw new RangeError(`nothing to measure is called ${name}; there are ${namesOf(all).join(', ')}`);
+  });
 }
 
 /** Progress goes to the error output, so that the table can be kept. */
@@ -154,8 +156,10 @@ const namesOf = (subjects: readonly Subject[]): readonly string[] => subjects.ma
 
 async function measureAll(folder: string, subjects: readonly Subject[]): Promise<void> {
   const figures = await measure(folder, subjects);
-  const [ours] = namesOf(subjects);
-  if (values.peers && ours !== undefined) console.log(`\n${comparisonTable(figures, ours, subjects)}`);
+  const ours = subjects.filter((subject) => subject.root !== undefined);
+  const others = subjects.filter((subject) => subject.root === undefined);
+  if (others.length === 0) return;
+  for (const { name } of ours) console.log(`\n${comparisonTable(figures, name, others)}`);
 }
 
 async function compare(folder: string, name: string): Promise<void> {

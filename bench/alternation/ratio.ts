@@ -1,4 +1,4 @@
-import { median } from '../statistics.ts';
+import { latencyOf, median } from '../statistics.ts';
 import { isOnIn, type SlotReport } from './slots.ts';
 
 /** A figure with the change on and off. */
@@ -15,6 +15,8 @@ export interface Ratio {
 export type SlotFigure = (slots: readonly SlotReport[]) => number;
 
 export const pairMedian: SlotFigure = (slots) => median(slots.flatMap(({ pairs }) => pairs));
+
+export const pairP99: SlotFigure = (slots) => latencyOf(slots.flatMap(({ pairs }) => pairs)).p99;
 
 export const grantsPerSlot: SlotFigure = (slots) =>
   slots.reduce((sum, { grants }) => sum + grants, 0) / new Set(slots.map(({ slot }) => slot)).size;

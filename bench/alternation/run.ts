@@ -9,7 +9,7 @@ import type { Subject } from '../subjects/subject.ts';
 import { figureText, textTable } from '../text-table.ts';
 import { warmUp } from '../warm-up.ts';
 import { share } from '../workloads/contended.ts';
-import { cpuPerPair, grantsPerSlot, pairMedian, ratioOf, type SlotFigure } from './ratio.ts';
+import { cpuPerPair, grantsPerSlot, pairMedian, pairP99, ratioOf, type SlotFigure } from './ratio.ts';
 import { type SlotReport, shortSlotMs } from './slots.ts';
 
 /** What to alternate, and under which load. */
@@ -79,7 +79,12 @@ function pointsOf({ loads, places, settings }: Alternation): readonly Point[] {
       name: `${place} x ${width}`,
       naming: 'distinct' as const,
       workersOf: async (deployment: Deployment) => new Map([[await deployment.at(place), width]]),
-      figures: { 'pair p50 [ms]': pairMedian, 'pairs in 100 ms': grantsPerSlot, 'CPU/pair [us]': cpuPerPair },
+      figures: {
+        'pair p50 [ms]': pairMedian,
+        'pair p99 [ms]': pairP99,
+        'pairs in 100 ms': grantsPerSlot,
+        'CPU/pair [us]': cpuPerPair,
+      },
     })),
   );
   const contended = settings.crowds.map((waiters) => ({

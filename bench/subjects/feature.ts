@@ -5,7 +5,7 @@ import type { HoldfastClientSettings, HoldfastNodeSettings } from '../adapters/s
 import { freePorts } from '../processes/free-ports.ts';
 
 /** Optional parts of Holdfast whose cost can be measured. */
-export const features = ['tls', 'rules', 'scrape'] as const;
+export const features = ['tls', 'rules', 'scrape', 'thread'] as const;
 
 export type Feature = (typeof features)[number];
 
@@ -36,6 +36,8 @@ export async function featureOptions(feature: Feature | undefined, parts: Featur
       return rules(parts);
     case 'scrape':
       return await scrape(parts);
+    case 'thread':
+      return threads(parts);
     default:
       return feature satisfies never;
   }
@@ -67,6 +69,11 @@ function rules({ nodeIds }: FeatureParts): FeatureOptions {
   ];
   const auth = { tokens: { bench: hash }, rules: list };
   return { ...none, nodes: Object.fromEntries(nodeIds.map((id) => [id, { auth }])), client: { token } };
+}
+
+function threads({ nodeIds }: FeatureParts): FeatureOptions {
+  const options = { thread: true };
+  return { ...none, nodes: Object.fromEntries(nodeIds.map((id) => [id, options])), client: options };
 }
 
 const scrapeMs = 1_000;
