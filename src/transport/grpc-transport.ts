@@ -141,8 +141,9 @@ export class GrpcTransport implements PeerTransport {
     await closed;
   }
 
-  #outboxOf(to: MemberId, { streamClass, isReply }: Route): Outbox | undefined {
-    return isReply ? this.#peers.outboxOf(to, streamClass) : this.#links.get(nodeIdOf(to))?.outboxOf(to, streamClass);
+  #outboxOf(to: MemberId, route: Route): Outbox | undefined {
+    if (route.isReply) return this.#peers.outboxOf(to, route.streamClass);
+    return this.#links.get(nodeIdOf(to))?.outboxOf(to, route);
   }
 
   #offer(to: MemberId, route: Route, packets: readonly Packet[]): void {

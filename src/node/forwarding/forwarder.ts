@@ -105,7 +105,8 @@ export class Forwarder {
     for (const batch of batchesOf(pendingRequests)) {
       const id = this.#takeId();
       this.#batches.set(id, batch);
-      this.#send(to, false, ['commands', id, batch.map(({ command }) => commandTuple(command))]);
+      const body = ['commands', id, batch.map(({ command }) => commandTuple(command))];
+      this.#transport.send(to, [{ kind: 'forward', isReply: false, body, prefersBulk: true }]);
     }
   }
 

@@ -10,13 +10,14 @@ import type { StreamContext } from '../streams/stream-context.ts';
 import type { Packet } from '../transport.ts';
 import { decodeCompact, encodeCompact } from './compact-frames.ts';
 import {
-  type BulkClass,
+  type CarriedClass,
   capabilities,
   type FrameKind,
   FrameReader,
   frameOf,
   headerOf,
   readsCompactFrames,
+  readsForwardFrames,
 } from './frames.ts';
 import { Liveness, type LivenessTiming } from './liveness.ts';
 import { confirmedBytes, PacedWriter } from './paced-writer.ts';
@@ -42,7 +43,10 @@ const confirmedAtOnceMax = 0xffff_ffff;
 /** The receiver confirms data early, so the window is hardly larger than what fits the link. */
 const lateness = 1.3;
 
-/** One end of a bulk connection. It carries log entries and snapshots in one direction, and the replies in the other. */
+/**
+ * One end of a bulk connection. It carries log entries and snapshots in one direction, and the replies in the other. A
+ * follower forwards commands on the one that it has opened to the leader.
+ */
 export class BulkChannel {
   readonly #socket: Socket;
   readonly #context: StreamContext;
@@ -50,9 +54,9 @@ export class BulkChannel {
   readonly #reader = new FrameReader(greetingBytesMax);
   readonly #writer: PacedWriter;
   readonly #liveness: Liveness;
-  readonly #outboxes: Readonly<Record<BulkClass, Outbox>>;
+  readonly #outboxes: Readonly<Record<CarriedClass, Outbox>>;
   /** The classes that have not ended. */
-  readonly #unended = new Set<BulkClass>(['append', 'snapshot']);
+  readonly #unended = new Set<CarriedClass>(['append', 'snapshot', 'forward']);
   #levels: LevelRange | undefined;
   /** Undefined before the handshake. */
   #ends: Ends | undefined;
@@ -62,6 +66,7 @@ export class BulkChannel {
   /** Answers that the socket has not taken yet: at most one of each kind, because the other side may not read them. */
   readonly #unwritten = new Set<'alive' | 'arrived'>();
   #peerReadsCompact = false;
+  #peerReadsForward = false;
   #isUsed = false;
   #isEnding = false;
   #isClosed = false;
@@ -72,7 +77,7 @@ export class BulkChannel {
     this.#options = options;
     const { clock, limits } = context;
     const queue = { bytesMax: limits.queueBytesMax, messagesMax: limits.queueMessagesMax };
-    this.#outboxes = { append: new Outbox(queue), snapshot: new Outbox(queue) };
+    this.#outboxes = { append: new Outbox(queue), snapshot: new Outbox(queue), forward: new Outbox(queue) };
     // Replies are small. If they had to wait for confirmations too, both sides could wait for each other.
     const window = options.isOpener ? new FlowWindow(lateness) : undefined;
     this.#writer = new PacedWriter(socket, clock, window, () => this.#flush());
@@ -90,8 +95,13 @@ export class BulkChannel {
     return this.#ends !== undefined && !this.#isClosed;
   }
 
-  outboxOf(bulkClass: BulkClass): Outbox {
-    return this.#outboxes[bulkClass];
+  /** False until the other side has sent a ping or answered one. */
+  get peerReadsForward(): boolean {
+    return this.#peerReadsForward;
+  }
+
+  outboxOf(streamClass: CarriedClass): Outbox {
+    return this.#outboxes[streamClass];
   }
 
   introduce(greeting: Buffer, levels: LevelRange | undefined): void {
@@ -106,7 +116,7 @@ export class BulkChannel {
     this.#reader.bytesMax = this.#context.limits.messageBytesMax;
     // The other side sends its replies here only when it knows that this side accepts it, too.
     if (this.#options.isOpener) this.#write('ping', capabilities);
-    for (const bulkClass of this.#unended) this.#outboxes[bulkClass].open(this.#sinkOf(bulkClass, ends));
+    for (const streamClass of this.#unended) this.#outboxes[streamClass].open(this.#sinkOf(streamClass, ends));
   }
 
   /** Ends the connection after sending what was accepted. Requests are ignored from here on. */
@@ -124,16 +134,16 @@ export class BulkChannel {
     this.#socket.destroy();
   }
 
-  #sinkOf(bulkClass: BulkClass, ends: Ends): FrameSink {
+  #sinkOf(streamClass: CarriedClass, ends: Ends): FrameSink {
     const writer = this.#writer;
     return {
       get writableNeedDrain() {
         return writer.isBlocked;
       },
-      write: (bytes, done) => this.#write(bulkClass, bytes, done),
+      write: (bytes, done) => this.#write(streamClass, bytes, done),
       writeCompact: (packet) => this.#writeCompact(packet, ends),
       end: () => {
-        this.#unended.delete(bulkClass);
+        this.#unended.delete(streamClass);
         if (this.#unended.size === 0) writer.end();
       },
     };
@@ -219,6 +229,7 @@ export class BulkChannel {
       case 'ping':
       case 'alive':
         this.#peerReadsCompact = readsCompactFrames(body);
+        this.#peerReadsForward = readsForwardFrames(body);
         if (kind === 'ping') this.#answer('alive', capabilities);
         return;
       case 'compact':
@@ -229,13 +240,14 @@ export class BulkChannel {
         return;
       case 'append':
       case 'snapshot':
+      case 'forward':
         return this.#receive(kind, body, ends);
       default:
         return kind satisfies never;
     }
   }
 
-  #receive(streamClass: BulkClass, body: Buffer, ends: Ends): void {
+  #receive(streamClass: CarriedClass, body: Buffer, ends: Ends): void {
     const { isOpener } = this.#options;
     if (this.#isEnding && !isOpener) return;
     const { handlers, limits, notices } = this.#context;

@@ -3,7 +3,7 @@ import type { ReachedAddress } from '../dial/reach.ts';
 import type { Outbox } from '../streams/outbox.ts';
 import type { StreamContext } from '../streams/stream-context.ts';
 import type { Hello, Refused } from '../transport.ts';
-import type { BulkClass } from './frames.ts';
+import type { CarriedClass } from './frames.ts';
 import { OutboundBulk } from './outbound-bulk.ts';
 import type { BulkRetries } from './retries.ts';
 
@@ -40,8 +40,8 @@ export class BulkRoute {
   }
 
   /** The queue for requests; undefined if gRPC must carry them. */
-  outboxOf(bulkClass: BulkClass): Outbox | undefined {
-    return this.#connection?.outboxOf(bulkClass);
+  outboxOf(streamClass: CarriedClass): Outbox | undefined {
+    return this.#connection?.outboxOf(streamClass);
   }
 
   /** Connects to the process that has introduced itself with `control` on the control stream. */

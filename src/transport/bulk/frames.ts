@@ -6,18 +6,26 @@ import type { StreamClass } from '../codec/frame-codec.ts';
  */
 export const bulkByte: number = 0;
 
-/** The body of `ping` and `alive` frames. Its lowest bit offers to read compact frames. Earlier versions ignore it. */
-export const capabilities: Buffer = Buffer.of(1);
+/** The bits that offer to read these kinds of frames. */
+const offers = { compact: 1, forward: 2 } as const;
 
-export const readsCompactFrames = (body: Buffer): boolean => ((body[0] ?? 0) & 1) === 1;
+/** The body of `ping` and `alive` frames. Earlier versions ignore the bits that they do not know. */
+export const capabilities: Buffer = Buffer.of(offers.compact | offers.forward);
 
-/** The classes of messages that bulk connections carry. */
+export const readsCompactFrames = (body: Buffer): boolean => ((body[0] ?? 0) & offers.compact) !== 0;
+
+export const readsForwardFrames = (body: Buffer): boolean => ((body[0] ?? 0) & offers.forward) !== 0;
+
+/** The classes of messages that move to a bulk connection when it opens. */
 export type BulkClass = Extract<StreamClass, 'append' | 'snapshot'>;
 
 export const bulkClasses: readonly BulkClass[] = ['append', 'snapshot'];
 
 export const isBulk = (streamClass: StreamClass): streamClass is BulkClass =>
   streamClass === 'append' || streamClass === 'snapshot';
+
+/** A bulk connection also carries some forwarded requests. Their gRPC stream stays open for the others, and for replies. */
+export type CarriedClass = BulkClass | 'forward';
 
 export type FrameKind =
   /** Must be answered with `alive`. */
@@ -31,10 +39,20 @@ export type FrameKind =
   | 'greeting'
   /** An append or its reply, as in `compact-frames.ts`. */
   | 'compact'
-  | BulkClass;
+  | CarriedClass;
 
 /** The number of a kind is its place. */
-const kinds: readonly FrameKind[] = ['ping', 'alive', 'arrived', 'levels', 'greeting', 'append', 'snapshot', 'compact'];
+const kinds: readonly FrameKind[] = [
+  'ping',
+  'alive',
+  'arrived',
+  'levels',
+  'greeting',
+  'append',
+  'snapshot',
+  'compact',
+  'forward',
+];
 
 /** The length of the body in 4 bytes, and the kind in one. */
 export const headerBytes: number = 5;

@@ -10,7 +10,7 @@ import type { StreamContext } from '../streams/stream-context.ts';
 import { bulkProtocol } from '../tls/acceptor.ts';
 import type { Hello, Refused } from '../transport.ts';
 import { BulkChannel } from './bulk-channel.ts';
-import type { BulkClass } from './frames.ts';
+import type { CarriedClass } from './frames.ts';
 
 export interface OutboundBulkEvents {
   /** The peer has introduced itself. Returning a refusal ends the connection. */
@@ -50,8 +50,10 @@ export class OutboundBulk {
   }
 
   /** The queue for requests; undefined if they would be lost. */
-  outboxOf(bulkClass: BulkClass): Outbox | undefined {
-    return this.isOpen ? this.#channel?.outboxOf(bulkClass) : undefined;
+  outboxOf(streamClass: CarriedClass): Outbox | undefined {
+    const channel = this.#channel;
+    if (channel?.isOpen !== true || (streamClass === 'forward' && !channel.peerReadsForward)) return undefined;
+    return channel.outboxOf(streamClass);
   }
 
   /** Ends an open connection after sending all accepted packets. `closed` is called when it has ended. */

@@ -13,6 +13,8 @@ export const streamClasses: readonly StreamClass[] = ['append', 'snapshot', 'for
 export interface Route {
   readonly streamClass: StreamClass;
   readonly isReply: boolean;
+  /** See `Packet`. */
+  readonly prefersBulk?: true;
 }
 
 const control: Route = { streamClass: 'control', isReply: false };
@@ -42,9 +44,11 @@ const bodyRoutes = {
     { streamClass: 'forward', isReply: true },
   ],
 } as const satisfies Record<'snapshot' | 'forward', readonly [Route, Route]>;
+const bulkForward: Route = { streamClass: 'forward', isReply: false, prefersBulk: true };
 
 export function routeOf(packet: Packet): Route {
   if (packet.kind === 'raft') return messageRoutes[packet.message.kind];
+  if (packet.kind === 'forward' && packet.prefersBulk === true && !packet.isReply) return bulkForward;
   return bodyRoutes[packet.kind][packet.isReply ? 1 : 0];
 }
 

@@ -4,7 +4,7 @@ import type { Timer } from '../../platform/index.ts';
 import { BulkRoute } from '../bulk/bulk-route.ts';
 import { bulkClasses, isBulk } from '../bulk/frames.ts';
 import type { BulkRetries } from '../bulk/retries.ts';
-import { type StreamClass, streamClasses } from '../codec/frame-codec.ts';
+import { type Route, type StreamClass, streamClasses } from '../codec/frame-codec.ts';
 import type { ReachedAddress } from '../dial/reach.ts';
 import { dial } from '../streams/grpc.ts';
 import type { Outbox } from '../streams/outbox.ts';
@@ -74,8 +74,9 @@ export class PeerConnection {
    * The queue for requests to `member`. Undefined if there is no open stream, or if another incarnation of the node
    * answered.
    */
-  outboxOf(member: MemberId, streamClass: StreamClass): Outbox | undefined {
-    return member === this.#member ? this.#outboxOf(streamClass) : undefined;
+  outboxOf(member: MemberId, { streamClass, prefersBulk }: Route): Outbox | undefined {
+    if (member !== this.#member) return undefined;
+    return (prefersBulk === true ? this.#bulk.outboxOf('forward') : undefined) ?? this.#outboxOf(streamClass);
   }
 
   /**

@@ -2,7 +2,7 @@ import type { X509Certificate } from 'node:crypto';
 import type { MemberId } from '../../../raft/index.ts';
 import { type Address, Backoff, parseAddress, type Timer } from '../../platform/index.ts';
 import { BulkRetries } from '../bulk/retries.ts';
-import type { StreamClass } from '../codec/frame-codec.ts';
+import type { Route } from '../codec/frame-codec.ts';
 import type { Probe } from '../dial/probe.ts';
 import { type ReachedAddress, type ReachOptions, type ReachOutcome, reach } from '../dial/reach.ts';
 import { serverNameOf } from '../dial/tls-probe.ts';
@@ -79,8 +79,8 @@ export class PeerLink {
   }
 
   /** The queue for requests to `member`; undefined if they would be lost. */
-  outboxOf(member: MemberId, streamClass: StreamClass): Outbox | undefined {
-    return this.#phase.kind === 'connected' ? this.#phase.connection.outboxOf(member, streamClass) : undefined;
+  outboxOf(member: MemberId, route: Route): Outbox | undefined {
+    return this.#phase.kind === 'connected' ? this.#phase.connection.outboxOf(member, route) : undefined;
   }
 
   /**

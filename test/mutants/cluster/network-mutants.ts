@@ -194,6 +194,14 @@ export const networkMutants: readonly Mutant[] = [
     killer: bulk,
   },
   {
+    id: 'forward-for-earlier-version',
+    guard: 'only a peer that offers it gets forwarded requests on a bulk connection',
+    in: 'BulkChannel',
+    find: '= readsForwardFrames(body)',
+    plant: '= true',
+    killer: bulk,
+  },
+  {
     id: 'compact-for-other-member',
     guard: 'a compact frame does not change the receiver of a message',
     in: 'BulkChannel',

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { type Clock, systemClock } from '../../../src/platform/index.ts';
-import { frameOf } from '../../../src/transport/bulk/frames.ts';
+import { capabilities, frameOf } from '../../../src/transport/bulk/frames.ts';
 import { encodeFrames } from '../../../src/transport/codec/frame-codec.ts';
 import { encodeValue } from '../../../src/transport/codec/msgpack.ts';
 import type { Packet } from '../../../src/transport/index.ts';
@@ -48,6 +48,20 @@ async function accepted(node: TestNode, c: TestNode): Promise<RawBulkConnection>
   await bulk.until(() => bulk.frames.some(({ kind }) => kind === 'greeting'));
   return bulk;
 }
+
+/** Waits until `from` has an answer on its bulk connection, and so knows what `to` can read. */
+async function answered(from: TestNode, to: TestNode): Promise<void> {
+  await from.until(() => from.ups.length > 0);
+  from.transport.send(to.member, [append(from, to, 1, 10)]);
+  await to.until(() => to.messages('append').length > 0);
+  to.transport.send(from.member, [replyOf(to, from)]);
+  await from.until(() => from.messages('append-reply').length > 0);
+}
+
+const commands: Packet = { kind: 'forward', isReply: false, body: 'commands', prefersBulk: true };
+
+const forwardedTo = ({ received }: TestNode): readonly unknown[] =>
+  received.flatMap(({ packet }) => (packet.kind === 'forward' ? [packet.body] : []));
 
 const claimOf = (bytes: number, kind: number): Buffer => {
   const header = Buffer.alloc(5, kind);
@@ -138,6 +152,7 @@ describe('a bulk connection', () => {
   it.each([
     ['a message that is none', 'append', Uint8Array.from([0xc1])],
     ['a heartbeat', 'append', encodeValue([[6, 'c@c', 'a@a', 3, 7, 9]])],
+    ['a forwarded request that is none', 'forward', Uint8Array.from([0xc1])],
     ['a compact frame that is too short', 'compact', new Uint8Array(24)],
     ['a second introduction', 'greeting', encodeValue(['hello'])],
     ['a malformed confirmation', 'arrived', new Uint8Array(3)],
@@ -170,6 +185,39 @@ describe('a bulk connection', () => {
     await bulk.until(() => bulk.frames.length >= 2);
 
     expect(bulk.frames.map(({ kind }) => kind)).toEqual([expected, 'append']);
+  });
+
+  it('carries the forwarded requests that prefer it, while others use gRPC', async () => {
+    const [a, b] = [await start('a'), await start('b')];
+    const proxy = opened(new ConnectionProxy(b.port));
+    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    await answered(a, b);
+
+    for (const connection of proxy.connections) if (connection.kind !== 'bulk') connection.hold('up');
+    a.transport.send(b.member, [{ kind: 'forward', isReply: false, body: 'beats' }, commands]);
+    await b.until(() => forwardedTo(b).length > 0);
+    for (const connection of proxy.connections) connection.heal();
+    await b.until(() => forwardedTo(b).length > 1);
+
+    expect(forwardedTo(b)).toEqual(['commands', 'beats']);
+  });
+
+  it('carries no forwarded request to an earlier version, which would close it', async () => {
+    const [a, b] = [await start('a'), await start('b')];
+    const proxy = opened(new ConnectionProxy(b.port));
+    const [offered = 0] = capabilities;
+    // Both nodes are in this process, and send this buffer.
+    capabilities[0] = 1;
+    onTestFinished(() => void capabilities.fill(offered));
+    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    await answered(a, b);
+
+    for (const connection of proxy.connections) if (connection.kind === 'bulk') connection.hold('up');
+    a.transport.send(b.member, [commands, { kind: 'forward', isReply: false, body: 'beats' }]);
+    await b.until(() => forwardedTo(b).includes('beats'));
+    for (const connection of proxy.connections) connection.heal();
+
+    expect(forwardedTo(b)).toEqual(['commands', 'beats']);
   });
 
   it('receives a large message in small pieces', async () => {
