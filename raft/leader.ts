@@ -38,6 +38,9 @@ const nothing = new Uint8Array(0);
 /** Heartbeats in an election timeout while all members have everything. Options allow no fewer at any time. */
 const idleBeats = 5;
 
+/** The longest pause between heartbeats while entries flow, in election timeouts. The node times its links by them. */
+const busyPauseTimeouts = 0.4;
+
 /** How many election timeouts later than the others a leader campaigns that has stepped down because of its links. */
 const headStartTimeouts = 2;
 
@@ -85,7 +88,10 @@ export class Leader implements RoleState {
   get due(): number {
     const { heartbeatInterval, electionTimeout } = this.#state.options;
     const idleInterval = Math.max(heartbeatInterval, electionTimeout / idleBeats);
-    return this.#beatAt + (this.#replication.isIdle(this.#round) ? idleInterval : heartbeatInterval);
+    const usual = this.#beatAt + (this.#replication.isIdle(this.#round) ? idleInterval : heartbeatInterval);
+    // Acknowledged entries do the work of a heartbeat, which would delay the next commit.
+    const afterEntries = this.#replication.allAdvancedAt(this.#round) + heartbeatInterval;
+    return Math.max(usual, Math.min(afterEntries, this.#beatAt + busyPauseTimeouts * electionTimeout));
   }
 
   get opened(): LogIndex | undefined {

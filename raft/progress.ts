@@ -24,6 +24,7 @@ export class Progress {
   #mode: PeerProgress['mode'] = 'probe';
   /** The peer's log is durable and equal to the leader's up to here. Never falls. */
   #match: LogIndex = 0;
+  #matchRoseAt = Number.NEGATIVE_INFINITY;
   /** Requests up to this number precede this record: all their replies are ignored. */
   readonly #first: number;
   /** The last request that had been sent when `#match` last rose. */
@@ -56,6 +57,11 @@ export class Progress {
 
   get match(): LogIndex {
     return this.#match;
+  }
+
+  /** When the peer last acknowledged new entries. */
+  get matchRoseAt(): number {
+    return this.#matchRoseAt;
   }
 
   get next(): LogIndex {
@@ -172,6 +178,7 @@ export class Progress {
     if (rose) {
       this.#match = reply.match;
       this.#matchAsOf = asOf;
+      this.#matchRoseAt = now;
     }
     this.#land(reply.match);
     // The peer commits these entries itself, so it needs no commit notice for them.

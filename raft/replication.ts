@@ -89,12 +89,21 @@ export class Replication {
     );
   }
 
+  /** Every peer has acknowledged new entries at this time or later. It is minus infinity until all have answered this round. */
+  allAdvancedAt(newest: number): number {
+    let earliest = Number.POSITIVE_INFINITY;
+    for (const { round, matchRoseAt } of this.peers.all) {
+      earliest = Math.min(earliest, round === newest ? matchRoseAt : Number.NEGATIVE_INFINITY);
+    }
+    return earliest;
+  }
+
   /** Sends a heartbeat to every peer, with the commit index and the read round. */
   beat(round: number): void {
     for (const progress of this.peers.all) this.#heartbeat(progress, round);
   }
 
-  /** Sends a probe to each peer whose reply is overdue. Called once per heartbeat interval. */
+  /** Sends a probe to each peer whose reply is overdue. Called whenever a heartbeat is due. */
   retry(): void {
     const { log, now, options } = this.#state;
     for (const progress of this.peers.all) {

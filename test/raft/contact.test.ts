@@ -126,6 +126,38 @@ describe('heartbeats', () => {
     expect(cluster.leaders()).toEqual(['a']);
   });
 
+  /** Proposes an entry every 50 ms, and counts the heartbeats meanwhile. */
+  const busyBeatsIn = (cluster: CoreCluster, ms: number): number => {
+    let beats = 0;
+    for (let passed = 0; passed < ms; passed += 50) {
+      cluster.node('a').propose('x');
+      beats += beatsIn(cluster.settle(), 50);
+    }
+    return beats;
+  };
+
+  test('are rare while all members acknowledge entries, and return an interval after the last one', () => {
+    const cluster = CoreCluster.of(['a', 'b', 'c']);
+    cluster.elect('a');
+    cluster.wait(electionTimeout);
+
+    const busy = busyBeatsIn(cluster, 4 * electionTimeout + 200);
+    cluster.isolate('c');
+    cluster.node('a').propose('x');
+
+    expect(busy).toBe(10);
+    expect(beatsIn(cluster, heartbeatInterval)).toBe(1);
+  });
+
+  test.each(['append-reply', 'heartbeat-reply'])('stay frequent beside entries if one member loses each %s', (lost) => {
+    const cluster = CoreCluster.of(['a', 'b', 'c']);
+    cluster.elect('a');
+    cluster.loses = ({ kind, from }) => kind === lost && from === 'c';
+    cluster.wait(electionTimeout);
+
+    expect(busyBeatsIn(cluster, electionTimeout)).toBeGreaterThanOrEqual(electionTimeout / heartbeatInterval);
+  });
+
   test('are sent at every interval while a member is behind', () => {
     const cluster = CoreCluster.of(['a', 'b', 'c']);
     cluster.elect('a');
