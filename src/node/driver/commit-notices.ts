@@ -15,6 +15,8 @@ export class CommitNotices {
   readonly #send: (notice: Message) => void;
   /** At most one for each member. */
   #delayed: Notice[] = [];
+  /** When the oldest of them must leave. */
+  #dueAt = 0;
   #timer: Timer | undefined;
 
   /** With a delay of 0, notices wait only until the end of the turn. */
@@ -29,6 +31,7 @@ export class CommitNotices {
     if (message.kind !== 'heartbeat' && message.kind !== 'append') return false;
     const { to, term, commit } = message;
     if (message.kind === 'heartbeat' ? message.round === 0 : message.request === commitNotice) {
+      if (this.#delayed.length === 0) this.#dueAt = this.#clock.now() + this.#delayMs;
       this.#delayed = this.#delayed.filter((delayed) => delayed.to !== to);
       this.#delayed.push(message);
       return true;
@@ -43,12 +46,7 @@ export class CommitNotices {
   turnEnded(waiting: readonly MemberId[] | 'all'): void {
     if (this.#delayed.length === 0) return;
     this.#sendTo(this.#delayMs === 0 ? 'all' : waiting);
-    if (this.#delayed.length === 0) return;
-    // The timer is not cancelled when an append replaces the notices: one for each commit would cost more.
-    this.#timer ??= this.#clock.after(this.#delayMs, () => {
-      this.#timer = undefined;
-      this.#sendTo('all');
-    });
+    this.#armTimer();
   }
 
   /** Drops the notices that wait. */
@@ -56,6 +54,17 @@ export class CommitNotices {
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#delayed = [];
+  }
+
+  /** The timer is not cancelled when an append replaces the notices: one for each commit would cost more. */
+  #armTimer(): void {
+    if (this.#delayed.length === 0 || this.#timer !== undefined) return;
+    const dueAt = this.#dueAt;
+    this.#timer = this.#clock.after(Math.max(0, Math.ceil(dueAt - this.#clock.now())), () => {
+      this.#timer = undefined;
+      if (this.#dueAt === dueAt) this.#sendTo('all');
+      else this.#armTimer();
+    });
   }
 
   #sendTo(members: readonly MemberId[] | 'all'): void {
