@@ -240,6 +240,8 @@ export class Replica {
         if (message.kind !== 'append' && message.kind !== 'append-reply')
           this.#heardAt = this.#deps.options.clock.now();
         if (message.kind === 'heartbeat-reply') this.fitness.delays.roundTrips.heartbeatAnswered(from, message.round);
+        const isPartOfCommit = message.kind === 'append' || message.kind === 'append-reply';
+        if (isPartOfCommit) return this.driver.feedUrgent({ kind: 'message', message });
         return this.driver.feed({ kind: 'message', message });
       }
       case 'forward':

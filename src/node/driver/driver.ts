@@ -79,6 +79,7 @@ export class Driver {
   #sources: readonly RequestSource[] = [];
   #mailbox: Input[] = [];
   #isScheduled = false;
+  #isInTurn = false;
   #isTickDue = false;
   #applyMax = appliedPerTurn.first;
   #isStalled = false;
@@ -96,7 +97,7 @@ export class Driver {
     this.#logWriter = new LogWriter(deps.store, deps.clock, {
       durable: (write, released) => {
         this.#send(released);
-        this.feed({ kind: 'durable', write });
+        this.feedUrgent({ kind: 'durable', write });
       },
       installed: (write) => deps.handlers.installed(write),
       failed: (error) => this.#fail(error),
@@ -154,6 +155,19 @@ export class Driver {
     this.wake();
   }
 
+  /**
+   * Like `feed`, for an input that a commit waits for. If the node has nothing else to do, the turn happens within this
+   * call. A busy node gains more from one turn for all inputs. After a pause of the process, the turn must also wait
+   * until the other sockets were read, or it would take their senders for silent.
+   */
+  feedUrgent(input: Input): void {
+    const hasOtherWork = this.#isScheduled || this.#isInTurn || !this.#logWriter.isIdle;
+    const wasPaused = this.#deps.clock.now() >= this.#tickAt;
+    if (this.#isStopped || hasOtherWork || wasPaused) return this.feed(input);
+    this.#mailbox.push(input);
+    this.#guardedTurn();
+  }
+
   /** Requests a turn, for example because a source has gathered something. */
   wake(): void {
     if (this.#isScheduled || this.#isStopped) return;
@@ -188,13 +202,18 @@ export class Driver {
 
   readonly #scheduledTurn = (): void => {
     this.#isScheduled = false;
-    if (this.#isStopped) return;
+    if (!this.#isStopped) this.#guardedTurn();
+  };
+
+  #guardedTurn(): void {
+    this.#isInTurn = true;
     try {
       this.#turn();
     } catch (error) {
       this.#fail(asError(error));
     }
-  };
+    this.#isInTurn = false;
+  }
 
   #turn(): void {
     const { core, clock, waiting, handlers } = this.#deps;

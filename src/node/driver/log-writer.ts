@@ -36,6 +36,11 @@ export class LogWriter {
     return this.#busySince !== undefined;
   }
 
+  /** No write is under way, and none is about to start. */
+  get isIdle(): boolean {
+    return !this.isBusy && this.#waiting.length === 0;
+  }
+
   /** Milliseconds since the start of the current write; 0 if there is none. */
   get busyMs(): number {
     return this.#busySince === undefined ? 0 : this.#clock.now() - this.#busySince;
