@@ -90,10 +90,10 @@ export class Replication {
   }
 
   /** Every peer has acknowledged new entries at this time or later. It is minus infinity until all have answered this round. */
-  allAdvancedAt(newest: number): number {
+  allAdvancedAt(lastRound: number): number {
     let earliest = Number.POSITIVE_INFINITY;
     for (const { round, matchRoseAt } of this.peers.all) {
-      earliest = Math.min(earliest, round === newest ? matchRoseAt : Number.NEGATIVE_INFINITY);
+      earliest = Math.min(earliest, round === lastRound ? matchRoseAt : Number.NEGATIVE_INFINITY);
     }
     return earliest;
   }
