@@ -57,7 +57,7 @@ export interface HoldfastOptions {
    */
   readonly maxEventLoopBlock?: number | undefined;
   /**
-   * Time between heartbeats of a busy leader, 10 to 60,000. Default 100. An idle leader waits a fifth of
+   * Time between heartbeats or log entries of a busy leader, 10 to 60,000. Default 100. An idle leader waits a fifth of
    * `electionTimeout`.
    */
   readonly heartbeatInterval?: number | undefined;
