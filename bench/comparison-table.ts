@@ -11,7 +11,8 @@ interface Best {
 }
 
 /** Ours through the best of the others that are replicated as ours is, and through each other one. */
-export function comparisonTable(figures: Figures, ours: string, others: readonly Subject[]): string {
+export function comparisonTable(figures: Figures, ours: string, subjects: readonly Subject[]): string {
+  const others = subjects.filter(({ name }) => name !== ours);
   const equals = others.filter(({ isReplicated }) => isReplicated).map(({ name }) => name);
   const rest = others.filter(({ isReplicated }) => !isReplicated).map(({ name }) => name);
   const rows = figures.metrics.flatMap((metric) => {
