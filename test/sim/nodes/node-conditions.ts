@@ -169,6 +169,8 @@ export interface NodeOverrides {
   readonly withoutTransfers?: boolean;
   /** No locks are handed on within a process. */
   readonly withoutHandOff?: boolean;
+  /** Nodes have the default bounds for requests in progress and for expensive queries. */
+  readonly withoutSmallBounds?: boolean;
   /** The maximum number of registers. */
   readonly registers?: number;
 }
@@ -232,14 +234,17 @@ function drawWithFirstMembers(seed: number, overrides: NodeOverrides): NodeCondi
     overrides.withoutHandOff !== true &&
     new RandomStream(seed, 'local hand-off').chance(0.35);
   const concurrency = stream.pick([1, 1, 2, 3]);
-  const hasOperators = overrides.exclusiveOnly !== true && new RandomStream(seed, 'meddling').chance(0.35);
+  // A backlog needs several callers in one process, and should often meet remote clients and revocations.
+  const hasBacklogs = overrides.withoutSmallBounds !== true && hasSmallBounds(seed);
+  const hasOperators =
+    overrides.exclusiveOnly !== true && new RandomStream(seed, 'meddling').chance(hasBacklogs ? 0.6 : 0.35);
   const appendReplyDelay = electionTimeoutMs * drawReplyDelay(seed, { faults, nodes, hasOperators });
   return {
     seed,
     faults,
     nodes,
     administration: undefined,
-    clients: overrides.clients ?? clients,
+    clients: overrides.clients ?? Math.max(clients, hasBacklogs ? 1 : 0),
     locks,
     kinds: drawKinds(seed, locks, overrides),
     hasElection: new RandomStream(seed, 'elects').chance(0.3) && overrides.exclusiveOnly !== true,
@@ -251,7 +256,7 @@ function drawWithFirstMembers(seed: number, overrides: NodeOverrides): NodeCondi
       overrides.ignoresContention !== true &&
       new RandomStream(seed, 'listens').chance(0.35),
     sharesHolds,
-    concurrency: sharesHolds ? concurrency + 3 : concurrency,
+    concurrency: sharesHolds || hasBacklogs ? concurrency + 3 : concurrency,
     ttl: Math.max(stream.pick([1_000, 1_500, 3_000, 6_000]), isLongTtl ? 6_000 : 0),
     pingIntervalMs: 200,
     isCrowded: isCrowdedSeed(seed),
@@ -265,7 +270,7 @@ function drawWithFirstMembers(seed: number, overrides: NodeOverrides): NodeCondi
     limits: {
       ...drawLimits(stream, faults.includes('compaction')),
       openRequestsMax: drawOpenRequestsMax(seed),
-      ...(hasSmallBounds(seed) ? smallBounds : {}),
+      ...(hasBacklogs ? smallBounds : {}),
     },
     ...drawEnvironment(stream, electionTimeoutMs, { faults, appendReplyDelay }),
     ...drawFaultTimes(stream, electionTimeoutMs, faults),

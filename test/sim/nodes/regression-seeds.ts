@@ -7,7 +7,7 @@ export interface NodeRegression extends NodeOverrides {
   readonly found: string;
   /**
    * Otherwise it was found without threads and the faults in `memberFaults`, and runs without them. None has sicknesses or
-   * single flight.
+   * single flight, and none has small bounds unless it says `withoutSmallBounds: false`.
    */
   readonly hasAllFaults?: true;
 }

@@ -11,7 +11,7 @@ it.each(nodeRegressions)(
   ({ seed, found: _, hasAllFaults, ...overrides }) => {
     const later = hasAllFaults ? [] : [...memberFaults, 'threads' as const];
     const without = [...(overrides.without ?? []), ...later, 'sicknesses' as const, 'single-flight' as const];
-    const outcome = simulateNodes(seed, { ...overrides, without });
+    const outcome = simulateNodes(seed, { withoutSmallBounds: true, ...overrides, without });
 
     expectSound(seed, outcome, { shrinks: true });
     expect(outcome.steps).toBeGreaterThan(0);
