@@ -1,5 +1,5 @@
 import { ChurnMap } from '../../commands/index.ts';
-import type { Clock, Timer } from '../../platform/index.ts';
+import type { Clock } from '../../platform/index.ts';
 
 export interface RequestLanesDeps<T> {
   readonly clock: Clock;
@@ -31,8 +31,8 @@ interface LaneState<T> {
   inProgressWeight: number;
 }
 
-/** No request waits in a lane for longer than `ms`. That is checked every `checkMs`. */
-const patience = { ms: 3_000, checkMs: 100 };
+/** After this many milliseconds in its lane, a request is sent although there is no room. */
+const waitMsMax = 3_000;
 
 /** A sender that has been the only one in the cluster for `afterMs` gets a bound that is `factor` times as high. */
 const alone = { afterMs: 1_000, factor: 8 };
@@ -62,8 +62,6 @@ export class RequestLanes<T> {
   readonly #lanes = new WeakMap<object, Lane<T>>();
   /** The lanes in which requests wait. */
   readonly #backlogged = new Map<LaneState<T>, Lane<T>>();
-  /** Set while there is a backlog. */
-  #overdueCheck: Timer | undefined;
   /** The lane that has got all answers of the table since `#servedSince`. */
   #served: Lane<T> | undefined;
   #servedSince = 0;
@@ -92,14 +90,15 @@ export class RequestLanes<T> {
     this.#servedSince = this.#deps.clock.now();
   }
 
-  /** Sends the waiting requests for which there is room. */
+  /** Sends the waiting requests for which there is room, and the overdue ones. Call it in each turn. */
   advance(): void {
     if (this.#backlogged.size === 0) return;
     const { clock, inProgressMax } = this.#deps;
+    const now = clock.now();
     const share = Math.ceil(inProgressMax / Math.min(this.#backlogged.size + 1, sharesMax));
     for (const [state, lane] of this.#backlogged) {
-      const isAlone = lane === this.#served && clock.now() - this.#servedSince >= alone.afterMs;
-      this.#fill(state, isAlone ? inProgressMax * alone.factor : share);
+      const isAlone = lane === this.#served && now - this.#servedSince >= alone.afterMs;
+      this.#fill(state, isAlone ? inProgressMax * alone.factor : share, now);
     }
   }
 
@@ -119,7 +118,6 @@ export class RequestLanes<T> {
     if (state.waiting.size === 0) {
       if (state.inProgressWeight < this.#deps.inProgressMax) return this.#send(request, state);
       this.#backlogged.set(state, lane);
-      this.#overdueCheck ??= this.#deps.clock.after(patience.checkMs, this.#sendOverdue);
     }
     state.waiting.set(request, this.#deps.clock.now());
   }
@@ -142,39 +140,25 @@ export class RequestLanes<T> {
     this.#deps.send(request);
   }
 
-  #fill(state: LaneState<T>, bound: number): void {
-    if (state.inProgressWeight >= bound) return;
-    for (const request of state.waiting.keys()) {
+  #fill(state: LaneState<T>, bound: number, now: number): void {
+    for (const [request, addedAt] of state.waiting) {
+      const isOverdue = now - addedAt >= waitMsMax;
+      if (!isOverdue && state.inProgressWeight >= bound) break;
       state.waiting.delete(request);
-      this.#send(request, state);
-      if (state.inProgressWeight >= bound) break;
+      if (isOverdue) this.#sendOverdue(request, state);
+      else this.#send(request, state);
     }
     this.#reviewBacklog(state);
   }
 
-  #reviewBacklog(state: LaneState<T>): void {
-    if (state.waiting.size > 0) return;
-    this.#backlogged.delete(state);
-    if (this.#backlogged.size > 0) return;
-    this.#overdueCheck?.cancel();
-    this.#overdueCheck = undefined;
+  /** Those in progress are older still. If they went on counting, each later request could have to wait as long. */
+  #sendOverdue(request: T, state: LaneState<T>): void {
+    if (state.inProgressWeight > 0) state.inProgress.clear();
+    state.inProgressWeight = 0;
+    this.#deps.send(request);
   }
 
-  readonly #sendOverdue = (): void => {
-    const { clock, send, wake } = this.#deps;
-    this.#overdueCheck = clock.after(patience.checkMs, this.#sendOverdue);
-    const addedAtMax = clock.now() - patience.ms;
-    for (const state of this.#backlogged.keys()) {
-      for (const [request, addedAt] of state.waiting) {
-        if (addedAt > addedAtMax) break;
-        // Those in progress are older still. If they went on counting, each later request could have to wait as long.
-        if (state.inProgressWeight > 0) state.inProgress.clear();
-        state.inProgressWeight = 0;
-        state.waiting.delete(request);
-        send(request);
-        wake();
-      }
-      this.#reviewBacklog(state);
-    }
-  };
+  #reviewBacklog(state: LaneState<T>): void {
+    if (state.waiting.size === 0) this.#backlogged.delete(state);
+  }
 }

@@ -25,8 +25,8 @@ export const fairnessMutants: readonly Mutant[] = [
     id: 'lane-waits-for-ever',
     guard: 'requests without an answer do not keep a release from being sent',
     in: 'RequestLanes',
-    find: 'if (addedAt > addedAtMax) break;',
-    plant: 'if (addedAt > addedAtMax || state.inProgressWeight > 0) break;',
+    find: 'const isOverdue = now - addedAt >= waitMsMax;',
+    plant: 'const isOverdue = now - addedAt >= waitMsMax && state.inProgressWeight === 0;',
     killer: lanes,
   },
   {

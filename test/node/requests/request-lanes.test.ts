@@ -116,9 +116,10 @@ describe('the requests of one connection', () => {
     node.clock.pass(2_900);
     const early = node.turn();
     node.clock.pass(200);
+    const overdue = node.turn();
     node.release(1, 5);
 
-    expect([early, node.turn()]).toEqual([[], ['1.2', '1.3', '1.4', '1.5']]);
+    expect([early, overdue, node.turn()]).toEqual([[], ['1.2', '1.3', '1.4'], ['1.5']]);
   });
 
   it('are not sent ahead of their turn to a new leader', () => {
