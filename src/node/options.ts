@@ -26,6 +26,8 @@ export interface NodeLimits {
   readonly openRequestsMax: number;
   /** How many requests of one connection may be on their way through the log. More wait; see `RequestLanes`. */
   readonly inProgressMax: number;
+  /** The same while nobody else uses the cluster. */
+  readonly aloneInProgressMax: number;
   /** For how many milliseconds expensive queries may occupy the node before others get a turn; see `QuerySlices`. */
   readonly querySliceMs: number;
   /** A checkpoint is taken after this many changed rows. */
@@ -53,6 +55,7 @@ export const defaultNodeLimits: NodeLimits = {
   batchBytesMax: 1024 * 1024,
   openRequestsMax: 50_000,
   inProgressMax: 256,
+  aloneInProgressMax: 2_048,
   querySliceMs: 5,
   checkpointRows: 20_000,
   checkpointEntries: 8_192,

@@ -38,7 +38,7 @@ export interface PendingRequest {
 
 export interface PendingRequestsDeps {
   readonly clock: Clock;
-  readonly limits: Pick<NodeLimits, 'openRequestsMax' | 'inProgressMax'>;
+  readonly limits: Pick<NodeLimits, 'openRequestsMax' | 'inProgressMax' | 'aloneInProgressMax'>;
   /** The feature level in this node's table. */
   readonly level: () => number;
   /** Requests a turn, in which `takeOutbox` is called. */
@@ -113,6 +113,7 @@ export class PendingRequests {
       clock,
       wake,
       inProgressMax: limits.inProgressMax,
+      aloneInProgressMax: limits.aloneInProgressMax,
       weightOf: ({ command }) => locksIn(command),
       send: (pending) => this.#resend(pending),
     });

@@ -5,6 +5,8 @@ export interface RequestLanesDeps<T> {
   readonly clock: Clock;
   /** The bound: with so many requests in progress, a lane begins to have a backlog. */
   readonly inProgressMax: number;
+  /** The bound of a lane while nobody else uses the cluster. */
+  readonly aloneInProgressMax: number;
   /** As how many requests this one counts. */
   readonly weightOf: (request: T) => number;
   /** It is the turn of this request. */
@@ -34,8 +36,8 @@ interface LaneState<T> {
 /** After this many milliseconds in its lane, a request is sent although there is no room. */
 const waitMsMax = 3_000;
 
-/** A sender that has been the only one in the cluster for `afterMs` gets a bound that is `factor` times as high. */
-const alone = { afterMs: 1_000, factor: 8 };
+/** A sender counts as using the cluster for this many milliseconds after its last answer. */
+const activeMs = 1_000;
 
 /** Many lanes with a backlog each get at least this part of the bound. */
 const sharesMax = 16;
@@ -62,9 +64,11 @@ export class RequestLanes<T> {
   readonly #lanes = new WeakMap<object, Lane<T>>();
   /** The lanes in which requests wait. */
   readonly #backlogged = new Map<LaneState<T>, Lane<T>>();
-  /** The lane that has got all answers of the table since `#servedSince`. */
+  /** The lane that got the table's last answer. */
   #served: Lane<T> | undefined;
-  #servedSince = 0;
+  #servedAt = Number.NEGATIVE_INFINITY;
+  /** When the table last answered a sender other than `#served`. */
+  #otherServedAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: RequestLanesDeps<T>) {
     this.#deps = deps;
@@ -85,20 +89,20 @@ export class RequestLanes<T> {
 
   /** Call it for each answer of the table. `lane` is undefined if the request came through another node. */
   served(lane: Lane<T> | undefined): void {
-    if (lane === this.#served) return;
+    if (lane !== this.#served) this.#otherServedAt = this.#servedAt;
     this.#served = lane;
-    this.#servedSince = this.#deps.clock.now();
+    this.#servedAt = this.#deps.clock.now();
   }
 
   /** Sends the waiting requests for which there is room, and the overdue ones. Call it in each turn. */
   advance(): void {
     if (this.#backlogged.size === 0) return;
-    const { clock, inProgressMax } = this.#deps;
+    const { clock, inProgressMax, aloneInProgressMax } = this.#deps;
     const now = clock.now();
     const share = Math.ceil(inProgressMax / Math.min(this.#backlogged.size + 1, sharesMax));
     for (const [state, lane] of this.#backlogged) {
-      const isAlone = lane === this.#served && now - this.#servedSince >= alone.afterMs;
-      this.#fill(state, isAlone ? inProgressMax * alone.factor : share, now);
+      const otherServedAt = lane === this.#served ? this.#otherServedAt : this.#servedAt;
+      this.#fill(state, now - otherServedAt >= activeMs ? aloneInProgressMax : share, now);
     }
   }
 

@@ -8,7 +8,7 @@ import { acquireParams } from '../../acquire-params.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
 import { grantedTo, openOn, readyCluster, TestClient, three } from '../client.ts';
 
-const limits = { inProgressMax: 4 };
+const limits = { inProgressMax: 4, aloneInProgressMax: 4 };
 
 /** A remote client with a session. It is at the leader, where busy clients go. */
 function remoteClient(cluster: SimulatedCluster, n: number): TestClient {
@@ -78,6 +78,16 @@ describe('a burst', () => {
 
     expect(sequences.map((sequence) => sender.token(sequence))).toEqual(sequences);
   });
+});
+
+it('a burst in a quiet cluster has the higher bound from its start', () => {
+  const { cluster, leader } = readyCluster();
+  const sender = openOn(cluster, leader, 1);
+
+  for (let at = 0; at < 1_000; at += 1) sender.acquire(`burst/${at}`);
+  cluster.time.until(() => sender.answers.size > 0, 1_000, 'the first one is answered');
+
+  expect(backlogOf(cluster)).toBe(0);
 });
 
 it('a holder releases behind 9,000 of its own waiters, which get the lock in the order of their calls', () => {

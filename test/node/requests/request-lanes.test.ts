@@ -23,10 +23,10 @@ class Node {
   readonly #connections = [{}, {}, {}, {}];
   wakes = 0;
 
-  constructor(inProgressMax: number) {
+  constructor(inProgressMax: number, aloneInProgressMax: number = Math.ceil(inProgressMax / 2)) {
     this.requests = new PendingRequests({
       clock: this.clock,
-      limits: { openRequestsMax: 1_000, inProgressMax },
+      limits: { openRequestsMax: 1_000, inProgressMax, aloneInProgressMax },
       level: () => knownLevels.max,
       wake: () => {
         this.wakes += 1;
@@ -172,19 +172,18 @@ describe('the requests of one connection', () => {
     expect(node.turn()).toEqual(['1.3', 'close']);
   });
 
-  it('have eight times the bound while only they have been answered for a second', () => {
-    const node = new Node(2);
+  it('have the higher bound while nobody else has been answered for a second', () => {
+    const node = new Node(2, 16);
     node.acquire(1, 1, 40);
-    node.turn();
-    node.answer(1, [1]);
-    node.clock.pass(1_000);
-    node.answer(1, [2]);
-
     const alone = node.turn().length;
-    node.answer(1, [3, 4, 5]);
-    node.answer(9, [1]);
 
-    expect([alone, node.turn()]).toEqual([16, []]);
+    node.answer(9, [1]);
+    node.answer(1, [1, 2, 3]);
+    node.clock.pass(999);
+    const besideOther = node.turn().length;
+    node.clock.pass(1);
+
+    expect([alone, besideOther, node.turn().length]).toEqual([16, 0, 3]);
   });
 });
 
