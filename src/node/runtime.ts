@@ -68,7 +68,8 @@ export class Runtime implements Gateway {
     const { clock, limits } = options;
     const wake = (): void => this.#replica?.driver.wake();
     this.#pendingRequests = new PendingRequests({ clock, limits, wake, level: () => this.level });
-    this.#slices = new QuerySlices({ clock, wake, sliceMs: limits.querySliceMs });
+    const expectsRequests = (): boolean => this.#pendingRequests.isClusterInUse;
+    this.#slices = new QuerySlices({ clock, wake, expectsRequests, sliceMs: limits.querySliceMs });
     this.#queries = new Queries(clock, options.timings.electionTimeoutMs * queryElections, this.#slices);
     this.#watches = new ContentionWatches({
       clock: options.clock,

@@ -9,7 +9,11 @@ export type BacklogEvent =
   | 'queries that wait for a slice';
 
 /** With these limits, two calls of a process are like a burst of thousands, and each list is like one of a huge table. */
-export const smallBounds = { inProgressMax: 1, aloneInProgressMax: 2, querySliceMs: 0 } as const satisfies Partial<NodeLimits>;
+export const smallBounds = {
+  inProgressMax: 1,
+  aloneInProgressMax: 2,
+  querySliceMs: 0,
+} as const satisfies Partial<NodeLimits>;
 
 export const hasSmallBounds = (seed: number): boolean => new RandomStream(seed, 'bounds').chance(0.35);
 

@@ -124,6 +124,11 @@ export class PendingRequests {
     return this.#lanes.backlog;
   }
 
+  /** Whether a session at any node has recently made a request. */
+  get isClusterInUse(): boolean {
+    return this.#lanes.isClusterInUse;
+  }
+
   /** Whether another request can be accepted. */
   get hasRoom(): boolean {
     return this.#openCount < this.#openMax;

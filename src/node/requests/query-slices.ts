@@ -4,6 +4,8 @@ import type { Clock, Timer } from '../../platform/index.ts';
 export interface QuerySlicesDeps {
   readonly clock: Clock;
   readonly sliceMs: number;
+  /** Whether a pause is likely to be used. If not, it lasts only until the event loop has read its input. */
+  readonly expectsRequests: () => boolean;
   /** Asks for a call of `advance`. */
   readonly wake: () => void;
 }
@@ -33,7 +35,8 @@ export class QuerySlices {
   readonly #waiting: (() => void)[] = [];
   /** The time that queries have taken since the last pause, in milliseconds. */
   #spentMs = 0;
-  #pause: Timer | undefined;
+  #isPaused = false;
+  #pauseTimer: Timer | undefined;
 
   constructor(deps: QuerySlicesDeps) {
     this.#deps = deps;
@@ -52,24 +55,31 @@ export class QuerySlices {
 
   advance(): void {
     const { clock, sliceMs } = this.#deps;
-    while (this.#pause === undefined) {
+    while (!this.#isPaused) {
       const execute = this.#waiting.shift();
       if (execute === undefined) return;
       const startedAt = clock.now();
       execute();
       this.#spentMs += clock.now() - startedAt;
-      if (this.#spentMs >= sliceMs) this.#pause = clock.after(pauseMs, () => this.#onPauseEnd());
+      if (this.#spentMs >= sliceMs) this.#beginPause();
     }
   }
 
   /** Drops the queries that wait. */
   close(): void {
     this.#waiting.length = 0;
-    this.#pause?.cancel();
+    this.#pauseTimer?.cancel();
+  }
+
+  #beginPause(): void {
+    const { clock, expectsRequests } = this.#deps;
+    this.#isPaused = true;
+    if (expectsRequests()) this.#pauseTimer = clock.after(pauseMs, () => this.#onPauseEnd());
+    else clock.soon(() => this.#onPauseEnd());
   }
 
   #onPauseEnd(): void {
-    this.#pause = undefined;
+    this.#isPaused = false;
     this.#spentMs = 0;
     if (this.#waiting.length > 0) this.#deps.wake();
   }

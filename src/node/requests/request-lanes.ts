@@ -79,6 +79,11 @@ export class RequestLanes<T> {
     return [...this.#backlogged.keys()].reduce((sum, { waiting }) => sum + waiting.size, 0);
   }
 
+  /** Whether the table has answered anybody in the last second. */
+  get isClusterInUse(): boolean {
+    return this.#deps.clock.now() - this.#servedAt < activeMs;
+  }
+
   of(sender: object): Lane<T> {
     const known = this.#lanes.get(sender);
     if (known !== undefined) return known;

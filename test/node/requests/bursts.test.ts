@@ -117,7 +117,12 @@ describe('expensive queries', () => {
     const clock = new VirtualClock();
     const startedAt = clock.now();
     const starts: (readonly [string, number])[] = [];
-    const slices: QuerySlices = new QuerySlices({ clock, sliceMs: 5, wake: () => slices.advance() });
+    const slices: QuerySlices = new QuerySlices({
+      clock,
+      sliceMs: 5,
+      expectsRequests: () => true,
+      wake: () => slices.advance(),
+    });
 
     for (const name of ['a', 'b', 'c', 'd']) {
       slices.add(() => {
@@ -130,9 +135,24 @@ describe('expensive queries', () => {
     expect(Object.fromEntries(starts)).toEqual({ a: 0, b: 3, c: 11, d: 14 });
   });
 
+  it('do not pause in a cluster without requests', () => {
+    const { cluster, leader } = readyCluster({ limits: { querySliceMs: 0 } });
+    let answered = 0;
+
+    for (let n = 0; n < 10; n += 1) {
+      cluster.runtime(leader).query({ kind: 'sessions', consistency: 'local' }, () => {
+        answered += 1;
+      });
+    }
+    cluster.time.advance(1);
+
+    expect(answered).toBe(10);
+  });
+
   it('hold up no request and no query about one lock, and do not time out while they wait', () => {
     const { cluster, leader } = readyCluster({ limits: { querySliceMs: 0 } });
     const client = openOn(cluster, leader, 1, { ttlMs: 60_000 });
+    grantedTo(cluster, client, 'first');
     const answered: string[] = [];
     const ask = (query: Query): void =>
       cluster.runtime(leader).query(query, (outcome) => answered.push(outcome.ok ? query.kind : 'failed'));
@@ -141,8 +161,12 @@ describe('expensive queries', () => {
     ask({ kind: 'inspect', name: 'x', consistency: 'linearizable' });
     grantedTo(cluster, client, 'x');
     const early = [...answered];
-    cluster.time.until(() => answered.length > 1_200, 10_000, 'all are answered');
+    for (let n = 0; n < 14; n += 1) {
+      client.acquire(`later/${n}`);
+      cluster.time.advance(500);
+    }
 
+    expect(answered).toHaveLength(1_201);
     expect(early).toContain('inspect');
     expect(early.length).toBeLessThan(5);
     expect(answered).not.toContain('failed');
