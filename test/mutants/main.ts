@@ -82,7 +82,10 @@ async function firstFailingTest({ id, killer }: Mutant, { tests }: Copy): Promis
 async function firstFailingSeed(seeds: number, { tests }: Copy): Promise<string> {
   if (seeds === 0) return '';
   // The numbers of seeds in the lists of mutants apply to runs without these faults.
-  const env = { HOLDFAST_SWARM_SEEDS: `${seeds}`, HOLDFAST_SWARM_WITHOUT: 'threads,sicknesses,single-flight' };
+  const env = {
+    HOLDFAST_SWARM_SEEDS: `${seeds}`,
+    HOLDFAST_SWARM_WITHOUT: 'threads,sicknesses,single-flight,small-bounds',
+  };
   const selection = { only: 'in seeds', env, limitMs: 1_800_000 };
   const { failed } = await tests.run(['test/sim/nodes/swarm.test.ts'], selection);
   if (failed === undefined) return `not in ${seeds} seeds`;

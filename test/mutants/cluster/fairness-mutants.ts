@@ -70,6 +70,14 @@ export const fairnessMutants: readonly Mutant[] = [
     killer: bursts,
   },
   {
+    id: 'lane-idles-when-alone',
+    guard: 'a burst in a quiet cluster has the higher bound from its start',
+    in: 'RequestLanes',
+    find: '#servedAt = Number.NEGATIVE_INFINITY;',
+    plant: '#servedAt = Number.POSITIVE_INFINITY;',
+    killer: bursts,
+  },
+  {
     id: 'slice-wait-times-out',
     guard: 'a query does not time out while it waits for its turn',
     in: 'Queries',

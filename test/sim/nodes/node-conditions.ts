@@ -2,7 +2,7 @@ import { defaultCoreLimits } from '../../../raft/index.ts';
 import type { LockKind } from '../../../src/commands/index.ts';
 import { defaultNodeLimits, type NodeLimits, type Timings } from '../../../src/node/index.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
-import { hasSmallBounds, smallBounds } from '../backlogs.ts';
+import { smallBounds } from '../backlogs.ts';
 import { isCrowdedSeed } from '../crowd.ts';
 import { type Administration, drawAdministration, longTimeouts } from './member-conditions.ts';
 
@@ -32,8 +32,9 @@ const separateFaults = [
   'distance',
   'threads',
   'sicknesses',
-  // No fault, but it changes a run as one does.
+  // No faults, but they change a run as faults do.
   'single-flight',
+  'small-bounds',
   ...memberFaults,
 ] as const;
 
@@ -67,6 +68,7 @@ export type NodeFault = (typeof nodeFaults)[number];
 /** The share of seeds that have a fault, where it is not 40 %. */
 const chances: Readonly<Partial<Record<NodeFault, number>>> = {
   compaction: 0.6,
+  'small-bounds': 0.35,
   administration: 0.25,
   'change-points': 0.7,
   absences: 0.7,
@@ -169,8 +171,6 @@ export interface NodeOverrides {
   readonly withoutTransfers?: boolean;
   /** No locks are handed on within a process. */
   readonly withoutHandOff?: boolean;
-  /** Nodes have the default bounds for requests in progress and for expensive queries. */
-  readonly withoutSmallBounds?: boolean;
   /** The maximum number of registers. */
   readonly registers?: number;
 }
@@ -235,7 +235,7 @@ function drawWithFirstMembers(seed: number, overrides: NodeOverrides): NodeCondi
     new RandomStream(seed, 'local hand-off').chance(0.35);
   const concurrency = stream.pick([1, 1, 2, 3]);
   // A backlog needs several callers in one process, and should often meet remote clients and revocations.
-  const hasBacklogs = overrides.withoutSmallBounds !== true && hasSmallBounds(seed);
+  const hasBacklogs = faults.includes('small-bounds');
   const hasOperators =
     overrides.exclusiveOnly !== true && new RandomStream(seed, 'meddling').chance(hasBacklogs ? 0.6 : 0.35);
   const appendReplyDelay = electionTimeoutMs * drawReplyDelay(seed, { faults, nodes, hasOperators });

@@ -6,8 +6,8 @@ export interface NodeRegression extends NodeOverrides {
   /** The bug that it found. */
   readonly found: string;
   /**
-   * Otherwise it was found without threads and the faults in `memberFaults`, and runs without them. None has sicknesses or
-   * single flight, and none has small bounds unless it says `withoutSmallBounds: false`.
+   * Otherwise it was found without threads and the faults in `memberFaults`, and runs without them. None has sicknesses,
+   * single flight or small bounds.
    */
   readonly hasAllFaults?: true;
 }

@@ -10,8 +10,12 @@ it.each(nodeRegressions)(
   { timeout: 3_600_000 },
   ({ seed, found: _, hasAllFaults, ...overrides }) => {
     const later = hasAllFaults ? [] : [...memberFaults, 'threads' as const];
-    const without = [...(overrides.without ?? []), ...later, 'sicknesses' as const, 'single-flight' as const];
-    const outcome = simulateNodes(seed, { withoutSmallBounds: true, ...overrides, without });
+    const without = [
+      ...(overrides.without ?? []),
+      ...later,
+      ...(['sicknesses', 'single-flight', 'small-bounds'] as const),
+    ];
+    const outcome = simulateNodes(seed, { ...overrides, without });
 
     expectSound(seed, outcome, { shrinks: true });
     expect(outcome.steps).toBeGreaterThan(0);
