@@ -1,7 +1,7 @@
 import type { EventPosition, QueryOutcome } from '../gateway/index.ts';
 import { BoundedMap } from '../platform/index.ts';
 
-/** The most positions that are remembered. Readers that have stopped leave theirs behind. */
+/** The most positions that are kept of this cluster, and of all former ones. Readers that stop leave theirs behind. */
 const positionsMax = 10_000;
 
 /**
@@ -11,7 +11,7 @@ const positionsMax = 10_000;
 export class ReaderPositions {
   /** How many readers have each position. */
   readonly #current = new BoundedMap<string, number>(positionsMax);
-  readonly #former = new Map<string, number>();
+  readonly #former = new BoundedMap<string, number>(positionsMax);
 
   /** A reader was answered, and will continue from the position in the answer. */
   record(outcome: QueryOutcome): void {
