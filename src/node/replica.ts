@@ -372,7 +372,7 @@ export class Replica {
   }
 
   #leaderChanged(status: CoreStatus): void {
-    this.#forwarder.failAdminRequests('the leader changed: see "holdfast status" for the outcome');
+    this.#forwarder.leaderChanged();
     this.roles.changed(status);
     this.#waiting.forget();
     if (status.leader !== undefined) {

@@ -146,6 +146,12 @@ export class Forwarder {
     this.#accepted.clear();
   }
 
+  /** The former leader's receipts may never come, and no longer matter: the next leader gets all open requests again. */
+  leaderChanged(): void {
+    this.#batches.clear();
+    this.failAdminRequests('the leader changed: see "holdfast status" for the outcome');
+  }
+
   /** Fails all admin requests, because the leader has changed or this node stops. */
   failAdminRequests(text: string): void {
     this.#adminRequests.failAll(text);

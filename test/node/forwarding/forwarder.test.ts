@@ -7,6 +7,7 @@ import type { PendingRequest, Receipt } from '../../../src/node/requests/pending
 import { NodeClock } from '../../../src/testing/node-clock.ts';
 import { VirtualTime } from '../../../src/testing/virtual-time.ts';
 import type { Packet } from '../../../src/transport/index.ts';
+import { collectGarbage } from '../../garbage.ts';
 import { idleHandlers } from './forward-handlers.ts';
 
 const [asker, leader] = [memberId('a', 'i'), memberId('b', 'i')];
@@ -87,6 +88,26 @@ it('receipts for accepted batches are sent periodically and together; other rece
   expect(atOnce).toEqual([[['close'], 'slow-down']]);
   expect(heard).toHaveLength(3);
   expect(frames).toEqual([1, 2]);
+});
+
+it('requests whose receipts a former leader has not sent are not retained', async () => {
+  const forwarder = new Forwarder({ send: () => undefined }, new NodeClock(new VirtualTime()), idleHandlers);
+  const sent = Array.from({ length: 20 }, (_, session) => {
+    const request: PendingRequest = { command: { kind: 'close', session }, due: 0, attempts: 1 };
+    forwarder.sendCommands(leader, [request]);
+    return new WeakRef(request);
+  });
+  const countRetained = async (): Promise<number> => {
+    await collectGarbage();
+    return sent.filter((request) => request.deref() !== undefined).length;
+  };
+  expect(await countRetained()).toBe(20);
+
+  forwarder.leaderChanged();
+
+  expect(await countRetained()).toBe(0);
+  // This keeps the forwarder itself alive until here.
+  forwarder.sendReceipts();
 });
 
 const long = 'x'.repeat(500);
