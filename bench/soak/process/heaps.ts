@@ -19,9 +19,15 @@ export async function measureMemory(): Promise<Memory> {
 
 export async function writeSnapshots(prefix: string): Promise<void> {
   writeHeapSnapshot(`${prefix}.heapsnapshot`);
-  const path = `${JSON.stringify(`${prefix}-thread`)} + require('node:worker_threads').threadId + '.heapsnapshot'`;
-  await evaluateInWorkers(`require('node:v8').writeHeapSnapshot(${path})`);
+  const path = `${JSON.stringify(`${prefix}-thread`)} + ${builtin('worker_threads')}.threadId + '.heapsnapshot'`;
+  await evaluateInWorkers(`${builtin('v8')}.writeHeapSnapshot(${path})`);
 }
+
+/**
+ * An expression for a module of Node.js, from version 22.3 or 20.16 on. The inspector could provide `require`
+ * (`includeCommandLineAPI`), but then each evaluation leaves objects behind in the heap that is measured.
+ */
+const builtin = (name: string): string => `process.getBuiltinModule('node:${name}')`;
 
 /** The values of `expression` in all worker threads. Holdfast does not hand out its worker, so this uses the inspector. */
 async function evaluateInWorkers<T>(expression: string): Promise<readonly T[]> {
@@ -41,7 +47,7 @@ async function evaluateInWorkers<T>(expression: string): Promise<readonly T[]> {
 }
 
 function evaluate<T>(session: Session, sessionId: string, expression: string): Promise<T> {
-  const params = { expression, returnByValue: true, includeCommandLineAPI: true };
+  const params = { expression, returnByValue: true };
   return new Promise((resolve, reject) => {
     session.once('NodeWorker.receivedMessageFromWorker', ({ params: { message } }) => {
       const { result } = JSON.parse(message);
