@@ -26,7 +26,10 @@ describe('the table', () => {
   });
 
   it('of loss reasons has each of them, and no other', () => {
-    expect(sorted(firstCells('docs/errors.md', '## Why a lock was lost'))).toEqual(sorted(textsOf('LossReason')));
+    const causes = rowsOf(sectionOf(document('docs/troubleshooting.md'), '### Why was my lock lost?')).slice(2);
+    const documented = new Set(causes.map(([, reason = '']) => reason.replaceAll('`', '')));
+
+    expect(sorted([...documented])).toEqual(sorted(textsOf('LossReason')));
   });
 
   it('of events has kinds that a client understands', () => {
