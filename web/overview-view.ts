@@ -19,14 +19,17 @@ export const healthView = ({ health, asOf }: Overview): HTMLElement =>
     element('h1', { 'aria-live': 'polite' }, nameText(health.sentence)),
     health.detail === '' ? undefined : element('p', {}, nameText(health.detail)),
     health.remarks.map((remark) => element('p', {}, nameText(remark))),
-    asOf.staleSince === null
-      ? undefined
-      : element(
-          'p',
-          {},
-          `Everything below is as of ${clockTime(asOf.staleSince, asOf.now)}, ${duration(asOf.now - asOf.staleSince)} ago, when this node last knew a leader.`,
-        ),
+    stalenessView(asOf),
   );
+
+function stalenessView({ staleSince, now }: AsOf): HTMLElement | undefined {
+  if (staleSince === null) return undefined;
+  const text =
+    staleSince === 'unknown'
+      ? 'Everything below may be out of date. Its age is unknown, because this node has known no leader since before the dashboard started.'
+      : `Everything below is as of ${clockTime(staleSince, now)}, ${duration(now - staleSince)} ago, when this node last knew a leader.`;
+  return element('p', {}, text);
+}
 
 /** Replaces the state of the cluster when it is unknown. `last`: the last one that was known. */
 export const unknownView = (problem: string, last: Overview | undefined): HTMLElement =>

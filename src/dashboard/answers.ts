@@ -9,8 +9,11 @@ export interface AsOf {
   readonly now: number;
   /** The last log entry that the answer includes. */
   readonly index: number;
-  /** The last moment at which the node knew a leader. Null while it knows one: the answer is current then. */
-  readonly staleSince: number | null;
+  /**
+   * The last moment at which the node knew a leader; `unknown` if that was before the dashboard started. Null while it
+   * knows one: the answer is current then.
+   */
+  readonly staleSince: number | 'unknown' | null;
 }
 
 /** A process that holds a lock or waits for it. */

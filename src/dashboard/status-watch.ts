@@ -19,8 +19,8 @@ export class StatusWatch {
   readonly #sessions: KnownSessions;
   #leader: string | undefined;
   #formerLeader: string | undefined;
-  /** The last time at which the node knew a leader. */
-  #ledAt: number;
+  /** The last time at which the node was seen to know a leader. Undefined if it never was. */
+  #ledAt: number | undefined;
 
   constructor(provider: WatchedProvider, clock: Clock, incidents: Incidents, sessions: KnownSessions) {
     this.#provider = provider;
@@ -28,7 +28,6 @@ export class StatusWatch {
     this.#incidents = incidents;
     this.#sessions = sessions;
     this.startedAt = clock.wall();
-    this.#ledAt = this.startedAt;
     this.#poll();
   }
 
@@ -47,17 +46,18 @@ export class StatusWatch {
     return status;
   }
 
-  /** For how long the node has known no leader, in milliseconds; 0 if it knows one. */
+  /** For how long the node has been seen without a leader, in milliseconds; 0 if it knows one. */
   get leaderlessMs(): number {
-    return this.#leader === undefined ? this.#clock.wall() - this.#ledAt : 0;
+    return this.#leader === undefined ? this.#clock.wall() - (this.#ledAt ?? this.startedAt) : 0;
   }
 
   /** Describes an answer that includes the log up to `index`. */
   asOf(index: number): AsOf {
+    const ledAt = this.#ledAt === undefined ? 'unknown' : Math.round(this.#ledAt);
     return {
       now: Math.round(this.#clock.wall()),
       index,
-      staleSince: this.#leader === undefined ? Math.round(this.#ledAt) : null,
+      staleSince: this.#leader === undefined ? ledAt : null,
     };
   }
 

@@ -7,7 +7,7 @@ afterAll(closeAll);
 
 const patience = { timeout: 15_000, interval: 50 };
 
-it('a cluster without a quorum is shown in its last known state, with the time, until it recovers', async () => {
+it('a cluster without a quorum is shown in its last known state, with the time if known, until it recovers', async () => {
   const cluster = await startCluster();
   const base = await serve(uiHandler(cluster.node('b')));
   await cluster.node('b').acquireLock('ledger');
@@ -27,6 +27,8 @@ it('a cluster without a quorum is shown in its last known state, with the time, 
   }, patience);
   expect(asOf.staleSince).toBeGreaterThan(before - 6_000);
   expect(asOf.staleSince).toBeLessThan(asOf.now);
+  const startedLate = await serve(uiHandler(cluster.node('b')));
+  expect((await ask<Overview>(startedLate, 'overview')).asOf.staleSince).toBe('unknown');
   const startedAt = performance.now();
   expect((await ask<LockPage>(base, 'locks')).locks).toMatchObject([{ name: 'ledger' }]);
   const lock = await ask<LockDetails>(base, 'lock', { name: 'ledger' });
