@@ -97,7 +97,7 @@ describe('a single node', () => {
 
     const { out } = await printedBy(() => runDoctor(flagsFor([endpoint])));
 
-    expect(out).toContain('warning: losses\n  1 lock was lost in the last 60 min: 1 by a forced release');
+    expect(out).toContain('warning: losses\n  at least 1 lock was lost in the last 60 min: 1 by a forced release');
     expect(out).toContain('orders/\\u{202e}7');
     expect(out).toMatch(/1 node checked: 0 errors, 2 warnings, 0 unknown\n$/);
   });

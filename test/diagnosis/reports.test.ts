@@ -57,3 +57,21 @@ it('a node with both tls and insecure is told to remove insecure, if it listens 
   ]);
   expect(findingsAt(undefined)).toEqual([]);
 });
+
+/** The finding on 10,000 losses, if the nodes remember so many minutes. */
+function lossFinding(minutes: number, change: Partial<Reply['status']> = {}): Finding | undefined {
+  const time = 100 * 60_000;
+  const losses = { losses: [], count: 10_000, countsByCause: { expired: 10_000 }, since: time - minutes * 60_000 };
+  const findings = findingsWith(({ status }) => ({ losses, status: { ...status, time, ...change } }));
+  return findings.find(({ check }) => check === 'losses');
+}
+
+it('the number of losses is a lower bound unless a node remembers the whole hour', () => {
+  expect(lossFinding(59)?.message).toMatch(/^at least 10000 locks were lost/);
+  expect(lossFinding(61)?.message).toMatch(/^10000 locks were lost/);
+});
+
+it('without a leader, the command that shows losses is one that needs none', () => {
+  expect(lossFinding(61)?.remedy).toContain('"holdfast locks NAME"');
+  expect(lossFinding(61, { role: 'candidate', leader: undefined })?.remedy).toContain('"holdfast locks NAME --local"');
+});

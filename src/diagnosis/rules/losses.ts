@@ -30,19 +30,28 @@ const whyHidden = {
 } as const;
 
 /** Locks that were lost lately. All nodes of a cluster learn of the same losses, so the one that remembers most counts. */
-export const losses = ({ clusters }: ClusterState): readonly Finding[] => clusters.flatMap(lossesOf);
+export const losses = ({ clusters, leader }: ClusterState): readonly Finding[] =>
+  clusters.flatMap((cluster) => lossesOf(cluster, leader !== undefined));
 
-function lossesOf(cluster: readonly Reply[]): readonly Finding[] {
+function lossesOf(cluster: readonly Reply[], hasLeader: boolean): readonly Finding[] {
   const answers = cluster.flatMap((reply) => reply.losses ?? []);
   const [best] = answers.filter((answer) => typeof answer === 'object').toSorted((a, b) => b.count - a.count);
-  if (best !== undefined) return counted(best);
+  if (best !== undefined) return counted(best, cluster.some(remembersWholePeriod), hasLeader);
   const reason = answers.find((answer) => typeof answer === 'string');
   if (reason === undefined) return [];
   const [message, remedy] = whyHidden[reason];
   return [{ check: 'losses', severity: 'unknown', message, remedy }];
 }
 
-function counted({ losses: listed, countsByCause }: RecentLosses): readonly Finding[] {
+/** A node forgets the oldest losses when its record is full, and knows none from before its start. */
+const remembersWholePeriod = ({ losses: recent, status: { time } }: Reply): boolean =>
+  typeof recent === 'object' && time !== undefined && recent.since <= time - lossesWithinMs;
+
+function counted(
+  { losses: listed, countsByCause }: RecentLosses,
+  isComplete: boolean,
+  hasLeader: boolean,
+): readonly Finding[] {
   const counts = Object.entries(countsByCause).filter(([cause]) => !intended.has(cause));
   const total = counts.reduce((sum, [, count]) => sum + count, 0);
   if (total === 0) return [];
@@ -50,12 +59,13 @@ function counted({ losses: listed, countsByCause }: RecentLosses): readonly Find
   const last = listed.find(({ cause }) => !intended.has(cause));
   const example = last && `. The last was ${JSON.stringify(last.name)}, held by ${JSON.stringify(last.label)}`;
   const lost = total === 1 ? '1 lock was lost' : `${total} locks were lost`;
+  const command = hasLeader ? 'holdfast locks NAME' : 'holdfast locks NAME --local';
   return [
     {
       check: 'losses',
       severity: 'warning',
-      message: `${lost} in the last ${timeSpan(lossesWithinMs)}: ${byCause}${example ?? ''}`,
-      remedy: '"holdfast locks NAME" shows who lost a lock and when, and the log of that holder names the cause',
+      message: `${isComplete ? '' : 'at least '}${lost} in the last ${timeSpan(lossesWithinMs)}: ${byCause}${example ?? ''}`,
+      remedy: `"${command}" shows who lost a lock and when, and the log of that holder names the cause`,
     },
   ];
 }
