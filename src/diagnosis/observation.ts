@@ -41,9 +41,13 @@ export const repliesIn = (answers: readonly Answer[]): readonly Reply[] =>
 export const silencesIn = (answers: readonly Answer[]): readonly Silence[] =>
   answers.filter((answer) => 'error' in answer);
 
+/** Whether a process runs at the endpoint, but one side has not accepted the credentials of the other. */
+export const isDistrust = (silence: Silence | undefined): boolean =>
+  silence?.cause === 'denied' || silence?.cause === 'expired';
+
 /** Whether no node has answered, and some because of credentials. */
 export const isLockedOut = (answers: readonly Answer[]): boolean =>
-  repliesIn(answers).length === 0 && silencesIn(answers).some(({ cause }) => cause === 'denied' || cause === 'expired');
+  repliesIn(answers).length === 0 && silencesIn(answers).some(isDistrust);
 
 /** Leaves out what the error of a client says beside the reason of its only endpoint. */
 export const reasonOf = ({ endpoint, error }: Silence): string =>

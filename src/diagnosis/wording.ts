@@ -2,6 +2,10 @@
 export const listOf = (names: readonly string[]): string =>
   names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 
+/** The remedy for nodes that run, but refuse the credentials of others or are refused. */
+export const mendCredentials = (nodes: string): string =>
+  `check the TLS files, tokens and permissions of ${nodes}. With TLS, each side needs a valid certificate from an authority in the ca of the other`;
+
 export const numberWord = (count: number): string =>
   ['none', 'one', 'two', 'three', 'four', 'five'][count] ?? String(count);
 

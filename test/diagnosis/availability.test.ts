@@ -193,3 +193,19 @@ it('a member that the leader hears is not to be replaced because a blank node el
   expect(advice).toMatch(/^c at other:7400 is not a member; a member has that id/);
   expect(advice).not.toMatch(/holdfast replace|no failure to spare/);
 });
+
+it.each(['denied', 'expired'] as const)('a member whose handshake fails (%s) is not treated as down', (cause) => {
+  const distrusted = { endpoint: 'c:7400', error: 'its certificate is refused', cause };
+
+  const withLeader = adviceFor([answerOf('a', 'leader', 'a'), answerOf('b', 'follower', 'a'), distrusted]);
+  const withoutMajority = adviceFor([answerOf('a', 'candidate'), answerOf('b', 'down'), distrusted]);
+
+  expect(withLeader).toMatch(
+    /c listens at c:7400, but the handshake fails: .*check the TLS files, tokens and permissions of c/,
+  );
+  expect(withLeader).not.toMatch(/start c again|mend the network|holdfast replace/);
+  expect(withoutMajority).toContain(
+    'start b again, or mend the network; check the TLS files, tokens and permissions of c',
+  );
+  expect(withoutMajority).not.toContain('c again');
+});

@@ -1,8 +1,8 @@
 import { lostFleetRemedy } from '../../gateway/index.ts';
 import { type ClusterState, isHalted, type MemberState } from '../cluster-state.ts';
 import { about, type Finding } from '../finding.ts';
-import type { Reply } from '../observation.ts';
-import { listOf, numberWord } from '../wording.ts';
+import { isDistrust, type Reply } from '../observation.ts';
+import { listOf, mendCredentials, numberWord } from '../wording.ts';
 import { unseenFounders } from './endpoints.ts';
 
 /** An election takes one or two seconds. If there is no leader for longer, members cannot reach each other. */
@@ -80,13 +80,22 @@ function backAgain(missing: number, needed: number): string {
 
 function majorityRemedy({ voters, missing, needed }: Votes, isFleet: boolean): string {
   const lost = missing.filter(({ state, reply }) => state === 'blank' || reply?.status.role === 'quarantined');
-  const start = `start ${idsOf(missing.filter((member) => !lost.includes(member)))} again, or mend the network`;
+  const start = stepsToReturn(missing.filter((member) => !lost.includes(member)));
   const loss = `the data of ${idsOf(lost)} is lost`;
   const isLost = voters.length - lost.length < needed;
   if (isFleet) return `${isLost ? loss : `${start}. ${unseenFounders}`}. ${lostFleetRemedy}`;
   return isLost
     ? `${loss}, and "holdfast replace" needs a majority. If no disk comes back, ${beginAnew}`
     : `${start}. If too many disks are lost for that, ${beginAnew}`;
+}
+
+function stepsToReturn(members: readonly MemberState[]): string {
+  const distrusted = members.filter(({ silence }) => isDistrust(silence));
+  const down = members.filter((member) => !distrusted.includes(member));
+  return [
+    ...(down.length > 0 ? [`start ${idsOf(down)} again, or mend the network`] : []),
+    ...(distrusted.length > 0 ? [mendCredentials(idsOf(distrusted))] : []),
+  ].join('; ');
 }
 
 const beginAnew =

@@ -1,6 +1,7 @@
 import { type ClusterState, isHalted, type MemberState } from '../cluster-state.ts';
 import { about, type Finding } from '../finding.ts';
-import { type Reply, reasonOf } from '../observation.ts';
+import { isDistrust, type Reply, reasonOf } from '../observation.ts';
+import { mendCredentials } from '../wording.ts';
 
 const warning = { check: 'member', severity: 'warning' } as const;
 
@@ -48,6 +49,10 @@ function absence(member: MemberState, state: ClusterState): Finding | undefined 
 }
 
 function down({ id, silence }: MemberState, { isFleet, leader }: ClusterState): Finding {
+  if (silence !== undefined && isDistrust(silence)) {
+    const message = `${id} listens at ${silence.endpoint}, but the handshake fails: ${reasonOf(silence)}`;
+    return { ...warning, nodeId: id, message, remedy: `${mendCredentials(id)}. Keep its disk` };
+  }
   const ifDiskIsLost = isFleet ? 'an empty disk will do' : 'if its disk is lost, see "holdfast replace --help"';
   const start = `start ${id} again, or mend the network`;
   return {
@@ -73,7 +78,9 @@ function outOfReach({ id, silence, witness }: MemberState): Finding | undefined 
     severity: 'unknown',
     nodeId: id,
     message: `${id} ${evidence}, but it cannot be checked from here at ${silence.endpoint}: ${reasonOf(silence)}`,
-    remedy: 'add an address that leads to it to --endpoints, or run this command in the network of the nodes',
+    remedy: isDistrust(silence)
+      ? mendCredentials(`${id} and of this command`)
+      : 'add an address that leads to it to --endpoints, or run this command in the network of the nodes',
     brief: `it ${evidence}, but from here: ${reasonOf(silence)}`,
   };
 }
