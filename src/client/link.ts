@@ -331,7 +331,7 @@ export class Link {
       if (this.#misses > missesMax) {
         const silent = this.#isAfterPause
           ? 'since a pause of this process'
-          : `for ${Math.round(missesMax * intervalMs)} ms`;
+          : `for at least ${Math.round(missesMax * intervalMs)} ms`;
         this.#closed({ text: `${this.endpoint}: silent ${silent}`, code: undefined });
         return this.#channel.close();
       }

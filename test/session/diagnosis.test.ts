@@ -42,6 +42,15 @@ describe('the diagnosis of a loss', () => {
     expect(diagnose({ ...quiet, ...evidence })).toEqual({ kind: 'unclear', text: expect.stringContaining(observed) });
   });
 
+  it('points the guest of a shared node to its host, and not to the network', () => {
+    const outage = { ...unreachable, text: unreachable.text.replace('a:1', 'unix:/data/.socket-1') };
+
+    const { text } = diagnose({ ...quiet, samples: seen(outage, 7_000, 8_000) });
+
+    expect(text).toMatch(/the process that hosts the shared node.*thread: true/);
+    expect(text).not.toContain('network');
+  });
+
   it('mentions an outage from before a block, but none from after it', () => {
     const samples = [...seen(silent, 4_000), ...seen(leaderless, 9_000)];
 

@@ -117,9 +117,14 @@ function outage(evidence: Evidence): Diagnosis | undefined {
   const mayHaveTimedOut = roundTripMs(evidence) >= Math.min(intervals(evidence, 1), slowConnectionMs);
   if (kind !== 'unreachable' || mayHaveTimedOut) return undefined;
   // Until an answer arrives, a sudden delay or a blocked node cannot be told from a node that is gone.
-  const remedy = `Check the network for breaks and delays, and that the nodes run and are not blocked, or ${outlast}`;
-  return { kind, text: `no node was reachable in time: ${last.text}. ${remedy}` };
+  const check = isAtLocalSocket(last)
+    ? 'Check that the process that hosts the shared node runs and is not blocked. Against blocks, set thread: true there'
+    : 'Check the network for breaks and delays, and that the nodes run and are not blocked';
+  return { kind, text: `no node was reachable in time: ${last.text}. ${check}, or ${outlast}` };
 }
+
+/** The guests of a shared node reach it through a socket on their machine, and not through the network. */
+const isAtLocalSocket = ({ text }: Failure): boolean => text.includes('(unix:');
 
 function unclear(evidence: Evidence): Diagnosis {
   const { silence, samples, suspendedMs } = evidence;
