@@ -20,5 +20,6 @@ export type {
   ReleaseOutcome,
   WaitReport,
 } from './requests/reply-handler.ts';
+export { escapeControls } from './requests/termination-cause.ts';
 export { heartbeatIntervalOf, marginOf, maxHoldMargin } from './session-lease.ts';
 export { SessionPool, type SessionPoolOptions } from './session-pool.ts';

@@ -9,7 +9,7 @@ import {
   whenAborted,
   withCallerStack,
 } from '../../platform/index.ts';
-import type { Hold, HoldListener, ReleaseOutcome } from '../../session/index.ts';
+import { escapeControls, type Hold, type HoldListener, type ReleaseOutcome } from '../../session/index.ts';
 import { cancelledError, type SignalOptions, signalIn } from '../arguments.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
 import type { QueryOptions } from '../queries/index.ts';
@@ -224,7 +224,7 @@ export class LockHandle extends EventSource<HandleEvents> implements AsyncDispos
    */
   assertHeld(): void {
     if (this.#hold.isHeld) return;
-    throw this.#hold.loss ?? new LockLostError(this.#notHeldText(), { reason: 'session' });
+    throw this.#hold.loss ?? new LockLostError(escapeControls(this.#notHeldText()), { reason: 'session' });
   }
 
   /**

@@ -1,6 +1,6 @@
 import { LockLostError } from '../../errors.ts';
 import { BoundAbortController, type Clock, isAbortOf, report, type Timer } from '../../platform/index.ts';
-import type { Hold } from '../../session/index.ts';
+import { escapeControls, type Hold } from '../../session/index.ts';
 import type { LockContext } from '../locks/index.ts';
 
 /** One ownership of a partition. It can be the `guard` of other calls. */
@@ -162,7 +162,8 @@ export class Ownership {
     if (this.#hold.isGone) report(logger, { logLevel: 'warn', text: givenUp, about: { lock: name } });
     else {
       const cause = `${givenUp}. End own when stop aborts, or raise sessionTtl`;
-      const error = new LockLostError(`partition ${JSON.stringify(name)} is lost: ${cause}`, { reason: 'overdue' });
+      const message = escapeControls(`partition ${JSON.stringify(name)} is lost: ${cause}`);
+      const error = new LockLostError(message, { reason: 'overdue' });
       this.#loss.abort(error);
       pool.metrics.lostInRelease(this.#hold, error);
       pool.logLoss(name, { reason: 'overdue', finding: 'partition', text: cause });

@@ -5,7 +5,7 @@ import { afterDeliveries } from '../requests/after-deliveries.ts';
 import { shownHold } from '../requests/answer-errors.ts';
 import type { PendingCall, ReleaseOutcome, ReplyHandler, TerminationCause } from '../requests/reply-handler.ts';
 import type { SessionDeps } from '../requests/request-session.ts';
-import { unknownHold } from '../requests/termination-cause.ts';
+import { escapeControls, unknownHold } from '../requests/termination-cause.ts';
 import { uptimeEveryMsAtGrant } from '../session-lease.ts';
 import { type ConversionOutcome, type ConversionParams, Conversions } from './conversion.ts';
 import type { EndedBy, Grant, GrantView } from './grant.ts';
@@ -186,7 +186,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     const isSticky = by === 'session' && this.options?.sticky === true;
     const advice = isSticky ? '; it is sticky, so it stays held: attachLock(ticket) takes it over' : '';
     const details = { reason: cause.reason, by: cause.by, outcome: 'not-applied' } as const;
-    const error = new LockLostError(`${shownHold(this)} is lost: ${cause.text}${advice}`, details);
+    const error = new LockLostError(escapeControls(`${shownHold(this)} is lost: ${cause.text}${advice}`), details);
     this.#state = { kind: 'lost', error };
     const { changes, metrics, losses } = this.#deps;
     const listener = this.#listener;
@@ -259,7 +259,7 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     const { reason, text, by } = cause;
     // A program that closes need not await its releases.
     const isLogged = this.#state.kind === 'releasing' && reason !== 'closed';
-    const message = `${shownHold(this)} was lost before its release: ${text}${advice}`;
+    const message = escapeControls(`${shownHold(this)} was lost before its release: ${text}${advice}`);
     this.#settleRelease({ kind: 'lost', error: new LockLostError(message, { reason, by, outcome: 'unknown' }) });
     if (isLogged) this.#deps.losses.add(this.name, cause);
   }

@@ -41,9 +41,7 @@ export const sessionExpiredError =
 
 /** Escapes what could begin a line of a log, control a terminal, or reorder text. */
 export const escapeControls = (text: string): string =>
-  text.replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, (found) => {
-    return `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  });
+  text.replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, (found) => `\\u{${found.charCodeAt(0).toString(16)}}`);
 
 const byForce = ({ actor, reason }: OperatorAction, what: string): TerminationCause => ({
   reason: 'forced',

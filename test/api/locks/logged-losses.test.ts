@@ -97,16 +97,17 @@ describe('the holder', () => {
     ]);
   });
 
-  it('keeps names and reasons from reordering or breaking the line', async () => {
+  it('keeps names and reasons from reordering or breaking the line and the message of the error', async () => {
     await using scene = await setUp();
     const { cluster, worker, lines } = scene;
     const name = 'a\u202e"b';
-    await cluster.settle(worker.acquireLock(name));
+    const { signal } = await cluster.settle(worker.acquireLock(name));
 
     await cluster.settle(cluster.client().forceRelease(name, { actor: 'ann', reason: 'one\u2028two' }));
     await cluster.until(() => lines.length > 0);
 
-    expect(lines[0]?.text).toContain('lost lock "a\\u202e\\"b": "ann" ended it by force: one\\u2028two');
+    expect(lines[0]?.text).toContain('lost lock "a\\u{202e}\\"b": "ann" ended it by force: one\\u{2028}two');
+    expect(signal.reason.message).toMatch(/^lock "a\\u\{202e\}\\"b" .* one\\u\{2028\}two/);
   });
 
   it('emits no process warning in a test cluster, where losses are provoked on purpose', async () => {
