@@ -104,6 +104,7 @@ export class Admission implements PeerHandlers {
     const { code, text, by, leader } = rejection;
     if (by === 'peer' && leader !== undefined && this.#deps.members.referredTo(leader)) this.#deps.moved();
     this.#blankWait.attemptFailed(nodeId, rejection);
+    if (code === 'UNAUTHENTICATED') this.#deps.members.distrusted(nodeId);
     if (code === 'UNKNOWN_MEMBER' && by === 'peer' && this.#isRemoved(nodeId, rejection))
       return this.#deps.removed(text);
     // In a fleet, no administrator has replaced this disk, so none knows that its node must start anew.

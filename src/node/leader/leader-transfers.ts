@@ -139,10 +139,13 @@ export class LeaderTransfers implements Duty {
 
   /** An attempt has succeeded if this node steps down, no matter which node is elected then. */
   close(end: LeadershipEnd): void {
-    const { fitness, logger } = this.#deps;
+    const { fitness, logger, silence } = this.#deps;
     const { stall } = fitness;
     this.#resignation?.cancel();
     if (end === 'stepped-down' && stall !== undefined) logger.warn({}, `this node has stopped leading: it ${stall}`);
+    else if (end === 'stepped-down' && silence.missesMajority) {
+      logger.warn({}, 'this node has stopped leading: no majority of the voters answers it. See "holdfast doctor"');
+    }
     if (end === 'stepped-down') return this.#end({ kind: 'handed-on' });
     this.#end({ kind: 'failed', failure: { code: 'CONNECTION', text: 'this node has stopped: try again' } });
   }

@@ -1,6 +1,11 @@
 import { type MemberId, membersOf, nodeIdOf } from '../../../raft/index.ts';
 import type { Duty, DutyDeps } from '../duty.ts';
+import type { PeerRegistry } from '../peers/peer-registry.ts';
 import { hasStarted } from './member-view.ts';
+
+export interface PeerSilenceDeps extends DutyDeps {
+  readonly members: Pick<PeerRegistry, 'isDistrusted'>;
+}
 
 /** A restart takes less time, in milliseconds. */
 const silenceMsMax = 5_000;
@@ -12,16 +17,22 @@ const silenceMsMax = 5_000;
  * heard yet is silent. `msOf` decides whether a member is dead, so only the time counts in which the leader could have heard it.
  */
 export class PeerSilence implements Duty {
-  readonly #deps: DutyDeps;
+  readonly #deps: PeerSilenceDeps;
   /** Since when each peer has been a member while this node has led and run without a break. */
   #since: ReadonlyMap<MemberId, number> = new Map();
   #caughtUpAt: number | undefined;
   #sweptAt = 0;
+  #missesMajority = false;
   /** The members whose silence was logged. */
   readonly #silent = new Set<MemberId>();
 
-  constructor(deps: DutyDeps) {
+  constructor(deps: PeerSilenceDeps) {
     this.#deps = deps;
+  }
+
+  /** Whether no majority had answered for half an election timeout at the last sweep. It can be read after stepping down. */
+  get missesMajority(): boolean {
+    return this.#missesMajority;
   }
 
   /** The time since the last answer of the member. Infinite if there was none in this term, and 0 for this node itself. */
@@ -59,10 +70,12 @@ export class PeerSilence implements Duty {
 
   sweep(now: number): void {
     const { status, logger, electionTimeoutMs } = this.#deps;
-    const { progress } = status();
+    const { progress, configuration } = status();
     const hasStalled = this.#hasStalled(now);
     this.#sweptAt = now;
     this.#since = new Map(progress.map(({ id }) => [id, hasStalled ? now : (this.#since.get(id) ?? now)]));
+    const heard = configuration.voters.filter(({ id }) => this.msOf(id, now) < electionTimeoutMs / 2);
+    this.#missesMajority = heard.length <= configuration.voters.length / 2;
     for (const { id, contactAt } of progress) {
       const member = nodeIdOf(id);
       if (this.msOf(id, now) >= Math.max(silenceMsMax, 2 * electionTimeoutMs) && !this.#silent.has(id)) {
@@ -86,7 +99,9 @@ export class PeerSilence implements Duty {
   }
 
   #remedyFor(id: MemberId): string {
-    const { table, options } = this.#deps;
+    const { table, options, members } = this.#deps;
+    if (members.isDistrusted(nodeIdOf(id)))
+      return 'it runs, but the handshake fails. Check the certificates and the ca of both nodes, and keep its disk';
     if (!hasStarted(id, table()))
       return 'start it, and if the other nodes cannot reach that address, correct its advertise';
     if (options.founders === undefined) return 'start it again, or replace it if its disk is lost';

@@ -52,6 +52,8 @@ export class PeerRegistry {
   readonly #unverified = new Map<MemberId, LogIndex>();
   readonly #leaders = new NamedLeaders();
   readonly #addresses = new PeerAddresses();
+  /** The peers whose latest attempt to connect has failed because of credentials. */
+  readonly #distrusted = new Set<string>();
   readonly #joinRequests = new JoinRequests();
   readonly #runs: KnownPeerProcesses;
 
@@ -164,11 +166,22 @@ export class PeerRegistry {
   /** The connection that this node has opened to this process is ready. */
   connected(hello: Hello): void {
     this.#addresses.connected(hello);
+    this.#distrusted.delete(hello.nodeId);
   }
 
   /** The connection broke or could not be opened. */
   disconnected(nodeId: string): void {
     this.#addresses.disconnected(nodeId);
+    this.#distrusted.delete(nodeId);
+  }
+
+  /** One side of a handshake with this peer has not accepted the credentials of the other. */
+  distrusted(nodeId: string): void {
+    this.#distrusted.add(nodeId);
+  }
+
+  isDistrusted(nodeId: string): boolean {
+    return this.#distrusted.has(nodeId);
   }
 
   /** A peer reports the address of a member. Returns true if this node should try to connect there. */

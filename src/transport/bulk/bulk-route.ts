@@ -68,7 +68,7 @@ export class BulkRoute {
   #postpone(control: Hello, why: string): void {
     const { clock, notices } = this.#context;
     const wait = this.#retries.waitFor(control.boot, clock.now());
-    const text = `no connection for log entries (${why}); gRPC carries them for ${Math.ceil(wait / 1_000)} s`;
+    const text = `no separate connection for log entries (${why}): replication goes on over the main connection, which can be slower. The next attempt is in ${Math.ceil(wait / 1_000)} s`;
     notices.warn('bulk', control.nodeId, text);
     this.#retry = clock.after(wait, () => this.#dial(control));
     this.#events.unavailable();

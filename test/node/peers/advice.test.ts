@@ -1,6 +1,7 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { membersIn } from '../../../src/api/provider/administration.ts';
 import { admissionWaits } from '../../../src/cli/admin/members.ts';
+import { Admission } from '../../../src/node/admission.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { readyCluster, three } from '../client.ts';
 import { fleetOf, recorded } from '../founded-cluster.ts';
@@ -114,4 +115,35 @@ it('the leader warns when a change leaves an even number of voters', () => {
   expect(warnings()).toEqual([expect.stringContaining('4 voters survive no more failures than 3')]);
   ask(cluster, force('e'));
   expect(warnings()).toHaveLength(2);
+});
+
+it('the leader advises neither a start nor a replacement of a member whose certificate it refuses', () => {
+  const { cluster, followers } = readyCluster();
+  const [member] = followers;
+  const lines = logOf(cluster, cluster.leader());
+  // The simulated network has no TLS, so each failed attempt is reported as the real transport reports a wrong certificate.
+  using _linkDown = vi.spyOn(Admission.prototype, 'linkDown').mockImplementation(function (this: Admission, nodeId) {
+    this.refused(nodeId, { code: 'UNAUTHENTICATED', text: 'its certificate is not from an authority in ca', by: 'us' });
+  });
+
+  cluster.kill(member);
+  cluster.time.advance(10_000);
+
+  expect(lines).toContainEqual(expect.stringMatching(`^${member} does not answer .*the handshake fails`));
+  expect(commandsIn(lines)).toEqual([]);
+});
+
+it('a leader says that it steps down for lack of a majority, but not when it hands over', () => {
+  const { cluster } = readyCluster();
+  const lines = logOf(cluster);
+  const warnings = (): readonly string[] => lines.filter((line) => line.includes('stopped leading: no majority'));
+
+  const first = cluster.leader() ?? '';
+  cluster.stop(first, 5_000, () => undefined);
+  cluster.time.advance(6_000);
+  expect(warnings()).toEqual([]);
+
+  cluster.kill(three.find((nodeId) => nodeId !== first && nodeId !== cluster.leader()) ?? '');
+  cluster.time.advance(3_000);
+  expect(warnings()).toHaveLength(1);
 });

@@ -391,7 +391,9 @@ describe('a bulk connection', () => {
     await b.until(() => b.received.length > 0);
 
     expect(attempts).toBe(1);
-    expect(a.warnings).toMatchObject([{ kind: 'bulk', peer: 'b' }]);
+    expect(a.warnings).toMatchObject([
+      { kind: 'bulk', peer: 'b', text: expect.stringContaining('replication goes on') },
+    ]);
   });
 
   it('keeps carrying replies when a gRPC stream that its peer has abandoned arrives late', async () => {
