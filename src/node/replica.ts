@@ -223,7 +223,7 @@ export class Replica {
     this.driver.start([this.#forwarder, leader, dueQueries, this.admin, leader.proposals]);
   }
 
-  /** When another member was last heard. Appends are left out, because they are frequent and heartbeats accompany them. */
+  /** When another member was last heard. */
   get heardAt(): number | undefined {
     return this.#heardAt;
   }
@@ -237,8 +237,7 @@ export class Replica {
     switch (packet.kind) {
       case 'raft': {
         const { message } = packet;
-        if (message.kind !== 'append' && message.kind !== 'append-reply')
-          this.#heardAt = this.#deps.options.clock.now();
+        this.#heardAt = this.#deps.options.clock.now();
         if (message.kind === 'heartbeat-reply') this.fitness.delays.roundTrips.heartbeatAnswered(from, message.round);
         const isPartOfCommit = message.kind === 'append' || message.kind === 'append-reply';
         if (isPartOfCommit) return this.driver.feedUrgent({ kind: 'message', message });

@@ -65,6 +65,27 @@ describe('a commit', () => {
   });
 });
 
+it('a follower counts the silence of the others from the last entry, if entries have replaced heartbeats', () => {
+  const { cluster, leader, followers } = readyCluster({ timings });
+  const { electionTimeoutMs } = timings;
+  const client = openOn(cluster, leader, 1);
+  let heartbeatAt = cluster.time.now;
+  cluster.leaving = (_from, _to, packet) => {
+    if (kindOf(packet) === 'heartbeat') heartbeatAt = cluster.time.now;
+  };
+  for (let pair = 0; pair < 100 && cluster.time.now - heartbeatAt < 0.3 * electionTimeoutMs; pair += 1) {
+    cluster.time.advance(10);
+    release(cluster, client, grantedTo(cluster, client, 'lock'));
+  }
+  expect(cluster.time.now - heartbeatAt).toBeGreaterThanOrEqual(0.3 * electionTimeoutMs);
+
+  cluster.arriving = () => {};
+  cluster.time.advance(2.1 * electionTimeoutMs);
+  expect(cluster.runtime(followers[0]).isAlone).toBe(false);
+  cluster.time.advance(0.2 * electionTimeoutMs);
+  expect(cluster.runtime(followers[0]).isAlone).toBe(true);
+});
+
 describe('the reply that commits an entry', () => {
   /** Whether the caller has its grant when the delivery of the first reply returns. `before` runs just before it. */
   function isGrantedOnArrival(before: (client: TestClient, pause: (ms: number) => void) => void): boolean {
