@@ -29,6 +29,22 @@ export const nodeMutants: readonly Mutant[] = [
     killer: { tests: ['test/node/fitness/fitness.test.ts'] },
   },
   {
+    id: 'urgent-turn-after-pause',
+    guard: 'a process that was paused reads all its sockets before its next turn',
+    in: 'Driver',
+    find: ' || hasOtherWork || wasPaused)',
+    plant: ' || hasOtherWork)',
+    killer: { tests: ['test/node/driver/commit-costs.test.ts'] },
+  },
+  {
+    id: 'entries-replace-unanswered-round',
+    guard: 'a round of heartbeats that a peer has not answered is repeated, also while entries flow',
+    in: 'Replication',
+    find: 'round === lastRound ? matchRoseAt : Number.NEGATIVE_INFINITY',
+    plant: 'matchRoseAt',
+    killer: { tests: ['test/raft/contact.test.ts'] },
+  },
+  {
     id: 'catch-up-in-one-turn',
     guard: 'a follower that catches up leaves time for the heartbeats of its process',
     in: 'Driver',
