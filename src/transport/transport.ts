@@ -13,11 +13,16 @@ export type Packet =
    * peer opened.
    */
   | { readonly kind: 'snapshot'; readonly isReply: boolean; readonly body: Value }
-  /**
-   * Forwarded commands, session heartbeats and their answers. A request with `prefersBulk` uses the bulk connection if it
-   * can. That is quicker, unless this node sends log entries there. The receiver does not get the property.
-   */
-  | { readonly kind: 'forward'; readonly isReply: boolean; readonly body: Value; readonly prefersBulk?: true };
+  /** Forwarded commands, session heartbeats and their answers. The receiver does not get the optional properties. */
+  | {
+      readonly kind: 'forward';
+      readonly isReply: boolean;
+      readonly body: Value;
+      /** The request uses the bulk connection if it can. That is quicker, unless this node sends log entries there. */
+      readonly prefersBulk?: true;
+      /** Earlier requests with `prefersBulk` may be under way. This one uses their connection, to stay behind them. */
+      readonly followsOthers?: boolean;
+    };
 
 /** The introduction of a node. It is the first message of each stream, and nothing else is accepted before it. */
 export interface Hello {

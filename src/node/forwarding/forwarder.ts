@@ -78,6 +78,7 @@ export class Forwarder {
   /** By peer: batches that were accepted, and whose receipts have not been sent yet. */
   readonly #accepted = new Map<MemberId, number[]>();
   #nextId = 1;
+  #lastBatchId = 0;
 
   constructor(transport: Pick<PeerTransport, 'send'>, clock: Clock, handlers: ForwardHandlers) {
     this.#transport = transport;
@@ -103,10 +104,13 @@ export class Forwarder {
 
   sendCommands(to: MemberId, pendingRequests: readonly PendingRequest[]): void {
     for (const batch of batchesOf(pendingRequests)) {
+      // Batches arrive in order, so the receipt of the last one shows that none is under way.
+      const followsOthers = this.#batches.get(this.#lastBatchId) !== undefined;
       const id = this.#takeId();
+      this.#lastBatchId = id;
       this.#batches.set(id, batch);
       const body = ['commands', id, batch.map(({ command }) => commandTuple(command))];
-      this.#transport.send(to, [{ kind: 'forward', isReply: false, body, prefersBulk: true }]);
+      this.#transport.send(to, [{ kind: 'forward', isReply: false, body, prefersBulk: true, followsOthers }]);
     }
   }
 

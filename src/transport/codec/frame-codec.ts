@@ -15,6 +15,7 @@ export interface Route {
   readonly isReply: boolean;
   /** See `Packet`. */
   readonly prefersBulk?: true;
+  readonly followsOthers?: true;
 }
 
 const control: Route = { streamClass: 'control', isReply: false };
@@ -45,10 +46,13 @@ const bodyRoutes = {
   ],
 } as const satisfies Record<'snapshot' | 'forward', readonly [Route, Route]>;
 const bulkForward: Route = { streamClass: 'forward', isReply: false, prefersBulk: true };
+const followingForward: Route = { ...bulkForward, followsOthers: true };
 
 export function routeOf(packet: Packet): Route {
   if (packet.kind === 'raft') return messageRoutes[packet.message.kind];
-  if (packet.kind === 'forward' && packet.prefersBulk === true && !packet.isReply) return bulkForward;
+  if (packet.kind === 'forward' && packet.prefersBulk === true && !packet.isReply) {
+    return packet.followsOthers === true ? followingForward : bulkForward;
+  }
   return bodyRoutes[packet.kind][packet.isReply ? 1 : 0];
 }
 

@@ -48,6 +48,8 @@ export class PeerConnection {
   #grace: Timer | undefined;
   #state: 'open' | 'ending' | 'closed' = 'open';
   #isUp = false;
+  /** The last request that prefers the bulk connection has used gRPC. */
+  #forwardsOverGrpc = false;
 
   constructor(
     nodeId: string,
@@ -74,9 +76,13 @@ export class PeerConnection {
    * The queue for requests to `member`. Undefined if there is no open stream, or if another incarnation of the node
    * answered.
    */
-  outboxOf(member: MemberId, { streamClass, prefersBulk }: Route): Outbox | undefined {
+  outboxOf(member: MemberId, { streamClass, prefersBulk, followsOthers }: Route): Outbox | undefined {
     if (member !== this.#member) return undefined;
-    return (prefersBulk === true ? this.#bulk.outboxOf('forward') : undefined) ?? this.#outboxOf(streamClass);
+    if (prefersBulk !== true) return this.#outboxOf(streamClass);
+    const mustStay = this.#forwardsOverGrpc && followsOthers === true;
+    const bulk = mustStay ? undefined : this.#bulk.outboxOf('forward');
+    this.#forwardsOverGrpc = bulk === undefined;
+    return bulk ?? this.#outboxOf(streamClass);
   }
 
   /**

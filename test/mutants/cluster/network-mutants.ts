@@ -202,6 +202,14 @@ export const networkMutants: readonly Mutant[] = [
     killer: bulk,
   },
   {
+    id: 'commands-overtake-on-bulk',
+    guard: 'forwarded commands keep their order when the bulk connection opens',
+    in: 'PeerConnection',
+    find: 'this.#forwardsOverGrpc && followsOthers === true',
+    plant: 'false',
+    killer: bulk,
+  },
+  {
     id: 'compact-for-other-member',
     guard: 'a compact frame does not change the receiver of a message',
     in: 'BulkChannel',

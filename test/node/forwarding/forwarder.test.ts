@@ -175,3 +175,22 @@ it.each(Object.entries(largeRequests))('%s are sent in messages that a peer can 
 function pass(packets: readonly Packet[], from: string, to: () => Forwarder): void {
   for (const packet of packets) if (packet.kind === 'forward') to().receive(from, packet.body);
 }
+
+it('commands follow others until the leader has sent the receipt of the last batch', () => {
+  const follows: (boolean | undefined)[] = [];
+  const send = (_: string, [packet]: readonly Packet[]): void => {
+    if (packet?.kind === 'forward') follows.push(packet.followsOthers);
+  };
+  const handlers = { ...idleHandlers, requests: { ...idleHandlers.requests, receipt: () => {} } };
+  const forwarder = new Forwarder({ send }, new NodeClock(new VirtualTime()), handlers);
+  const batch: PendingRequest[] = [{ command: { kind: 'close', session: 1 }, due: 0, attempts: 0 }];
+
+  forwarder.sendCommands(leader, batch);
+  forwarder.sendCommands(leader, batch);
+  forwarder.receive(leader, ['receipt', 1, 0]);
+  forwarder.sendCommands(leader, batch);
+  forwarder.receive(leader, ['receipt', 3, 0]);
+  forwarder.sendCommands(leader, batch);
+
+  expect(follows).toEqual([false, true, true, false]);
+});

@@ -202,6 +202,39 @@ describe('a bulk connection', () => {
     expect(forwardedTo(b)).toEqual(['commands', 'beats']);
   });
 
+  it('takes over forwarded requests only when none that used gRPC can be under way', async () => {
+    const [a, b] = [await start('a', { timing: { bulkConnectWaitMs: 0 } }), await start('b')];
+    const proxy = opened(
+      new ConnectionProxy(b.port, (connection) => connection.kind === 'bulk' && connection.hold('up')),
+    );
+    const hold = (kind: 'http2' | 'bulk'): void => {
+      for (const connection of proxy.connections) connection.heal();
+      for (const connection of proxy.connections) if (connection.kind === kind) connection.hold('up');
+    };
+    const send = (body: string, followsOthers: boolean): void =>
+      a.transport.send(b.member, [{ kind: 'forward', isReply: false, body, prefersBulk: true, followsOthers }]);
+    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    await a.until(() => a.ups.length > 0);
+    send('first', false);
+    await b.until(() => forwardedTo(b).includes('first'));
+    for (const connection of proxy.connections) connection.heal();
+    await until('the gRPC connection for entries ends', () => proxy.connections.length === 2);
+    await answered(a, b);
+
+    hold('bulk');
+    send('second', true);
+    a.transport.send(b.member, [{ kind: 'forward', isReply: false, body: 'beats' }]);
+    await b.until(() => forwardedTo(b).includes('beats'));
+    expect(forwardedTo(b)).toEqual(['first', 'second', 'beats']);
+
+    hold('http2');
+    send('third', false);
+    send('fourth', true);
+    await b.until(() => forwardedTo(b).includes('fourth'));
+    for (const connection of proxy.connections) connection.heal();
+    expect(forwardedTo(b).slice(3)).toEqual(['third', 'fourth']);
+  });
+
   it('carries no forwarded request to an earlier version, which would close it', async () => {
     const [a, b] = [await start('a'), await start('b')];
     const proxy = opened(new ConnectionProxy(b.port));
