@@ -116,7 +116,10 @@ describe('useAll', () => {
     clock.pass(20);
 
     await expect(using).rejects.toBe(mine);
-    expect(logged).toEqual(['some locks were not released in an orderly way']);
+    expect(logged).toEqual([
+      'lost 2 locks ("a", "b"): the session was closed',
+      'some locks were not released in an orderly way',
+    ]);
   });
 
   it('applies its options, and releases the other locks when the function has released one', async () => {
