@@ -23,7 +23,10 @@ it('a node whose thread throws loses its locks, rejects all calls with the reaso
   await expect(node.transferLeader()).rejects.toMatchObject(same);
   expect(node.status()).toMatchObject({ role: 'failed', reason: reason.message });
   expect(metricIn(node.metrics(), 'holdfast_node_has_leader')).toBe(0);
-  expect(lines.at(-1)).toMatchObject({ logLevel: 'error', text: reason.message });
+  expect(lines.slice(-2)).toMatchObject([
+    { logLevel: 'error', text: reason.message },
+    { logLevel: 'warn', text: `lost lock "job": ${reason.message}` },
+  ]);
   await node.reload();
   await node.close();
 });
