@@ -74,7 +74,7 @@ export const visibleMutants: readonly VisibleMutant[] = [
     guard: 'a read is answered once a quorum has confirmed that nothing newer exists',
     reason: 'a follower that has not applied the grant yet shows the lock as free after its holder has it',
     in: 'Queries',
-    find: "if (asked.query.consistency === 'local') answer(asked);",
-    plant: 'if (asked.query.consistency !== undefined) answer(asked);',
+    find: "if (asked.query.consistency === 'local') answerInTurn(asked);",
+    plant: 'if (asked.query.consistency !== undefined) answerInTurn(asked);',
   },
 ];
