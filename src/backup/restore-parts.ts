@@ -7,6 +7,7 @@ import {
   tokenFloor,
   tokensPerSecond,
 } from '../commands/index.ts';
+import { outOfRange } from '../errors.ts';
 import type { Backup } from './read-backup.ts';
 
 /** The most characters and facts in one part, so that its log entry does not delay others. */
@@ -20,7 +21,8 @@ interface RestoreMoment {
 }
 
 /**
- * The requests that restore the backup, in order. The new cluster succeeds the one that was backed up.
+ * The requests that restore the backup, in order. The new cluster succeeds the one that was backed up. Throws a RangeError
+ * if its counters would overflow.
  */
 export function restoreParts({ head, facts }: Backup, { restore, nowMs }: RestoreMoment): readonly RestorePart[] {
   const groups: Fact[][] = [];
@@ -59,6 +61,12 @@ export function inherited(
 ): CountersFact {
   const since = Math.ceil((Math.max(0, nowMs - writtenMs) * tokensPerSecond) / 1_000);
   const floor = tokenFloor(nowMs);
+  if (!Number.isSafeInteger(Math.max(tokens, versions) + since)) {
+    throw outOfRange(
+      'line 2 of the backup: its counters overflow if they are raised for the time since it was written. ' +
+        "Check the time in line 1 and this machine's clock, or use another backup",
+    );
+  }
   return {
     kind,
     tokens: Math.max(floor, tokens + since),

@@ -151,3 +151,15 @@ it('a restore starts above tokens that an administrator has raised', async () =>
     tokens: 2 ** 50 + 2 ** 20,
   });
 });
+
+it.each([
+  ['its time is centuries ago', '0202-04-01T00:00:00.000Z', {}],
+  ['its tokens are nearly used up', head.time, { tokens: Number.MAX_SAFE_INTEGER }],
+  ['its versions are nearly used up', head.time, { versions: Number.MAX_SAFE_INTEGER }],
+])('a restore is refused if the counters would overflow because %s', (_, time, raised) => {
+  const backup = { head: { ...head, time }, facts: [{ ...counters, ...raised }] };
+  const restore = () => restoreParts(backup, { restore: nonceOf(1), nowMs: Date.parse(head.time) + 1_000 });
+
+  expect(restore).toThrow(RangeError);
+  expect(restore).toThrow(/^line 2 of the backup: its counters/);
+});
