@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type ClientRoute, RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
 import { type Client, countsAt, dialsOf, fleetAt, holders } from '../../client/many-clients.ts';
-import { three } from '../../node/client.ts';
+import { openOn, three } from '../../node/client.ts';
 import { balancerAddress, SimulatedBalancer } from '../../sim/balancer.ts';
 import { FleetSimulation } from '../../sim/fleet/fleet-simulation.ts';
 
@@ -144,14 +144,19 @@ describe('a served node with very many clients', () => {
     expect(dialsOf(connected).filter(({ at, endpoint }) => at >= start && endpoint === 'a:7400')).toEqual([]);
   });
 
-  it('keeps its pace after an election', () => {
+  it.each([0, 330, 1_500])('keeps its pace after another node was elected, %i ms into the run', (waitMs) => {
     const { cluster } = crowdedCluster();
-    const [leader, [follower = '']] = [cluster.untilReady(), cluster.followers()];
+    cluster.time.advance(waitMs);
+    const [leader, [follower = '', other]] = [cluster.untilReady(), cluster.followers()];
     stopLikeServe(cluster, follower);
+    // The stopping node misses the entry that opens a session, so it cannot win.
+    cluster.cut(leader, follower);
+    openOn(cluster, leader, 1);
 
     cluster.kill(leader);
 
     expect(untilEnded(cluster, [follower])).toBeGreaterThan(19_000);
+    expect(cluster.leader()).toBe(other);
   });
 
   it('stops sooner if all nodes are stopped at once', () => {
