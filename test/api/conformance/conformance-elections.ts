@@ -171,7 +171,7 @@ export const observing = (pair: () => Pair): void => {
   it('is also reported as an event', async () => {
     const { subject, other } = pair();
     const name = freshName();
-    const events = subject.events({ prefix: name });
+    const events = subject.events({ prefix: name, after: (await subject.inspect(name)).appliedIndex });
     await using leadership = await other.createElection(name).campaign('x');
     await leadership.proclaim('y');
 

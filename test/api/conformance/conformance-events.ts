@@ -79,7 +79,7 @@ export const watching = (pair: () => Pair): void => {
   it('span several pages, and exclude other prefixes', async () => {
     const { subject, other } = pair();
     const prefix = `${freshName()}/`;
-    const events = subject.events({ prefix });
+    const events = subject.events({ prefix, after: (await subject.inspect(prefix)).appliedIndex });
     const names = Array.from({ length: 600 }, (_, at) => `${prefix}${at}`);
     const handles = await Promise.all([...names, freshName()].map((name) => other.acquireLock(name)));
     await Promise.all(handles.map((handle) => handle.release()));
