@@ -156,7 +156,8 @@ it.each<readonly [string, Partial<NodeStatus>, Partial<NodeStatus>]>([
 
     const advice = adviceFor([left, successor, answerOf('b', 'down')]);
 
-    expect(advice).toContain('a new cluster has taken the place of that of c at c:7400: stop those nodes');
+    expect(advice).toContain('make sure that the new cluster is meant to replace that of c at c:7400');
+    expect(advice).toMatch(/holdfast backup .* "holdfast wipe"/);
     expect(advice).toContain('if they are meant to be separate');
     expect(advice).not.toMatch(/start \w again/);
   },
@@ -173,7 +174,7 @@ it.each<readonly [string, Partial<NodeStatus>, Partial<NodeStatus>]>([
   const inUse = withStatus(answerOf('c', 'leader', 'c'), former);
   const other = withStatus(answerOf('a', 'leader', 'a'), { ...later, clusterId: 'y' });
 
-  expect(adviceFor([inUse, other])).not.toContain('has taken the place');
+  expect(adviceFor([inUse, other])).not.toContain('meant to replace');
 });
 
 it('before separate clusters are united, holders stop, data is saved and tokens are raised', () => {

@@ -42,8 +42,9 @@ function isSuccessor(later: NodeStatus, { clusterId, founders, firstToken }: Nod
 }
 
 const retire = (former: Cluster): string =>
-  `a new cluster has taken the place of that of ${nodesOf(former)}: stop those nodes, and start no other node of the ` +
-  'former cluster. Then run "holdfast wipe" on their data directories, and let them join the new one';
+  `make sure that the new cluster is meant to replace that of ${nodesOf(former)}, and is not a trial of its backup. If so, ` +
+  'stop those nodes, and start no other node of the former cluster. It may have newer registers, so save each node with ' +
+  '"holdfast backup FILE --data-dir DIR". Then run "holdfast wipe" on their data directories, and let them join the new one';
 
 const unite =
   'keep one cluster. First stop the applications that use the others, and save each of those with "holdfast backup": ' +
