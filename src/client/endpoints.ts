@@ -157,6 +157,11 @@ export class Endpoints {
     return this.#isIndirect ? this.#given : [];
   }
 
+  /** The addresses of the members, by the latest report. */
+  get current(): readonly string[] {
+    return this.#learned.slice(0, this.#currentCount);
+  }
+
   /** The last failure of each endpoint, for error messages. */
   get failures(): ReadonlyMap<string, LinkFailure> {
     return this.#failures;
@@ -170,7 +175,7 @@ export class Endpoints {
 
   /** Current members first, then all others, then sick members, and at the end those that failed recently. */
   #ordered(isSick: (nodeId: string) => boolean): string[] {
-    const current = this.#learned.slice(0, this.#currentCount);
+    const { current } = this;
     const others = [...this.#given, ...this.#learned.slice(this.#currentCount)];
     const all = [...new Set([...this.#shuffled(current), ...(this.#isFirstRound ? others : this.#shuffled(others))])];
     const sick = this.#members.filter(({ id }) => isSick(id)).map(({ address }) => address);

@@ -1,5 +1,5 @@
 import { knownLevels } from '../commands/index.ts';
-import type { Failure } from '../gateway/index.ts';
+import { type Failure, untriedText } from '../gateway/index.ts';
 import type { Timer } from '../platform/index.ts';
 import { Attempts, type AttemptTerms } from './attempts.ts';
 import type { ConnectionOptions } from './connection-options.ts';
@@ -64,7 +64,7 @@ export class NodeSearch {
       if (link?.view?.isReady === false && !link.isSilent && awaitsElection(link))
         failures.set(link.endpoint, noLeader);
     }
-    return unreachable(failures, [...new Set(links.map(({ endpoint }) => endpoint))]);
+    return unreachable(failures, [...new Set(links.map(({ endpoint }) => endpoint))], this.#endpoints.current);
   }
 
   /** Stops, and dials others from now on. `serving`: the link in use, whose node has reported the members. */
@@ -210,11 +210,17 @@ const awaitsElection = ({ view }: Link): boolean =>
   view !== undefined && (view.leader === undefined || view.leader === view.nodeId);
 
 /** Why no node serves a client, from the last failure of each endpoint. `dialled`: the endpoints that are being tried. */
-function unreachable(failures: ReadonlyMap<string, LinkFailure>, dialled: readonly string[]): Failure {
+function unreachable(
+  failures: ReadonlyMap<string, LinkFailure>,
+  dialled: readonly string[],
+  members: readonly string[],
+): Failure {
   const tried = [...failures].map(([endpoint, { text }]) =>
     text.startsWith(endpoint) ? text : `${endpoint}: ${text}`,
   );
   for (const endpoint of dialled) if (!failures.has(endpoint)) tried.push(`${endpoint}: no answer yet`);
+  const untried = members.filter((endpoint) => !failures.has(endpoint) && !dialled.includes(endpoint));
+  if (tried.length > 0) tried.push(...untried.map((endpoint) => `${endpoint}: ${untriedText}`));
   const text = `no node that serves could be reached (${tried.join('; ') || 'none was tried yet'})`;
   return { code: failureCodeOf([...failures.values()]), text };
 }

@@ -88,6 +88,7 @@ export {
   outageKindOf,
   sealedCluster,
   timeoutError,
+  untriedText,
   withOutage,
 } from './outage.ts';
 export { revokedHoldOf } from './revoked-hold.ts';

@@ -26,7 +26,10 @@ export const isFullLeader = ({ text }: Failure): boolean => text.startsWith(full
 /** Ends the outage of a node that knows no leader, if it has reason to think that it is cut off. */
 export const aloneText = 'it hears from no other node';
 
-/** `silent`: one node does not answer, and others may. `other`: such as a disk that hangs, or a client that is refused. */
+/** What a client says of a member that it has not dialled since it lost its node. */
+export const untriedText = 'not tried yet';
+
+/** `silent`: some nodes do not answer, and others may. `other`: such as a disk that hangs, or a client that is refused. */
 export type OutageKind = 'unreachable' | 'leaderless' | 'silent' | 'other';
 
 /** Sorts the outages of nodes and clients. Only their codes and texts cross connections and threads. */
@@ -35,7 +38,8 @@ export function outageKindOf({ code, text }: Failure): OutageKind {
   if (text.includes('knows no leader')) return 'leaderless';
   if (text.endsWith(' does not answer')) return 'silent';
   const isUnanswered = code === 'CONNECTION' || (code === 'NOT_READY' && text.includes('it does not respond'));
-  return isUnanswered && text.startsWith('no node that serves could be reached') ? 'unreachable' : 'other';
+  if (!isUnanswered || !text.startsWith('no node that serves could be reached')) return 'other';
+  return text.includes(untriedText) ? 'silent' : 'unreachable';
 }
 
 /** The error for a call that was not confirmed in time, with the reason if it is known. */

@@ -12,3 +12,13 @@ it.each(Object.keys(faults))('a holder names the cause of its loss after the fau
     expect(counts[0]?.[0], message).toBe(`${fault}: named`);
   }
 });
+
+it.each([874000454, 874001354])(
+  'a client does not call nodes unreachable that it has not tried, in seed %i',
+  (seed) => {
+    const { failure, hash: message } = simulateLoss(seed);
+
+    expect(failure?.report).toBeUndefined();
+    expect(message).toContain('no leader was known');
+  },
+);

@@ -20,7 +20,12 @@ export const lossCoverage: Coverage = {
   seedsMin: 1_000,
   frequent: [...singleFaults.map((fault) => `${fault}: named`), 'mixed: named'],
   rare: modes.flatMap((mode) => [`mode: ${mode}`, `mode: ${mode}, thread`]),
-  shares: singleFaults.map((fault) => ({ good: `${fault}: named`, bad: `${fault}: not named`, min: 0.95 })),
+  // A delay that outgrows a client's timeouts looks like a cut, so the holder rightly calls some of those losses unclear.
+  shares: [...singleFaults, 'any single fault'].map((fault) => ({
+    good: `${fault}: named`,
+    bad: `${fault}: not named`,
+    min: fault === 'late' ? 0.8 : 0.95,
+  })),
 };
 
 export const replayLoss = (seed: number, { without = [] }: LossOptions): string =>
@@ -49,6 +54,7 @@ export function simulateLoss(seed: number, options: LossOptions = {}): SeedResul
   const events = [
     `${isMixed ? 'mixed' : first}: ${outcome}`,
     `mode: ${mode}${blockMsMax === undefined ? '' : ', thread'}`,
+    ...(isMixed ? [] : [`any single fault: ${outcome}`]),
   ];
   const counts = events.map((event) => [event, 1] as const);
   const result = { seed, steps: time.steps, virtualMs: time.now, counts, hash: message };
