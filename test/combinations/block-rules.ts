@@ -21,12 +21,14 @@ export async function checkBlocked(world: World): Promise<void> {
 
 /** The rule by which the cluster must have ended this hold of a blocked application by now, if there is one. */
 function overdueOf(
-  { cluster, ttlMs }: World,
+  { cluster, holds, ttlMs }: World,
   hold: Hold,
 ): { readonly hold: Hold; readonly rule: 'hung-holder' | 'unreported-start' } | undefined {
   const { process, call, grantedAtMs } = hold;
-  const { maxHold = Number.POSITIVE_INFINITY, reentrant, localHandOff, transfer } = call.terms;
-  if (transfer !== undefined) return undefined;
+  const { maxHold = Number.POSITIVE_INFINITY, reentrant, localHandOff } = call.terms;
+  // A reentry shares the terms of the hold that it has entered.
+  const entries = holds.filter(({ lock, token }) => lock === hold.lock && token === hold.token);
+  if ([hold, ...entries].some((entry) => entry.call.terms.transfer !== undefined)) return undefined;
   const isOwn = reentrant === undefined && localHandOff === undefined;
   if (isOwn && cluster.now >= grantedAtMs + maxHold + sweepMs) return { hold, rule: 'unreported-start' };
   const limitMs = Math.max(process.thread?.blockMsMax ?? 0, sweepMs);
