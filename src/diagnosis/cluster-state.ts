@@ -78,7 +78,7 @@ function distinct(replies: readonly Reply[]): readonly Reply[] {
   return replies.filter((reply, at) => replies.findIndex((other) => keyOf(other) === keyOf(reply)) === at);
 }
 
-/** First the leader of the latest term that has one, then its followers, then whoever has most of the log. */
+/** First the leader of the latest term that has one, then its followers, then the node with the longest log. */
 function byKnowledge({ status: one }: Reply, { status: other }: Reply): number {
   const ledTerm = ({ leader, term }: NodeStatus): number => (leader === undefined ? -1 : term);
   const leads = ({ role }: NodeStatus): number => Number(role === 'leader');

@@ -24,7 +24,7 @@ export const checks = [
 
 export type Check = (typeof checks)[number];
 
-/** One result of a rule. Its texts can contain those of nodes and users, so whoever shows them must escape them. */
+/** One result of a rule. Its texts can contain those of nodes and users, so escape them for display. */
 export interface Finding {
   readonly check: Check;
   /** `unknown`: the check could not be made. */

@@ -22,7 +22,7 @@ function plaintext({ status }: Reply, { exposedAt, tls }: ConfigurationCheckup):
   if (exposedAt === undefined || tls === 'required') return undefined;
   return {
     check: 'plaintext',
-    message: `${status.nodeId} accepts unencrypted connections at ${exposedAt}, so whoever reaches it can pose as a node`,
+    message: `${status.nodeId} accepts unencrypted connections at ${exposedAt}, so anyone who reaches it can pose as a node`,
     remedy:
       tls === 'off'
         ? 'make certificates with "holdfast cert", and set tls (--tls-dir): see docs/security.md'
