@@ -95,12 +95,14 @@ const modules = {
       },
     },
   ],
-  // The sources are in the package.
   output: {
     dir: 'dist',
     format: 'esm',
     chunkFileNames: 'chunks/[name].js',
     codeSplitting: { groups: groups.map(forAnySystem) },
+    // Editors show the comments of the declarations. Annotations are for the bundlers of users.
+    comments: { legal: true, annotation: true, jsdoc: false },
+    // Stack traces need the names and lines of the sources, but not their text.
     sourcemap: true,
     sourcemapExcludeSources: true,
   },

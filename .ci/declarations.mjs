@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 
 /**
  * Keeps declarations out of the package that no entry refers to, with `dist/.npmignore`. The compiler needs them to compile
- * only what has changed, so they are not deleted.
+ * only what has changed, so they are not deleted. Their maps stay out, too, because they lead to sources that are not packed.
  */
 export const packOnlyPublicDeclarations = () => {
   const { exports } = JSON.parse(readFileSync('package.json', 'utf8'));
@@ -16,6 +16,6 @@ export const packOnlyPublicDeclarations = () => {
     }
   };
   for (const { types } of Object.values(exports)) if (types !== undefined) add(posix.normalize(types));
-  const kept = [...needed].flatMap((file) => [file, `${file}.map`]).map((file) => `!${file.replace(/^dist/, '')}`);
+  const kept = [...needed].map((file) => `!${file.replace(/^dist/, '')}`);
   writeFileSync('dist/.npmignore', ['*.d.ts', '*.d.ts.map', ...kept.sort()].join('\n'));
 };

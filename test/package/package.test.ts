@@ -261,7 +261,7 @@ describe('the package', () => {
       'LICENSE',
       'CHANGELOG.md',
       'SECURITY.md',
-      'docs/operations.md',
+      'docs/backup.md',
       'dist/src/index.d.ts',
       'dist/THIRD-PARTY-LICENSES.txt',
     ];
@@ -269,7 +269,9 @@ describe('the package', () => {
     expect([...files]).toEqual(expect.arrayContaining(wanted));
     expect(
       [...files].filter((path) =>
-        /^(test|bench|dist\/unbundled|\.ci|\.programs|\.bench)\/|tsbuildinfo|tsconfig/.test(path),
+        /^(test|bench|dist\/unbundled|\.ci|\.programs|\.bench)\/|tsbuildinfo|tsconfig|\.ts\.map$|^(src|raft|storage)\/.*\.ts$/.test(
+          path,
+        ),
       ),
     ).toEqual([]);
   });
@@ -287,7 +289,7 @@ describe('the package', () => {
     expect(broken).toEqual([]);
   });
 
-  it('contains only the declarations that its entry points need, with their sources', () => {
+  it('contains only the declarations that its entry points need', () => {
     const declarations = [...files].filter((path) => path.endsWith('.d.ts'));
     const referred = declarations.flatMap((path) => {
       const text = readFileSync(`${root}/${path}`, 'utf8');
@@ -297,13 +299,16 @@ describe('the package', () => {
     });
     const { exports } = JSON.parse(readFileSync(`${root}/package.json`, 'utf8'));
     const entries = Object.values<{ readonly types?: string }>(exports).flatMap(({ types }) => types?.slice(2) ?? []);
-    const sourcesOf = (path: string): readonly string[] => {
-      const { sources } = JSON.parse(readFileSync(`${root}/${path}.map`, 'utf8'));
-      return sources.map((source: string) => posix.join(posix.dirname(path), source));
-    };
 
     expect(declarations.sort()).toEqual([...new Set([...entries, ...referred])].sort());
-    expect(declarations.flatMap(sourcesOf).filter((source) => !files.has(source))).toEqual([]);
+  });
+
+  it('names the sources in stack traces with --enable-source-maps', async () => {
+    const script = `
+      import { createFence } from 'holdfast/fencing';
+      try { createFence().admit('x', 'no token'); } catch ({ stack }) { console.log(stack); }`;
+
+    expect(await node('--enable-source-maps', '--input-type=module', '-e', script)).toMatch(/fencing.token\.ts:\d+/);
   });
 });
 
