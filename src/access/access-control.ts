@@ -1,6 +1,14 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { FileError, jsonBytesMax, jsonIn, rereadSecret, secretBytesAt } from '../platform/files/index.ts';
-import { BoundedMap, type Clock, type Logger, messageOf, repeat, type Timer } from '../platform/index.ts';
+import {
+  BoundedMap,
+  type Clock,
+  LoggedReasons,
+  type Logger,
+  messageOf,
+  repeat,
+  type Timer,
+} from '../platform/index.ts';
 import { type AccessRules, Permissions, paddedNameWarning, parseAccessRules } from './access-rules.ts';
 
 /** How a client proves who it is. */
@@ -30,7 +38,7 @@ export class AccessControl {
   #digest: string | undefined;
   readonly #permissions = new BoundedMap<string | undefined, Permissions>(identitiesMax);
   #reloading: Promise<void> = Promise.resolve();
-  #lastError = '';
+  readonly #loggedErrors = new LoggedReasons();
   #reviewedRules: AccessRules | undefined;
 
   /** `source`: the path of a file with `AccessRules` as JSON, or the rules. Throws an Error if they are wrong. */
@@ -94,12 +102,11 @@ export class AccessControl {
       const bytes = await rereadSecret(this.#path, jsonBytesMax);
       if (bytes !== undefined && this.#take(bytes, this.#path)) logger.info({}, 'other permissions are in force');
       this.#review(logger);
-      this.#lastError = '';
+      this.#loggedErrors.clear();
     } catch (error) {
       const text = messageOf(error);
-      if (text !== this.#lastError)
+      if (this.#loggedErrors.admit(text))
         logger.error({ reason: text }, 'the permissions are wrong: the former ones stay in force');
-      this.#lastError = text;
     }
   }
 

@@ -1,6 +1,6 @@
 import type { Sequence, SessionId, SessionRequest } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
-import type { Clock, Logger } from '../platform/index.ts';
+import { type Clock, type Logger, LogLimit } from '../platform/index.ts';
 import { clientTuple } from '../protocol/index.ts';
 
 /** So many connections to one node must end within `memoryMs`. Failovers end those to different nodes, and restarts take longer. */
@@ -29,7 +29,7 @@ export class RepeatWatch {
   /** The node that got the repetition. */
   #nodeId: string | undefined;
   #loop: { readonly failure: Failure; readonly until: number } | undefined;
-  #loggedAt = Number.NEGATIVE_INFINITY;
+  readonly #warnings = new LogLimit({ periodMs: logIntervalMs });
 
   constructor(clock: Clock, logger: Logger) {
     this.#clock = clock;
@@ -77,9 +77,7 @@ export class RepeatWatch {
       `${Math.round(bytes / 1_024)} KiB, so later ones, also releases, do not arrive. If a proxy limits the size of a ` +
       'request, lift that limit (nginx: client_max_body_size 0), or let it pass TCP through';
     this.#loop = { failure: { code: 'CONNECTION', text }, until: now + memoryMs };
-    if (now - this.#loggedAt < logIntervalMs) return;
-    this.#loggedAt = now;
-    this.#logger.warn({ requests, bytes }, text);
+    if (this.#warnings.admit(now)) this.#logger.warn({ requests, bytes }, text);
   }
 }
 

@@ -1,5 +1,5 @@
 import type { LockInspection, SessionList } from '../api/queries/index.ts';
-import type { Clock } from '../platform/index.ts';
+import { type Clock, raceClock } from '../platform/index.ts';
 import type { LockDetails, LockPage, Overview, SessionPage } from './answers.ts';
 import { ClusterRecord } from './cluster-record.ts';
 import { FreshValue } from './fresh-value.ts';
@@ -176,7 +176,6 @@ export class Dashboard {
     const { leader } = await this.#record.status.read();
     if (leader === undefined) return this.#provider.inspect(name, local);
     const confirmed = this.#provider.inspect(name).catch(() => undefined);
-    const late = new Promise<undefined>((resolve) => void this.#clock.after(quorumMsMax, () => resolve(undefined)));
-    return (await Promise.race([confirmed, late])) ?? this.#provider.inspect(name, local);
+    return (await raceClock(this.#clock, quorumMsMax, confirmed)) ?? this.#provider.inspect(name, local);
   }
 }

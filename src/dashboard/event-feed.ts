@@ -1,5 +1,5 @@
 import type { ClusterEvent, EventPosition } from '../gateway/index.ts';
-import type { Clock, Timer } from '../platform/index.ts';
+import { type Clock, sleep, type Timer } from '../platform/index.ts';
 import { firstIndexOf, hasCode } from './error-codes.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
@@ -68,7 +68,7 @@ export class EventFeed {
   async whenCaughtUp(msMax: number): Promise<void> {
     const until = this.#clock.now() + msMax;
     while (this.#isBehind && this.#clock.now() < until) {
-      await this.#pause(quietMs / 2);
+      await sleep(this.#clock, quietMs / 2);
       const now = this.#clock.now();
       if (now - this.#lastAt >= quietMs || now - this.#begun.at >= catchUpMsMax) this.#isBehind = false;
     }
@@ -102,8 +102,8 @@ export class EventFeed {
           this.#after = this.#hasAdvanced ? Math.max(0, firstIndex - 1) : undefined;
           this.#hasAdvanced = false;
           this.#lastAt = this.#clock.now();
-          await this.#pause(pauseMs);
-        } else await this.#pause(retryMs);
+          await sleep(this.#clock, pauseMs);
+        } else await sleep(this.#clock, retryMs);
       }
     }
   }
@@ -118,11 +118,7 @@ export class EventFeed {
       if (event.time >= this.#begun.time) this.#isBehind = false;
       this.#sink.take(event);
       count += 1;
-      if (count % burst === 0) await this.#pause(this.#isBehind ? shortPauseMs : pauseMs);
+      if (count % burst === 0) await sleep(this.#clock, this.#isBehind ? shortPauseMs : pauseMs);
     }
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#clock.after(ms, resolve));
   }
 }

@@ -1,4 +1,4 @@
-import type { Clock } from '../platform/index.ts';
+import { type Clock, sleep } from '../platform/index.ts';
 import type { OpenWaits } from './open-waits.ts';
 import type { WatchedProvider } from './watched-provider.ts';
 
@@ -30,7 +30,7 @@ export async function scanWaits(provider: WatchedProvider, clock: Clock, waits: 
     after = locks.at(-1)?.name;
     if (locks.length < pageLocks) return 'complete';
     const pauseMs = pauseFactor * (clock.now() - startedAt);
-    await new Promise<void>((resolve) => void clock.after(pauseMs, resolve));
+    await sleep(clock, pauseMs);
   }
   return 'too many locks';
 }

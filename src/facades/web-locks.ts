@@ -4,7 +4,7 @@ import { cancellable, checkSignal, type SignalOptions, signalIn } from '../api/a
 import { type AcquireOptions, afterEffect, type LockHandle } from '../api/locks/index.ts';
 import type { LockProvider } from '../api/provider/index.ts';
 import { CancelledError, LockLostError, TimeoutError, wrongType } from '../errors.ts';
-import { isAbortOf, reasonOf, report, silentLogger, systemClock } from '../platform/index.ts';
+import { isAbortOf, raceClock, reasonOf, report, silentLogger, systemClock } from '../platform/index.ts';
 
 /** `exclusive`: one holder at a time. `shared`: several holders at the same time. */
 export type WebLockMode = 'exclusive' | 'shared';
@@ -197,13 +197,7 @@ export class WebLocks {
 
   async #whenArrived(): Promise<void> {
     if (this.#arrivals.size === 0) return;
-    await new Promise<void>((resolve) => {
-      const timer = systemClock.after(arrivalMsMax, resolve);
-      void Promise.all(this.#arrivals).then(() => {
-        timer.cancel();
-        resolve();
-      });
-    });
+    await raceClock(systemClock, arrivalMsMax, Promise.all(this.#arrivals));
   }
 
   /** Makes a request, and keeps it among `#arrivals` until it has arrived. */

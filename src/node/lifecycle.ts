@@ -181,7 +181,7 @@ export class NodeLifecycle {
     const self = { boot: this.#boot, address, first, joins, isSealed, founders, levels };
     const members = new PeerRegistry(opened.identity, self, {
       configuration: () => this.#replica?.configuration,
-      runOf: (id) => this.#replica?.applier.table.views.runOf(id),
+      runOf: (id) => this.#replica?.views.runOf(id),
       commitIndex: () => this.#replica?.status.commitIndex ?? 0,
       leader: () => this.#replica?.status.leader,
       isQuarantined: () => this.#phase === 'quarantined',

@@ -6,7 +6,7 @@ import type { PendingRequests } from './requests/pending-requests.ts';
 import type { StatusWatchers } from './status/status-watchers.ts';
 
 interface OwnStartDeps {
-  readonly replica: Pick<Replica, 'applier' | 'driver'>;
+  readonly replica: Pick<Replica, 'applier' | 'driver' | 'views'>;
   readonly pendingRequests: Pick<PendingRequests, 'begin'>;
   readonly statusWatchers: Pick<StatusWatchers, 'add'>;
   readonly logger: Logger;
@@ -24,7 +24,7 @@ export function recordStart(started: Started, deps: OwnStartDeps, done: (isCurre
   const { replica, pendingRequests, statusWatchers, logger } = deps;
   const { node, incarnation } = started;
   const answered = (isCurrent: boolean): void => {
-    if (replica.applier.table.views.canRecordStartOf(node)) return done(isCurrent);
+    if (replica.views.canRecordStartOf(node)) return done(isCurrent);
     const effect = 'after a restart, the locks of its former process stay held until their session expires';
     logger.warn({ nodeId: node }, `the cluster has no room to record another node id, so ${node} has none: ${effect}`);
     done(true);

@@ -8,9 +8,10 @@ import {
   type SnapshotHead,
 } from '../../raft/index.ts';
 import type { Store } from '../../storage/index.ts';
-import { type Command, type Founders, invariant, knownLevels, type TableEvent } from '../commands/index.ts';
+import { type Command, type Founders, knownLevels, type TableEvent } from '../commands/index.ts';
 import type { FailedSnapshots } from '../gateway/index.ts';
-import type { Table } from '../table/index.ts';
+import { invariant } from '../platform/index.ts';
+import type { Table, TableReader } from '../table/index.ts';
 import type { Packet, PeerTransport } from '../transport/index.ts';
 import { Driver, type DriverHandlers, type RequestSource } from './driver/driver.ts';
 import type { EventBufferLimits } from './events/event-buffer.ts';
@@ -121,7 +122,7 @@ export class Replica {
     });
     this.#reads = new ReadBarriers(this.#core, restored.checkpoint.position.index);
     this.#revocations = new RevocationIndexes(this.#applier);
-    this.#waiting = new WaitingFollowers(pendingRequests, (id) => this.#applier.table.views.session(id) !== undefined);
+    this.#waiting = new WaitingFollowers(pendingRequests, (id) => this.views.session(id) !== undefined);
     this.driver = new Driver({
       core: this.#core,
       applier: this.#applier,
@@ -185,7 +186,7 @@ export class Replica {
   /** Whether this node has seen itself as a member. After a restart, the lock table lacks what only the log has. */
   get wasMember(): boolean {
     const { nodeId, incarnation } = this.#deps.members.identity;
-    return this.#core.wasMember || this.#applier.table.views.runOf(nodeId)?.incarnation === incarnation;
+    return this.#core.wasMember || this.views.runOf(nodeId)?.incarnation === incarnation;
   }
 
   /** The configuration that this node has applied last. It is committed. */
@@ -205,6 +206,11 @@ export class Replica {
 
   get fitness(): Fitness {
     return this.#leaderServices.fitness;
+  }
+
+  /** Queries of the lock table. */
+  get views(): TableReader {
+    return this.#applier.table.views;
   }
 
   get applier(): Applier {

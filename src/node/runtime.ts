@@ -74,7 +74,7 @@ export class Runtime implements Gateway {
     this.#watches = new ContentionWatches({
       clock: options.clock,
       perSessionMax: options.limits.table.holdsPerSessionMax,
-      views: () => this.#replica?.applier.table.views,
+      views: () => this.#replica?.views,
       listenerOf: (session) => this.#pendingRequests.listenerOf(session),
     });
     const trackers = { pendingRequests: this.#pendingRequests, queries: this.#queries, watches: this.#watches };
@@ -185,9 +185,9 @@ export class Runtime implements Gateway {
       reason,
       levelsOf: (member) => this.#levelsOf(member),
       sicknessOf: (member) => fitness?.sicknessOf(member),
-      level: replica?.applier.table.level,
+      level: table?.level,
       levels: this.#options.levels ?? knownLevels,
-      settings: replica?.applier.table.memberSettings,
+      settings: table?.memberSettings,
       now: this.#options.clock.now(),
     });
     const { accessRules } = this.#options;
@@ -252,7 +252,7 @@ export class Runtime implements Gateway {
     // A node's own session must name its process. Otherwise it would not end when the node starts again.
     const notYet: Failure = { code: 'NOT_READY', text: 'this node is still opening its data' };
     if (isHome && identity === undefined) return this.#soon(() => done({ ok: false, failure: notYet }));
-    const hasRow = this.#replica?.applier.table.views.canRecordStartOf(this.#options.nodeId) !== false;
+    const hasRow = this.#replica?.views.canRecordStartOf(this.#options.nodeId) !== false;
     const home = isHome && hasRow && identity !== undefined ? homeOf(identity) : undefined;
     this.#pendingRequests.open({ kind: 'open', nonce, ttlMs, home, label }, listener, done);
     this.#replica?.driver.wake();
@@ -337,7 +337,7 @@ export class Runtime implements Gateway {
    * The same goes for a session that may have missed a revocation.
    */
   attach(session: SessionId, nonce: string, listener: SessionListener): SessionEnd | undefined {
-    const views = this.#replica?.applier.table.views;
+    const views = this.#replica?.views;
     if (views?.session(session)?.nonce !== nonce || views.mayLackRevocations(session)) return 'unknown';
     // The client registers its watches again on the new stream.
     this.#watches.dropAll(session);
@@ -347,7 +347,7 @@ export class Runtime implements Gateway {
 
   /** The revoked holds that a newly attached session has not acknowledged. Listeners only receive later revocations. */
   takenFrom(session: SessionId): readonly RevokedHold[] {
-    return this.#replica?.applier.table.views.takenFrom(session) ?? [];
+    return this.#replica?.views.takenFrom(session) ?? [];
   }
 
   /** Has no effect if another listener was attached since. */
@@ -368,12 +368,12 @@ export class Runtime implements Gateway {
 
   /** Whether this node's table has an answer to the request already, including `queued`. */
   isKnown(session: SessionId, sequence: Sequence): boolean {
-    return this.#replica?.applier.table.views.answerOf(session, sequence) !== undefined;
+    return this.#replica?.views.answerOf(session, sequence) !== undefined;
   }
 
   /** The final answer to a repeated request, if this node's table has it. */
   finalAnswerTo(request: SessionRequest): Answer | undefined {
-    return this.#replica?.applier.table.views.finalAnswerTo(request);
+    return this.#replica?.views.finalAnswerTo(request);
   }
 
   #readEvents(query: EventsQuery, done: (outcome: QueryOutcome) => void): void {

@@ -21,8 +21,10 @@ export {
 export { fullPath, fullPathIfExists } from './full-path.ts';
 export { shareHeapFlags } from './heap-limit.ts';
 export { inspected } from './inspected.ts';
+export { invariant } from './invariant.ts';
 export { keepProcessAlive } from './keep-alive.ts';
 export { limitConnections } from './limit-connections.ts';
+export { LoggedReasons, LogLimit } from './log-limits.ts';
 export { guardedLogger, type Logger, report, silentLogger, testLogger } from './logger.ts';
 export { isLoopback, literalOf } from './loopback.ts';
 export { canWatchMemory, isMemoryLow, type Memory, type MemoryUse, measureMemory } from './memory.ts';
@@ -36,3 +38,4 @@ export { inScratchBuffer } from './scratch-buffer.ts';
 export { systemClock, systemRandom } from './system-clock.ts';
 export { codeOf, isAbortOf, messageOf } from './thrown.ts';
 export { unpatchedTimers } from './unpatched-timers.ts';
+export { raceClock, sleep, waitAtMost } from './waiting.ts';

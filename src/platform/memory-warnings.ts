@@ -1,4 +1,5 @@
 import type { Clock } from './clock.ts';
+import { LogLimit } from './log-limits.ts';
 import type { Logger } from './logger.ts';
 import { isMemoryLow, type Memory, type MemoryUse } from './memory.ts';
 
@@ -26,7 +27,7 @@ const texts = {
 export class MemoryWarnings {
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #warnedAt = new Map<keyof typeof texts, number>();
+  readonly #warnings = new LogLimit({ periodMs: repeatMs });
 
   constructor(clock: Clock, logger: Logger) {
     this.#clock = clock;
@@ -49,10 +50,7 @@ export class MemoryWarnings {
   }
 
   #check(kind: keyof typeof texts, use: MemoryUse): void {
-    if (!isMemoryLow(use)) return;
-    const now = this.#clock.now();
-    if (now - (this.#warnedAt.get(kind) ?? Number.NEGATIVE_INFINITY) < repeatMs) return;
-    this.#warnedAt.set(kind, now);
+    if (!isMemoryLow(use) || !this.#warnings.admit(this.#clock.now(), kind)) return;
     const { liveBytes, limitBytes } = use;
     const text = texts[kind](`${inMiB(liveBytes)} of ${inMiB(limitBytes)} MiB`);
     this.#logger.warn({ memory: kind, bytes: liveBytes, limitBytes }, `memory is low: ${text}`);

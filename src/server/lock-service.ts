@@ -1,7 +1,7 @@
 import { AccessControl } from '../access/index.ts';
 import { firstLevel } from '../commands/index.ts';
 import type { NodeStatus } from '../gateway/index.ts';
-import { BoundedMap, type Clock, type Logger } from '../platform/index.ts';
+import { type Clock, type Logger, LogLimit } from '../platform/index.ts';
 import { isCrowded, uncrowdedSpreadMsMax } from '../protocol/index.ts';
 import type {
   ClientAcceptor,
@@ -76,8 +76,8 @@ export class LockService implements ClientAcceptor {
   #hasClientsOfPlainCluster = false;
   /** Set while there are clients. */
   #endWatch: (() => void) | undefined;
-  /** When each kind of denial was logged last. */
-  readonly #deniedAt = new BoundedMap<string, number>(denialsMax);
+  /** By the kind of denial. */
+  readonly #denialWarnings = new LogLimit({ periodMs: noticeMs, keysMax: denialsMax });
   /** Set by `retire`: when the last client is sent away. */
   #closesAt: number | undefined;
   /** See `ClientStream.dismiss`. */
@@ -85,7 +85,7 @@ export class LockService implements ClientAcceptor {
   #extension: Extension | undefined;
   readonly #crowdWaiters: (() => void)[] = [];
   readonly #closeWaiters: (() => void)[] = [];
-  #noticedAt = Number.NEGATIVE_INFINITY;
+  readonly #violationWarnings = new LogLimit({ periodMs: noticeMs });
 
   constructor(options: LockServiceOptions) {
     this.#options = options;
@@ -325,16 +325,12 @@ export class LockService implements ClientAcceptor {
   }
 
   #logDenial(text: string, kind: string): void {
-    const now = this.#options.clock.now();
-    if (now - (this.#deniedAt.get(kind) ?? Number.NEGATIVE_INFINITY) < noticeMs) return;
-    this.#deniedAt.set(kind, now);
+    if (!this.#denialWarnings.admit(this.#options.clock.now(), kind)) return;
     this.#options.logger.warn({ reason: text }, 'a client was denied permission');
   }
 
   #disconnect(channel: ClientChannel, why: string): void {
-    const now = this.#options.clock.now();
-    if (now - this.#noticedAt >= noticeMs) {
-      this.#noticedAt = now;
+    if (this.#violationWarnings.admit(this.#options.clock.now())) {
       this.#options.logger.warn({ why: why.slice(0, 200) }, 'a client was cut off: it violated the protocol');
     }
     channel.close();

@@ -305,7 +305,11 @@ export class SessionPool implements OutageSource {
     changes.make(() => {
       for (const session of [...this.#known]) if (session.isOpen) session.finish(reason, text, refuse);
       for (const each of this.#takeAsleep()) each.refuse(refuse);
-      for (const listener of this.#onStop) changes.tell(() => void (this.#onStop.has(listener) && listener()));
+      for (const listener of this.#onStop) {
+        changes.tell(() => {
+          if (this.#onStop.has(listener)) listener();
+        });
+      }
     });
     this.#losses.flush();
   }

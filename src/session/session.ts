@@ -86,7 +86,10 @@ export class Session implements AcquiringSession {
       beatAcknowledged: (counter) => changes.make(() => this.#acknowledged(() => this.#lease.acknowledge(counter))),
       keptAlive: (sentAt) => changes.make(() => this.#acknowledged(() => this.#lease.keptAlive(sentAt))),
       threadTicked: () => this.#evidence.onThreadTick(),
-      holdRevoked: (revoked) => changes.make(() => void (this.isOpen && this.grants.revoke(revoked))),
+      holdRevoked: (revoked) =>
+        changes.make(() => {
+          if (this.isOpen) this.grants.revoke(revoked);
+        }),
       revokeRequested: ({ token, by: { actor, reason } }) =>
         changes.make(() => this.grants.get(token)?.revokeRequested({ actor, reason })),
       contended: ({ token }) => changes.make(() => this.grants.get(token)?.contended()),

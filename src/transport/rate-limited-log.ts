@@ -1,4 +1,4 @@
-import { BoundedMap, type Clock } from '../platform/index.ts';
+import { type Clock, LogLimit } from '../platform/index.ts';
 import type { Refused } from './transport.ts';
 
 /** The part of a pino-compatible logger that the transport uses. */
@@ -16,7 +16,7 @@ interface Notice {
   readonly text: string;
 }
 
-const intervalMs = 60_000;
+const periodMs = 60_000;
 const subjectsMax = 1_000;
 
 /** Maximum number of lines of one kind in a minute. An attacker can have any number of IPv6 addresses. */
@@ -29,9 +29,8 @@ const linesMax = 1_000;
 export class RateLimitedLog {
   readonly #logger: TransportLogger;
   readonly #clock: Clock;
-  readonly #seen = new BoundedMap<string, { readonly since: number; suppressed: number }>(subjectsMax);
-  /** By kind: the lines since the begin of its current minute. */
-  readonly #lines = new Map<string, { readonly since: number; count: number }>();
+  readonly #bySubject = new LogLimit({ periodMs, keysMax: subjectsMax });
+  readonly #byKind = new LogLimit({ periodMs, linesMax });
 
   constructor(logger: TransportLogger, clock: Clock) {
     this.#logger = logger;
@@ -60,22 +59,10 @@ export class RateLimitedLog {
   #say(logLevel: keyof TransportLogger, { kind, subject, text }: Notice): void {
     const key = `${kind} ${subject}`;
     const now = this.#clock.now();
-    const seen = this.#seen.get(key);
-    if (seen !== undefined && now - seen.since < intervalMs) {
-      seen.suppressed += 1;
-      return;
-    }
-    if (this.#isFlooded(kind, now)) return;
-    this.#seen.set(key, { since: now, suppressed: 0 });
-    this.#logger[logLevel]({ kind, peer: subject, suppressed: seen?.suppressed ?? 0 }, printable(text));
-  }
-
-  #isFlooded(kind: string, now: number): boolean {
-    const known = this.#lines.get(kind);
-    const lines = known !== undefined && now - known.since < intervalMs ? known : { since: now, count: 0 };
-    this.#lines.set(kind, lines);
-    lines.count += 1;
-    return lines.count > linesMax;
+    // A line that only the limit of its kind refuses must not begin a period of its subject.
+    if (this.#bySubject.hasRoom(now, key) && !this.#byKind.admit(now, kind)) return;
+    const suppressed = this.#bySubject.refusedLines(key);
+    if (this.#bySubject.admit(now, key)) this.#logger[logLevel]({ kind, peer: subject, suppressed }, printable(text));
   }
 }
 

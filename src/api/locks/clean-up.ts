@@ -1,4 +1,4 @@
-import type { Clock } from '../../platform/index.ts';
+import { type Clock, waitAtMost } from '../../platform/index.ts';
 
 /**
  * How long a call whose result is known waits for the release of its lock, or for the withdrawal of its request, in
@@ -8,12 +8,8 @@ export const cleanUpMs = 1_000;
 
 /** Resolves when the clean-up has settled, or after `limitMs` milliseconds. */
 export function awaitCleanUp(cleanUp: Promise<unknown>, clock: Clock, limitMs: number = cleanUpMs): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = clock.after(limitMs, resolve);
-    const end = (): void => {
-      timer.cancel();
-      resolve();
-    };
+  return waitAtMost(clock, limitMs, (resolve) => {
+    const end = (): void => resolve();
     cleanUp.then(end, end);
   });
 }

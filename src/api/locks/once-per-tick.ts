@@ -9,7 +9,7 @@ import {
   wrongType,
 } from '../../errors.ts';
 import { type Consistency, errorFor, type OutageSource, withOutage } from '../../gateway/index.ts';
-import { type Clock, type Logger, reasonOf, rethrow, whenAborted } from '../../platform/index.ts';
+import { type Clock, type Logger, reasonOf, rethrow, sleep, whenAborted } from '../../platform/index.ts';
 import { afterEffect, answerMs } from '../../session/index.ts';
 import { checkKeys, checkSignal } from '../arguments.ts';
 import type { LockInspection } from '../queries/index.ts';
@@ -237,7 +237,7 @@ async function giveBack({ wait, clock }: Tick, handle: LockHandle): Promise<void
  */
 async function restInDoubt({ loss }: LockHandle, clock: Clock): Promise<void> {
   if (loss !== undefined) throw loss;
-  await new Promise<void>((resolve) => clock.after(doubtPollMs, resolve));
+  await sleep(clock, doubtPollMs);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { LockLostError } from '../../errors.ts';
-import { BoundAbortController, type Clock, isAbortOf, report, type Timer } from '../../platform/index.ts';
+import { BoundAbortController, type Clock, isAbortOf, report, sleep, type Timer } from '../../platform/index.ts';
 import { escapeControls, type Hold } from '../../session/index.ts';
 import type { LockContext } from '../locks/index.ts';
 
@@ -85,8 +85,7 @@ export class Ownership {
     });
     const work = async (): Promise<void> => {
       // A partition in doubt may have another owner already.
-      while (!hold.isHeld && !hold.isGone && this.#state === 'waiting')
-        await new Promise<void>((resolve) => clock.after(doubtCheckMs, resolve));
+      while (!hold.isHeld && !hold.isGone && this.#state === 'waiting') await sleep(clock, doubtCheckMs);
       if (hold.isGone || this.#state === 'over') return;
       this.#state = 'working';
       const abandoned = new Promise<void>((resolve) => {
@@ -100,7 +99,9 @@ export class Ownership {
         () => this.#end(),
         (error: unknown) => this.#failed(error),
       )
-      .then(() => void (working.get(name) === done && working.delete(name)));
+      .then(() => {
+        if (working.get(name) === done) working.delete(name);
+      });
     working.set(name, done);
   }
 

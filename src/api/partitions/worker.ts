@@ -1,5 +1,5 @@
 import { EventsLostError, FencedError, TimeoutError } from '../../errors.ts';
-import { type Timer, whenAborted } from '../../platform/index.ts';
+import { sleep, type Timer } from '../../platform/index.ts';
 import type { Hold } from '../../session/index.ts';
 import { mayPass } from '../election/index.ts';
 import type { ClusterEvents, EventOptions, LockInspection, QueryOptions } from '../queries/index.ts';
@@ -104,7 +104,7 @@ export class Worker {
       } catch (error) {
         if (error instanceof EventsLostError) this.#rollCall?.onEventsLost();
         else if (!mayPass(error)) return this.leave(error, { error });
-        if (!signal.aborted) await this.#rest();
+        if (!signal.aborted) await sleep(this.#context.clock, restMs, signal).catch(() => undefined);
       }
     }
   }
@@ -118,18 +118,6 @@ export class Worker {
       if (this.#rollCall?.isComplete === true) this.#stepSoon();
       if ('token' in event && event.name === name && event.index > appliedIndex) return;
     }
-  }
-
-  #rest(): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        timer.cancel();
-        forget();
-        resolve();
-      };
-      const timer = this.#context.clock.after(restMs, wake);
-      const forget = whenAborted(this.#leave.signal, wake);
-    });
   }
 
   #onView(view: LockInspection): void {

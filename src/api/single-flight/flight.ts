@@ -1,6 +1,6 @@
 import { FencedError, LockError, ShuttingDownError, UpgradePendingError } from '../../errors.ts';
 import { type Failure, type Query, timeoutError } from '../../gateway/index.ts';
-import { type Clock, type Timer, whenAborted } from '../../platform/index.ts';
+import { type Clock, sleep, type Timer, whenAborted } from '../../platform/index.ts';
 import { afterEffect, errorForAnswer } from '../../session/index.ts';
 import { cancelledError } from '../arguments.ts';
 import {
@@ -240,7 +240,9 @@ export class Flight {
 
   /** Reads beside the current attempt. After an error that may pass, the next poll does so again. */
   #look(): void {
-    this.#read().catch((error: unknown) => void (this.#mayPass(error) || this.#reject(this.#waiting, error)));
+    this.#read().catch((error: unknown) => {
+      if (!this.#mayPass(error)) this.#reject(this.#waiting, error);
+    });
   }
 
   #becomeBusy(): void {
@@ -258,7 +260,7 @@ export class Flight {
   }
 
   #rest(): Promise<void> {
-    return new Promise((resolve) => this.#context.clock.after(restMs, resolve));
+    return sleep(this.#context.clock, restMs);
   }
 
   /** If one signal ends the wait of all callers, they leave together, so that none settles before the clean-up. */

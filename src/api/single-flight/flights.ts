@@ -1,6 +1,6 @@
 import { keepMsMax, resultsLevel } from '../../commands/index.ts';
 import { outOfRange, wrongType } from '../../errors.ts';
-import { bindContext, outsideCallers, report, rethrow } from '../../platform/index.ts';
+import { bindContext, LogLimit, outsideCallers, report, rethrow } from '../../platform/index.ts';
 import { cancelledError, checkKeys, checkSignal, checkWhole, type SignalOptions } from '../arguments.ts';
 import { checkHoldMs, checkMaxHold, checkTimeout, type LockHandle, OwnerScope } from '../locks/index.ts';
 import type { Call, SingleFlightResult } from './caller.ts';
@@ -50,7 +50,7 @@ export class Flights {
   readonly #selfWaits: SelfWaits;
   /** The open request for the feature level. It is withdrawn when the last flight ends. */
   #raising: { readonly reached: Promise<void>; readonly withdrawal: AbortController } | undefined;
-  #warnedAt = Number.NEGATIVE_INFINITY;
+  readonly #quotaWarnings = new LogLimit({ periodMs: warningMs });
 
   constructor(deps: FlightsDeps) {
     this.#deps = deps;
@@ -110,8 +110,7 @@ export class Flights {
 
   #warn(key: string): void {
     const { now, logger } = this.#deps;
-    if (now() - this.#warnedAt < warningMs) return;
-    this.#warnedAt = now();
+    if (!this.#quotaWarnings.admit(now())) return;
     const text = 'a result of singleFlight is not kept, because the cluster has too many: shorten keepFor';
     report(logger, { logLevel: 'warn', text, about: { lock: key } });
   }

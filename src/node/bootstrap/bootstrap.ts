@@ -9,6 +9,7 @@ import {
   tokenFloor,
 } from '../../commands/index.ts';
 import type { AdminOutcome, AdminRequest } from '../../gateway/index.ts';
+import { LoggedReasons } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
 import type { LevelledRequest } from '../levels/levelled-changes.ts';
 import type { RuntimeOptions } from '../options.ts';
@@ -180,7 +181,7 @@ interface FirstChangeDeps {
 class FirstChange {
   readonly #deps: FirstChangeDeps;
   #state: 'idle' | 'asked' | 'paused' | 'over' = 'idle';
-  #lastReported: string | undefined;
+  readonly #reported = new LoggedReasons();
 
   constructor(deps: FirstChangeDeps) {
     this.#deps = deps;
@@ -199,9 +200,8 @@ class FirstChange {
     ask((outcome) => {
       const isTransient = !outcome.ok && outcome.failure.code === 'CONNECTION';
       this.#state = isOptional && !isTransient ? 'over' : 'paused';
-      if (outcome.ok || isTransient || outcome.failure.text === this.#lastReported) return;
-      this.#lastReported = outcome.failure.text;
-      failed(outcome.failure.text);
+      if (outcome.ok || isTransient) return;
+      if (this.#reported.admit(outcome.failure.text)) failed(outcome.failure.text);
     });
   }
 

@@ -1,6 +1,7 @@
 import { type CoreStatus, incarnationOf, type Member, nodeIdOf } from '../../../raft/index.ts';
 import type { Founders } from '../../commands/index.ts';
 import type { AdminOutcome, Failure } from '../../gateway/index.ts';
+import { LoggedReasons } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
 import { areEnoughFounders, tooFewFounders } from '../membership/founder-rule.ts';
 
@@ -32,7 +33,7 @@ export class FounderRecord {
   #pausedUntil = 0;
   /** Since when all founders have joined the new cluster, as far as this leader knows. */
   #since: number | undefined;
-  #lastReported: string | undefined;
+  readonly #reported = new LoggedReasons();
   #missingSince: number | undefined;
 
   constructor(deps: FounderRecordDeps) {
@@ -83,9 +84,7 @@ export class FounderRecord {
   }
 
   #report(failure: Failure): void {
-    if (failure.text === this.#lastReported) return;
-    this.#lastReported = failure.text;
-    this.#deps.failed(failure);
+    if (this.#reported.admit(failure.text)) this.#deps.failed(failure);
   }
 }
 

@@ -1,6 +1,5 @@
 import {
   type Command,
-  invariant,
   type OperatorAction,
   type SessionId,
   type TableEvent,
@@ -8,6 +7,7 @@ import {
   withoutGuard,
 } from '../../commands/index.ts';
 import type { LossCause } from '../../gateway/index.ts';
+import { invariant } from '../../platform/index.ts';
 import type { Table } from '../../table/index.ts';
 import { type Circumstances, LossMemory } from './loss-memory.ts';
 

@@ -1,4 +1,4 @@
-import { BoundedMap, type Logger } from '../../platform/index.ts';
+import { LoggedReasons, type Logger } from '../../platform/index.ts';
 import type { Rejection } from '../../transport/index.ts';
 
 /** A peer has a few addresses, and each can answer differently. The oldest refusal is forgotten first. */
@@ -7,17 +7,16 @@ const refusalsPerPeerMax = 16;
 /** Logs each refusal once until the next connection to the peer, because a refused node tries several times a second. */
 export class RefusalLog {
   readonly #logger: Logger;
-  readonly #logged = new Map<string, BoundedMap<string, true>>();
+  readonly #logged = new Map<string, LoggedReasons>();
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
   refused(peer: string, { code, text, by, isExpected }: Rejection): void {
-    const logged = this.#logged.get(peer) ?? new BoundedMap<string, true>(refusalsPerPeerMax);
-    const key = `${by} ${code} ${text}`;
-    if (logged.has(key)) return;
-    this.#logged.set(peer, logged.set(key, true));
+    const logged = this.#logged.get(peer) ?? new LoggedReasons(refusalsPerPeerMax);
+    this.#logged.set(peer, logged);
+    if (!logged.admit(`${by} ${code} ${text}`)) return;
     // Blank nodes refuse each other like this at every first start, until all of them have met.
     if (code === 'NOT_READY' || isExpected === true) this.#logger.debug({ peer, code }, text);
     else this.#logger.warn({ peer, code }, text);

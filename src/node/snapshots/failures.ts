@@ -1,6 +1,6 @@
 import { type MemberId, nodeIdOf } from '../../../raft/index.ts';
 import type { FailedSnapshots } from '../../gateway/index.ts';
-import type { Clock, Logger } from '../../platform/index.ts';
+import { type Clock, type Logger, LogLimit } from '../../platform/index.ts';
 import type { RuntimeOptions } from '../options.ts';
 
 interface Series {
@@ -8,7 +8,7 @@ interface Series {
   readonly reason: string;
   readonly firstAt: number;
   readonly lastAt: number;
-  readonly warnedAt: number;
+  readonly warnings: LogLimit;
 }
 
 /** A restart of the receiver explains fewer failures in a row. */
@@ -49,12 +49,11 @@ export class SnapshotFailures {
   failed(to: MemberId, reason: string): void {
     this.#forgetOld();
     const now = this.#clock.now();
-    const { count: former = 0, firstAt = now, warnedAt = Number.NEGATIVE_INFINITY } = this.#series.get(to) ?? {};
-    const count = former + 1;
-    const series = { count, reason, firstAt, lastAt: now, warnedAt };
-    const isDue = this.#isRepeated(series) && now - warnedAt >= warningMs;
-    this.#series.set(to, isDue ? { ...series, warnedAt: now } : series);
-    if (!isDue) return;
+    const former = this.#series.get(to) ?? { count: 0, firstAt: now, warnings: new LogLimit({ periodMs: warningMs }) };
+    const count = former.count + 1;
+    const series = { ...former, count, reason, lastAt: now };
+    this.#series.set(to, series);
+    if (!this.#isRepeated(series) || !series.warnings.admit(now)) return;
     const nodeId = nodeIdOf(to);
     this.#logger.warn(
       { to: nodeId, count, reason },

@@ -135,7 +135,11 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
     this.#listener = listener;
     const { session } = this.grant;
     // The caller gets the time to add all its listeners.
-    if (session.isInJeopardy) this.#deps.clock.soon(() => void (session.isInJeopardy && this.jeopardy()));
+    if (session.isInJeopardy) {
+      this.#deps.clock.soon(() => {
+        if (session.isInJeopardy) this.jeopardy();
+      });
+    }
     const by = this.grant.takeUnheardRequest();
     if (by !== undefined) this.#deps.clock.soon(() => this.revokeRequested(by));
   }
@@ -252,7 +256,9 @@ export class HoldView implements Hold, GrantView, ReplyHandler, PendingRelease {
   #tell(call: (listener: HoldListener) => void): void {
     const listener = this.#listener;
     if (listener === undefined) return;
-    this.#deps.changes.tell(() => void (!this.#isLetGo && call(listener)));
+    this.#deps.changes.tell(() => {
+      if (!this.#isLetGo) call(listener);
+    });
   }
 
   #loseRelease(cause: TerminationCause, advice = ''): void {

@@ -1,4 +1,13 @@
-import { type Clock, type Logger, messageOf, repeat, report, type Timer } from '../../platform/index.ts';
+import {
+  type Clock,
+  LoggedReasons,
+  type Logger,
+  LogLimit,
+  messageOf,
+  repeat,
+  report,
+  type Timer,
+} from '../../platform/index.ts';
 import { droppedHosts, faultsOf, objectionTo } from './certificate-faults.ts';
 import { type CertificateSources, filesAt, filesNowAt } from './certificate-sources.ts';
 import { type CertificateFiles, type Certificates, type CertificateUse, readCertificates } from './certificates.ts';
@@ -25,10 +34,9 @@ export class CertificateStore {
   #current: Certificates;
   #files: CertificateFiles;
   readonly #listeners = new Set<() => void>();
-  #lastError = '';
-  #warnedAt = Number.NEGATIVE_INFINITY;
-  /** Whether the last warning said that the certificate has expired. */
-  #wasExpired = false;
+  readonly #loggedErrors = new LoggedReasons();
+  /** Remembers only the last kind of warning, so a change of the kind is logged at once. */
+  readonly #expiryWarnings = new LogLimit({ periodMs: dayMs, keysMax: 1 });
   #reloading: Promise<void> = Promise.resolve();
 
   /** Throws an Error if a file cannot be read, or if `readCertificates` refuses them. Call `verify` next. */
@@ -93,12 +101,11 @@ export class CertificateStore {
         logger.info({ expires: shownDate(next.expiresAt) }, 'other TLS certificates are in force');
         for (const onChange of this.#listeners) onChange();
       }
-      this.#lastError = '';
+      this.#loggedErrors.clear();
     } catch (error) {
       const text = messageOf(error);
-      if (text !== this.#lastError)
+      if (this.#loggedErrors.admit(text))
         logger.error({ reason: text }, 'the TLS files are wrong: the former ones stay in force');
-      this.#lastError = text;
     }
     this.#warn(clock.wall(), logger);
   }
@@ -116,9 +123,7 @@ export class CertificateStore {
     const { expiresAt } = this.#current;
     if (expiresAt === undefined || expiresAt - wallMs > warningMs) return;
     const hasExpired = wallMs >= expiresAt;
-    if (hasExpired === this.#wasExpired && wallMs - this.#warnedAt < dayMs) return;
-    this.#warnedAt = wallMs;
-    this.#wasExpired = hasExpired;
+    if (!this.#expiryWarnings.admit(wallMs, hasExpired ? 'expired' : 'expiring')) return;
     const about = { expires: shownDate(expiresAt) };
     if (hasExpired) logger.error(about, 'the TLS certificate has expired, and new connections fail: replace its files');
     else logger.warn(about, 'the TLS certificate expires soon: replace its files');
