@@ -14,7 +14,7 @@ import {
   type NodeStatus,
   withOutage,
 } from '../../gateway/index.ts';
-import { type Clock, whenAborted } from '../../platform/index.ts';
+import { type Clock, sleep } from '../../platform/index.ts';
 import { checkKeys, checkWhole, type SignalOptions } from '../arguments.ts';
 
 /** Options of `raiseTokens`. */
@@ -109,17 +109,7 @@ export class Administration {
 
   /** Resolves after `ms` milliseconds. Rejects as soon as the call has ended. */
   pause(ms: number): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.assertWanted();
-      const timer = this.#clock.after(ms, () => {
-        forget();
-        resolve();
-      });
-      const forget = whenAborted(this.#ended, () => {
-        timer.cancel();
-        reject(this.#ended.reason);
-      });
-    });
+    return sleep(this.#clock, ms, this.#ended);
   }
 
   /** Waits for a node that has not caught up yet, as long as a request looks for a leader. */

@@ -1,7 +1,6 @@
 import { RemoteGateway } from '../../client/index.ts';
-import { invariant } from '../../commands/index.ts';
 import { errorFor } from '../../gateway/index.ts';
-import { keepProcessAlive, limitOpening, rethrow, systemClock, systemRandom } from '../../platform/index.ts';
+import { invariant, keepProcessAlive, limitOpening, rethrow, systemClock, systemRandom } from '../../platform/index.ts';
 import type { ClientSettings } from '../../settings.ts';
 import { connectClient } from '../../transport/index.ts';
 import { HoldfastClient } from './holdfast-client.ts';

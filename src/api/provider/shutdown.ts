@@ -1,4 +1,4 @@
-import { type Clock, isAbortSignal, whenAborted } from '../../platform/index.ts';
+import { type Clock, isAbortSignal, waitAtMost, whenAborted } from '../../platform/index.ts';
 import type { SessionPool } from '../../session/index.ts';
 import { checkWhole } from '../arguments.ts';
 import type { GraceOptions } from './lock-provider.ts';
@@ -67,13 +67,9 @@ export class Shutdown {
   /** Waits until all locks are released, or until `graceMs` or another call of `close` ends the wait. */
   #retire(graceMs: number): Promise<void> {
     const { pool, clock } = this.#deps;
-    return new Promise((resolve) => {
-      const timer = clock.after(graceMs, resolve);
-      this.#endGrace = () => {
-        timer.cancel();
-        resolve();
-      };
-      pool.retire(this.#endGrace);
+    return waitAtMost(clock, graceMs, (resolve) => {
+      this.#endGrace = resolve;
+      pool.retire(resolve);
     });
   }
 
@@ -82,13 +78,7 @@ export class Shutdown {
     const until = clock.now() + closeTimeoutMs;
     // The rest of `closeTimeout` is reserved for handing over leadership and for closing files.
     const sessionCloseMs = pool.isIdle ? Math.min(idleCloseMs, closeTimeoutMs) : closeTimeoutMs * releaseTimeShare;
-    await new Promise<void>((resolve) => {
-      const timer = clock.after(sessionCloseMs, resolve);
-      pool.close(() => {
-        timer.cancel();
-        resolve();
-      });
-    });
+    await waitAtMost(clock, sessionCloseMs, (resolve) => pool.close(resolve));
     await shutDown(Math.max(0, until - clock.now()));
   }
 }

@@ -1,5 +1,13 @@
 import dns from 'node:dns';
-import { type Clock, formatAddress, isAddress, type Logger, messageOf, parseAddress } from '../../platform/index.ts';
+import {
+  type Clock,
+  formatAddress,
+  isAddress,
+  LoggedReasons,
+  type Logger,
+  messageOf,
+  parseAddress,
+} from '../../platform/index.ts';
 
 /** Finds addresses of nodes. Calls `done` once, perhaps with none. */
 export type Discover = (done: (addresses: readonly string[]) => void) => void;
@@ -20,10 +28,9 @@ export function discovererOf(
   source: string | (() => readonly string[] | Promise<readonly string[]>) | undefined,
   { clock, logger }: DiscoveryDeps,
 ): Discover {
-  let lastReported: string | undefined;
+  const logged = new LoggedReasons();
   const warn = (text: string): void => {
-    if (text !== lastReported) logger.warn({ reason: text }, 'discovery has no useful answer, and is asked again');
-    lastReported = text;
+    if (logged.admit(text)) logger.warn({ reason: text }, 'discovery has no useful answer, and is asked again');
   };
   if (source === undefined) return (done) => clock.soon(() => done([]));
   const ask = typeof source === 'string' ? () => lookUp(source) : async () => source();

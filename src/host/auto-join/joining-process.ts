@@ -1,7 +1,14 @@
 import type { FleetConnection } from '../../client/index.ts';
-import { invariant } from '../../commands/index.ts';
 import { type Failure, leaveCluster, lostFleetRemedy } from '../../gateway/index.ts';
-import { Backoff, type Clock, jittered, type Logger, type Random, type Timer } from '../../platform/index.ts';
+import {
+  Backoff,
+  type Clock,
+  invariant,
+  jittered,
+  type Logger,
+  type Random,
+  type Timer,
+} from '../../platform/index.ts';
 import type { CheckedNode } from '../embedded/index.ts';
 import { ClusterFollower } from './cluster-follower.ts';
 import type { ClusterSearch, SearchResult } from './cluster-search.ts';
@@ -249,7 +256,8 @@ export class JoiningProcess {
     const { clock, logger, mayFound } = this.#deps;
     const { cluster, lastSearch } = this.#follower;
     const isAlone = this.#hosting === undefined && cluster === undefined && lastSearch?.foreign === undefined;
-    if (!mayFound && isAlone && this.#data === 'none') this.#adviseAt ??= clock.now() + adviceMs.first;
+    const isStranded = !mayFound && isAlone && this.#data === 'none';
+    if (isStranded) this.#adviseAt ??= clock.now() + adviceMs.first;
     else this.#adviseAt = undefined;
     if (this.#adviseAt === undefined || clock.now() < this.#adviseAt) return;
     this.#adviseAt = clock.now() + adviceMs.again;

@@ -1,6 +1,6 @@
 import { createServer } from 'node:net';
 import { chainOf, type DirectoryLock, LevelDbStore, ThreadFiles } from '../../../storage/index.ts';
-import { invariant, knownLevels } from '../../commands/index.ts';
+import { knownLevels } from '../../commands/index.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
 import { aloneText, errorFor, type Failure, type Gateway, type NodeStatus, withOutage } from '../../gateway/index.ts';
 import { metricsText } from '../../metrics/index.ts';
@@ -10,6 +10,7 @@ import {
   type Clock,
   canWatchMemory,
   formatAddress,
+  invariant,
   keepProcessAlive,
   limitOpening,
   MemoryWarnings,

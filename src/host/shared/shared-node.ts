@@ -9,9 +9,11 @@ import {
   keepProcessAlive,
   limitOpening,
   messageOf,
+  raceClock,
   repeat,
   systemClock,
   systemRandom,
+  waitAtMost,
 } from '../../platform/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { type HostRecord, readHostRecord, readHostRecordSync, sharingAdvice } from '../embedded/index.ts';
@@ -124,9 +126,8 @@ export class SharedNode {
     this.#isOver = true;
     this.#wake?.();
     const until = this.#clock.now() + leftMs;
-    const late = new Promise<void>((resolve) => void this.#clock.after(Math.max(leftMs, startMs), resolve));
     // A node that is being started must not be left behind. If it takes longer, it ends as soon as it has started.
-    await Promise.race([this.#search, late]);
+    await raceClock(this.#clock, Math.max(leftMs, startMs), this.#search ?? Promise.resolve());
     await this.#term?.close(Math.max(0, until - this.#clock.now()));
     this.connection.gateway.close();
     this.#release();
@@ -160,9 +161,8 @@ export class SharedNode {
   }
 
   #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => {
+    return waitAtMost(this.#clock, ms, (resolve) => {
       this.#wake = resolve;
-      this.#clock.after(ms, resolve);
     });
   }
 

@@ -1,18 +1,19 @@
 import { MessageChannel, type Worker } from 'node:worker_threads';
 import type { FleetRole, FleetWatcher, ServingNode } from '../../client/index.ts';
-import { invariant } from '../../commands/index.ts';
 import { errorFor, type Failure, type NodeStatus } from '../../gateway/index.ts';
 import { type MetricsFormat, roleChannel } from '../../metrics/index.ts';
 import type { JoiningOptions } from '../../options.ts';
 import {
   type Clock,
   canWatchMemory,
+  invariant,
   keepProcessAlive,
   type Logger,
   MemoryWarnings,
   measureMemory,
   messageOf,
   type Random,
+  raceClock,
   silentLogger,
   systemClock,
   systemRandom,
@@ -190,14 +191,9 @@ export class ThreadHost implements NodeEnvironment {
     this.#release();
   }
 
-  #endsWithin(ms: number): Promise<boolean> {
-    return new Promise((resolve) => {
-      const timer = systemClock.after(ms, () => resolve(false));
-      void this.#ended.then(() => {
-        timer.cancel();
-        resolve(true);
-      });
-    });
+  async #endsWithin(ms: number): Promise<boolean> {
+    const ended = this.#ended.then(() => true);
+    return (await raceClock(systemClock, ms, ended)) ?? false;
   }
 
   #applicationCalls({ logger, discover }: ThreadHostSettings): ApplicationCalls {

@@ -1,4 +1,4 @@
-import type { Clock } from '../../../platform/index.ts';
+import { type Clock, waitAtMost } from '../../../platform/index.ts';
 
 /** In a cluster of a low feature level the move never begins, and on a disk that hangs it never ends. */
 const waitMsMax = { expected: 2_000, begun: 30_000 };
@@ -39,12 +39,8 @@ export class LogMove {
   }
 
   #nextPhase(clock: Clock, limitMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = clock.after(limitMs, resolve);
-      this.#onChange = () => {
-        timer.cancel();
-        resolve();
-      };
+    return waitAtMost(clock, limitMs, (resolve) => {
+      this.#onChange = resolve;
     });
   }
 }

@@ -25,8 +25,9 @@ export class Reports {
     this.#calls = calls;
     const log =
       (logLevel: keyof Logger, limit: number) =>
-      (context: object, text: string): void =>
-        void (this.#hasRoom(limit) && calls.tell('log', logLevel, context, text));
+      (context: object, text: string): void => {
+        if (this.#hasRoom(limit)) calls.tell('log', logLevel, context, text);
+      };
     this.logger = {
       debug: log('debug', waitingMax),
       info: log('info', waitingMax),
@@ -40,8 +41,12 @@ export class Reports {
     const calls = this.#calls;
     // The listener of Node.js would print each warning a second time.
     process.removeAllListeners('warning');
-    process.on('warning', (warning) => void (this.#hasRoom(waitingMax + reserve) && calls.tell('warn', warning)));
-    roleChannel.subscribe((role) => void (this.#hasRoom(waitingMax) && calls.tell('publishRole', role as RoleMessage)));
+    process.on('warning', (warning) => {
+      if (this.#hasRoom(waitingMax + reserve)) calls.tell('warn', warning);
+    });
+    roleChannel.subscribe((role) => {
+      if (this.#hasRoom(waitingMax)) calls.tell('publishRole', role as RoleMessage);
+    });
   }
 
   /** Call it when the event loop of the application has turned, and at the end. */
@@ -71,7 +76,9 @@ export class Reports {
       const histogram = histograms[name];
       if (histogram === undefined || this.#watched.has(histogram)) continue;
       this.#watched.add(histogram);
-      histogram.listen((ms) => void (this.#durations.length < waitingMax && this.#durations.push([name, ms])));
+      histogram.listen((ms) => {
+        if (this.#durations.length < waitingMax) this.#durations.push([name, ms]);
+      });
     }
   }
 }

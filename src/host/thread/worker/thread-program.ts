@@ -2,7 +2,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { type DirectoryLock, StorageError, type StorageErrorCode } from '../../../../storage/index.ts';
 import { errorFor } from '../../../gateway/index.ts';
 import type { MetricsFormat } from '../../../metrics/index.ts';
-import { type Clock, systemClock as clock, codeOf, messageOf } from '../../../platform/index.ts';
+import { type Clock, systemClock as clock, codeOf, messageOf, raceClock } from '../../../platform/index.ts';
 import { GatewayRelay } from '../../../thread/index.ts';
 import type { ApplicationCalls, NodeView, ThreadCalls, ThreadTask } from '../link/contract.ts';
 import { packFigures } from '../link/packed-figures.ts';
@@ -126,10 +126,7 @@ export class ThreadProgram {
 
   #metrics(format: MetricsFormat): Promise<string | undefined> {
     if (this.#relay.application.blockedMs > metricsMs) return Promise.resolve(undefined);
-    return new Promise((resolve) => {
-      clock.after(metricsMs, () => resolve(undefined));
-      this.#calls.ask('metrics', format).then(resolve, () => resolve(undefined));
-    });
+    return raceClock(clock, metricsMs, this.#calls.ask('metrics', format)).catch(() => undefined);
   }
 
   /** With its ports closed, the thread ends by itself when the store has finished its last write. */
