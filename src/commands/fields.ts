@@ -15,6 +15,7 @@ import {
   validateText,
   validateValue,
 } from './limits.ts';
+import { nodeIdPattern } from './node-id.ts';
 
 /** Reads and validates one value of a tuple. It throws only `FieldError`. */
 export type Field<T> = (value: unknown, what: string) => T;
@@ -76,41 +77,26 @@ export const flag: Field<boolean> = (value, what) => {
   return value;
 };
 
-export const lockName: Field<string> = (value, what) => {
-  const reason = validateName(value);
-  if (typeof value !== 'string' || reason !== undefined) throw new FieldError(`${what} is ${reason}`);
-  return value;
-};
+/** A string that `validate` accepts. That returns what is wrong with a value, as words that follow "it is". */
+const validated =
+  (validate: (value: unknown) => string | undefined): Field<string> =>
+  (value, what) => {
+    const fault = validate(value);
+    if (typeof value !== 'string' || fault !== undefined) throw new FieldError(`${what} is ${fault}`);
+    return value;
+  };
 
-export const owner: Field<string> = (value, what) => {
-  const reason = validateOwner(value);
-  if (typeof value !== 'string' || reason !== undefined) throw new FieldError(`${what} is ${reason}`);
-  return value;
-};
+export const lockName: Field<string> = validated(validateName);
 
-export const metadata: Field<string> = (value, what) => {
-  const reason = validateMetadata(value);
-  if (typeof value !== 'string' || reason !== undefined) throw new FieldError(`${what} is ${reason}`);
-  return value;
-};
+export const owner: Field<string> = validated(validateOwner);
 
-export const registerValue: Field<string> = (value, what) => {
-  const reason = validateValue(value);
-  if (typeof value !== 'string' || reason !== undefined) throw new FieldError(`${what} is ${reason}`);
-  return value;
-};
+export const metadata: Field<string> = validated(validateMetadata);
 
-export const actor: Field<string> = (value, what) => {
-  const fault = validateActor(value);
-  if (typeof value !== 'string' || fault !== undefined) throw new FieldError(`${what} is ${fault}`);
-  return value;
-};
+export const registerValue: Field<string> = validated(validateValue);
 
-export const reason: Field<string> = (value, what) => {
-  const fault = validateReason(value);
-  if (typeof value !== 'string' || fault !== undefined) throw new FieldError(`${what} is ${fault}`);
-  return value;
-};
+export const actor: Field<string> = validated(validateActor);
+
+export const reason: Field<string> = validated(validateReason);
 
 export const label: Field<string> = (value, what) => {
   if (typeof value !== 'string') throw new FieldError(`${what} is ${shown(value)}, expected a string`);
@@ -128,7 +114,7 @@ export const nonce: Field<string> = (value, what) => {
 export const boot: Field<string> = (value, what) => matching(value, what, /^[0-9a-f]{1,64}$/, '1 to 64 hex digits');
 
 export const nodeId: Field<string> = (value, what) =>
-  matching(value, what, /^[A-Za-z0-9._-]{1,64}$/, '1 to 64 of A-Z a-z 0-9 . _ -');
+  matching(value, what, nodeIdPattern, '1 to 64 of A-Z a-z 0-9 . _ -');
 
 /** A tuple of exactly `length` values. */
 export const tupleOf = (value: unknown, what: string, length: number): readonly unknown[] => {

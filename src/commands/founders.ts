@@ -1,5 +1,5 @@
 import * as field from './fields.ts';
-import { isNodeId } from './member-settings.ts';
+import { isNodeId } from './node-id.ts';
 
 /**
  * The node ids that can found a cluster of this fleet, and the longest session TTL.

@@ -81,7 +81,6 @@ export {
   type RecordFounders,
 } from './founders.ts';
 export { areSameOptions, type HoldOptions, optionCells, optionsField } from './hold-options.ts';
-export { invariant } from './invariant.ts';
 export {
   abandonLevel,
   abandons,
@@ -130,11 +129,11 @@ export type { LockKind, Mode } from './lock-mode.ts';
 export {
   automaticMemberSettings,
   defaultMemberSettings,
-  isNodeId,
   type MemberSettings,
   memberSettingsField,
 } from './member-settings.ts';
 export { exclusiveField, kindOf, modeField } from './modes.ts';
+export { isNodeId, nodeIdCharsMax } from './node-id.ts';
 export {
   isLegacyWorker,
   membershipOf,

@@ -1,4 +1,5 @@
 import * as field from './fields.ts';
+import { isNodeId } from './node-id.ts';
 
 /** How the leader changes the voters by itself. */
 export interface MemberSettings {
@@ -45,7 +46,3 @@ const nodeName: field.Field<string> = (value, what) => {
   if (isNodeId(value)) return value;
   throw new field.FieldError(`${what} is ${field.shown(value)}, expected a node id`);
 };
-
-/** Whether `value` can be the id of a node. */
-export const isNodeId = (value: unknown): value is string =>
-  typeof value === 'string' && /^[A-Za-z0-9._-]{1,64}$/.test(value);

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { nodeIdPattern } from '../commands/node-id.ts';
 import { type Address, formatAddress, parseAddress } from '../platform/index.ts';
 import { durationMs } from './duration.ts';
 import { homePath } from './home-path.ts';
@@ -129,7 +130,7 @@ export const settingKinds: { readonly [Name in SettingKind]: Kind<SettingValues[
   },
   nodeId: {
     check: z.string('expected a node id').min(1, 'expected a node id, got nothing'),
-    json: { type: 'string', pattern: '^[A-Za-z0-9._-]{1,64}$' },
+    json: { type: 'string', pattern: nodeIdPattern.source },
   },
   members: { check: memberList.transform(membersIn), json: memberListJson(1, '=') },
   founders: {

@@ -1,6 +1,7 @@
 import {
   comparedPart,
   type HoldName,
+  nodeIdCharsMax,
   type OperatorAction,
   parseCommand,
   type SessionEnd,
@@ -26,6 +27,7 @@ export interface BadMessage {
 }
 
 const nonceCharsMax = 64;
+const backupIdCharsMax = 64;
 const nameCharsMax = 600;
 const addressCharsMax = 300;
 const membersMax = 64;
@@ -103,7 +105,7 @@ const readClientBody = (kind: (typeof clientKinds)[number], fields: MessageReade
     }
     case 'replace': {
       const id = fields.count('id');
-      return { kind, id, nodeId: fields.text('nodeId', nonceCharsMax) };
+      return { kind, id, nodeId: fields.text('nodeId', nodeIdCharsMax) };
     }
     case 'admin': {
       const id = fields.count('id');
@@ -211,7 +213,7 @@ const readQueryBody = (kind: Exclude<Query['kind'], 'losses'>, fields: MessageRe
     case 'status':
       return { kind };
     case 'backup': {
-      const backup = fields.text('backup', nonceCharsMax);
+      const backup = fields.text('backup', backupIdCharsMax);
       const from = fields.count('from');
       return { kind, backup, from, consistency: fields.oneOf('consistency', consistencies) };
     }
@@ -324,14 +326,14 @@ const readOperatorAction = (fields: MessageReader): OperatorAction => {
 };
 
 const readView = (fields: MessageReader): ClusterView => {
-  const nodeId = fields.text('nodeId', nonceCharsMax);
+  const nodeId = fields.text('nodeId', nodeIdCharsMax);
   const role = fields.oneOf('role', roles);
   const isReady = fields.flag('isReady');
   const isDiskLow = fields.flag('isDiskLow');
-  const leader = fields.optionalText('leader', nonceCharsMax);
+  const leader = fields.optionalText('leader', nodeIdCharsMax);
   const members = fields.list('members', membersMax).map((value) => {
     const member = new MessageReader(value, 'member');
-    const id = member.text('id', nonceCharsMax);
+    const id = member.text('id', nodeIdCharsMax);
     const address = member.text('address', addressCharsMax);
     member.end();
     return { id, address };

@@ -4,13 +4,13 @@ import {
   type Answer,
   type HoldFact,
   type HoldOptions,
-  invariant,
   kindOf,
   type Mode,
   type Part,
   queueFull,
   type Sequence,
 } from '../commands/index.ts';
+import { invariant } from './invariant.ts';
 import { Lock, LockRecord, type LockRecordDetails, type Session } from './records.ts';
 import { Results } from './results.ts';
 import type { TableState } from './state.ts';

@@ -1,6 +1,5 @@
 import {
   type Answer,
-  invariant,
   lossesKeptMax,
   manySessionsLevel,
   type OpenSession,
@@ -12,6 +11,7 @@ import {
   type UnguardedCommand,
   withoutGuard,
 } from '../commands/index.ts';
+import { invariant } from './invariant.ts';
 import { classifyStart, isAtHome, supersede } from './node-runs.ts';
 import { type LockRecord, type RequestFingerprint, RequestRecord, Session } from './records.ts';
 import type { TableState } from './state.ts';

@@ -6,7 +6,6 @@ import {
   defaultMemberSettings,
   type Emit,
   type ExpireSession,
-  invariant,
   type MemberSettings,
   type OpenSession,
   type RaiseLevel,
@@ -19,6 +18,7 @@ import {
 import { canonicalRows, countersRow, foundersRow, levelRow, memberSettingsRow } from './canonical.ts';
 import type { RowTuple } from './changed-rows.ts';
 import { factsOf, type TableFacts } from './facts.ts';
+import { invariant } from './invariant.ts';
 import { TableRestorer } from './load-rows.ts';
 import { Locks } from './locks.ts';
 import type { Session } from './records.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { ClientConnection } from '../api/provider/index.ts';
-import { ttlMsMax, ttlMsMin } from '../commands/index.ts';
+import { isNodeId, ttlMsMax, ttlMsMin } from '../commands/index.ts';
 import { outOfRange, wrongType } from '../errors.ts';
 import type { Gateway } from '../gateway/index.ts';
 import type { NodeEnvironment } from '../host/embedded/index.ts';
@@ -96,7 +96,7 @@ export const checkTestClusterOptions = (options: TestClusterOptions): TestCluste
 
 /** Returns a valid node id or client name. Throws a TypeError otherwise. */
 export const checkHostName = (name: unknown, what: string): string => {
-  if (typeof name === 'string' && /^[A-Za-z0-9._-]{1,64}$/.test(name)) return name;
+  if (isNodeId(name)) return name;
   throw wrongType(`${what} must be 1 to 64 characters of A-Z a-z 0-9 . _ -, got ${JSON.stringify(name)}`);
 };
 

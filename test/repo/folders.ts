@@ -46,7 +46,8 @@ const api = 'errors.ts commands platform gateway api/arguments.ts';
 /** Every folder imports only what is listed here: folders that come before it. */
 export const folders: readonly Folder[] = [
   folder('raft', { isPure: true }),
-  folder('commands', { isPure: true }),
+  // Settings need only the second file.
+  folder('commands', { isPure: true, entries: ['index', 'node-id'] }),
   folder('errors.ts'),
   folder('platform', { packages: ['jsonc-parser'], entries: ['index', 'files/index'] }),
   folder('access', { values: 'commands platform', packages: ['zod'] }),
@@ -70,7 +71,12 @@ export const folders: readonly Folder[] = [
     entries: ['index', 'prometheus', 'opentelemetry'],
   }),
   folder('options.ts', { types: 'platform access' }),
-  folder('config', { values: 'errors.ts platform', types: 'options.ts', packages: ['zod'], entries: ['index', 'env'] }),
+  folder('config', {
+    values: 'errors.ts commands platform',
+    types: 'options.ts',
+    packages: ['zod'],
+    entries: ['index', 'env'],
+  }),
   folder('protocol', { values: 'commands gateway transport', types: 'platform' }),
   folder('session', { values: 'errors.ts commands platform gateway metrics' }),
   folder('thread', { values: 'errors.ts commands platform gateway metrics session' }),
