@@ -27,9 +27,17 @@ export class Candidate implements RoleState {
   readonly progress: readonly PeerProgress[] = [];
   readonly #state: RaftState;
   readonly #campaign: CampaignKind;
+  /**
+   * Who has granted its vote in this campaign. A `candidate` is in it only once its own vote is durable. It only grows.
+   */
   readonly #granted: Set<MemberId> = new Set();
+  /** Who has refused its vote in this campaign. It only grows, and nobody is in both sets. */
   readonly #refused: Set<MemberId> = new Set();
   readonly #beganAt: number;
+  /**
+   * When this campaign has failed. A pause of the process can postpone it. It begins anew when a candidate's own vote
+   * becomes durable, or if it passes before that.
+   */
   #deadline: number;
 
   constructor(state: RaftState, campaign: CampaignKind) {

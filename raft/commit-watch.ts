@@ -14,6 +14,10 @@ const patience = 10;
  * This cannot happen with three voters, because every other majority needs the hanging disk too.
  */
 export class CommitWatch {
+  /**
+   * Set while each tick finds that this leader may block others. `stored` is a measure of the progress of the cluster,
+   * and has had this value at every tick from `since` on.
+   */
   #blocked: { readonly since: number; readonly stored: number } | undefined;
 
   /** Call it at each tick. */

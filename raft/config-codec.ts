@@ -93,6 +93,7 @@ function putText(bytes: number[], text: string): void {
 
 class Reader {
   readonly #bytes: Uint8Array;
+  /** The offset of the next byte to read. It never falls, and is at most the length of `#bytes`. */
   #at = 0;
 
   constructor(bytes: Uint8Array) {

@@ -24,10 +24,13 @@ type Received = Extract<Input, { kind: 'snapshot-received' }>;
 export class Core {
   readonly #state: RaftState;
   readonly #options: CoreOptions;
+  /** The current role; undefined only before the first step. After that, only `#become` replaces it. */
   #role: RoleState | undefined;
+  /** The time of the last tick, or of the first step. A long gap to the next tick shows that the process was paused. */
   #tickedAt = 0;
+  /** What has stopped the core. Once it is set, it stays, and `step` and `take` throw it. */
   #failure: InvariantViolation | undefined;
-  /** Cached until the next call that may change the state. */
+  /** A cache of `status`. Each `step` and `take` clears it first, so it is never out of date. */
   #status: CoreStatus | undefined;
 
   /** `restored` is the state read from the store. `options.seed` should differ between nodes and between runs. */

@@ -12,18 +12,36 @@ interface Pending {
 
 /** Tracks which changes were given to the disk and which are durable, and so which write a message must wait for. */
 export class DurabilityTracker {
+  /** The id of the write that is being collected. Each write that `take` returns raises it by one. */
   #nextId = 1;
+  /** All writes up to this id are durable; 0 before the first. It never falls, and is below `#nextId`. */
   #durableId = 0;
+  /** The writes between `#durableId` and `#nextId`, oldest first. `upTo` never falls from one to the next. */
   #pending: Pending[] = [];
-  /** The log in memory is on disk, unchanged, up to this index. */
+  /**
+   * The log in memory is on disk, unchanged, up to this index. It falls only when entries are removed from the end of
+   * the log, by a truncation or a snapshot.
+   *
+   * Always `#durableIndex <= #writtenIndex <= log.last.index`.
+   */
   #durableIndex: LogIndex;
-  /** The highest index that a write already contains. Truncation lowers it. */
+  /**
+   * The next write has the entries after this index. Earlier writes, or `#install`, cover those up to it. Truncation
+   * lowers it.
+   */
   #writtenIndex: LogIndex;
-  /** The write with the newest term and vote; `#nextId` while no write contains them yet. */
+  /**
+   * The write with the newest term and vote; 0 if they have not changed since the start. It equals `#nextId` exactly
+   * while `#hardState` is set.
+   */
   #hardStateId = 0;
+  /** The newest term and vote, if no write has them yet. `take` clears it, like the three fields below. */
   #hardState: HardState | undefined;
+  /** The newest snapshot that was installed, if no write has it yet. */
   #install: SnapshotInstall | undefined;
+  /** The new base of the log after a compaction, if no write has it yet. A later snapshot clears it. */
   #base: Position | undefined;
+  /** The next write must remove the stored entries from this index on. If it is set, it is `#writtenIndex + 1`. */
   #truncateFrom: LogIndex | undefined;
 
   constructor(lastIndex: LogIndex) {

@@ -15,12 +15,19 @@ const heldMax = 4096;
 
 /** Collects the effects that the next `take` returns. */
 export class EffectBuffer {
+  /**
+   * Messages that may leave at once, because all that they rely on is durable. `take` empties every list but `#held`.
+   */
   #send: Message[] = [];
+  /** Messages that wait for the write that is being collected, and are returned together with it. */
   #thenSend: Message[] = [];
-  /** Messages that wait for an earlier write to become durable. */
+  /** Messages that wait for an earlier write to become durable, oldest first. There are at most `heldMax`. */
   #held: Held[] = [];
+  /** The answers to proposals and to changes of members since the last `take`, in order. */
   #proposals: ProposalAnswer[] = [];
+  /** The answers to reads since the last `take`, in order. */
   #reads: ReadAnswer[] = [];
+  /** The peers for which a snapshot was requested since the last `take`. */
   #snapshots: MemberId[] = [];
 
   /**

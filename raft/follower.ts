@@ -16,17 +16,32 @@ export class Follower implements RoleState {
   readonly progress: readonly PeerProgress[] = [];
   readonly #state: RaftState;
   readonly #reads: ReadRequests = new ReadRequests();
+  /**
+   * The leader of this term, if it is known. It never changes from one member to another. A member that cannot campaign
+   * forgets it when `#deadline` passes.
+   */
   #leader: MemberId | undefined;
+  /** When the leader was last heard; minus infinity if this role has never known one. It never falls. */
   #heardAt: number;
+  /**
+   * When the election timeout ends. Contact with the leader begins a new one, and so does a vote that becomes durable.
+   * A pause of the process can postpone it. Signs that the leader is gone can bring it forward.
+   */
   #deadline: number;
   /**
-   * The leader's host refuses connections, so its process has ended. An election need not wait for the election
-   * timeout.
+   * The leader's host refuses connections, so its process has ended. Neither a campaign nor a vote for another member
+   * need wait for the election timeout. Contact with the leader clears it.
    */
   #waived = false;
-  /** Up to here, this log agrees with that on the leader's disk, and the two copies are enough for a commit. */
+  /**
+   * Up to here, this log agrees with that on the leader's disk, and the two copies are enough for a commit. It never
+   * falls, and can be ahead of this member's own disk. It holds only for this term, and ends with this role.
+   */
   #durableAtLeader: LogIndex = 0;
-  /** When this member cast a vote that is not durable yet. Undefined once it has heard from a leader. */
+  /**
+   * When this member cast a vote that is not durable yet. While it is set, no timeout begins a campaign. Undefined once
+   * the vote is durable, or a leader was heard.
+   */
   #votedAt: number | undefined;
 
   constructor(state: RaftState, leader: MemberId | undefined, deadline: number | undefined) {

@@ -30,6 +30,7 @@ interface Transfer {
   readonly target: MemberId;
   readonly until: number;
   readonly isFinal: boolean;
+  /** Whether the target was told to campaign. That happens at most once, when it has acknowledged the whole log. */
   isTimeoutNowSent: boolean;
 }
 
@@ -61,15 +62,28 @@ export class Leader implements RoleState {
    */
   readonly #openedAt: LogIndex;
   readonly #quota: UncommittedQuota;
-  /** When the host of each peer last refused a connection, because the peer's process had ended. */
+  /**
+   * When the host of each peer last refused a connection, because the peer's process had ended. Nothing is deleted: a
+   * later answer of the peer outweighs it.
+   */
   readonly #refusedAt: Map<MemberId, number> = new Map();
-  /** The newest heartbeat round. */
+  /**
+   * The newest heartbeat round that was sent; 0 before the first. It rises by one, and replies that name a later round
+   * are ignored.
+   */
   #round = 0;
-  /** When the last heartbeat was sent, or this leader began. */
+  /** When a tick last asked for a heartbeat, or this leader began. Rounds that only serve reads do not move it. */
   #beatAt: number;
+  /** A tick has asked for a heartbeat, and `flush` has not sent it yet. */
   #beatIsDue = false;
-  /** After a stall of this process, the silence of peers counts only from this time on. */
+  /**
+   * Before this time, the silence of peers does not make this leader step down. A pause of this process postpones it.
+   */
   #graceUntil: number;
+  /**
+   * The transfer of leadership that is in progress. While it is set, proposals, changes of members and new reads are
+   * refused. It ends at the first tick from its `until` on, unless a transfer to another voter replaces it.
+   */
   #transfer: Transfer | undefined;
 
   constructor(state: RaftState, granted: ReadonlySet<MemberId>) {

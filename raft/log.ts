@@ -12,11 +12,18 @@ export interface BatchLimits {
 /** The log in memory: all entries after `base`. The index and term of `base` itself remain known. */
 export class Log {
   readonly #chainOf: ChainOf;
+  /** The position just before the first entry. Its index never falls. */
   #base: Position;
-  /** The first `#dead` elements are compacted entries that are still in the array. */
+  /**
+   * After the first `#dead` elements: the entries from `#base.index + 1` to `#last.index`, without gaps. Their terms
+   * never fall.
+   */
   #entries: Entry[];
+  /** How many compacted entries are still at the start of `#entries`. */
   #dead = 0;
+  /** The last entry, or `#base` if there is none. Always `#last.index - #base.index === #entries.length - #dead`. */
   #last: Position;
+  /** The sum of the payload bytes of the entries after `#base`. */
   #bytes = 0;
 
   /**

@@ -14,8 +14,12 @@ function isMember({ voters, outgoing, learners }: Configuration, id: MemberId): 
  * follows only from the checkpoint and the entries after it.
  */
 export class Membership {
-  /** In order of index. The first one covers everything before it and is never truncated. */
+  /**
+   * The configurations by rising index. It is never empty: the first one covers everything before it and is never
+   * truncated.
+   */
   #history: ConfigurationAt[];
+  /** The configuration in force. It is always the last one of `#history`. */
   #effective: ConfigurationAt;
 
   constructor(checkpoint: ConfigurationAt) {

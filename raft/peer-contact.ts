@@ -7,10 +7,19 @@
  * no append is answered, although heartbeats are.
  */
 export class PeerContact {
+  /** The time of the last contact. It is at most `#heardAt`, and falls only when the peer is found to be stuck. */
   #at: number;
+  /** The time of the last answer of any kind. It never falls. */
   #heardAt: number;
-  /** When a connection broke for the first time since the last answer to an append. */
+  /**
+   * When a connection broke for the first time since `recordContact`; undefined if none did. It begins anew with each
+   * break while the peer does not answer heartbeats either.
+   */
   #failingSince: number | undefined;
+  /**
+   * Connections have kept breaking for so long that answered heartbeats do not move `#at`. Only `recordContact` clears
+   * it.
+   */
   #isStuck = false;
 
   constructor(at: number) {

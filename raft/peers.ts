@@ -7,10 +7,18 @@ import type { LogIndex, MemberId } from './types.ts';
 /** A leader's view of the other members, in the order of the configuration, and of what a quorum has reached. */
 export class Peers {
   readonly #self: MemberId;
+  /**
+   * The configuration in force, which decides what a quorum is. `follow` replaces it together with the next two fields.
+   */
   #configuration: Configuration;
+  /** One record for each other member of `#configuration`, including learners and outgoing voters. */
   #all: readonly Progress[] = [];
+  /** The same records as in `#all`. */
   #byId: Map<MemberId, Progress> = new Map();
-  /** The value of this member itself, in the current calculation. */
+  /**
+   * The value of this member itself in the current calculation. Each one sets it first, and it means nothing
+   * afterwards.
+   */
   #own = 0;
   readonly #matchOf = (id: MemberId): number =>
     id === this.#self ? this.#own : (this.#byId.get(id)?.countedMatch ?? 0);

@@ -19,31 +19,77 @@ interface InflightAppend {
  */
 export class Progress {
   readonly id: MemberId;
-  /** Requests up to this number were abandoned, so their refusals do not change `next`. */
+  /**
+   * Requests up to this number were abandoned, so their refusals do not change `#next`. It never falls, and is at least
+   * `#first`.
+   */
   #since: number;
+  /**
+   * Begins as `probe`. It becomes `replicate` when the peer acknowledges everything before `#next`, and `snapshot` when
+   * the entry at `#next` was compacted. A refusal or a broken connection leads from `replicate` back to `probe`. So
+   * does a snapshot that fails or is not acknowledged.
+   */
   #mode: PeerProgress['mode'] = 'probe';
-  /** The peer's log is durable and equal to the leader's up to here. Never falls. */
+  /**
+   * The peer has acknowledged that its log is durable and equal to the leader's up to here.
+   *
+   * It never falls, even if the peer loses entries: see `#reverted`. It never passes the end of the leader's log.
+   */
   #match: LogIndex = 0;
+  /** When `#match` last rose; minus infinity while that is 0. */
   #matchRoseAt = Number.NEGATIVE_INFINITY;
   /** Requests up to this number precede this record: all their replies are ignored. */
   readonly #first: number;
-  /** The last request that had been sent when `#match` last rose. */
+  /**
+   * The last request that had been sent when `#match` last rose. Any later one left after that acknowledgement had
+   * arrived, so only the refusal of a later one can prove that the peer has lost entries.
+   */
   #matchAsOf: number;
-  /** The next entry to send. Always above `#match`. */
+  /**
+   * The next entry to send. In `replicate` mode, all entries between `#match` and it have been sent. In `probe` mode it
+   * is a guess, which sending does not advance. In `snapshot` mode it is at least the index at which the leader's log
+   * began when the snapshot was requested.
+   *
+   * Always `#match < #next <= log.last.index + 1`. It can fall, and can name an entry that was compacted.
+   */
   #next: LogIndex;
+  /**
+   * The unacknowledged appends with entries, oldest first. Each ends above `#match` and below `#next`. There are at
+   * most `inflightMessagesMax`, and none outside `replicate` mode.
+   */
   #inflight: InflightAppend[] = [];
+  /** The sum of the bytes in `#inflight`. The newest append can take it beyond `inflightBytesMax`. */
   #inflightBytes = 0;
-  /** Since when a reply is due; undefined if none is. */
+  /**
+   * Since when a reply is due; undefined if none is. It begins anew when an empty append asks again, and in `replicate`
+   * mode when `#match` rises. While it is set, `probe` mode sends no entries. In `snapshot` mode, it is set only after
+   * the snapshot was delivered.
+   */
   #waitsSince: number | undefined;
-  /** No snapshot is sent before this time. */
+  /** No snapshot is requested before this time. It is set when one has failed or was not acknowledged. */
   #snapshotFrom = Number.NEGATIVE_INFINITY;
   readonly #contact: PeerContact;
+  /** The newest heartbeat round that the peer has answered. It never falls, and never passes the leader's round. */
   #round = 0;
+  /**
+   * The commit index that the peer is expected to learn: from a message that was sent, or by committing entries itself
+   * after a `durableNotice`. It only saves messages, and proves nothing about the peer. It falls only when the peer
+   * turns out to ignore such notices, and then to 0.
+   */
   #commitSent: LogIndex = 0;
+  /** The last entry that clients of the peer wait for; 0 if there was none yet. It never falls. */
   #awaited: LogIndex = 0;
-  /** The largest index in a `durableNotice` to the peer. */
+  /** The largest index in a `durableNotice` to the peer. It returns to 0 when the peer may have ignored the notices. */
   #durableSent: LogIndex = 0;
+  /**
+   * False from when the peer has acknowledged a `durableNotice`, as earlier versions do, until a connection to it
+   * breaks. Meanwhile it gets no such notices.
+   */
   #knowsDurableNotices = true;
+  /**
+   * The peer has lost entries that it had acknowledged. From then on it gets no appends or snapshots, and does not
+   * count towards a commit, a read or contact with a quorum. It stays true for as long as this record exists.
+   */
   #reverted = false;
 
   constructor(id: MemberId, start: { readonly next: LogIndex; readonly since: number; readonly contactAt: number }) {

@@ -23,21 +23,44 @@ export class RaftState {
   readonly log: Log;
   readonly membership: Membership;
   readonly outbox: EffectBuffer = new EffectBuffer();
-  /** Time of the current step, in monotonic milliseconds. */
+  /**
+   * Time of the current step, in monotonic milliseconds. Only the core sets it, and it never falls from step to step.
+   */
   now = 0;
-  /** Since when the disk has been stalled; undefined if it is not. */
+  /** Since when the disk has been stalled; undefined if it is not. Repeated reports of one stall do not move it. */
   diskStalledAt: number | undefined;
   readonly #durability: DurabilityTracker;
   readonly #random: Random;
+  /**
+   * The latest term that this member has entered. It never falls. It may not be durable yet, so `post` holds messages
+   * back until it is.
+   */
   #term: Term;
+  /** Who has this member's vote in `#term`. Once it is set, it changes only together with the term. */
   #votedFor: MemberId | undefined;
+  /**
+   * The log is known to be committed up to here, so these entries are never truncated. It is not stored: after a
+   * restart it begins at the checkpoint. It can be ahead of this member's own disk.
+   *
+   * Always `#applied <= #handed <= #commit <= log.last.index`, and none of the first three ever falls.
+   */
   #commit: LogIndex;
+  /**
+   * The state machine has reported that it has applied the log up to here. It is at least `log.base.index`, except
+   * while a snapshot is being installed.
+   */
   #applied: LogIndex;
-  /** The last index returned in `Effects.apply` or contained in an installed snapshot. */
+  /**
+   * The last index returned in `Effects.apply` or contained in an installed snapshot. Unless a snapshot is being
+   * installed, it is at most `applyingMax` above `#applied`.
+   */
   #handed: LogIndex;
-  /** The number of the last read request. */
+  /** The number of the last read request; undefined before the first. It rises by one, across roles and terms. */
   #read: number | undefined;
-  /** The index of the snapshot that is being installed. Until that ends, nothing is applied. */
+  /**
+   * The index of the snapshot that is being installed. While it is set, it equals `#handed`, nothing is applied, and
+   * this member does not campaign.
+   */
   #installing: LogIndex | undefined;
 
   constructor(options: CoreOptions, restored: Restored) {

@@ -1,8 +1,13 @@
 /** Deterministic random numbers (sfc32), for election jitter only. Not suitable for secrets. */
 export class Random {
+  /**
+   * With `#b` and `#c`, the state of the generator. Each is a signed 32-bit integer, which follows only from the seed,
+   * the name and the number of calls.
+   */
   #a: number;
   #b: number;
   #c: number;
+  /** Rises by one with each number, and wraps around at 32 bits. It keeps the state from repeating sooner. */
   #counter = 1;
 
   /** `name` separates nodes that have the same seed: with equal timers they would split every vote. */

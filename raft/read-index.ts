@@ -23,8 +23,14 @@ export const readsMax = 65_536;
  * request nor a late reply can confirm a read that was asked after the round was sent.
  */
 export class ReadIndexRounds {
+  /** Reads that have no round yet. Only a round that is sent after they were asked may confirm them. */
   #asked: ReadRequester[] = [];
+  /**
+   * Reads that wait until a quorum has answered their round and their index is committed, oldest round first. No batch
+   * is empty.
+   */
   #rounds: WaitingBatch[] = [];
+  /** The number of reads in `#asked` and `#rounds`. It is at most `readsMax`. */
   #waiting = 0;
 
   /** Whether reads were added since the last round began. */
@@ -84,8 +90,13 @@ const isLeadershipOnly = (requester: ReadRequester): boolean => requester.kind =
 
 /** The reads of a follower, which it sends to the leader of its term. */
 export class ReadRequests {
+  /** The ids of the reads that were not sent yet. They never join a request that was sent before they were asked. */
   #asked: number[] = [];
+  /**
+   * The requests that the leader has not answered, oldest first: the number of each, when it was sent, and its reads.
+   */
   #sent: { readonly read: number; readonly at: number; readonly ids: readonly number[] }[] = [];
+  /** The number of reads in `#asked` and `#sent`. It is at most `readsMax`. */
   #waiting = 0;
 
   /** Returns false if too many reads are waiting. */

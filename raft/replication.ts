@@ -12,9 +12,18 @@ const noRound = 0;
 export class Replication {
   readonly peers: Peers;
   readonly #state: RaftState;
-  /** The number of the last append in this term. 0 is reserved for acknowledgements of snapshots. */
+  /**
+   * The number of the last append in this term, to any peer. It rises by one, and notices do not count. 0 is reserved
+   * for acknowledgements of snapshots.
+   */
   #request = 0;
+  /**
+   * The largest index in a `durableNotice` to any peer. It is at most this leader's durable index, and can be above its
+   * commit index. Unlike the field of a `Progress` it never falls, because reads must see all that a follower may have
+   * committed.
+   */
   #durableSent: LogIndex = 0;
+  /** No `durableNotice` is sent while the commit index is below this one. It never falls. */
   #withheldUntil: LogIndex = 0;
 
   /** The members in `granted` have just voted for this leader, which counts as contact. */

@@ -6,8 +6,9 @@ import type { LogIndex } from './types.ts';
 /** Limits the uncommitted entries of a leader. Only the payloads of `commands` entries count. */
 export class UncommittedQuota {
   readonly #state: RaftState;
-  /** 0 whenever everything is committed. */
+  /** The payload bytes of the entries that `#proposals` counts. It is 0 whenever everything is committed. */
   #bytes = 0;
+  /** The number of `commands` entries above the commit index, including those of earlier terms. */
   #proposals = 0;
 
   constructor(state: RaftState) {
