@@ -304,12 +304,15 @@ export class TableReader {
 }
 
 /**
- * The revocations that a session may not have heard of, at most. It is not enough to count the stored ones:
+ * The revocations that a session may not have heard of, at most. A count of `lossesKeptMax` shows that one may have been
+ * dropped, so the count must not fall without the holder's knowledge. That of the stored revocations alone would:
  *
- *   1. The session hears nothing. It gets more revocations than are kept, so the table drops one.
- *   2. Its release of another revoked hold still arrives, and removes that revocation.
+ *   1. A disconnected holder has as many revocations as are kept. It gets one more, so the table drops one.
+ *   2. A release that it had sent earlier arrives for one of the others. It is refused, and removes that revocation.
+ *   3. The holder reconnects. With one less than the limit, it would seem to have missed nothing.
  *
- * Such a release is answered with `not-held`, and the answer is stored until the session confirms it. So it counts too.
+ * So a release that was answered with `not-held` counts like a revocation, until a later request of the session confirms
+ * that the answer has arrived. The table stores such answers until then anyway, so this needs no feature level.
  */
 function unconfirmedRevocations(session: Session | undefined): number {
   if (session === undefined) return 0;
