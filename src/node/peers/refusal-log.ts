@@ -16,7 +16,8 @@ export class RefusalLog {
   refused(peer: string, { code, text, by, isExpected }: Rejection): void {
     const logged = this.#logged.get(peer) ?? new LoggedReasons(refusalsPerPeerMax);
     this.#logged.set(peer, logged);
-    if (!logged.admit(`${by} ${code} ${text}`)) return;
+    const reason = `${by} ${code} ${text}`;
+    if (!logged.admit(reason)) return;
     // Blank nodes refuse each other like this at every first start, until all of them have met.
     if (code === 'NOT_READY' || isExpected === true) this.#logger.debug({ peer, code }, text);
     else this.#logger.warn({ peer, code }, text);

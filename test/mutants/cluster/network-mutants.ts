@@ -358,7 +358,7 @@ export const networkMutants: readonly Mutant[] = [
     id: 'network-refusal-floods-log',
     guard: 'a repeated refusal is logged once',
     in: 'RefusalLog',
-    find: '    if (logged.has(key)) return;\n',
+    find: '    if (!logged.admit(reason)) return;\n',
     plant: '',
     killer: { tests: ['test/node/peers/refusal-log.test.ts'] },
   },
