@@ -85,7 +85,7 @@ describe('the documents mention', () => {
   });
 
   it('every command and flag that holdfast has', () => {
-    const pages = ['docs/cli.md', 'docs/configuration.md', 'docs/members.md', 'docs/backup.md']
+    const pages = ['docs/cli.md', 'docs/configuration.md', 'docs/administration.md', 'docs/backup.md']
       .map((path) => document(path).text)
       .join('\n');
     const undocumented = [...commands].flatMap(([command, flags]) =>
