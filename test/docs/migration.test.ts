@@ -24,7 +24,7 @@ const isThere = ({ of, name }: { readonly of: string; readonly name: string }): 
   known[of]?.has(name) === true;
 
 /** The code shown next to the calls of other libraries. */
-const ours = rowsOf(document('docs/migration.md'))
+const ours = rowsOf(document('docs/comparison.md'))
   .filter((row) => row.length === 2)
   .flatMap(([, here = '']) => callsIn(here));
 
