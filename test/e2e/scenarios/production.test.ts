@@ -106,7 +106,7 @@ it('three copies of the Express example get to production by their page', { time
 
   expect(await reader.follow('2. Test it')).toMatch(/pass 1\b/);
   await reader.follow('3. Make certificates and permissions');
-  await reader.follow('4. Configure three copies');
+  await reader.follow('4. Configure three replicas');
   expect(await reader.follow('5. Start them')).toMatch(/\{"fencingToken":\d+\}/);
   await reader.follow('6. Set join, and restart');
   expect(await reader.follow('7. Check the cluster')).toContain('3 nodes checked: no findings');
