@@ -43,7 +43,7 @@ export const isDiskLow = ({ code, message }: { readonly code: string; readonly m
 export const lostFleetRemedy: string =
   'If most voters have lost their disks for good, first make sure that their processes have ended and are not only cut ' +
   'off. Then stop, back up and wipe the other members, start all founders with sealed (--sealed) and without founded ' +
-  '(--founded), and run "holdfast restore": see "A lost majority" in docs/runbook-fleet.md';
+  '(--founded), and run "holdfast restore": see "The majority is lost" in docs/backup.md';
 
 /** Why a session was not opened, by the reason in the event of the lock table. */
 export const openFailures: Readonly<Record<(TableEvent & { readonly kind: 'session-refused' })['reason'], Failure>> = {

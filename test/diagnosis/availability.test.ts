@@ -128,7 +128,7 @@ it.each(['blank', 'down'] as const)('a fleet whose majority is %s is told of fou
 
   const advice = adviceFor([survivor, answerOf('b', state), answerOf('c', state)]);
 
-  expect(advice).toMatch(/^nothing is granted.*without founded.*"holdfast restore".*runbook-fleet/);
+  expect(advice).toMatch(/^nothing is granted.*without founded.*"holdfast restore".*docs\/backup\.md/);
   expect(advice).toMatch(/make sure that their processes have ended.*wipe/);
   expect(advice).not.toContain('holdfast replace');
 });

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { allOf, treeOf } from '../../src/cli/completion/command-tree.ts';
 import { program } from '../../src/cli/program.ts';
 import { blocksOf, type Document, document, documents, spansOf, textAt } from './markdown.ts';
+import { modes, modesOf, shellBlocksOf } from './procedures.ts';
 
 /** What documents tell people to type: lines of shell blocks, and inline code. */
 const typedIn = (from: Document): readonly string[] => [
@@ -57,6 +58,15 @@ it('no block of the manual deletes data after one of its commands has failed', (
   expect(deletesAfterFailure('holdfast backup a.jsonl\nholdfast wipe a --yes\n')).toBe(true);
   expect(deletesAfterFailure('crash c; rm -r data/c\n')).toBe(true);
 });
+
+it.each(['## A disk is lost', '## The majority is lost'])(
+  'each block of "%s" names the modes that type it',
+  (heading) => {
+    const named = shellBlocksOf(document('docs/backup.md'), heading).flatMap((block) => modesOf(block) ?? block.code);
+
+    expect(new Set(named)).toEqual(new Set(modes));
+  },
+);
 
 describe('the documents mention', () => {
   it('only scripts that package.json has', () => {

@@ -1,7 +1,5 @@
 // What the test must know of each shipped manifest.
 
-const restoreOfServe = { page: 'docs/backup.md', heading: '### In Kubernetes' };
-
 /**
  * - `nodes` is the StatefulSet, and `deployment` the Deployment beside it. Each name is also the label `app` of its pods.
  * - `podsMax` counts the pods that request resources, during a rollout.
@@ -16,7 +14,6 @@ export const manifests = {
     endpoint: 'holdfast:7400',
     running: { HOLDFAST_JOIN: 'true', HOLDFAST_SEALED: 'false' },
     restoring: { HOLDFAST_JOIN: 'false', HOLDFAST_SEALED: 'true' },
-    restore: restoreOfServe,
     adapt: (text) => text,
   },
   embedded: {
@@ -27,7 +24,6 @@ export const manifests = {
     application: 'shop',
     running: { JOIN: 'true', SEALED: 'false' },
     restoring: { JOIN: 'false', SEALED: 'true' },
-    restore: restoreOfServe,
     adapt: (text) =>
       text
         .replaceAll('kubernetes/holdfast.yaml', 'kubernetes/embedded/app.yaml')
@@ -43,7 +39,6 @@ export const manifests = {
     isFleet: true,
     running: { HOLDFAST_FOUNDED: 'true', HOLDFAST_SEALED: 'false' },
     restoring: { HOLDFAST_FOUNDED: 'false', HOLDFAST_SEALED: 'true' },
-    restore: { page: 'docs/runbook-fleet.md', heading: '## Restore in Kubernetes' },
     adapt: (text) => text,
   },
 };

@@ -1,5 +1,5 @@
 // What happens to a cluster, in this order. Each step begins with all pods ready, and ends when they are so again.
-import { blocksOf, commandsFor } from './manual.mjs';
+import { blocksOf } from './manual.mjs';
 
 /** A `planned` step may lose no lock. In an `outage`, no majority runs for some time. A `fault` leaves one. */
 export const steps = [
@@ -53,11 +53,7 @@ async function lostVolume(cluster) {
   const claim = () => namespace.kubectl(['get', 'pvc', `data-${manifest.nodes}-2`, '-o', 'jsonpath={.metadata.uid}']);
   const formerClaim = await claim();
   const former = (await cluster.pods()).filter(({ name }) => name === `${manifest.nodes}-2`);
-  for (const command of commandsFor('a lost volume').map(manifest.adapt)) {
-    if (command.startsWith('kubectl ')) await namespace.paste(command);
-    // A founder takes its place again by itself.
-    else if (!manifest.isFleet) await namespace.paste(`kubectl exec ${manifest.nodes}-0 -- ${command}`);
-  }
+  for (const block of blocksOf('## A disk is lost', manifest)) await namespace.paste(block);
   await cluster.ready(former);
   if ((await claim()) === formerClaim) throw new Error('the pod still has its former volume');
 }
@@ -80,7 +76,7 @@ async function restore(cluster) {
   const stopped = await cluster.pods();
   // This takes effect in the block that applies the manifest.
   cluster.copy.set(manifest.restoring);
-  for (const block of blocksOf(manifest.restore)) await namespace.paste(manifest.adapt(block));
+  for (const block of blocksOf('## The majority is lost', manifest)) await namespace.paste(block);
   await cluster.ready(stopped);
 }
 

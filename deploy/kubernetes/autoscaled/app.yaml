@@ -100,7 +100,7 @@ spec:
             # Set this to "true" and apply the file again when the cluster runs. Then founders that have all lost their
             # volumes never found a second cluster.
             - { name: HOLDFAST_FOUNDED, value: "false" }
-            # "true" only for a restore, see docs/runbook-fleet.md.
+            # "true" only for a restore, see docs/backup.md.
             - { name: HOLDFAST_SEALED, value: "false" }
             - { name: HOLDFAST_INSECURE, value: "true" }
             - { name: HOLDFAST_DRAIN, value: 3s }

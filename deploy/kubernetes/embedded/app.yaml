@@ -100,7 +100,7 @@ spec:
             # Set this to "true" when the cluster runs, so that pods that have all lost their volumes never form a second
             # one. With join: 'auto', the option founded: true does that.
             - { name: JOIN, value: "false" }
-            # "true" only for a restore, see docs/runbook-embedded.md.
+            # "true" only for a restore, see docs/backup.md.
             - { name: SEALED, value: "false" }
           ports:
             - { name: http, containerPort: 8080 }

@@ -92,7 +92,7 @@ function halted(reply: Reply): Finding {
     ...warning,
     ...about(reply),
     message: `${nodeId} ${state}${reason === undefined ? '' : `: ${reason}`}`,
-    remedy: role === 'quarantined' ? 'see "Replacing a node" in docs/operations.md' : 'see its log, and start it again',
+    remedy: role === 'quarantined' ? 'see "A disk is lost" in docs/backup.md' : 'see its log, and start it again',
     brief: reason,
   };
 }
@@ -120,7 +120,7 @@ function sickNodes({ replies, members: all, leader }: ClusterState): readonly Fi
     leader !== undefined && replies.length > 1 && replies.every(({ status }) => status.sickness !== undefined);
   const remedy = areAllSlow
     ? 'all nodes are slow: relieve their machines, or raise electionTimeout if they are far apart'
-    : 'check its machine and its links: see "A node is sick" in docs/operations.md';
+    : 'check its machine and its links: see "A node is sick" in docs/troubleshooting.md';
   const isAbsent = (nodeId: string): boolean => all.some(({ id, state }) => id === nodeId && state !== 'running');
   return [...ofItself, ...ofLeader]
     .filter(({ nodeId }) => !isAbsent(nodeId))

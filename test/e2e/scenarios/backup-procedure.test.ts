@@ -4,18 +4,19 @@ import { Holdfast } from 'holdfast';
 import { expect, it } from 'vitest';
 import { freePorts } from '../../../src/cli/demo/free-ports.ts';
 import { guardedUpsert } from '../../../src/fencing/index.ts';
-import { blocksOf, document, sectionOf } from '../../docs/markdown.ts';
+import { document } from '../../docs/markdown.ts';
+import { commandsOf } from '../../docs/procedures.ts';
 import { postgresql, sqlite } from '../../fencing/databases.ts';
 import { Shell } from '../shell.ts';
 import { until } from '../waiting.ts';
 
-/** The procedure of docs/backup.md, one block for each step, at addresses that are free here. */
-function stepsAt(ports: readonly number[]): readonly string[] {
-  const steps = blocksOf(sectionOf(document('docs/backup.md'), '## The majority is lost'));
-  return steps
-    .filter(({ language }) => language === 'sh')
-    .map(({ code }) => code.replace(/127\.0\.0\.1:740([123])/g, (_, at) => `127.0.0.1:${ports[Number(at) - 1]}`));
-}
+const documentedPorts = ['7401', '7402', '7403', '8401', '8402', '8403'];
+
+/** The blocks of a section for `serve`, at ports that are free here. */
+const blocksAt = (ports: readonly number[], heading: string, path = 'docs/backup.md'): readonly string[] =>
+  commandsOf(document(path), heading, 'serve').map((code) =>
+    code.replace(/\b[78]40[123]\b/g, (port) => `${ports[documentedPorts.indexOf(port)]}`),
+  );
 
 /** A row in a real database that remembers the highest fencing token, as a protected resource does. */
 async function openLedger(): Promise<{ write(token: number): Promise<number>; close(): Promise<void> } | undefined> {
@@ -32,15 +33,14 @@ async function openLedger(): Promise<{ write(token: number): Promise<number>; cl
 }
 
 it('the documented procedure replaces a cluster whose majority is lost, and its clients need no restart (S59)', async () => {
-  const ports = await freePorts(3);
-  const [disaster = '', backup = '', wipe = '', start = '', restore = '', ...others] = stepsAt(ports);
+  const ports = await freePorts(documentedPorts.length);
+  const setUp = [...blocksAt(ports, '## Rehearsing'), ...blocksAt(ports, '## First start', 'docs/deployment.md')];
+  const [disaster = ''] = blocksAt(ports, '### Losing two disks');
+  const steps = blocksAt(ports, '## The majority is lost');
+  const [stop = '', compare = '', saveAndWipe = '', start = '', restore = '', reset = '', ...others] = steps;
   await using shell = new Shell();
-  const [before = '', after = ''] = disaster.split(/ &&\n(?=kill)/);
-  expect(await shell.type(before)).toMatchObject({
-    code: 0,
-    output: expect.stringContaining('the cluster grants locks'),
-  });
-  await using client = await Holdfast.connect({ endpoints: ports.map((port) => `127.0.0.1:${port}`) });
+  for (const block of setUp) expect(await shell.type(block)).toMatchObject({ code: 0 });
+  await using client = await Holdfast.connect({ endpoints: ports.slice(0, 3).map((port) => `127.0.0.1:${port}`) });
   const lost: string[] = [];
   const held = await client.acquireLock('money');
   const ledger = await openLedger();
@@ -54,14 +54,16 @@ it('the documented procedure replaces a cluster whose majority is lost, and its 
     return entry !== null;
   });
 
-  expect(await shell.type(after)).toMatchObject({ code: 0 });
-  expect(await shell.type(backup)).toMatchObject({ code: 0, output: expect.stringContaining('1 registers') });
+  expect(await shell.type(disaster)).toMatchObject({ code: 0 });
+  expect(await shell.type(stop)).toMatchObject({ code: 0 });
+  expect(await shell.type(compare)).toMatchObject({ code: 0, output: expect.stringMatching(/term \d+, index \d+/) });
+  expect(await shell.type(saveAndWipe)).toMatchObject({ code: 0, output: expect.stringContaining('1 registers') });
   expect(statSync(join(shell.folder, 'last.jsonl')).mode & 0o777).toBe(0o600);
-  expect(await shell.type(wipe)).toMatchObject({ code: 0 });
   expect(await shell.type(start)).toMatchObject({ code: 0 });
   const restoring = shell.type(restore);
   expect(await client.tryAcquireLock('money').catch(() => null)).toBeNull();
   expect(await restoring).toMatchObject({ code: 0, output: expect.stringContaining('open') });
+  expect(await shell.type(reset)).toMatchObject({ code: 0 });
 
   const again = await until('a lock', () => client.acquireLock('money', { timeout: 5_000 }).catch(() => undefined));
   expect(again.fencingToken).toBeGreaterThan(held.fencingToken);

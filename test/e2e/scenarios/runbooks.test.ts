@@ -4,13 +4,14 @@ import { fileURLToPath } from 'node:url';
 import { Holdfast, type HoldfastClient } from 'holdfast';
 import { expect, it } from 'vitest';
 import { freePorts } from '../../../src/cli/demo/free-ports.ts';
-import { blocksOf, type Document, document, sectionOf } from '../../docs/markdown.ts';
+import { blocksOf, type Document, document } from '../../docs/markdown.ts';
+import { commandsOf } from '../../docs/procedures.ts';
 import { Shell } from '../shell.ts';
 import { until } from '../waiting.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 
-/** See test/README.md. The whole runbooks start some fifty processes. */
+/** See test/README.md. All procedures together start some fifty processes. */
 const wanted = process.env['HOLDFAST_TEST_RUNBOOKS'];
 const typesAll = wanted === 'all';
 
@@ -18,36 +19,38 @@ const documentedPorts = [3001, 3002, 3003, 7401, 7402, 7403, 8401, 8402, 8403];
 
 const stepMsMax = 60_000;
 
-/** A person who follows a runbook, in a project that has installed its packages. Only the ports differ from the page. */
+const recovery = 'docs/backup.md';
+
+type Mode = 'embedded' | 'fleet';
+
+/** A person who follows the manual, in a project that has installed its packages. Only the ports differ from the pages. */
 class Rehearsal implements AsyncDisposable {
   readonly #shell = new Shell();
-  readonly #page: Document;
+  readonly #mode: Mode;
   readonly #ports: readonly number[];
 
-  constructor(path: string, ports: readonly number[]) {
-    const page = document(path);
+  constructor(mode: Mode, ports: readonly number[]) {
+    this.#mode = mode;
     this.#ports = ports;
-    this.#page = { ...page, text: page.text.replace(/\b[378][04]0[123]\b/g, (port) => `${this.#port(Number(port))}`) };
     const modules = join(this.#shell.folder, 'node_modules');
     mkdirSync(modules);
     symlinkSync(root, join(modules, 'holdfast'));
     symlinkSync(join(root, 'node_modules', 'fastify'), join(modules, 'fastify'));
-    const service = blocksOf(this.#page).find(({ language }) => language === 'js');
+    const service = blocksOf(this.#page(recovery)).find(({ language }) => language === 'js');
     writeFileSync(join(this.#shell.folder, 'service.mjs'), service?.code ?? '');
   }
 
-  /** Types the commands of a section. Each must succeed. `between` runs after each block, with its number. */
-  async follow(heading: string, between?: (block: number) => Promise<void>): Promise<void> {
-    const blocks = blocksOf(sectionOf(this.#page, `## ${heading}`)).filter(({ language }) => language === 'sh');
+  /** Types the commands of a section. Each must succeed. */
+  async follow(path: string, heading: string): Promise<void> {
+    const blocks = commandsOf(this.#page(path), heading, this.#mode);
     expect(blocks).not.toEqual([]);
-    for (const [at, { code }] of blocks.entries()) {
+    for (const code of blocks) {
       // The lines of a function are typed together.
       for (const line of code.trim().split(/(?<!&&)\n(?![ }])/)) {
         const { code: exitCode, output } = await this.#shell.type(line);
         const logs = exitCode === 0 ? '' : (await this.#shell.type('tail -n 8 *.log')).output;
         expect(exitCode, `${line}\n${output}${logs}`).toBe(0);
       }
-      await between?.(at);
     }
   }
 
@@ -78,6 +81,11 @@ class Rehearsal implements AsyncDisposable {
     return this.#shell[Symbol.asyncDispose]();
   }
 
+  #page(path: string): Document {
+    const page = document(path);
+    return { ...page, text: page.text.replace(/\b[378][04]0[123]\b/g, (port) => `${this.#port(Number(port))}`) };
+  }
+
   #port(documented: number): number | undefined {
     return this.#ports[documentedPorts.indexOf(documented)];
   }
@@ -98,20 +106,23 @@ async function expectAliveWithoutLocks(rehearsal: Rehearsal): Promise<void> {
   expect((await rehearsal.request(3001, 'GET', '/healthz'))?.status).toBe(200);
 }
 
-async function rehearse(path: string): Promise<void> {
-  await using rehearsal = new Rehearsal(path, await freePorts(documentedPorts.length));
-  const tokens: number[] = [];
-  await rehearsal.follow('The service');
-  for (const heading of typesAll ? ['First start', 'Upgrade', 'A lost disk'] : ['First start']) {
-    await rehearsal.follow(heading);
+async function rehearse(mode: Mode): Promise<void> {
+  await using rehearsal = new Rehearsal(mode, await freePorts(documentedPorts.length));
+  await rehearsal.follow(recovery, '## Rehearsing');
+  await rehearsal.follow(mode === 'fleet' ? 'docs/fleets.md' : 'docs/deployment.md', '## First start');
+  const tokens = [...(await rehearsal.tokens())];
+  if (typesAll) {
+    await rehearsal.follow('docs/upgrades.md', '## Upgrading a cluster');
+    tokens.push(...(await rehearsal.tokens()));
+    await rehearsal.follow(recovery, '### Losing one disk');
+    await rehearsal.follow(recovery, '## A disk is lost');
     tokens.push(...(await rehearsal.tokens()));
   }
   await writeRegister(rehearsal);
 
-  await rehearsal.follow('A lost majority', async (block) => {
-    if (block === 0) await expectAliveWithoutLocks(rehearsal);
-  });
-  await rehearsal.follow('Restore');
+  await rehearsal.follow(recovery, '### Losing two disks');
+  await expectAliveWithoutLocks(rehearsal);
+  await rehearsal.follow(recovery, '## The majority is lost');
 
   tokens.push(...(await rehearsal.tokens()));
   expect(tokens).toEqual([...new Set(tokens)].sort((one, other) => one - other));
@@ -121,10 +132,10 @@ async function rehearse(path: string): Promise<void> {
 
 const timeout = 600_000;
 
-it('three copies of a Fastify service lose two disks, and are restored by their runbook', { timeout }, () =>
-  rehearse('docs/runbook-embedded.md'),
+it('three copies of a Fastify service lose two disks, and are restored by the manual', { timeout }, () =>
+  rehearse('embedded'),
 );
 
-it.runIf(wanted !== undefined)('a fleet loses two disks, and is restored by its runbook', { timeout }, () =>
-  rehearse('docs/runbook-fleet.md'),
+it.runIf(wanted !== undefined)('a fleet loses two disks, and is restored by the manual', { timeout }, () =>
+  rehearse('fleet'),
 );
