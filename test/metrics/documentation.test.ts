@@ -6,12 +6,12 @@ import { parseText } from './parse-text.ts';
 
 afterEach(closeAll);
 
-const page = document('docs/metrics.md');
+const page = document('docs/monitoring.md');
 
 const plain = (cell = ''): string => cell.replaceAll('`', '');
 
 /** The rows of all tables of metrics. */
-const rows = ['### Locks', '### Nodes', '### Cluster']
+const rows = ['### Metrics of locks', '### Metrics of nodes', '### Metrics of the cluster']
   .flatMap((heading) => rowsOf(sectionOf(page, heading)).slice(2))
   .map(([name, type, labels, meaning]) => ({ name: plain(name), type, labels: plain(labels), meaning: meaning ?? '' }));
 
