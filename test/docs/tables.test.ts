@@ -26,7 +26,7 @@ describe('the table', () => {
   });
 
   it('of loss reasons has each of them, and no other', () => {
-    const causes = rowsOf(sectionOf(document('docs/troubleshooting.md'), '### Why was my lock lost?')).slice(2);
+    const causes = rowsOf(sectionOf(document('docs/errors.md'), '## Why a lock was lost')).slice(2);
     const documented = new Set(causes.map(([, reason = '']) => reason.replaceAll('`', '')));
 
     expect(sorted([...documented])).toEqual(sorted(textsOf('LossReason')));
