@@ -52,9 +52,16 @@ export async function play(path: string, isRecording: boolean): Promise<readonly
   return results;
 }
 
-/** Replaces what differs from run to run: times, tokens, other figures, processes, and which node leads. */
+/** A row of `holdfast status`, up to the number in its column LEVEL. */
+const beforeFeatureLevel = /^\S+ +\S+ +(?:leader|follower) +\d+ +\S+ +\d+ +\d+ +(?=\d)/gm;
+
+/**
+ * Replaces what differs from run to run: times, tokens, other figures, processes, and which node leads. The feature level
+ * does not differ, so it gets a prefix that keeps it.
+ */
 export const comparable = (text: string): string =>
   text
+    .replace(beforeFeatureLevel, '$&level:')
     .replace(/holdfast@[^\s:]+:\d+/g, 'LABEL')
     .replace(/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d|\b\d\d:\d\d:\d\d\b|\d+ (s|min) ago/g, 'TIME')
     .replace(/(?<![\w.:]|position )\d+(?![\w.:])/g, 'N')
