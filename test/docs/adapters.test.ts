@@ -29,7 +29,7 @@ const compilerOptions = {
 };
 
 it('every example of adapters and scheduled jobs compiles as strict TypeScript against the built package', async () => {
-  const pages = [document('docs/adapters.md'), sectionOf(document('docs/locks.md'), '## A job that runs once')];
+  const pages = [document('docs/adapters.md'), sectionOf(document('docs/sharing-work.md'), '## A job that runs once')];
   const files = pages.flatMap((page, at) => blocksOf(page).map(({ line, code }) => [`page${at}-line${line}.ts`, code]));
   await using project = await temporaryDirectory();
   const modules = join(project.path, 'node_modules');

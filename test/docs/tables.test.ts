@@ -14,13 +14,13 @@ const sorted = (texts: readonly string[]): readonly string[] => [...texts].sort(
 
 describe('the table', () => {
   it('of acquire options has each of them, and no other', () => {
-    const documented = firstCells('docs/acquire-options.md', '# Acquire options');
+    const documented = firstCells('docs/locks.md', '## Acquire options');
 
     expect(sorted(documented)).toEqual(sorted([...membersOf('AcquireOptions'), ...membersOf('ReentrantOptions')]));
   });
 
   it('of election options has each of them, and no other', () => {
-    const documented = firstCells('docs/leader-election.md', '## `run`: lead again and again');
+    const documented = firstCells('docs/locks-in-detail.md', '## Elections');
 
     expect(sorted(documented)).toEqual(sorted(membersOf('RunOptions')));
   });
