@@ -48,7 +48,7 @@ const securityHeaders = {
 /**
  * Returns a request handler that serves a web page with the locks, waits, events, sessions and members of the cluster.
  * It works under any path, and has no login of its own: put it behind yours. It stops with its provider, and costs next
- * to nothing while the page is closed. See docs/dashboard.md.
+ * to nothing while the page is closed. See docs/monitoring.md#dashboard.
  *
  * @example
  * ```ts

@@ -5,7 +5,7 @@ import { keep } from './holder.ts';
 import type { Process } from './process.ts';
 import type { Ticket, World } from './world.ts';
 
-/** Stores the ticket of a request before it is sent, as docs/transfer.md advises. */
+/** Stores the ticket of a request before it is sent, as docs/locks-in-detail.md#transferring-a-lock advises. */
 export function issueTicket({ tickets }: World, request: Call): Ticket {
   const secret = (tickets.length + 1).toString(16).padStart(32, '0');
   const ticket = { name: request.names[0] ?? '', secret, request, attaches: [], void: undefined };

@@ -175,7 +175,7 @@ export class Election {
   /**
    * Returns an iterator that yields the current state of the leadership and then each change. The state never goes
    * backwards, whichever node answers. The iterator survives the loss of nodes and of the quorum. See
-   * docs/leader-election.md.
+   * docs/sharing-work.md#leader-election.
    *
    * @example
    * ```ts

@@ -12,7 +12,7 @@ import { checkKeys, checkSignal, checkWhole } from '../arguments.ts';
 import { checkHold, type HoldReference, passedOnError } from './hold-reference.ts';
 import type { QueueListener } from './queue-position.ts';
 
-/** Options of every acquire. See docs/acquire-options.md. */
+/** Options of every acquire. See docs/locks.md#acquire-options. */
 export interface AcquireOptions {
   /**
    * How long to wait for the lock, in milliseconds: 0 to 2^53 - 1, or `Infinity`. Default: no limit. 0 makes one
@@ -48,19 +48,19 @@ export interface AcquireOptions {
    * The longest time that the lock is held, in milliseconds: at least 1,000, and at least a fifth of `sessionTtl`,
    * which makes 2,000 by default. The handle is lost shortly before the time has passed, with the reason `overdue`.
    * After that the lock is granted to the next waiter, even if the holder's session is healthy. Default: no limit. See
-   * docs/acquire-options.md.
+   * docs/locks.md#maximum-hold-time.
    */
   readonly maxHold?: number | undefined;
   /**
    * How long the lock is not granted to anyone after this hold was lost, in milliseconds: 0 to 3,600,000. Applies if
    * its session expired, was superseded by a restart of its node or was closed by an administrator, if it was released
    * by force, or if its `maxHold` had passed. It does not apply after a release. Waiters keep their positions. Default:
-   * 0. See docs/acquire-options.md.
+   * 0. See docs/locks.md#lock-delay.
    */
   readonly lockDelay?: number | undefined;
   /**
    * Whether another session can take the hold over with its `ticket`, by `attachLock`. Default: false. See
-   * docs/transfer.md.
+   * docs/locks-in-detail.md#transferring-a-lock.
    */
   readonly transferable?: boolean | undefined;
   /**
@@ -73,7 +73,7 @@ export interface AcquireOptions {
   /**
    * Whether the hold outlives its session. If this process dies or closes, the lock stays held without a holder, until
    * a process attaches it with its `ticket` or an administrator releases it by force. Implies `transferable`. Default:
-   * false. See docs/transfer.md.
+   * false. See docs/locks-in-detail.md#transferring-a-lock.
    */
   readonly sticky?: boolean | undefined;
   /**
@@ -95,7 +95,7 @@ export interface ReentrantOptions extends AcquireOptions {
   /**
    * Whether callers of this process that wait for the lock get it from each other, without a request to the cluster each
    * time. They have the same fencing token, and `handle.turn` rises. While other sessions wait, the lock goes back to the
-   * cluster after 32 turns or 100 ms. Default: false. See docs/acquire-options.md.
+   * cluster after 32 turns or 100 ms. Default: false. See docs/locks-in-detail.md#local-hand-off.
    */
   readonly localHandOff?: boolean | undefined;
 }

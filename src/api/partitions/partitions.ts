@@ -41,7 +41,7 @@ export interface PartitionsContext extends WorkerContext {
 
 /**
  * A fixed number of partitions of some work, which are spread evenly over all workers that run. Each has at most one owner at
- * a time. Creating this object sends nothing to the cluster. See docs/partitions.md.
+ * a time. Creating this object sends nothing to the cluster. See docs/sharing-work.md#partitions.
  *
  * @example
  * ```ts

@@ -31,7 +31,7 @@ export interface AddMemberOptions extends SignalOptions {
   readonly standby?: boolean | undefined;
 }
 
-/** How the leader chooses voters by itself. It replaces voters or adds some; only a fleet also shrinks. See docs/members.md. */
+/** How the leader chooses voters by itself. It replaces voters or adds some; only a fleet also shrinks. See docs/administration.md#members. */
 export interface MemberPolicy {
   /**
    * `auto`: the cluster has one voter with up to two members, three with up to four, and then five. `manual`, the

@@ -66,7 +66,7 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
   /**
    * Lets one caller of the whole cluster run `work` under the lock `key`, and gives its result to all concurrent callers,
    * and to later ones for `keepFor` milliseconds. If `work` throws or its process dies, one waiter runs its own. The result
-   * must be `undefined` or JSON of at most 4 KiB, and is stored unencrypted on every node. See docs/single-flight.md.
+   * must be `undefined` or JSON of at most 4 KiB, and is stored unencrypted on every node. See docs/sharing-work.md#single-flight.
    *
    * @example
    * ```ts
@@ -109,7 +109,7 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
   status(options?: SignalOptions): NodeStatus | Promise<NodeStatus>;
   /**
    * Returns the metrics of this provider's locks as text, with those of the node in this process if there is one. See
-   * docs/metrics.md.
+   * docs/monitoring.md#metrics.
    *
    * @example
    * ```ts

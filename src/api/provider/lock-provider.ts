@@ -184,7 +184,7 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
    * Takes over a hold that was acquired with `transferable` or `sticky`, whether or not it still has a holder. The hold
    * moves to this session in one step, with a new fencing token and ahead of all waiters. The handle of the previous
    * holder is lost with the reason `handed-over`, possibly a little later. Resolves to a handle of the lock's kind.
-   * Without `timeout`, or with 0, the time limit is one session TTL. See docs/transfer.md.
+   * Without `timeout`, or with 0, the time limit is one session TTL. See docs/locks-in-detail.md#transferring-a-lock.
    *
    * @example
    * ```ts

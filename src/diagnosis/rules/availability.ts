@@ -141,7 +141,7 @@ function withoutSpare({ voters, missing }: Votes): Finding {
     ...found,
     isSetUp: true,
     message: `no failure to spare: if ${cause} fails, nothing is granted until it is back`,
-    remedy: 'if that matters, run three voters on different machines: see "Adding nodes" in docs/members.md',
+    remedy: 'if that matters, run three voters on different machines: see "Adding nodes" in docs/administration.md',
   };
 }
 
