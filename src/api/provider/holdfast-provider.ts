@@ -321,8 +321,8 @@ export interface HoldfastProvider extends LockProvider, EventSource<ProviderEven
  */
 export interface ProviderEvents {
   /**
-   * A node serves this client again, after `disconnected`. Its locks were kept if that took less than the session TTL. The
-   * first connection is made by `Holdfast.connect`, so there is no event of it.
+   * A node serves this client again, after `disconnected`. Its locks were kept if that came before their deadline, which is
+   * somewhat earlier than the session TTL. The first connection is made by `Holdfast.connect`, so there is no event of it.
    */
   readonly connected: readonly [node: ServingNode];
   /** No node serves this client. It looks for one, and calls wait. Not emitted by `close`. */
