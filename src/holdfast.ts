@@ -1,25 +1,17 @@
 import {
-  connectDirectly,
-  type FleetHost,
   FleetProvider,
   type GraceOptions,
   HoldfastClient,
-  notLoaded,
   opening,
   Provider,
+  type ProviderDeps,
 } from './api/provider/index.ts';
 import type { LockError } from './errors.ts';
 import { leaveCluster, type NodeStatus } from './gateway/index.ts';
-import { checkJoiningOptions, type JoiningSettings } from './host/auto-join/joining-settings.ts';
-import type { NodeEnvironment, NodeHost } from './host/embedded/index.ts';
-import { measuredNode } from './host/embedded/measured-node.ts';
-import type { ThreadHostSettings } from './host/thread/index.ts';
+import { type Host, HostInbox, type HostListener, measuredNode } from './host/contract/index.ts';
+import { type HostPlan, type Mode, modeOf, modes, notLoaded } from './host/modes/index.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from './options.ts';
-import { type Clock, fullPath, rethrow, systemClock, systemRandom } from './platform/index.ts';
-import { checkClientOptions, checkNodeOptions, type NodeSettings, verifyTls } from './settings.ts';
-
-/** The settings that `HoldfastNode` uses itself. */
-type NodeProviderSettings = Pick<NodeSettings, 'nodeId' | 'sessionTtl' | 'closeTimeout' | 'logger'>;
+import { fullPath, invariant, rethrow } from './platform/index.ts';
 
 /** Options of `HoldfastNode.close`. */
 export interface CloseOptions extends GraceOptions {
@@ -38,37 +30,30 @@ export interface CloseOptions extends GraceOptions {
  * ```
  */
 export class HoldfastNode extends Provider {
-  readonly #host: NodeEnvironment;
-  readonly #settings: NodeProviderSettings;
+  readonly #host: Host;
+  readonly #nodeId: string;
+  readonly #settings: ProviderDeps['settings'];
   #isLeaving = false;
 
   /** Internal: use `Holdfast.open`. */
-  constructor(host: NodeEnvironment, settings: NodeProviderSettings) {
-    const { clock, random, runtime } = host;
-    const { nodeId, sessionTtl, closeTimeout, logger } = settings;
-    super({
-      gateway: host.gateway,
-      clock,
-      random,
-      logger,
-      label: nodeId,
-      sessionTtlMs: sessionTtl,
-      closeTimeoutMs: closeTimeout,
+  constructor(deps: ProviderDeps) {
+    const { host, inbox, label, settings } = deps;
+    super(deps, {
       isHome: true,
-      outage: () => host.outage,
-      stoppedBy: () => host.stoppedBy,
-      measured: measuredNode(host, nodeId),
-      catchingUp: catchingUpOf(runtime),
+      measured: measuredNode(host, label),
+      catchingUp: () => inbox.catchingUp,
       shutDown: (leftMs) => this.#shutDown(leftMs),
     });
     this.#host = host;
+    this.#nodeId = label;
     this.#settings = settings;
-    host.onFailed = (failure) => this.fail(failure);
   }
 
   /** Returns this node's own view of the cluster immediately, with or without a quorum. */
   override status(): NodeStatus {
-    return this.#host.runtime.status();
+    const status = this.#host.node?.status();
+    invariant(status !== undefined, 'an embedded node has a status from its start on');
+    return status;
   }
 
   /** @internal */
@@ -136,57 +121,14 @@ export class HoldfastNode extends Provider {
   async #shutDown(leftMs: number): Promise<void> {
     const host = this.#host;
     const { clock, gateway } = host;
-    const { nodeId, logger } = this.#settings;
+    const { logger } = this.#settings;
     const until = clock.now() + leftMs;
     if (this.#isLeaving) {
-      const leaver = { nodeId, gateway, outage: () => host.outage, clock, logger };
+      const leaver = { nodeId: this.#nodeId, gateway, outage: () => host.outage, clock, logger };
       await new Promise<void>((resolve) => leaveCluster(leaver, leftMs / 2, resolve));
     }
     await host.shutDown(Math.max(0, until - clock.now()));
   }
-}
-
-/** See `ClusterCallsDeps.catchingUp`. */
-function catchingUpOf(runtime: NodeEnvironment['runtime']): () => Promise<void> | undefined {
-  let isOver = false;
-  const over = new Promise<void>((resolve) => {
-    runtime.whenReady(() => {
-      isOver = true;
-      resolve();
-    });
-  });
-  return () => (isOver ? undefined : over);
-}
-
-/** Clients and tools need neither Raft nor the store, and start in less time and memory without them. */
-const loadHost = (): Promise<typeof import('./host/embedded/index.ts')> =>
-  import('./host/embedded/index.ts').catch(notLoaded);
-
-/** Also for processes that do not host the node at first, because they may have to take over at once. */
-const loadSharing = (): Promise<typeof import('./host/shared/index.ts')> =>
-  import('./host/shared/index.ts').catch(notLoaded);
-
-/** For `join: 'auto'`. */
-const loadJoining = (): Promise<typeof import('./host/auto-join/index.ts')> =>
-  import('./host/auto-join/index.ts').catch(notLoaded);
-
-/** For `thread: true`. It loads neither Raft nor gRPC, which only the thread needs. */
-const loadThread = (): Promise<typeof import('./host/thread/index.ts')> =>
-  import('./host/thread/index.ts').catch(notLoaded);
-
-/** The hosts of providers whose node runs on this thread. */
-const hosts = new WeakMap<
-  HoldfastNode | FleetProvider,
-  { readonly host: Pick<NodeHost, 'dismissLargeCrowd'>; readonly stopMs: number }
->();
-
-/**
- * For `serve`, ahead of `close`: if the node has too many clients for its `closeTimeout`, it sends them away within `longestMs`.
- * An application must not wait that long, because its supervisor expects the limit of `close`.
- */
-export async function dismissLargeCrowd(provider: HoldfastNode | FleetProvider, longestMs: number): Promise<void> {
-  const entry = hosts.get(provider);
-  await entry?.host.dismissLargeCrowd({ stopMs: entry.stopMs, longestMs });
 }
 
 function open(options: SharedNodeOptions | JoiningOptions): Promise<FleetProvider>;
@@ -195,94 +137,39 @@ function open(options: HoldfastOptions | JoiningOptions): Promise<HoldfastNode |
 async function open(
   options: HoldfastOptions | SharedNodeOptions | JoiningOptions,
 ): Promise<HoldfastNode | FleetProvider> {
-  if (isJoining(options)) {
-    const joining = checkJoiningOptions(options);
-    return await opening({ signal: joining.own.signal, what: 'open' }, () => openJoining(joining));
-  }
-  const settings = checkNodeOptions(options);
-  return await opening<HoldfastNode | FleetProvider>({ signal: settings.signal, what: 'open' }, () =>
-    settings.shared ? openShared(settings) : openEmbedded(settings),
+  const mode = modeOf(options);
+  return await openProvider<HoldfastNode | FleetProvider>(
+    mode === 'embedded' ? HoldfastNode : FleetProvider,
+    mode,
+    options,
   );
 }
 
-async function openEmbedded(settings: NodeSettings): Promise<HoldfastNode> {
-  await verifyTls(settings.tls?.certificates, settings.logger);
-  const { thread } = settings;
-  const host = await (thread === undefined
-    ? (await loadHost()).NodeHost.open(settings)
-    : (await loadThread()).ThreadHost.open('node', { ...settings, thread })
-  ).catch(rethrow);
-  const node = new HoldfastNode(host, settings);
-  host.metrics = (format) => node.metrics(format);
-  if ('dismissLargeCrowd' in host) hosts.set(node, { host, stopMs: settings.closeTimeout });
-  return node;
-}
-
-async function openShared(settings: NodeSettings): Promise<FleetProvider> {
-  const { thread } = settings;
-  if (thread !== undefined) return await openFleetInThread('shared', { ...settings, thread });
-  await verifyTls(settings.tls?.certificates, settings.logger);
-  const { SharedNode } = await loadSharing();
-  const shared = new SharedNode(settings);
-  await shared.open().catch(rethrow);
-  return fleetProviderOf(shared, settings);
-}
-
-/** Programs in JavaScript can pass anything. */
-const isJoining = (
-  options: HoldfastOptions | SharedNodeOptions | JoiningOptions | undefined,
-): options is JoiningOptions => options?.join === 'auto';
-
-async function openJoining(settings: JoiningSettings): Promise<FleetProvider> {
-  const { own, founders, discover, isFounded: founded } = settings;
-  if (own.thread !== undefined) {
-    const ofFleet = { join: 'auto', founders: { ...founders }, founded, onlyFoundersVote: own.onlyFoundersVote };
-    const options = { ...own.thread.options, ...ofFleet, members: undefined };
-    return await openFleetInThread('joining', { ...own, discover, thread: { ...own.thread, options } });
-  }
-  const { JoiningHost } = await loadJoining();
-  await verifyTls(own.tls?.certificates, own.logger);
-  const host = new JoiningHost(settings);
-  await host.open();
-  const provider = fleetProviderOf(host, own);
-  hosts.set(provider, { host, stopMs: own.closeTimeout });
-  host.metrics = (format) => provider.metrics(format);
-  return provider;
-}
-
-async function openFleetInThread(
-  kind: 'shared' | 'joining',
-  settings: NodeSettings & ThreadHostSettings,
-): Promise<FleetProvider> {
-  const { ThreadHost, fleetHostOf } = await loadThread();
-  const host = await ThreadHost.open(kind, settings).catch(rethrow);
-  const provider = fleetProviderOf(fleetHostOf(host), settings, host.clock);
-  host.metrics = (format) => provider.metrics(format);
-  return provider;
-}
-
-function fleetProviderOf(
-  host: FleetHost,
-  { nodeId: label, sessionTtl, closeTimeout, logger }: NodeSettings,
-  clock: Clock = systemClock,
-): FleetProvider {
-  const { connection } = host;
-  const shutDown = (leftMs: number): Promise<void> => host.close(leftMs);
-  const random = systemRandom;
-  return new FleetProvider({ connection, clock, random, logger, label, sessionTtl, closeTimeout, shutDown, host });
-}
-
 async function connect(options: ConnectOptions): Promise<HoldfastClient> {
-  const settings = checkClientOptions(options);
-  const { thread, signal } = settings;
-  if (thread === undefined) return await connectDirectly(settings);
-  return await opening({ signal, what: 'connect' }, async () => {
-    const { ThreadHost, clientConnectionOf } = await loadThread();
-    const host = await ThreadHost.open('client', { ...settings, thread }).catch(rethrow);
-    const shutDown = (): Promise<void> => host.shutDown(0);
-    const { gateway, clock, random } = host;
-    return new HoldfastClient(gateway, { ...settings, connection: clientConnectionOf(host), clock, random, shutDown });
+  return await openProvider(HoldfastClient, 'client', options);
+}
+
+/** Checks the options, opens the host of this mode, and puts a provider of the class `Kind` on it. */
+async function openProvider<P extends Provider>(
+  Kind: new (deps: ProviderDeps) => P,
+  mode: Mode,
+  options: object,
+): Promise<P> {
+  const plan = modes[mode](options);
+  const { settings, label } = plan;
+  return await opening({ signal: settings.signal, what: mode === 'client' ? 'connect' : 'open' }, async () => {
+    const inbox = new HostInbox();
+    const host = await openHost(mode, plan, inbox).catch(rethrow);
+    return new Kind({ host, inbox, label, settings });
   });
+}
+
+/** With `thread: true`, the worker thread makes the same plan from the same options, and opens the host there. */
+async function openHost(mode: Mode, plan: HostPlan, listener: HostListener): Promise<Host> {
+  const { thread } = plan.settings;
+  if (thread === undefined) return await plan.open(listener);
+  const { ThreadHost } = await import('./host/thread/index.ts').catch(notLoaded);
+  return await ThreadHost.open(mode, { ...plan.settings, thread }, listener);
 }
 
 /**
@@ -384,6 +271,6 @@ export const Holdfast: {
  */
 export const resetDataDir = async (dataDir: string): Promise<void> => {
   const path = fullPath(dataDir);
-  const host = await loadHost();
-  return host.resetDataDir(path);
+  const embedded = await import('./host/embedded/index.ts').catch(notLoaded);
+  return embedded.resetDataDir(path);
 };

@@ -4,7 +4,7 @@ import { type Founders, isNodeId, ttlMsMax, ttlMsMin, validateText } from './com
 import { outOfRange, wrongType } from './errors.ts';
 import type { Histogram } from './metrics/index.ts';
 import type { Timings } from './node/index.ts';
-import type { ConnectOptions, HoldfastOptions, SharedNodeOptions } from './options.ts';
+import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from './options.ts';
 import {
   type Address,
   formatAddress,
@@ -69,6 +69,8 @@ export interface ThreadSettings {
   readonly blockMsMax: number;
   /** The options as plain data, without those that stay with the application. */
   readonly options: object;
+  /** For `join: 'auto'`. A function stays with the application, and the thread calls it there. */
+  readonly discover?: JoiningOptions['discover'];
 }
 
 /** The application, as a node in a worker thread sees it. */

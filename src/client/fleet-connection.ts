@@ -41,14 +41,7 @@ export interface FleetConnectionOptions {
   readonly lost?: (() => void) | undefined;
   /** Why no node has been found yet. The gateway cannot say that, because it has not been given any to dial. */
   readonly whyNeverServed?: (() => Failure | undefined) | undefined;
-}
-
-/** Receives the changes of a connection. */
-export interface FleetWatcher {
-  /** The role has changed. */
-  changed(role: FleetRole): void;
-  /** This process can serve no locks any more. */
-  failed(failure: Failure): void;
+  readonly roleChanged?: ((role: FleetRole) => void) | undefined;
 }
 
 /** The endpoint of the node in this process. It is no valid address, so no other node can have it. */
@@ -66,7 +59,7 @@ export class FleetConnection {
   readonly pingIntervalMs: number;
   readonly #dialOthers: Dial;
   readonly #whyNeverServed: FleetConnectionOptions['whyNeverServed'];
-  #watcher: FleetWatcher | undefined;
+  readonly #roleChanged: FleetConnectionOptions['roleChanged'];
   #node: HostedNode | undefined;
   #role: FleetRole = 'client';
 
@@ -76,6 +69,7 @@ export class FleetConnection {
     this.pingIntervalMs = options.pingIntervalMs;
     this.#dialOthers = dial;
     this.#whyNeverServed = options.whyNeverServed;
+    this.#roleChanged = options.roleChanged;
     this.gateway = new RemoteGateway({
       ...options,
       endpoints: [],
@@ -99,10 +93,6 @@ export class FleetConnection {
     return this.#node === undefined ? (this.#whyNeverServed?.() ?? this.gateway.delay) : this.#node.outage;
   }
 
-  set watcher(watcher: FleetWatcher) {
-    this.#watcher = watcher;
-  }
-
   /**
    * Uses this node from now on. Call it when the node is ready, because it refuses clients before, and again when its role
    * has changed.
@@ -123,19 +113,11 @@ export class FleetConnection {
     this.gateway.redirect(targets);
   }
 
-  /**
-   * Ends all sessions and refuses later calls. For a node of this process that has stopped by itself, unless the process
-   * goes on as a client.
-   */
-  fail(failure: Failure): void {
-    this.#watcher?.failed(failure);
-  }
-
   #become(node: HostedNode | undefined, role: FleetRole): void {
     const before = this.#role;
     this.#node = node;
     this.#role = role;
-    if (role !== before) this.#watcher?.changed(role);
+    if (role !== before) this.#roleChanged?.(role);
   }
 
   #dial(call: Parameters<Dial>[0]): ReturnType<Dial> {

@@ -9,7 +9,6 @@ export {
   FleetConnection,
   type FleetConnectionOptions,
   type FleetRole,
-  type FleetWatcher,
   type HostedNode,
 } from './fleet-connection.ts';
 export type { Dial } from './link.ts';

@@ -1,48 +1,52 @@
 import type { Failure, Gateway } from '../gateway/index.ts';
-import { failureIn, leaderlessness, type NodeEnvironment } from '../host/embedded/index.ts';
+import type { Host, HostListener, NodeReader } from '../host/contract/index.ts';
+import { leaderlessness } from '../host/embedded/index.ts';
 import type { Runtime } from '../node/index.ts';
 import type { Clock, Random } from '../platform/index.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 
-/** One process of a simulated node, as the environment of a `HoldfastNode`. */
-export class SimulatedHost implements NodeEnvironment {
+/** One process of a simulated node, as the host of a `HoldfastNode`. */
+export class SimulatedHost implements Host {
   readonly clock: Clock;
   readonly random: Random;
+  readonly role = 'host';
+  readonly server: undefined;
   readonly runtime: Runtime;
   readonly #cluster: SimulatedCluster;
   readonly #nodeId: string;
-  #onFailed: (failure: Failure) => void = () => undefined;
+  readonly #listener: HostListener;
 
   /** Starts the process. */
-  constructor(cluster: SimulatedCluster, nodeId: string) {
+  constructor(cluster: SimulatedCluster, nodeId: string, listener: HostListener) {
     this.#cluster = cluster;
     this.#nodeId = nodeId;
+    this.#listener = listener;
     this.runtime = cluster.start(nodeId);
     this.clock = cluster.clock(nodeId);
     this.random = cluster.random;
+    this.runtime.whenReady(() => listener.caughtUp());
   }
 
   get gateway(): Gateway {
     return this.runtime;
   }
 
-  readonly figures: NodeEnvironment['figures'] = () => this.runtime.figures();
+  get node(): NodeReader {
+    return this.runtime;
+  }
 
   get stoppedBy(): Failure | undefined {
-    return failureIn(this.runtime.status());
+    const { role, reason = 'this node has failed' } = this.runtime.status();
+    return role === 'failed' ? { code: 'BACKEND', text: reason } : undefined;
   }
 
   get outage(): Failure | undefined {
     return leaderlessness(this.runtime, undefined) ?? this.runtime.holdUp;
   }
 
-  set onFailed(listener: (failure: Failure) => void) {
-    this.#onFailed = listener;
-  }
-
   /** The node has stopped by itself or was killed. */
   fail(failure: Failure): void {
-    this.#onFailed(failure);
+    this.#listener.failed(failure);
   }
 
   async reload(): Promise<void> {}

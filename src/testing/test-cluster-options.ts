@@ -1,12 +1,11 @@
 import { z } from 'zod';
-import type { ClientConnection } from '../api/provider/index.ts';
 import { isNodeId, ttlMsMax, ttlMsMin } from '../commands/index.ts';
 import { outOfRange, wrongType } from '../errors.ts';
-import type { Gateway } from '../gateway/index.ts';
-import type { NodeEnvironment } from '../host/embedded/index.ts';
-import { type Clock, guardedLogger, type Logger, testLogger } from '../platform/index.ts';
+import type { Host, HostListener } from '../host/contract/index.ts';
+import { guardedLogger, type Logger, testLogger } from '../platform/index.ts';
 import { readOptions } from '../settings.ts';
-import type { SimulatedClient, SimulatedCluster } from './simulated-cluster.ts';
+import type { NodeClock } from './node-clock.ts';
+import type { SimulatedCluster } from './simulated-cluster.ts';
 
 /** Options of a test cluster. Unknown options are a TypeError. */
 export interface TestClusterOptions {
@@ -58,20 +57,21 @@ export interface TestClusterSettings {
  * @internal
  */
 export interface HostWrappers {
-  node(simulation: SimulatedCluster, nodeId: string, host: NodeEnvironment): NodeEnvironment;
-  /** Undefined: the provider uses the connection itself. */
-  client(simulation: SimulatedCluster, name: string, client: SimulatedClient): ClientEnvironment | undefined;
+  node(start: HostStart): Host;
+  client(start: HostStart, clock: NodeClock): Host;
 }
 
 /**
- * What a `HoldfastClient` runs on.
+ * A process that starts.
  * @internal
  */
-export interface ClientEnvironment {
-  readonly gateway: Gateway;
-  readonly connection: ClientConnection;
-  readonly clock: Clock;
-  readonly shutDown: () => Promise<void> | void;
+export interface HostStart {
+  readonly simulation: SimulatedCluster;
+  readonly name: string;
+  /** Starts the node or connection. Call it once. */
+  readonly open: (listener: HostListener) => Host;
+  /** That of the provider. */
+  readonly listener: HostListener;
 }
 
 const nodesMax = 9;

@@ -1,7 +1,10 @@
-import { HoldfastClient } from '../api/provider/index.ts';
+import { HoldfastClient, type ProviderDeps } from '../api/provider/index.ts';
 import { outOfRange, wrongType } from '../errors.ts';
 import type { Failure } from '../gateway/index.ts';
 import { HoldfastNode } from '../holdfast.ts';
+import { type Host, HostInbox, type HostListener } from '../host/contract/index.ts';
+import { ClientHost } from '../host/remote/index.ts';
+import { invariant } from '../platform/index.ts';
 import type { NodeClock } from './node-clock.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 import { SimulatedHost } from './simulated-host.ts';
@@ -10,7 +13,7 @@ import { checkHostName, type TestClusterSettings } from './test-cluster-options.
 /** Time limit for closing a provider, in milliseconds. */
 export const closeTimeoutMs = 1_000;
 
-interface ClientHost {
+interface ClientHome {
   readonly provider: HoldfastClient;
   readonly clock: NodeClock;
 }
@@ -25,7 +28,7 @@ export class TestHosts {
   readonly #cluster: SimulatedCluster;
   readonly #settings: TestClusterSettings;
   readonly #nodes = new Map<string, NodeHome>();
-  readonly #clients = new Map<string, ClientHost>();
+  readonly #clients = new Map<string, ClientHome>();
 
   constructor(cluster: SimulatedCluster, settings: TestClusterSettings) {
     this.#cluster = cluster;
@@ -51,11 +54,16 @@ export class TestHosts {
   }
 
   start(nodeId: string): HoldfastNode {
-    const { sessionTtl, logger, wrappers } = this.#settings;
-    const host = new SimulatedHost(this.#cluster, nodeId);
-    const environment = wrappers?.node(this.#cluster, nodeId, host) ?? host;
-    const provider = new HoldfastNode(environment, { nodeId, sessionTtl, logger, closeTimeout: closeTimeoutMs });
-    this.#nodes.set(nodeId, { provider, host });
+    const [simulation, inbox] = [this.#cluster, new HostInbox()];
+    let simulated: SimulatedHost | undefined;
+    const open = (listener: HostListener): Host => {
+      simulated = new SimulatedHost(simulation, nodeId, listener);
+      return simulated;
+    };
+    const host = this.#settings.wrappers?.node({ simulation, name: nodeId, open, listener: inbox }) ?? open(inbox);
+    invariant(simulated !== undefined, 'a wrapper starts its node');
+    const provider = new HoldfastNode({ host, inbox, label: nodeId, settings: this.#providerSettings });
+    this.#nodes.set(nodeId, { provider, host: simulated });
     return provider;
   }
 
@@ -73,18 +81,12 @@ export class TestHosts {
   client(asked: string | undefined): HoldfastClient {
     const name = asked === undefined ? `client-${this.#clients.size + 1}` : checkHostName(asked, 'client(name): name');
     if (this.names.includes(name)) throw wrongType(`client(name): there is a ${name} already`);
-    const { sessionTtl, logger, wrappers } = this.#settings;
-    const { gateway, clock } = this.#cluster.connect(name);
-    const direct = { gateway, connection: gateway, clock, shutDown: () => gateway.close() };
-    const environment = wrappers?.client(this.#cluster, name, { gateway, clock }) ?? direct;
-    const provider = new HoldfastClient(environment.gateway, {
-      ...environment,
-      label: name,
-      sessionTtl,
-      logger,
-      closeTimeout: closeTimeoutMs,
-      random: this.#cluster.random,
-    });
+    const [simulation, inbox] = [this.#cluster, new HostInbox()];
+    const { gateway, clock } = simulation.connect(name);
+    const open = (listener: HostListener): Host =>
+      new ClientHost({ gateway, clock, random: simulation.random }, listener);
+    const host = this.#settings.wrappers?.client({ simulation, name, open, listener: inbox }, clock) ?? open(inbox);
+    const provider = new HoldfastClient({ host, inbox, label: name, settings: this.#providerSettings });
     this.#clients.set(name, { provider, clock });
     return provider;
   }
@@ -101,6 +103,11 @@ export class TestHosts {
   check(name: string): string {
     if (this.names.includes(name)) return name;
     throw outOfRange(`there is no ${JSON.stringify(name)}; there are ${this.names.join(', ')}`);
+  }
+
+  get #providerSettings(): ProviderDeps['settings'] {
+    const { sessionTtl, logger } = this.#settings;
+    return { sessionTtl, logger, closeTimeout: closeTimeoutMs };
   }
 
   #home(nodeId: string): NodeHome {

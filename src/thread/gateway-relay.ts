@@ -17,11 +17,11 @@ export interface GatewayRelayDeps {
   readonly blockMsMax: number;
 }
 
-/** The node or connection in the thread. For the two functions, see `SessionDeps`. */
+/** The node or connection in the thread. See `Host`. */
 export interface RelayedGateway {
   readonly gateway: Gateway;
-  readonly outage: () => Failure | undefined;
-  readonly stoppedBy: () => Failure | undefined;
+  readonly outage: Failure | undefined;
+  readonly stoppedBy: Failure | undefined;
 }
 
 type GatewayCall = Exclude<Call, { readonly kind: 'pulse' }>;
@@ -240,7 +240,7 @@ export class GatewayRelay {
     let outage = former?.outage;
     if (this.#isOutageDue) {
       this.#outageAt = this.#deps.clock.now();
-      outage = this.#relayed.outage();
+      outage = this.#relayed.outage;
     }
     const facts = {
       clusterId,
@@ -249,7 +249,7 @@ export class GatewayRelay {
       isSealed,
       level,
       refusal: gateway.refusal(),
-      stoppedBy: stoppedBy(),
+      stoppedBy,
       outage,
     };
     if (former !== undefined && areSame(former, facts)) return undefined;

@@ -1,6 +1,8 @@
 import { afterEach, expect, it } from 'vitest';
 import { FleetProvider } from '../../src/api/provider/index.ts';
-import { FleetConnection, type HostedNode } from '../../src/client/index.ts';
+import type { HostedNode } from '../../src/client/index.ts';
+import { HostInbox } from '../../src/host/contract/index.ts';
+import { SwitchingHost } from '../../src/host/remote/index.ts';
 import { silentLogger } from '../../src/platform/index.ts';
 import { NodeClock, SimulatedCluster } from '../../src/testing/index.ts';
 import { VirtualTimeControl } from '../../src/testing/stepped-time.ts';
@@ -15,25 +17,23 @@ function setUp() {
   cluster.startAll();
   cluster.untilReady();
   const clock = new NodeClock(pace.time);
-  const connection = new FleetConnection({
+  const [logger, label, inbox] = [silentLogger, 'worker', new HostInbox()];
+  const dialling = {
     clock,
     random: cluster.random,
-    logger: silentLogger,
-    label: 'worker',
-    pingIntervalMs: 200,
+    logger,
+    label,
     insecure: true,
-    dial: cluster.dialFrom('worker', clock),
-  });
+    dial: cluster.dialFrom(label, clock),
+  };
+  const host = new SwitchingHost({ ...dialling, pingIntervalMs: 200 }, inbox);
   const provider = new FleetProvider({
-    connection,
-    clock,
-    random: cluster.random,
-    logger: silentLogger,
-    label: 'worker',
-    sessionTtl: 4_000,
-    closeTimeout: 1_000,
-    shutDown: async () => connection.gateway.close(),
+    host,
+    inbox,
+    label,
+    settings: { logger, sessionTtl: 4_000, closeTimeout: 1_000 },
   });
+  const { connection } = host;
   connection.gateway.start(() => undefined);
   const settle = async <T>(promise: Promise<T>): Promise<T> => {
     let isSettled = false;
@@ -56,7 +56,7 @@ function setUp() {
     });
     return { service, outage: undefined, status: () => runtime.status(), figures };
   };
-  return { cluster, connection, provider, settle, hosted };
+  return { cluster, connection, inbox, provider, settle, hosted };
 }
 
 it('a process keeps its locks and queue positions when it starts to host a node, and when that stops', async () => {
@@ -105,11 +105,11 @@ it('a process whose list names one node waits for that node, although others cou
 });
 
 it('a process whose own node fails loses its locks with the reason, unless it continues as a client', async () => {
-  const { connection, provider, settle, hosted } = setUp();
+  const { connection, inbox, provider, settle, hosted } = setUp();
   connection.host(hosted('a'));
   const held = await settle(provider.acquireLock('held'));
 
-  connection.fail({ code: 'BACKEND', text: 'the disk failed' });
+  inbox.failed({ code: 'BACKEND', text: 'the disk failed' });
 
   expect(await provider.whenFailed()).toMatchObject({ code: 'BACKEND', message: 'the disk failed' });
   expect(held.isHeld).toBe(false);

@@ -1,9 +1,9 @@
 import type { Gateway, Query } from '../../src/gateway/index.ts';
-import type { NodeEnvironment } from '../../src/host/embedded/index.ts';
+import type { Host } from '../../src/host/contract/index.ts';
 import type { Observer } from '../../src/node/observer.ts';
 import type { Table } from '../../src/table/index.ts';
-import type { NodeClock, SimulatedCluster } from '../../src/testing/index.ts';
-import type { ClientEnvironment, HostWrappers } from '../../src/testing/test-cluster-options.ts';
+import type { NodeClock } from '../../src/testing/index.ts';
+import type { HostStart, HostWrappers } from '../../src/testing/test-cluster-options.ts';
 
 /**
  * Shows what users cannot see without a delay, or not at all: the newest lock table, and each query that a process makes. It
@@ -36,17 +36,24 @@ export class ClusterProbe implements HostWrappers {
     },
   };
 
-  node(simulation: SimulatedCluster, nodeId: string, host: NodeEnvironment): NodeEnvironment {
-    const environment = this.#inner.node(simulation, nodeId, host);
-    return Object.defineProperty(environment, 'gateway', { value: this.#watched(nodeId, environment.gateway) });
+  node(start: HostStart): Host {
+    return this.#probed(start.name, this.#inner.node(start));
   }
 
-  client(simulation: SimulatedCluster, name: string, client: Parameters<HostWrappers['client']>[2]): ClientEnvironment {
-    const { gateway, clock } = client;
-    const direct = { gateway, connection: gateway, clock, shutDown: () => gateway.close() };
-    const environment = this.#inner.client(simulation, name, client) ?? direct;
-    this.clientClocks.set(name, clock);
-    return { ...environment, gateway: this.#watched(name, environment.gateway) };
+  client(start: HostStart, clock: NodeClock): Host {
+    this.clientClocks.set(start.name, clock);
+    return this.#probed(start.name, this.#inner.client(start, clock));
+  }
+
+  /** Only the provider gets the watched gateway, and the host goes on using its own. */
+  #probed(name: string, host: Host): Host {
+    const gateway = this.#watched(name, host.gateway);
+    return new Proxy(host, {
+      get: (target, key) => {
+        const value: unknown = key === 'gateway' ? gateway : Reflect.get(target, key);
+        return typeof value === 'function' ? value.bind(target) : value;
+      },
+    });
   }
 
   /** A proxy, because the gateway of a node also gets the queries of its clients. */

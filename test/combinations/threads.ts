@@ -1,7 +1,7 @@
 import type { Failure } from '../../src/gateway/index.ts';
-import type { NodeEnvironment } from '../../src/host/embedded/index.ts';
-import { RandomStream, type SimulatedCluster } from '../../src/testing/index.ts';
-import type { ClientEnvironment, HostWrappers } from '../../src/testing/test-cluster-options.ts';
+import type { Host, HostListener } from '../../src/host/contract/index.ts';
+import { type NodeClock, RandomStream } from '../../src/testing/index.ts';
+import type { HostStart, HostWrappers } from '../../src/testing/test-cluster-options.ts';
 import { SimulatedThread, type SimulatedThreadOptions } from '../thread/simulated-thread.ts';
 import type { Scenario } from './steps.ts';
 
@@ -10,13 +10,14 @@ const closed: Failure = { code: 'SHUTTING_DOWN', text: 'this node or client is c
 
 /** A node or connection in a thread. It stands for `ThreadHost`. */
 export class HostThread extends SimulatedThread {
-  onFailed: (failure: Failure) => void = () => undefined;
   hasEnded = false;
+  readonly #failed: HostListener['failed'];
   readonly #kill: () => void;
 
   /** `kill` ends the node or connection at once. */
-  constructor(options: SimulatedThreadOptions, kill: () => void) {
+  constructor(options: SimulatedThreadOptions, kill: () => void, failed: HostListener['failed']) {
     super(options);
+    this.#failed = failed;
     this.#kill = kill;
   }
 
@@ -32,7 +33,7 @@ export class HostThread extends SimulatedThread {
 
   fail(failure: Failure): void {
     this.hasEnded = true;
-    this.onFailed(failure);
+    this.#failed(failure);
     this.gateway.close(failure);
   }
 
@@ -72,72 +73,65 @@ export class Threads implements HostWrappers {
     this.#stream = new RandomStream(scenario.seed, 'hosts with threads');
   }
 
-  node(simulation: SimulatedCluster, nodeId: string, host: NodeEnvironment): NodeEnvironment {
-    const relayed = { gateway: host.gateway, outage: () => host.outage, stoppedBy: () => host.stoppedBy };
-    const inside = { ...relayed, time: simulation.time, clock: simulation.clock(nodeId) };
-    const thread = this.#start(nodeId, inside, () => simulation.kill(nodeId));
-    if (thread === undefined) return host;
-    const { gateway } = thread;
-    host.onFailed = (failure) => thread.fail(failure);
-    return {
-      gateway,
-      clock: gateway.clock,
-      runtime: host.runtime,
-      figures: host.figures,
-      random: host.random,
-      get outage() {
-        return gateway.outage;
-      },
-      get stoppedBy() {
-        return gateway.stoppedBy;
-      },
-      set onFailed(listener: HostThread['onFailed']) {
-        thread.onFailed = listener;
-      },
-      drain: () => host.drain(),
-      retire: (stopMs) => thread.tellThread(() => host.retire(stopMs)),
-      reload: () => host.reload(),
-      shutDown: (leftMs) => thread.shutDown(leftMs, () => host.shutDown(leftMs)),
-    };
+  node(start: HostStart): Host {
+    const { simulation, name, open, listener } = start;
+    let thread: HostThread | undefined;
+    const failed: HostListener['failed'] = (failure) =>
+      thread === undefined ? listener.failed(failure) : thread.fail(failure);
+    const host = open({ ...listener, failed });
+    thread = this.#start(start, host, simulation.clock(name), () => simulation.kill(name));
+    return thread === undefined ? host : inThread(host, thread);
   }
 
-  client(
-    { time }: SimulatedCluster,
-    name: string,
-    { gateway: remote, clock }: Parameters<HostWrappers['client']>[2],
-  ): ClientEnvironment | undefined {
-    const inside = { gateway: remote, outage: () => remote.delay, stoppedBy: () => remote.dismissal, time, clock };
-    const thread = this.#start(name, inside, () => clock.kill());
-    if (thread === undefined) return undefined;
-    const { gateway } = thread;
-    const connection: ClientEnvironment['connection'] = {
-      server: undefined,
-      failure: closed,
-      whenServed: undefined,
-      get delay() {
-        return gateway.outage;
-      },
-      get dismissal() {
-        return gateway.stoppedBy;
-      },
-      set onFailed(listener: HostThread['onFailed']) {
-        thread.onFailed = listener;
-      },
+  client(start: HostStart, clock: NodeClock): Host {
+    const { open, listener } = start;
+    let thread: HostThread | undefined;
+    // A simulated thread does not pass on which node serves it.
+    const served: HostListener['served'] = (server, failure) => {
+      if (thread === undefined) listener.served(server, failure);
     };
-    return { gateway, connection, clock: gateway.clock, shutDown: () => thread.shutDown(0, () => remote.close()) };
+    const host = open({ ...listener, served });
+    thread = this.#start(start, host, clock, () => clock.kill());
+    return thread === undefined ? host : inThread(host, thread);
   }
 
   #start(
-    host: string,
-    inside: Omit<SimulatedThreadOptions, 'ttlMs' | 'blockMsMax' | 'leadMs'>,
+    { simulation, name, listener }: HostStart,
+    host: Host,
+    clock: NodeClock,
     kill: () => void,
   ): HostThread | undefined {
     const { maxEventLoopBlock, sessionTtl: ttlMs } = this.#scenario;
-    this.byHost.delete(host);
+    this.byHost.delete(name);
     if (maxEventLoopBlock === undefined || this.#stream.chance(0.15)) return undefined;
     const blockMsMax = this.#stream.chance(0.9) ? maxEventLoopBlock : 0;
-    const thread = new HostThread({ ...inside, ttlMs, blockMsMax, leadMs: this.#stream.int(-9_000, 9_000) }, kill);
-    this.byHost.set(host, thread);
+    const inside = { gateway: host.gateway, outage: () => host.outage, stoppedBy: () => host.stoppedBy, clock };
+    const times = { time: simulation.time, ttlMs, blockMsMax, leadMs: this.#stream.int(-9_000, 9_000) };
+    const thread = new HostThread({ ...inside, ...times }, kill, listener.failed);
+    this.byHost.set(name, thread);
     return thread;
   }
+}
+
+/** The host as the application sees it. */
+function inThread(host: Host, thread: HostThread): Host {
+  const { gateway } = thread;
+  return {
+    gateway,
+    clock: gateway.clock,
+    random: host.random,
+    role: host.role,
+    node: host.node,
+    server: undefined,
+    get outage() {
+      return gateway.outage;
+    },
+    get stoppedBy() {
+      return gateway.stoppedBy;
+    },
+    drain: () => host.drain(),
+    retire: (stopMs) => thread.tellThread(() => host.retire(stopMs)),
+    reload: () => host.reload(),
+    shutDown: (leftMs) => thread.shutDown(leftMs, () => host.shutDown(leftMs)),
+  };
 }

@@ -92,6 +92,7 @@ export const folders: readonly Folder[] = [
     types: 'metrics',
     packages: ['zod'],
   }),
+  folder('host/contract', { types: 'platform gateway metrics client' }),
   folder('api/arguments.ts', { values: 'errors.ts commands platform' }),
   folder('api/event-source.ts', { values: 'errors.ts platform' }),
   folder('api/queries', { values: api, packages: ['zod'] }),
@@ -100,32 +101,36 @@ export const folders: readonly Folder[] = [
   folder('api/partitions', { values: `${api} session api/election`, types: 'api/queries api/locks' }),
   folder('api/single-flight', { values: `${api} session api/queries api/locks` }),
   folder('api/provider', {
-    values: `${api} backup transport metrics session client options.ts settings.ts api/event-source.ts api/queries api/locks api/election api/partitions api/single-flight`,
-    // The second file loads gRPC.
-    entries: ['index', 'open-client'],
+    values: `${api} backup metrics session host/contract api/event-source.ts api/queries api/locks api/election api/partitions api/single-flight`,
+    types: 'client',
   }),
+  folder('host/remote', { values: 'commands platform gateway transport client', types: 'settings.ts host/contract' }),
   folder('host/embedded', {
-    values: 'raft commands storage errors.ts platform transport gateway metrics node server settings.ts',
+    values: 'raft commands storage errors.ts platform transport gateway metrics node server settings.ts host/contract',
     packages: ['zod'],
-    // The package entry needs only the second file, until a node is opened.
-    entries: ['index', 'measured-node'],
   }),
   folder('host/shared', {
-    values: 'storage errors.ts platform gateway transport server settings.ts client host/embedded',
+    values: 'storage errors.ts platform gateway transport server settings.ts host/remote host/embedded',
+    types: 'client host/contract',
   }),
   folder('host/auto-join', {
-    values: 'errors.ts commands platform gateway metrics client transport node options.ts settings.ts host/embedded',
+    values:
+      'errors.ts commands platform gateway metrics client transport node options.ts settings.ts host/contract host/remote host/embedded',
     types: 'server',
     // With a thread, the application only checks the options.
     entries: ['index', 'joining-settings'],
   }),
+  folder('host/modes', {
+    values: 'errors.ts platform settings.ts host/remote host/embedded host/shared host/auto-join',
+    types: 'options.ts host/contract',
+  }),
   folder('host/thread', {
-    values:
-      'storage errors.ts commands platform gateway metrics thread settings.ts api/provider host/embedded host/shared host/auto-join',
-    types: 'client options.ts',
+    values: 'storage errors.ts commands platform gateway metrics thread host/modes',
+    types: 'client settings.ts host/contract',
   }),
   folder('holdfast.ts', {
-    values: `${api} transport metrics session client options.ts settings.ts api/event-source.ts api/queries api/provider host/embedded host/shared host/auto-join host/thread`,
+    values: 'commands platform gateway api/provider host/contract host/embedded host/modes host/thread',
+    types: 'errors.ts options.ts',
   }),
   folder('facades', { values: `${api} api/locks api/provider`, entries: ['web-locks', 'mutex'] }),
   folder('index.ts', {
@@ -139,7 +144,7 @@ export const folders: readonly Folder[] = [
     entries: ['nestjs/index', 'fastify', 'node-cron', 'croner'],
   }),
   folder('testing', {
-    values: `raft storage ${api} transport node client server thread settings.ts api/locks api/provider host/embedded holdfast.ts`,
+    values: `raft storage ${api} transport node client server thread settings.ts api/locks api/provider host/contract host/remote host/embedded holdfast.ts`,
     packages: ['zod'],
     entries: ['public', 'index'],
   }),

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HoldfastNode } from '../../src/holdfast.ts';
+import { HostInbox } from '../../src/host/contract/index.ts';
 import { silentLogger } from '../../src/platform/index.ts';
 import { Pacer } from '../../src/server/pacer.ts';
 import { SimulatedCluster } from '../../src/testing/index.ts';
@@ -86,8 +87,9 @@ describe('a node that stops', () => {
   ])('through close({ leave: %s }) serves its clients for a while: %s', (leave, isServing) => {
     const { cluster, followers } = readyCluster();
     cluster.kill(followers[0]);
-    const settings = { nodeId: followers[0], sessionTtl: 10_000, closeTimeout: 5_000, logger: silentLogger };
-    const node = new HoldfastNode(new SimulatedHost(cluster, followers[0]), settings);
+    const settings = { sessionTtl: 10_000, closeTimeout: 5_000, logger: silentLogger };
+    const [label, inbox] = [followers[0], new HostInbox()];
+    const node = new HoldfastNode({ host: new SimulatedHost(cluster, label, inbox), inbox, label, settings });
     cluster.untilReady();
     const clients = fleetAt(cluster, 300);
 

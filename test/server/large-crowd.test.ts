@@ -1,5 +1,4 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { dismissLargeCrowd } from '../../src/holdfast.ts';
 import { RealCluster } from '../api/real-cluster.ts';
 
 it('a real node takes longer than its closeTimeout to send a crowd away, if serve asks for that', async () => {
@@ -11,7 +10,7 @@ it('a real node takes longer than its closeTimeout to send a crowd away, if serv
   for (let count = 0; count < 130; count += 1) await cluster.connect(endpoints, options);
 
   const start = performance.now();
-  await dismissLargeCrowd(follower, 1_000);
+  await follower.dismissLargeCrowd(1_000);
 
   expect(performance.now() - start).toBeGreaterThan(500);
 });

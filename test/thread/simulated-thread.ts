@@ -1,20 +1,16 @@
 import type { SessionRequest } from '../../src/commands/index.ts';
 import type { Failure, Gateway } from '../../src/gateway/index.ts';
 import type { NodeClock, VirtualTime } from '../../src/testing/index.ts';
-import {
-  type CallBatch,
-  GatewayRelay,
-  type Port,
-  type RelayedGateway,
-  type ReplyBatch,
-  ThreadGateway,
-} from '../../src/thread/index.ts';
+import { type CallBatch, GatewayRelay, type Port, type ReplyBatch, ThreadGateway } from '../../src/thread/index.ts';
 
-export interface SimulatedThreadOptions extends Partial<RelayedGateway> {
+export interface SimulatedThreadOptions {
   readonly time: VirtualTime;
   /** The node or connection in the thread, and the clock that it uses. */
   readonly gateway: Gateway;
   readonly clock: NodeClock;
+  /** See `Host`. Default: never. */
+  readonly outage?: () => Failure | undefined;
+  readonly stoppedBy?: () => Failure | undefined;
   readonly ttlMs: number;
   /** The option `maxEventLoopBlock`; 0 without it. */
   readonly blockMsMax: number;
@@ -58,7 +54,15 @@ export class SimulatedThread {
     this.relay = new GatewayRelay({ port: portOf(replies, calls), clock, ttlMs, blockMsMax });
     this.gateway = new ThreadGateway({ port: portOf(calls, replies), clock: this.application, ttlMs, blockMsMax });
     this.#watchApplication();
-    this.relay.serve({ gateway: this.#watched(options.gateway), outage, stoppedBy });
+    this.relay.serve({
+      gateway: this.#watched(options.gateway),
+      get outage() {
+        return outage();
+      },
+      get stoppedBy() {
+        return stoppedBy();
+      },
+    });
     this.gateway.inbox.deliver();
   }
 

@@ -1,49 +1,17 @@
-import type { FleetConnection, FleetRole, HostedNode } from '../../client/index.ts';
+import type { FleetRole } from '../../client/index.ts';
 import type { LockError } from '../../errors.ts';
-import type { Gateway, NodeStatus } from '../../gateway/index.ts';
-import type { Clock, Logger, Random } from '../../platform/index.ts';
+import type { NodeStatus } from '../../gateway/index.ts';
+import { type Host, measuredFleetProcess } from '../../host/contract/index.ts';
 import type { SignalOptions } from '../arguments.ts';
 import type { ProviderEvents } from './holdfast-provider.ts';
 import type { GraceOptions } from './lock-provider.ts';
-import { Provider } from './provider.ts';
+import { Provider, type ProviderDeps } from './provider.ts';
 
 /** The event of a `FleetProvider` that other providers do not have, with the arguments of its listeners. */
 export type FleetEvents = Pick<ProviderEvents, 'role'>;
 
 /** A listener of a `FleetProvider`. */
 export type FleetListener<E extends keyof FleetEvents> = (...args: FleetEvents[E]) => void;
-
-/** Starts and stops the nodes of a process, and has its files and health checks. */
-export interface FleetHost {
-  readonly connection: ProviderConnection;
-  reload(): Promise<void>;
-  drain(): void;
-  /** The process has begun to close. */
-  retire?(): void;
-  close(leftMs: number): Promise<void>;
-}
-
-/** A `FleetConnection`, or a thread that has one. */
-interface ProviderConnection extends Pick<FleetConnection, 'role' | 'outage' | 'watcher'> {
-  readonly gateway: Gateway;
-  /** A node in a thread can be gone a moment before the role changes. It has no status then. */
-  readonly node: (Pick<HostedNode, 'figures'> & { status(): NodeStatus | undefined }) | undefined;
-}
-
-/** What `FleetProvider` needs in addition to its connection. */
-export interface FleetProviderParts {
-  readonly connection: ProviderConnection;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly label: string;
-  readonly sessionTtl: number;
-  readonly closeTimeout: number;
-  /** Stops the node of this process, if it hosts one, and closes the connection. Never rejects. */
-  readonly shutDown: (leftMs: number) => Promise<void>;
-  /** Absent if the process has neither files nor health checks. */
-  readonly host?: FleetHost | undefined;
-}
 
 /**
  * A provider for processes that sometimes host a node and sometimes use that of another process. Locks survive the
@@ -57,37 +25,26 @@ export interface FleetProviderParts {
  * ```
  */
 export class FleetProvider extends Provider {
-  readonly #connection: ProviderConnection;
+  readonly #host: Host;
   readonly #label: string;
-  readonly #host: FleetHost | undefined;
 
   /** Internal: use `Holdfast.open`. */
-  constructor(parts: FleetProviderParts) {
-    const { connection, clock, random, logger, label, sessionTtl, closeTimeout, shutDown } = parts;
-    const { gateway } = connection;
-    super({
-      gateway,
-      clock,
-      random,
-      logger,
-      label,
-      sessionTtlMs: sessionTtl,
-      closeTimeoutMs: closeTimeout,
+  constructor(deps: ProviderDeps) {
+    const { host, label } = deps;
+    super(deps, {
       // The session must survive the node of this process.
       isHome: false,
-      outage: () => connection.outage,
-      measured: { type: 'client', clusterId: () => gateway.clusterId, node: () => connection.node?.figures() },
-      shutDown,
+      measured: measuredFleetProcess(host, label),
+      roleChanged: (role) => this.emit('role', role),
+      shutDown: (leftMs) => host.shutDown(leftMs),
     });
-    this.#connection = connection;
+    this.#host = host;
     this.#label = label;
-    this.#host = parts.host;
-    connection.watcher = { changed: (role) => this.emit('role', role), failed: (failure) => this.fail(failure) };
   }
 
   /** Whether this process hosts a node at the moment, or uses that of another process (`client`). */
   get role(): FleetRole {
-    return this.#connection.role;
+    return this.#host.role;
   }
 
   /**
@@ -95,7 +52,7 @@ export class FleetProvider extends Provider {
    * rejects with the reason, like every call.
    */
   override async status(options?: SignalOptions): Promise<NodeStatus> {
-    const node = this.hasFailed ? undefined : this.#connection.node;
+    const node = this.hasFailed ? undefined : this.#host.node;
     return node?.status() ?? (await this.askStatus(options));
   }
 
@@ -106,7 +63,7 @@ export class FleetProvider extends Provider {
 
   /** Like {@link HoldfastNode.reload}. With `shared`, only the host of the node uses such files. */
   async reload(): Promise<void> {
-    await this.#host?.reload();
+    await this.#host.reload();
   }
 
   /**
@@ -115,13 +72,13 @@ export class FleetProvider extends Provider {
    * `join: 'auto'`, its node also declines to take over leadership.
    */
   drain(): void {
-    this.#host?.drain();
+    this.#host.drain();
   }
 
   /** Like {@link LockProvider.close}. Also closes the node of this process, if it has one. */
   override close(options: GraceOptions = {}): Promise<void> {
     const closed = super.close(options);
-    this.#host?.retire?.();
+    this.#host.retire(0);
     return closed;
   }
 

@@ -1,24 +1,8 @@
-import type { RemoteGateway } from '../../client/index.ts';
-import { errorFor, type Failure, type Gateway, type NodeStatus } from '../../gateway/index.ts';
-import type { Clock, Random } from '../../platform/index.ts';
-import type { ClientSettings } from '../../settings.ts';
+import type { ServingNode } from '../../client/index.ts';
+import { errorFor, type Failure, type NodeStatus } from '../../gateway/index.ts';
+import type { Host } from '../../host/contract/index.ts';
 import type { SignalOptions } from '../arguments.ts';
-import { Provider } from './provider.ts';
-
-/** What a client knows of its connection: a `RemoteGateway`, or a thread that has one. */
-export interface ClientConnection
-  extends Pick<RemoteGateway, 'server' | 'failure' | 'delay' | 'dismissal' | 'whenServed'> {
-  /** Called if the thread ends by itself. */
-  onFailed?: (failure: Failure) => void;
-}
-
-/** What `HoldfastClient` needs in addition to its gateway. */
-interface ClientParts extends Pick<ClientSettings, 'label' | 'sessionTtl' | 'closeTimeout' | 'logger'> {
-  readonly connection: ClientConnection;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly shutDown: () => Promise<void> | void;
-}
+import { Provider, type ProviderDeps } from './provider.ts';
 
 /**
  * A client without a node of its own. It offers the same locks over the network, through any node that can serve it.
@@ -32,30 +16,26 @@ interface ClientParts extends Pick<ClientSettings, 'label' | 'sessionTtl' | 'clo
  * ```
  */
 export class HoldfastClient extends Provider {
+  readonly #host: Host;
   readonly #label: string;
-  readonly #connection: ClientConnection;
+  /** The node that serves this client, or has served it last. */
+  #lastServer: ServingNode | undefined;
+  #isConnected: boolean;
 
   /** Internal: use `Holdfast.connect`. */
-  constructor(gateway: Gateway, parts: ClientParts) {
-    const { connection, sessionTtl, label, closeTimeout, logger, clock, random, shutDown } = parts;
-    super({
-      gateway,
-      clock,
-      random,
-      logger,
-      label,
-      sessionTtlMs: sessionTtl,
-      closeTimeoutMs: closeTimeout,
+  constructor(deps: ProviderDeps) {
+    const { host, label } = deps;
+    super(deps, {
       isHome: false,
-      outage: () => connection.delay,
-      stoppedBy: () => connection.dismissal,
-      measured: { type: 'client', clusterId: () => gateway.clusterId, node: undefined },
-      shutDown,
+      measured: { type: 'client', clusterId: () => host.gateway.clusterId, node: undefined },
+      served: (server, failure) => this.#onServed(server, failure),
+      // A connection has nothing to hand over, so a thread that hangs gets no more time.
+      shutDown: () => host.shutDown(0),
     });
+    this.#host = host;
     this.#label = label;
-    this.#connection = connection;
-    this.#watchConnection(connection);
-    connection.onFailed = (failure) => this.fail(failure);
+    this.#lastServer = host.server;
+    this.#isConnected = host.server !== undefined;
   }
 
   /**
@@ -67,25 +47,21 @@ export class HoldfastClient extends Provider {
 
   /** @internal */
   protected override get shown(): Readonly<Record<string, unknown>> {
-    const { nodeId, endpoint } = this.#connection.server ?? {};
+    const { nodeId, endpoint } = this.#host.server ?? {};
     const state = this.isClosed ? 'closed' : nodeId === undefined ? 'disconnected' : 'connected';
     return { label: this.#label, state, ...(nodeId === undefined ? {} : { nodeId, endpoint }) };
   }
 
-  #watchConnection(connection: ClientConnection): void {
-    let former = connection.server;
-    let isConnected = former !== undefined;
-    connection.whenServed = (server) => {
-      if (server === undefined) {
-        isConnected = false;
-        this.emit('disconnected', errorFor(connection.failure));
-        return;
-      }
-      const last = former;
-      former = server;
-      if (!isConnected) this.emit('connected', server);
-      isConnected = true;
-      if (last !== undefined && last.nodeId !== server.nodeId) this.emit('nodeChanged', server, last);
-    };
+  #onServed(server: ServingNode | undefined, failure: Failure): void {
+    if (server === undefined) {
+      this.#isConnected = false;
+      this.emit('disconnected', errorFor(failure));
+      return;
+    }
+    const last = this.#lastServer;
+    this.#lastServer = server;
+    if (!this.#isConnected) this.emit('connected', server);
+    this.#isConnected = true;
+    if (last !== undefined && last.nodeId !== server.nodeId) this.emit('nodeChanged', server, last);
   }
 }

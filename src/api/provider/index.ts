@@ -14,15 +14,9 @@ export {
   type RemoveMemberOptions,
 } from './administration.ts';
 export type { BackupOptions, RestoreOptions } from './backups.ts';
-export {
-  type FleetEvents,
-  type FleetHost,
-  type FleetListener,
-  FleetProvider,
-  type FleetProviderParts,
-} from './fleet-provider.ts';
-export { type ClientConnection, HoldfastClient } from './holdfast-client.ts';
+export { type FleetEvents, type FleetListener, FleetProvider } from './fleet-provider.ts';
+export { HoldfastClient } from './holdfast-client.ts';
 export type { HoldfastProvider, ProviderEvents } from './holdfast-provider.ts';
 export type { GraceOptions, LockProvider } from './lock-provider.ts';
-export { connect, connectDirectly, notLoaded, opening } from './opening.ts';
-export { Provider } from './provider.ts';
+export { opening } from './opening.ts';
+export { Provider, type ProviderDeps } from './provider.ts';

@@ -1,9 +1,5 @@
-import { BackendError } from '../../errors.ts';
-import type { ConnectOptions } from '../../options.ts';
-import { messageOf, outsideCallers } from '../../platform/index.ts';
-import { type ClientSettings, checkClientOptions, verifyTls } from '../../settings.ts';
+import { outsideCallers } from '../../platform/index.ts';
 import { cancelledError } from '../arguments.ts';
-import type { HoldfastClient } from './holdfast-client.ts';
 
 /**
  * Opens a node or client. Its connections serve all callers, so they do not get the async context of this one.
@@ -25,21 +21,3 @@ export async function opening<P extends { close(): Promise<void> }>(
   }
   throw cancelledError({ signal, what, outcome: 'not-applied' });
 }
-
-/** For a failed `import()` of the modules of a node. The usual cause is the native module of LevelDB. */
-export const notLoaded = (cause: unknown): never => {
-  throw new BackendError(`the store cannot be loaded: ${messageOf(cause)}`, { cause });
-};
-
-/** `Holdfast.connect` without a thread. Only a program that connects loads gRPC, which takes longer than the rest. */
-export async function connectDirectly(settings: ClientSettings): Promise<HoldfastClient> {
-  const { openClient } = await import('./open-client.ts');
-  return await opening({ signal: settings.signal, what: 'connect' }, async () => {
-    await verifyTls(settings.tls, settings.logger);
-    return await openClient(settings);
-  });
-}
-
-/** The same from options, for the command line, which has no thread. */
-export const connect = async (options: Omit<ConnectOptions, 'thread' | 'maxEventLoopBlock'>): Promise<HoldfastClient> =>
-  await connectDirectly(checkClientOptions(options));

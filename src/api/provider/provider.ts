@@ -10,9 +10,10 @@ import {
   type NodeStatus,
   type Query,
 } from '../../gateway/index.ts';
+import { type Host, type HostInbox, type InboxReader, measuredNode } from '../../host/contract/index.ts';
 import { addSource, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
 import { inspected, type Logger, report } from '../../platform/index.ts';
-import { afterEffect, SessionPool, type SessionPoolOptions } from '../../session/index.ts';
+import { afterEffect, SessionPool } from '../../session/index.ts';
 import { checkKeys, checkName, type SignalOptions, signalIn } from '../arguments.ts';
 import { Election, type QueryCluster } from '../election/index.ts';
 import { EventSource, ListenerList } from '../event-source.ts';
@@ -99,17 +100,25 @@ import type { HoldfastProvider, ProviderEvents } from './holdfast-provider.ts';
 import type { GraceOptions, LockProvider } from './lock-provider.ts';
 import { Shutdown } from './shutdown.ts';
 
-/** What distinguishes the kinds of providers. `Provider` builds everything else from it. */
-export interface ProviderDeps
+/** What every provider is made of. */
+export interface ProviderDeps {
+  readonly host: Host;
+  /** The listener of that host. */
+  readonly inbox: HostInbox;
+  readonly label: string;
+  readonly settings: { readonly logger: Logger; readonly sessionTtl: number; readonly closeTimeout: number };
+}
+
+/** What distinguishes the kinds of providers. */
+export interface ProviderKind
   extends Pick<ClusterCallsDeps, 'catchingUp'>,
-    Pick<SessionPoolOptions, 'gateway' | 'clock' | 'random' | 'label' | 'isHome' | 'outage' | 'stoppedBy'> {
-  readonly logger: Logger;
-  readonly sessionTtlMs: number;
-  readonly closeTimeoutMs: number;
+    Pick<InboxReader, 'roleChanged' | 'served'> {
+  /** Whether the sessions end with the node of this process. */
+  readonly isHome: boolean;
   /** The metrics beyond those of the sessions. */
   readonly measured: Omit<MetricsSource, 'name' | 'sessions'>;
-  /** Closes the node or connection after the sessions have ended or their time limit has passed. Never rejects. */
-  readonly shutDown: (leftMs: number) => Promise<void> | void;
+  /** Shuts the host down after the sessions have ended or their time limit has passed. Never rejects. */
+  readonly shutDown: (leftMs: number) => Promise<void>;
 }
 
 const providerEvents: readonly (keyof ProviderEvents)[] = [
@@ -125,7 +134,8 @@ const providerEvents: readonly (keyof ProviderEvents)[] = [
  * describe these calls.
  */
 export class Provider extends EventSource<ProviderEvents> implements HoldfastProvider, LockProvider {
-  readonly #deps: ProviderDeps;
+  readonly #host: Host;
+  readonly #catchingUp: ProviderKind['catchingUp'];
   readonly #pool: SessionPool;
   readonly #context: LockContext;
   readonly #measured: MetricsSource;
@@ -141,40 +151,34 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   });
 
   /** Internal: use `Holdfast.open` or `Holdfast.connect`. */
-  constructor(deps: ProviderDeps) {
+  constructor({ host, inbox, label, settings }: ProviderDeps, kind: ProviderKind) {
     super();
-    const { gateway, clock, random, logger, label, isHome, outage, stoppedBy, sessionTtlMs, closeTimeoutMs } = deps;
-    const pool = new SessionPool({
-      gateway,
-      clock,
-      random,
-      ttlMs: sessionTtlMs,
-      label,
-      isHome,
-      logger,
-      outage,
-      stoppedBy,
-    });
+    const { gateway, clock, random } = host;
+    const { logger, sessionTtl: ttlMs, closeTimeout: closeTimeoutMs } = settings;
+    const { isHome, catchingUp } = kind;
+    const [outage, stoppedBy] = [() => host.outage, () => host.stoppedBy];
+    const pool = new SessionPool({ gateway, clock, random, ttlMs, label, isHome, logger, outage, stoppedBy });
     pool.metrics.provider = this;
-    const { source, remove } = addSource({ ...deps.measured, name: label, sessions: pool });
+    const { source, remove } = addSource({ ...kind.measured, name: label, sessions: pool });
     const shutDown = async (leftMs: number): Promise<void> => {
-      await deps.shutDown(leftMs);
+      await kind.shutDown(leftMs);
       remove();
       this.#calls.abandon();
     };
     const verify: Verify = (hold, options) => this.#verify(hold, options);
-    this.#deps = deps;
+    this.#host = host;
+    this.#catchingUp = catchingUp;
     this.#pool = pool;
     this.#context = { pool, logger, now: () => clock.now(), scope: new OwnerScope(), verify };
     this.#measured = source;
-    this.#calls = new ClusterCalls({
-      gateway,
-      pool,
-      clock,
-      catchingUp: deps.catchingUp,
-      isClosed: () => this.isClosed,
-    });
+    this.#calls = new ClusterCalls({ gateway, pool, clock, catchingUp, isClosed: () => this.isClosed });
     this.#shutdown = new Shutdown({ pool, clock, closeTimeoutMs, shutDown, closeNow: () => this.close() });
+    const metrics: InboxReader['metrics'] = (format, type) => {
+      if (type === source.type) return this.metrics(format);
+      // The health port of a shared node belongs to the node, whichever process hosts it, and has its labels.
+      return host.node && metricsText({ ...measuredNode(host, label), sessions: pool }, format);
+    };
+    inbox.deliverTo({ ...kind, failed: (failure) => this.#fail(failure), metrics }, clock);
   }
 
   createLock(name: string): DistributedLock {
@@ -258,13 +262,13 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
         (error: unknown) => done({ ok: false, error }),
       );
     };
-    return new Election(checkName(name), { ...this.#context, clock: this.#deps.clock, ask });
+    return new Election(checkName(name), { ...this.#context, clock: this.#host.clock, ask });
   }
 
   createPartitions(name: string, count: number): Partitions {
     return new Partitions(name, count, {
       ...this.#context,
-      clock: this.#deps.clock,
+      clock: this.#host.clock,
       working: this.#working,
       inspect: (lock, options) => this.inspect(lock, options),
       list: (options) => this.list(options),
@@ -279,9 +283,9 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   ): Promise<SingleFlightResult<T>> {
     this.#flights ??= new Flights({
       ...this.#context,
-      clock: this.#deps.clock,
+      clock: this.#host.clock,
       ask: (query, signal) => this.#calls.ask(query, signal),
-      level: () => this.#deps.gateway.level,
+      level: () => this.#host.gateway.level,
       needLevel: (level, signal) => this.#calls.administer({ signal }, (requests) => requests.needLevel(level)),
     });
     return this.#flights.call(checkName(key), work, options);
@@ -307,7 +311,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   ): Promise<TickResult<T>> {
     const named = { lock: this.createLock(name), register: this.createRegister(name) };
     const inspectLock = (signal: AbortSignal): Promise<LockInspection> => this.inspect(name, { signal });
-    const parts = { ...this.#context, ...named, clock: this.#deps.clock, inspectLock };
+    const parts = { ...this.#context, ...named, clock: this.#host.clock, inspectLock };
     return oncePerTick(parts, slot, work, options);
   }
 
@@ -364,7 +368,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   events(options: EventOptions = {}): ClusterEvents {
     // Until a node has caught up, it would report the past as new events.
     const ask = (query: Query, signal: AbortSignal): Promise<Answered> =>
-      this.#deps.catchingUp?.()?.then(() => this.#calls.ask(query, signal)) ?? this.#calls.ask(query, signal);
+      this.#catchingUp?.()?.then(() => this.#calls.ask(query, signal)) ?? this.#calls.ask(query, signal);
     return new EventReader((query, signal) => askForEvents((each) => ask(each, signal), query), options);
   }
 
@@ -379,7 +383,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   backup(options: BackupOptions = {}): AsyncIterableIterator<string> {
     checkKeys(options, ['consistency', 'signal'], 'backup');
     const { consistency, signal } = checkQueryOptions(options);
-    return new BackupReader(this.#deps.clock, (query) => this.#calls.ask(query, signal)).lines(consistency);
+    return new BackupReader(this.#host.clock, (query) => this.#calls.ask(query, signal)).lines(consistency);
   }
 
   restore(lines: Iterable<string> | AsyncIterable<string>, options: RestoreOptions = {}): Promise<void> {
@@ -470,6 +474,15 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     return readLosses((query) => this.#calls.ask(query, options.signal), options);
   }
 
+  /**
+   * For `serve`, ahead of `close`: see `Host`. An application must not wait that long, because its supervisor expects the
+   * limit of `close`.
+   * @internal
+   */
+  async dismissLargeCrowd(longestMs: number): Promise<void> {
+    await this.#host.dismissLargeCrowd?.(longestMs);
+  }
+
   /** @internal */
   protected allowsGrace(options: GraceOptions): boolean {
     return this.#shutdown.allowsGrace(options);
@@ -502,7 +515,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   /**
-   * Resolves with the reason when `fail` is called.
+   * Resolves with the reason when the host has failed.
    * @internal
    */
   protected get failed(): Promise<LockError | RangeError> {
@@ -514,7 +527,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     this.#listeners ??= new ListenerList({
       owner: 'a node or client',
       events: providerEvents,
-      logger: this.#deps.logger,
+      logger: this.#context.logger,
       about: () => this.shown,
     });
     return this.#listeners;
@@ -537,11 +550,8 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     return decodeStatus((await this.#calls.ask({ kind: 'status' }, signalIn(options))).value);
   }
 
-  /**
-   * The node has stopped by itself: ends all calls, and tells the application.
-   * @internal
-   */
-  protected fail(failure: Failure): void {
+  /** The host can serve no locks any more: ends all calls, and tells the application. */
+  #fail(failure: Failure): void {
     this.#calls.fail(failure);
     const reason = errorFor(failure);
     this.#resolveFailed(reason);
@@ -549,7 +559,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
   }
 
   #restorer(requests: Administration): Restorer {
-    return new Restorer(requests, this.#deps.clock, (query) => this.#calls.ask(query));
+    return new Restorer(requests, this.#host.clock, (query) => this.#calls.ask(query));
   }
 
   /**
@@ -562,7 +572,7 @@ export class Provider extends EventSource<ProviderEvents> implements HoldfastPro
     const ignored = Object.keys(options).filter((key) => !known.includes(key));
     if (ignored.length === 0) return;
     const text = `close ignores the unknown option ${ignored.map((key) => JSON.stringify(key)).join(', ')}`;
-    report(this.#deps.logger, { logLevel: 'warn', text, about: { known: known.join(', ') } });
+    report(this.#context.logger, { logLevel: 'warn', text, about: { known: known.join(', ') } });
   }
 
   async #verify({ name, token }: HoldName, options: QueryOptions): Promise<boolean> {

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { connect, type HoldfastClient } from '../../api/provider/index.ts';
+import type { HoldfastClient } from '../../api/provider/index.ts';
 import {
   flagName,
   homePath,
@@ -9,6 +9,7 @@ import {
   variableIn,
   variableName,
 } from '../../config/index.ts';
+import { Holdfast } from '../../holdfast.ts';
 import { codeOf, isLoopback, parseAddress } from '../../platform/index.ts';
 import { CommandFailure, exitCodeFor, exitCodes, messageFor, usageFailure } from '../output/exit-codes.ts';
 import { isReporting, printError, type ReportFlags } from '../output/output.ts';
@@ -38,7 +39,7 @@ export const ownLabel = (): string => `holdfast@${hostname()}:${process.pid}`.sl
 /** Connects with the settings of flags and environment. The caller must close the client. */
 export async function connectWith(flags: ClientFlags, params: ConnectOverrides = {}): Promise<HoldfastClient> {
   const endpoints = params.endpoints ?? endpointsFrom(flags, process.env);
-  const connecting = connect({
+  const connecting = Holdfast.connect({
     endpoints,
     insecure: isInsecure(flags, process.env),
     tls: clientTls(tlsSettings(flags, process.env)),

@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type LoggerOptions, pino, stdSerializers, stdTimeFunctions } from 'pino';
 import type { FleetProvider } from '../../api/provider/index.ts';
 import { shellPath } from '../../config/index.ts';
-import { dismissLargeCrowd, Holdfast, HoldfastNode } from '../../holdfast.ts';
+import { Holdfast, HoldfastNode } from '../../holdfast.ts';
 import { dedicateProcess } from '../../host/embedded/index.ts';
 import { codeOf, parseAddress } from '../../platform/index.ts';
 import { stopSignals } from '../common/stop-signals.ts';
@@ -172,7 +172,7 @@ async function serving(settings: ServeSettings, outputs: ServeOutput): Promise<n
   }
   logger.info({}, `node ${nodeId} hands over and closes; a second signal ends it at once`);
   await closeDashboard();
-  if (mayStopSlowly(settings)) await dismissLargeCrowd(node, dismissalMsMax);
+  if (mayStopSlowly(settings)) await node.dismissLargeCrowd(dismissalMsMax);
   await (node instanceof HoldfastNode ? node.close({ leave: leaveOnStop }) : node.close());
   await systemd.close();
   logger.info({}, `node ${nodeId} is closed`);

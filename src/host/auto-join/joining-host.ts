@@ -1,4 +1,3 @@
-import { FleetConnection } from '../../client/index.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
 import { errorFor, type Failure } from '../../gateway/index.ts';
 import { asError, failureOf } from '../../node/index.ts';
@@ -10,10 +9,11 @@ import {
   systemRandom as random,
   type Timer,
 } from '../../platform/index.ts';
-import type { StopLimits } from '../../server/index.ts';
 import { connectClient } from '../../transport/index.ts';
-import type { CheckedNode, Health, MetricsPage } from '../embedded/index.ts';
+import { type HostListener, measuredFleetProcess } from '../contract/index.ts';
+import type { CheckedNode, Health } from '../embedded/index.ts';
 import { healthOf, lockFor, memberDataIn, NodeHost, resetDataDir } from '../embedded/index.ts';
+import { SwitchingHost } from '../remote/index.ts';
 import { ClusterSearch } from './cluster-search.ts';
 import { discovererOf } from './discovery.ts';
 import { foundingIsForbidden, JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';
@@ -25,31 +25,27 @@ import { StatusProbes } from './status-probes.ts';
 const warnAfterMs = 20_000;
 
 /** The resources of a process with `join: 'auto'`: its connection, its node at times, and its health checks. */
-export class JoiningHost {
-  readonly connection: FleetConnection;
+export class JoiningHost extends SwitchingHost {
   readonly #settings: JoiningSettings;
+  readonly #listener: HostListener;
   readonly #joining: JoiningProcess;
   readonly #probes: StatusProbes;
   readonly #fileWatches: readonly (Timer | undefined)[];
   readonly #release = keepProcessAlive();
   readonly #health: Health | undefined;
   #closing: Promise<void> | undefined;
-  /** Makes the text of `/metrics`. */
-  metrics: MetricsPage = () => '';
 
-  constructor(settings: JoiningSettings) {
+  private constructor(settings: JoiningSettings, listener: HostListener) {
     const { own, founders } = settings;
     const { nodeId, logger, insecure, sessionTtl } = own;
     const certificates = own.tls?.certificates;
     const tls = certificates && { certificates: () => certificates.current };
-    this.#fileWatches = [certificates?.watch({ clock, logger }, () => undefined), own.access.watch({ clock, logger })];
     const dialling = { clock, random, logger, label: nodeId, insecure, tls };
+    const pingIntervalMs = Math.min(1_000, sessionTtl / 10);
+    super({ ...dialling, pingIntervalMs, whyNeverServed: () => this.#whyNeverServed }, listener);
     this.#settings = settings;
-    this.connection = new FleetConnection({
-      ...dialling,
-      pingIntervalMs: Math.min(1_000, sessionTtl / 10),
-      whyNeverServed: () => this.#whyNeverServed,
-    });
+    this.#listener = listener;
+    this.#fileWatches = [certificates?.watch({ clock, logger }, () => undefined), own.access.watch({ clock, logger })];
     this.#probes = new StatusProbes({ ...dialling, dial: connectClient });
     const search = new ClusterSearch({
       founders,
@@ -70,18 +66,24 @@ export class JoiningHost {
       start: starterOf(settings),
       setAside: (done) => void setAside(own).then(done),
     });
-    this.#health = healthOf(
-      own,
-      () => this.#checked(),
-      (format) => this.metrics(format),
-    );
+    this.#health = healthOf(own, {
+      node: () => this.#checked(),
+      measured: measuredFleetProcess(this, nodeId),
+      listener,
+    });
   }
 
   /**
    * Resolves when a node serves this process, or with `waitForLeader: false`, when the search for one has begun. After a
    * failure everything is closed again.
    */
-  async open(): Promise<void> {
+  static async open(settings: JoiningSettings, listener: HostListener): Promise<JoiningHost> {
+    const host = new JoiningHost(settings, listener);
+    await host.#open();
+    return host;
+  }
+
+  async #open(): Promise<void> {
     try {
       await this.#health?.listen().catch((cause: unknown) => {
         throw new ConnectionError(`healthListen: ${messageOf(cause)}`, { cause });
@@ -90,42 +92,42 @@ export class JoiningHost {
       const failure = await this.#served();
       if (failure !== undefined) throw failure;
     } catch (error) {
-      await this.close(0);
+      await this.shutDown(0);
       throw error;
     }
   }
 
   /** Reads the files of certificates and permissions again, for the process as a client and for its node. */
-  async reload(): Promise<void> {
+  override async reload(): Promise<void> {
     const { tls, access, logger } = this.#settings.own;
     await Promise.all([tls?.certificates.reload({ clock, logger }), access.reload({ logger })]);
   }
 
-  drain(): void {
+  override drain(): void {
     this.#health?.retire();
     this.#joining.drain();
   }
 
-  retire(): void {
+  override retire(): void {
     this.drain();
   }
 
-  /** See `NodeHost.dismissLargeCrowd`. */
-  async dismissLargeCrowd(limits: StopLimits): Promise<void> {
+  async dismissLargeCrowd(longestMs: number): Promise<void> {
+    const limits = { stopMs: this.#settings.own.closeTimeout, longestMs };
     this.drain();
     const service = this.#joining.node?.service;
     if (service !== undefined) await new Promise<void>((resolve) => service.dismissLargeCrowd(limits, resolve));
   }
 
   /** Stops the node of this process, if it has one, and closes everything. Never rejects. */
-  close(leftMs: number): Promise<void> {
-    this.#closing ??= this.#close(leftMs);
+  override shutDown(leftMs: number): Promise<void> {
+    this.#closing ??= this.#shutDown(leftMs);
     return this.#closing;
   }
 
-  async #close(leftMs: number): Promise<void> {
+  async #shutDown(leftMs: number): Promise<void> {
     await new Promise<void>((resolve) => this.#joining.close(leftMs, resolve));
-    this.connection.gateway.close();
+    this.gateway.close();
     this.#probes.close();
     for (const watch of this.#fileWatches) watch?.cancel();
     await this.#health?.close();
@@ -150,32 +152,30 @@ export class JoiningHost {
   /** What would have made `open` reject, such as a port that is in use, ends the provider instead. */
   #searchInBackground(): void {
     let isOpening = true;
-    this.connection.gateway.start(() => {
+    this.gateway.start(() => {
       isOpening = false;
     });
     this.#joining.start((failure) => {
       if (!isOpening) return;
       isOpening = false;
       this.#settings.own.logger.error({ code: failure.code }, `this process cannot join: ${failure.text}`);
-      this.connection.fail(failure);
+      this.#listener.failed(failure);
       // Not within this call, because the search goes on after it.
-      clock.soon(() => void this.close(0));
+      clock.soon(() => void this.shutDown(0));
     });
   }
 
   #served(): Promise<Error | undefined> {
     const { readyTimeout, signal, logger, nodeId: label } = this.#settings.own;
     const reason = (ms: number): LockError =>
-      new NotReadyError(
-        `no cluster after ${ms} ms: ${whyNot(this.#settings, this.#joining, this.connection.gateway.delay)}`,
-      );
+      new NotReadyError(`no cluster after ${ms} ms: ${whyNot(this.#settings, this.#joining, this.gateway.delay)}`);
     return new Promise((resolve) => {
       const timer = limitOpening({ clock, logger, readyTimeout, signal, label, reason, warnAfterMs }, resolve);
       const finish = (failure?: Failure): void => {
         timer.cancel();
         resolve(failure && errorFor(failure));
       };
-      this.connection.gateway.start(() => finish());
+      this.gateway.start(() => finish());
       // Later, the process goes on as a client.
       this.#joining.start(finish);
     });
@@ -196,29 +196,15 @@ const starterOf =
     const founds = how.kind === 'found';
     const members = founds ? settings.founders : { ...settings.founders, ...how.members };
     const start = async (): Promise<LocalNode> => {
+      // The health port belongs to the process, and outlives its nodes.
       const forNode = { ...settings.node({ founds, members }), healthListen: undefined };
-      const host = await NodeHost.start(forNode, await lockFor(forNode));
-      host.onFailed = failed;
-      return localNode(host);
+      return await NodeHost.start(forNode, await lockFor(forNode), { failed, metrics: () => undefined });
     };
     start().then(
       (node) => done({ ok: true, node }),
       (error: unknown) => done({ ok: false, failure: failureOf(asError(error)) }),
     );
   };
-
-function localNode(host: NodeHost): LocalNode {
-  return {
-    service: host.service,
-    runtime: host.runtime,
-    get outage() {
-      return host.outage;
-    },
-    status: () => host.runtime.status(),
-    figures: host.figures,
-    stop: (leftMs, done) => void host.shutDown(leftMs).then(done),
-  };
-}
 
 /** Says what was found, and what to do next. */
 function whyNot(

@@ -87,7 +87,15 @@ export function checkJoiningOptions(options: JoiningOptions, application?: Appli
   };
   const own = withOptionErrors(() => settings({ founds: isFounder, members: founders }));
   const source = typeof discover === 'function' ? bindContext(discover) : discover;
-  return { founders, discover: source, isFounded: founded, own, node: (start) => settings(start, own) };
+  const ofFleet = { join: 'auto', founders: { ...founders }, founded, onlyFoundersVote, members: undefined };
+  const thread = own.thread && { ...own.thread, discover: source, options: { ...own.thread.options, ...ofFleet } };
+  return {
+    founders,
+    discover: source,
+    isFounded: founded,
+    own: { ...own, thread },
+    node: (start) => settings(start, own),
+  };
 }
 
 /** The addresses of founders are checked like those of members, but the message must name the option that was given. */

@@ -1,29 +1,36 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { NodeStatus } from '../../gateway/index.ts';
-import { contentTypes, formatFor, type MetricsFormat } from '../../metrics/index.ts';
+import { contentTypes, formatFor, type MetricsFormat, type MetricsSource, metricsText } from '../../metrics/index.ts';
 import { type Address, type Clock, limitConnections, systemClock } from '../../platform/index.ts';
 import type { Application, NodeSettings } from '../../settings.ts';
+import type { HostListener } from '../contract/index.ts';
 
 /** The health checks of a process, however it hosts its node. Undefined without the option `healthListen`. */
 export function healthOf(
   { healthListen, timings, tls, application }: NodeSettings,
-  node: () => CheckedNode,
-  metrics: MetricsPage,
+  { node, measured, listener }: HealthSources,
 ): Health | undefined {
   if (healthListen === undefined) return undefined;
   return new Health({
     listen: healthListen,
     clock: systemClock,
     node,
-    metrics,
+    metrics: async (format) => (await listener.metrics(format, measured.type)) ?? metricsText(measured, format),
     application,
     diskStallTimeoutMs: timings.diskStallTimeoutMs,
     certificateExpiresAt: () => tls?.certificates.current.expiresAt,
   });
 }
 
+interface HealthSources {
+  readonly node: () => CheckedNode;
+  /** What `/metrics` shows while the provider does not answer. */
+  readonly measured: MetricsSource;
+  readonly listener: Pick<HostListener, 'metrics'>;
+}
+
 /** Makes the text of `/metrics`. A promise must not reject. */
-export type MetricsPage = (format: MetricsFormat) => string | Promise<string>;
+type MetricsPage = (format: MetricsFormat) => string | Promise<string>;
 
 /** What the checks look at: a node, or a process that uses the nodes of others. */
 export interface CheckedNode {

@@ -1,7 +1,7 @@
 /** Runs a node in this process: opens its store, ports and trace file, and closes them again. */
 
 export { type MemberData, memberDataIn } from '../../../storage/index.ts';
-export { type CheckedNode, type Health, healthOf, type MetricsPage } from './health.ts';
+export { type CheckedNode, type Health, healthOf } from './health.ts';
 export { dedicateProcess } from './host-checkup.ts';
 export {
   type HostRecord,
@@ -11,7 +11,5 @@ export {
   writeHostRecord,
 } from './host-record.ts';
 export { lockFor, sharingAdvice } from './lock-for.ts';
-export { measuredNode } from './measured-node.ts';
-export type { NodeEnvironment } from './node-environment.ts';
-export { failureIn, leaderlessness, NodeHost } from './node-host.ts';
+export { leaderlessness, NodeHost } from './node-host.ts';
 export { backupOfStoppedNode, resetDataDir } from './stopped-node.ts';

@@ -3,7 +3,6 @@ import { chainOf, type DirectoryLock, LevelDbStore, ThreadFiles } from '../../..
 import { knownLevels } from '../../commands/index.ts';
 import { ConnectionError, type LockError, NotReadyError } from '../../errors.ts';
 import { aloneText, errorFor, type Failure, type Gateway, type NodeStatus, withOutage } from '../../gateway/index.ts';
-import { metricsText } from '../../metrics/index.ts';
 import { type ApplyTrace, defaultNodeLimits, type NodeLimits, Runtime, type StartOutcome } from '../../node/index.ts';
 import {
   type Address,
@@ -21,14 +20,13 @@ import {
   systemRandom,
   type Timer,
 } from '../../platform/index.ts';
-import { LockService, type StopLimits } from '../../server/index.ts';
+import { LockService } from '../../server/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { GrpcTransport, TransportError } from '../../transport/index.ts';
-import { type Health, healthOf, type MetricsPage } from './health.ts';
+import { type Host, type HostListener, measuredNode, type NodeReader } from '../contract/index.ts';
+import { type Health, healthOf } from './health.ts';
 import { HostCheckups } from './host-checkup.ts';
 import { lockFor } from './lock-for.ts';
-import { measuredNode } from './measured-node.ts';
-import type { NodeEnvironment } from './node-environment.ts';
 import { PeerFailures } from './peer-failures.ts';
 import { ProcessWatch } from './process-watch.ts';
 import { openTrace } from './trace-file.ts';
@@ -42,8 +40,10 @@ const nowhere = '127.0.0.1:0';
  */
 const storeCloseMs = 500;
 
-interface Port {
-  close(): Promise<void>;
+/** Who runs the node: a provider, a shared node, or a process that joins by itself. */
+interface NodeOwner extends Pick<HostListener, 'failed' | 'metrics'> {
+  /** Closes what else must be closed before the directory is unlocked. */
+  readonly closePorts?: () => Promise<void> | undefined;
 }
 
 interface HostParts {
@@ -58,11 +58,15 @@ interface HostParts {
 const foundsAfterMs = 1_000;
 
 /** A node in this process with its resources: store, transport, client service and health checks. */
-export class NodeHost implements NodeEnvironment {
+export class NodeHost implements Host {
   readonly clock: Clock = systemClock;
   readonly random: Random = systemRandom;
+  readonly role = 'host';
+  readonly node: NodeReader = this;
+  readonly server: undefined;
   readonly runtime: Runtime;
   readonly #settings: NodeSettings;
+  readonly #owner: NodeOwner;
   readonly #service: LockService;
   readonly #health: Health | undefined;
   readonly #release = keepProcessAlive();
@@ -71,14 +75,12 @@ export class NodeHost implements NodeEnvironment {
   readonly #peers = new PeerFailures();
   readonly #watch: ProcessWatch;
   #transport: GrpcTransport | undefined;
-  readonly #morePorts: Port[] = [];
   #fileWatches: readonly (Timer | undefined)[] = [];
   #isClosing = false;
   #closedPorts: Promise<void> | undefined;
   #listening: Promise<unknown> = Promise.resolve();
-  #onFailed: (failure: Failure) => void = () => undefined;
-  /** Makes the text of `/metrics`. The owner of the node replaces it, to add the metrics of its locks. */
-  metrics: MetricsPage;
+  #hasStarted = false;
+  #stoppedBy: Failure | undefined;
 
   /** Where others reach this node. */
   get #address(): string {
@@ -86,12 +88,13 @@ export class NodeHost implements NodeEnvironment {
   }
 
   /** The port in `listen` must not be 0. The host closes the lock, the file threads and the trace file. */
-  private constructor(settings: NodeSettings, parts: HostParts) {
+  private constructor(settings: NodeSettings, parts: HostParts, owner: NodeOwner) {
     const { clock } = this;
     const { listen, journal } = parts;
     const { nodeId, dataDir, members, join, timings, logger } = settings;
     invariant(settings.thread === undefined, 'a node runs with settings whose files were read');
     this.#settings = settings;
+    this.#owner = owner;
     this.#listen = listen;
     this.#trace = journal;
     const checkMemory = memoryCheck(settings, clock);
@@ -134,35 +137,34 @@ export class NodeHost implements NodeEnvironment {
       onFailed: (failure) => this.#onFailed(failure),
       observer: journal,
     });
-    const measured = measuredNode(this, nodeId);
-    this.metrics = (format) => metricsText(measured, format);
-    this.#health = healthOf(
-      settings,
-      () => this.runtime,
-      (format) => this.metrics(format),
-    );
+    this.#health = healthOf(settings, {
+      node: () => this.runtime,
+      measured: measuredNode(this, nodeId),
+      listener: owner,
+    });
   }
 
   /**
    * Opens all resources and, with `waitForLeader`, waits until the node can serve. After a failure everything is closed
    * again. The directory is locked first, so that a node that waits for it disturbs no other process.
    */
-  static async open(settings: NodeSettings): Promise<NodeHost> {
-    const host = await NodeHost.start(settings, await lockFor(settings, settings.signal));
+  static async open(settings: NodeSettings, listener: HostListener): Promise<NodeHost> {
+    const host = await NodeHost.start(settings, await lockFor(settings, settings.signal), listener);
     try {
       await (settings.waitForLeader ? host.#ready() : host.#notFailed());
     } catch (error) {
       await host.shutDown(0);
       throw error;
     }
+    host.runtime.whenReady(() => listener.caughtUp());
     return host;
   }
 
   /**
    * Opens all resources of a node whose directory is locked, and does not wait for a leader. After a failure everything is
-   * closed again, also the lock.
+   * closed again, also the lock. The owner is told only of failures after the start.
    */
-  static async start(settings: NodeSettings, lock: DirectoryLock): Promise<NodeHost> {
+  static async start(settings: NodeSettings, lock: DirectoryLock, owner: NodeOwner): Promise<NodeHost> {
     const { nodeId, dataDirAsGiven: dataDir, listen, healthListen, journal, logger } = settings;
     const addresses = { listen: shown(listen), health: shown(healthListen) };
     logger.info({ dataDir, ...addresses }, nodeId === 'node' ? 'the node starts' : `node ${nodeId} starts`);
@@ -172,7 +174,7 @@ export class NodeHost implements NodeEnvironment {
       if (settings.application !== undefined) files = ThreadFiles.start(endThread);
       const bound = await withPort(settings.listen);
       const trace = journal === undefined ? undefined : openTrace(journal, logger);
-      host = new NodeHost(settings, { lock, files, listen: bound, journal: trace });
+      host = new NodeHost(settings, { lock, files, listen: bound, journal: trace }, owner);
     } catch (error) {
       await files?.close();
       await lock.close();
@@ -184,6 +186,7 @@ export class NodeHost implements NodeEnvironment {
       await host.shutDown(0);
       throw error;
     }
+    host.#hasStarted = true;
     return host;
   }
 
@@ -201,10 +204,14 @@ export class NodeHost implements NodeEnvironment {
   }
 
   get stoppedBy(): Failure | undefined {
-    return failureIn(this.runtime.status());
+    return this.#stoppedBy;
   }
 
-  readonly figures: NodeEnvironment['figures'] = () => {
+  status(): NodeStatus {
+    return this.runtime.status();
+  }
+
+  readonly figures: NodeReader['figures'] = () => {
     const { tls, application } = this.#settings;
     return {
       ...this.runtime.figures(),
@@ -214,11 +221,6 @@ export class NodeHost implements NodeEnvironment {
       applicationLoop: application?.loop,
     };
   };
-
-  /** Called when the node has stopped by itself. It does not start again. */
-  set onFailed(listener: (failure: Failure) => void) {
-    this.#onFailed = listener;
-  }
 
   drain(): void {
     this.#health?.retire();
@@ -230,8 +232,8 @@ export class NodeHost implements NodeEnvironment {
     this.#service.retire(stopMs);
   }
 
-  /** Announces that the node is about to close, and sends its clients away if they are too many for an ordinary stop. */
-  dismissLargeCrowd(limits: StopLimits): Promise<void> {
+  dismissLargeCrowd(longestMs: number): Promise<void> {
+    const limits = { stopMs: this.#settings.closeTimeout, longestMs };
     this.drain();
     return new Promise((resolve) => this.#service.dismissLargeCrowd(limits, resolve));
   }
@@ -251,6 +253,16 @@ export class NodeHost implements NodeEnvironment {
     this.#release();
   }
 
+  /** Like `shutDown`, for owners that also run in virtual time, and so cannot wait for a promise. */
+  stop(leftMs: number, done: () => void): void {
+    void this.shutDown(leftMs).then(done);
+  }
+
+  #onFailed(failure: Failure): void {
+    this.#stoppedBy = failure;
+    if (this.#hasStarted) this.#owner.failed(failure);
+  }
+
   /** The next node of this directory needs the same ports, and starts as soon as it gets the lock. */
   async #unlock({ lock, files }: HostParts): Promise<void> {
     if (this.#isClosing) await this.#closePorts();
@@ -258,14 +270,12 @@ export class NodeHost implements NodeEnvironment {
     await lock.close();
   }
 
-  /** Closes this as well before the directory is unlocked. */
-  closeFirst(port: Port): void {
-    this.#morePorts.push(port);
-  }
-
   #closePorts(): Promise<void> {
-    const ports = [this.#transport, this.#health, ...this.#morePorts];
-    this.#closedPorts ??= Promise.all(ports.map((port) => port?.close())).then(() => undefined);
+    this.#closedPorts ??= Promise.all([
+      this.#transport?.close(),
+      this.#health?.close(),
+      this.#owner.closePorts?.(),
+    ]).then(() => undefined);
     return this.#closedPorts;
   }
 
@@ -370,10 +380,6 @@ export function leaderlessness(runtime: Runtime, peers: Failure | undefined): Fa
   const text = withOutage(`node ${nodeId} is ${role} and knows no leader`, peers);
   return { code: 'NOT_READY', text: runtime.isAlone ? `${text}; ${aloneText}` : text };
 }
-
-/** Why a node has stopped by itself; undefined if it has not. */
-export const failureIn = ({ role, reason }: NodeStatus): Failure | undefined =>
-  role === 'failed' ? { code: 'BACKEND', text: reason ?? 'this node has failed' } : undefined;
 
 /**
  * Nothing catches this, so the thread of the node ends with its file thread, and the application reports the failure. The

@@ -4,6 +4,7 @@ import type { Failure, NodeStatus } from '../../gateway/index.ts';
 import { LockService } from '../../server/index.ts';
 import type { NodeSettings } from '../../settings.ts';
 import { LocalServer } from '../../transport/index.ts';
+import type { HostListener } from '../contract/index.ts';
 import { type HostRecord, NodeHost, readHostRecord, removeHostRecord, writeHostRecord } from '../embedded/index.ts';
 import { newSocketPath, removeOldSockets } from './socket-path.ts';
 
@@ -13,7 +14,8 @@ import { newSocketPath, removeOldSockets } from './socket-path.ts';
  */
 export class HostTerm implements HostedNode {
   readonly service: LockService;
-  readonly #host: NodeHost;
+  /** Close the term instead of shutting this down. */
+  readonly host: NodeHost;
   readonly #settings: NodeSettings;
   readonly #socket: string;
   /** The latest write of the record. After the directory is unlocked, there must be none. */
@@ -24,14 +26,17 @@ export class HostTerm implements HostedNode {
   private constructor(settings: NodeSettings, host: NodeHost, socket: string) {
     const { clock } = host;
     this.#settings = settings;
-    this.#host = host;
+    this.host = host;
     this.#socket = socket;
     this.service = new LockService({ clock, logger: settings.logger, node: () => host.runtime });
-    host.closeFirst({ close: () => this.#end() });
   }
 
   /** Starts the node. `lock` is closed when it has ended or cannot be started. Rejects with the reason. */
-  static async begin(settings: NodeSettings, given: DirectoryLock): Promise<HostTerm> {
+  static async begin(
+    settings: NodeSettings,
+    given: DirectoryLock,
+    listener: Pick<HostListener, 'failed' | 'metrics'>,
+  ): Promise<HostTerm> {
     const { dataDir } = settings;
     let socket: string;
     let lock = given;
@@ -46,7 +51,9 @@ export class HostTerm implements HostedNode {
       await lock.close();
       throw error;
     }
-    const term = new HostTerm(settings, await NodeHost.start(settings, lock), socket);
+    let term: HostTerm | undefined;
+    const closePorts = (): Promise<void> | undefined => (term === undefined ? undefined : term.#end());
+    term = new HostTerm(settings, await NodeHost.start(settings, lock, { ...listener, closePorts }), socket);
     try {
       await term.#serve();
     } catch (error) {
@@ -57,52 +64,34 @@ export class HostTerm implements HostedNode {
   }
 
   get outage(): Failure | undefined {
-    return this.#host.outage;
+    return this.host.outage;
   }
 
   status(): NodeStatus {
-    return this.#host.runtime.status();
+    return this.host.status();
   }
 
-  readonly figures: HostedNode['figures'] = () => this.#host.figures();
-
-  /** Called when the node has stopped by itself. */
-  set onFailed(listener: (failure: Failure) => void) {
-    this.#host.onFailed = listener;
-  }
+  readonly figures: HostedNode['figures'] = () => this.host.figures();
 
   /** Calls `done` when the node can serve, or with the reason if it has ended before. */
   whenReady(done: (failure: Failure | undefined) => void): void {
-    this.#host.runtime.whenReady((outcome) => done(outcome.ok ? undefined : outcome.failure));
-  }
-
-  /** Why the node does not serve after so many milliseconds. */
-  notReady(ms: number): Error {
-    return this.#host.notReady(ms);
-  }
-
-  drain(): void {
-    this.#host.drain();
-  }
-
-  reload(): Promise<void> {
-    return this.#host.reload();
+    this.host.runtime.whenReady((outcome) => done(outcome.ok ? undefined : outcome.failure));
   }
 
   /** Sends the other processes away, hands over leadership, and unlocks the directory at the end. Never rejects. */
   close(leftMs: number): Promise<void> {
     this.service.close();
-    return this.#host.shutDown(leftMs);
+    return this.host.shutDown(leftMs);
   }
 
   async #serve(): Promise<void> {
-    const { clock } = this.#host;
+    const { clock } = this.host;
     const { logger } = this.#settings;
     this.#server = new LocalServer({ path: this.#socket, clients: this.service, clock, logger });
     await this.#server.listen();
     this.#tell();
     await this.#recordWritten;
-    this.#host.runtime.whenReady(({ ok }) => {
+    this.host.runtime.whenReady(({ ok }) => {
       if (!ok || this.#isOver) return;
       this.service.announce();
       this.#tell();

@@ -1,10 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { type DirectoryLock, lockDataDir, networkFileSystem, StorageError } from '../../../storage/index.ts';
-import { FleetConnection } from '../../client/index.ts';
 import { DataDirInUseError, LockError, wrongType } from '../../errors.ts';
 import { errorFor, type Failure, type FailureCode, failureCodes } from '../../gateway/index.ts';
 import {
-  type Clock,
   codeOf,
   keepProcessAlive,
   limitOpening,
@@ -16,7 +14,9 @@ import {
   waitAtMost,
 } from '../../platform/index.ts';
 import type { NodeSettings } from '../../settings.ts';
+import type { HostListener } from '../contract/index.ts';
 import { type HostRecord, readHostRecord, readHostRecordSync, sharingAdvice } from '../embedded/index.ts';
+import { SwitchingHost } from '../remote/index.ts';
 import { contradictionWith } from './contradiction.ts';
 import { HostTerm } from './host-term.ts';
 
@@ -32,7 +32,7 @@ const retryMs = 1_000;
  */
 const trustMs = 1_000;
 
-/** How long `close` waits for a node that is being started, even if no time is left. Milliseconds. */
+/** How long `shutDown` waits for a node that is being started, even if no time is left. Milliseconds. */
 const startMs = 500;
 
 /** Failures that no later attempt to host the node can avoid, in this process or in another one. */
@@ -45,10 +45,9 @@ const silentMs = 2_000;
  * One node for all processes that open the same data directory. The process that gets the lock of the directory hosts the
  * node, and the others are its clients. If the host ends, each of them tries to get the lock.
  */
-export class SharedNode {
-  readonly connection: FleetConnection;
+export class SharedNode extends SwitchingHost {
   readonly #settings: NodeSettings;
-  readonly #clock: Clock = systemClock;
+  readonly #listener: HostListener;
   readonly #release = keepProcessAlive();
   #term: HostTerm | undefined;
   /** The host that this process uses. */
@@ -66,31 +65,31 @@ export class SharedNode {
   #isOver = false;
   #isDrained = false;
 
-  constructor(settings: NodeSettings) {
-    const { nodeId, sessionTtl, logger } = settings;
+  private constructor(settings: NodeSettings, listener: HostListener) {
+    const { nodeId: label, sessionTtl, logger } = settings;
+    const dialling = { clock: systemClock, random: systemRandom, logger, label, insecure: true };
+    super({ ...dialling, pingIntervalMs: Math.min(1_000, sessionTtl / 10), lost: () => this.#findHost() }, listener);
     this.#settings = settings;
-    this.connection = new FleetConnection({
-      clock: this.#clock,
-      random: systemRandom,
-      logger,
-      label: nodeId,
-      insecure: true,
-      pingIntervalMs: Math.min(1_000, sessionTtl / 10),
-      lost: () => this.#findHost(),
-    });
+    this.#listener = listener;
   }
 
   /**
    * Resolves when a node serves this process, or with `waitForLeader: false`, when a node runs that this process may use.
    * After a failure everything is closed again.
    */
-  async open(): Promise<void> {
+  static async open(settings: NodeSettings, listener: HostListener): Promise<SharedNode> {
+    const shared = new SharedNode(settings, listener);
+    await shared.#open();
+    return shared;
+  }
+
+  async #open(): Promise<void> {
     try {
       await this.#refuseNetwork();
       await new Promise<void>((resolve, reject) => {
         const { readyTimeout, signal, logger, nodeId: label } = this.#settings;
         const reason = (ms: number): Error => this.#notReady(ms);
-        const timer = limitOpening({ clock: this.#clock, logger, readyTimeout, signal, label, reason }, reject);
+        const timer = limitOpening({ clock: this.clock, logger, readyTimeout, signal, label, reason }, reject);
         this.#refuse = (error) => {
           timer.cancel();
           reject(error);
@@ -101,35 +100,35 @@ export class SharedNode {
           resolve();
         };
         if (!this.#settings.waitForLeader) this.#hostIsKnown = opened;
-        this.connection.gateway.start(opened);
+        this.gateway.start(opened);
         this.#findHost();
       });
     } catch (error) {
-      await this.close(0);
+      await this.shutDown(0);
       throw error;
     }
   }
 
   /** Reads the files of the node again, if this process hosts it. A later host reads them at its start. */
-  async reload(): Promise<void> {
-    await this.#term?.reload();
+  override async reload(): Promise<void> {
+    await this.#term?.host.reload();
   }
 
   /** Lets `/readyz` fail whenever this process hosts the node. */
-  drain(): void {
+  override drain(): void {
     this.#isDrained = true;
-    this.#term?.drain();
+    this.#term?.host.drain();
   }
 
   /** Ends the node if this process hosts it, so that another process can take over. Never rejects. */
-  async close(leftMs: number): Promise<void> {
+  override async shutDown(leftMs: number): Promise<void> {
     this.#isOver = true;
     this.#wake?.();
-    const until = this.#clock.now() + leftMs;
+    const until = this.clock.now() + leftMs;
     // A node that is being started must not be left behind. If it takes longer, it ends as soon as it has started.
-    await raceClock(this.#clock, Math.max(leftMs, startMs), this.#search ?? Promise.resolve());
-    await this.#term?.close(Math.max(0, until - this.#clock.now()));
-    this.connection.gateway.close();
+    await raceClock(this.clock, Math.max(leftMs, startMs), this.#search ?? Promise.resolve());
+    await this.#term?.close(Math.max(0, until - this.clock.now()));
+    this.gateway.close();
     this.#release();
   }
 
@@ -147,28 +146,28 @@ export class SharedNode {
   /** Looks for a host, or becomes it, until a node serves this process. */
   #findHost(): void {
     if (this.#isOver || this.#term !== undefined || this.#search !== undefined) return;
-    this.#triedAt = this.#clock.now();
+    this.#triedAt = this.clock.now();
     this.#search = this.#untilServed().finally(() => {
       this.#search = undefined;
     });
   }
 
   async #untilServed(): Promise<void> {
-    while (!this.#isOver && this.#term === undefined && !this.connection.gateway.isConnected) {
+    while (!this.#isOver && this.#term === undefined && !this.gateway.isConnected) {
       const waitMs = await this.#attempt().catch((error: unknown) => this.#failed(error));
       if (this.#term === undefined && !this.#isOver) await this.#pause(waitMs);
     }
   }
 
   #pause(ms: number): Promise<void> {
-    return waitAtMost(this.#clock, ms, (resolve) => {
+    return waitAtMost(this.clock, ms, (resolve) => {
       this.#wake = resolve;
     });
   }
 
   /** Returns how long to wait before the next attempt. */
   async #attempt(): Promise<number> {
-    const sinceMs = this.#clock.now() - this.#triedAt;
+    const sinceMs = this.clock.now() - this.#triedAt;
     const host = sinceMs < trustMs ? await this.#readRecord() : undefined;
     // After a restart of a container, this process often has the id of the former host.
     if (host !== undefined && host.pid !== process.pid && isRunning(host.pid)) {
@@ -176,7 +175,7 @@ export class SharedNode {
       // A killed host loses its connections a moment before it is gone.
       return sinceMs < pauseMs.max ? pause() / 4 : pause();
     }
-    this.#triedAt = this.#clock.now();
+    this.#triedAt = this.clock.now();
     const lock = await this.#lock().catch((error: unknown) => {
       if (error instanceof StorageError && error.code === 'DATA_DIR_IN_USE') return error;
       throw error;
@@ -204,7 +203,7 @@ export class SharedNode {
       if (host !== undefined && isWaiting && !this.#isOver && this.#refuse === undefined) this.#follow(host);
     };
     // The next attempt meets the same error, and reports it.
-    const looking = application && repeat(this.#clock, pauseMs.max, () => followOther().catch(() => undefined));
+    const looking = application && repeat(this.clock, pauseMs.max, () => followOther().catch(() => undefined));
     try {
       return await lockDataDir(dataDir, { waitMs: 0, attempt: application?.lockDirectory });
     } finally {
@@ -224,14 +223,19 @@ export class SharedNode {
   }
 
   async #host(lock: DirectoryLock): Promise<void> {
-    const term = await HostTerm.begin(this.#settings, lock);
+    let hasServed = false;
+    // An earlier failure ends only this attempt, and comes through `whenReady`.
+    const failed = (failure: Failure): void => {
+      if (hasServed) this.#ended(failure);
+    };
+    const term = await HostTerm.begin(this.#settings, lock, { failed, metrics: this.#listener.metrics });
     if (this.#isOver) return term.close(0);
     this.#term = term;
-    if (this.#isDrained) term.drain();
+    if (this.#isDrained) term.host.drain();
     this.connection.host(term);
     term.whenReady((failure) => {
       if (failure !== undefined) return void this.#abandon(term, failure);
-      term.onFailed = (failure) => this.#ended(failure);
+      hasServed = true;
       // Until now, the node may have refused its own process, which tries less and less often.
       this.connection.host(term);
     });
@@ -246,7 +250,7 @@ export class SharedNode {
     this.connection.connect({ endpoints: [], isFixed: true });
     await term.close(0);
     this.#term = undefined;
-    this.#clock.after(waitMs, () => this.#findHost());
+    this.clock.after(waitMs, () => this.#findHost());
   }
 
   /** Uses the node of the process that has the directory. */
@@ -266,8 +270,8 @@ export class SharedNode {
   /** Only for a process that opens the node. Later, the other one may end again. */
   #refuseUnshared({ message, cause }: StorageError): void {
     if (this.#refuse === undefined) return;
-    this.#silentSince ??= this.#clock.now();
-    if (this.#clock.now() - this.#silentSince < Math.max(silentMs, this.#settings.dataDirTimeout)) return;
+    this.#silentSince ??= this.clock.now();
+    if (this.clock.now() - this.#silentSince < Math.max(silentMs, this.#settings.dataDirTimeout)) return;
     throw new DataDirInUseError(`${message}. ${sharingAdvice}`, { cause });
   }
 
@@ -281,7 +285,7 @@ export class SharedNode {
   #fail(failure: Failure): void {
     this.#isOver = true;
     this.#refuse?.(errorFor(failure));
-    this.connection.fail(failure);
+    this.#listener.failed(failure);
   }
 
   /** Returns how long to wait before the next attempt. */
@@ -296,8 +300,8 @@ export class SharedNode {
   }
 
   #notReady(ms: number): Error {
-    if (this.#term !== undefined) return this.#term.notReady(ms);
-    const { failure } = this.connection.gateway;
+    if (this.#term !== undefined) return this.#term.host.notReady(ms);
+    const { failure } = this.gateway;
     const text = this.#followed === undefined ? 'its node has not started' : silence(this.#followed, failure);
     return errorFor({ ...failure, text: `not connected after ${ms} ms: ${text}` });
   }

@@ -1,5 +1,5 @@
 import type { DirectoryLock } from '../../../storage/index.ts';
-import { notLoaded } from '../../api/provider/index.ts';
+import { notLoaded } from '../modes/index.ts';
 
 /**
  * The locks of data directories that the application holds for its thread. If the thread held them, this could happen:

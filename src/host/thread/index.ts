@@ -3,5 +3,4 @@
  * application. `worker` is the program of the thread, and `link` has what both sides use.
  */
 
-export { clientConnectionOf, fleetHostOf } from './connections.ts';
-export { ThreadHost, type ThreadHostSettings } from './thread-host.ts';
+export { ThreadHost } from './thread-host.ts';

@@ -1,8 +1,7 @@
 import { MessageChannel, type Worker } from 'node:worker_threads';
-import type { FleetRole, FleetWatcher, ServingNode } from '../../client/index.ts';
-import { errorFor, type Failure, type NodeStatus } from '../../gateway/index.ts';
-import { type MetricsFormat, roleChannel } from '../../metrics/index.ts';
-import type { JoiningOptions } from '../../options.ts';
+import type { FleetRole, ServingNode } from '../../client/index.ts';
+import { errorFor, type Failure } from '../../gateway/index.ts';
+import { roleChannel } from '../../metrics/index.ts';
 import {
   type Clock,
   canWatchMemory,
@@ -21,9 +20,10 @@ import {
 } from '../../platform/index.ts';
 import type { ThreadSettings } from '../../settings.ts';
 import { ThreadGateway } from '../../thread/index.ts';
-import type { NodeEnvironment } from '../embedded/index.ts';
+import type { Host, HostListener, NodeReader } from '../contract/index.ts';
+import type { Mode } from '../modes/index.ts';
 import { DirectoryLocks } from './directory-locks.ts';
-import { type ApplicationCalls, contractVersion, type ThreadCalls, type ThreadKind } from './link/contract.ts';
+import { type ApplicationCalls, contractVersion, type ThreadCalls } from './link/contract.ts';
 import { portOf } from './link/port.ts';
 import { RemoteCalls } from './link/remote-calls.ts';
 import { NodeViews } from './node-views.ts';
@@ -31,12 +31,11 @@ import { notStarted, startWorker } from './start-worker.ts';
 import { ThreadStop } from './thread-stop.ts';
 
 /** The settings that the application's side uses. */
-export interface ThreadHostSettings {
+interface ThreadHostSettings {
   readonly thread: ThreadSettings;
   readonly sessionTtl: number;
   readonly logger: Logger;
   readonly signal?: AbortSignal | undefined;
-  readonly discover?: JoiningOptions['discover'];
 }
 
 /** How much longer than the node the thread may take to end, before it is terminated. Milliseconds. */
@@ -47,23 +46,13 @@ const terminationMs = 1_000;
 
 const closed: Failure = { code: 'SHUTTING_DOWN', text: 'this node or client is closed' };
 
-/** A node or connection in a worker thread, as the application's thread sees it. */
-export class ThreadHost implements NodeEnvironment {
+/** A host of any mode in a worker thread, as the application's thread sees it. */
+export class ThreadHost implements Host {
   readonly gateway: ThreadGateway;
   readonly clock: Clock;
   readonly random: Random = systemRandom;
-  readonly views: NodeViews;
-  /** Makes the text of `/metrics`, which the thread serves. */
-  metrics: ((format: MetricsFormat) => string) | undefined;
-  /** For a fleet. */
-  role: FleetRole = 'client';
-  onRole: FleetWatcher['changed'] = () => undefined;
-  /** For a client: the node that serves it, or why none does. */
-  service: { readonly server: ServingNode | undefined; readonly failure: Failure } = {
-    server: undefined,
-    failure: closed,
-  };
-  onServed: ((server: ServingNode | undefined) => void) | undefined;
+  readonly #listener: HostListener;
+  readonly #views: NodeViews;
   readonly #worker: Worker;
   readonly #calls: RemoteCalls<ApplicationCalls, ThreadCalls>;
   readonly #logger: Logger;
@@ -71,22 +60,22 @@ export class ThreadHost implements NodeEnvironment {
   readonly #release: () => void;
   /** Resolves when the thread has ended, and its directories are unlocked. */
   readonly #ended: Promise<void>;
-  /** Undefined once the node has caught up or ended. */
-  #readyWaiters: (() => void)[] | undefined = [];
-  #onFailed: (failure: Failure) => void = () => undefined;
+  #role: FleetRole = 'client';
+  #server: ServingNode | undefined;
   #failure: Failure | undefined;
   #hasStarted = false;
   #closing: Promise<void> | undefined;
 
-  private constructor(kind: ThreadKind, settings: ThreadHostSettings) {
-    const { thread, sessionTtl: ttlMs, logger, discover } = settings;
+  private constructor(mode: Mode, settings: ThreadHostSettings, listener: HostListener) {
+    const { thread, sessionTtl: ttlMs, logger } = settings;
+    const { discover } = thread;
     const [forGateway, forViews] = [new MessageChannel(), new MessageChannel()];
     const viewCount = new Int32Array(new SharedArrayBuffer(4));
     const stop = new ThreadStop();
     this.#worker = startWorker({
       ...thread,
       version: contractVersion,
-      kind,
+      mode,
       ttlMs,
       hasLogger: logger !== silentLogger,
       discover: typeof discover === 'function' || discover,
@@ -101,11 +90,12 @@ export class ThreadHost implements NodeEnvironment {
     // Only `#release` keeps the process running, so that a thread on a hung disk does not after `close`.
     forGateway.port1.unref();
     this.#release = keepProcessAlive();
+    this.#listener = listener;
     this.#logger = logger;
     this.gateway = gateway;
     this.clock = gateway.clock;
     const ask = (withFigures: boolean): void => this.#calls.tell('view', withFigures);
-    this.views = new NodeViews({ port: forViews.port1, count: viewCount, ask });
+    this.#views = new NodeViews({ port: forViews.port1, count: viewCount, ask });
     this.#calls = new RemoteCalls({
       port: this.#worker,
       own: this.#applicationCalls(settings),
@@ -120,9 +110,9 @@ export class ThreadHost implements NodeEnvironment {
   }
 
   /** Starts the thread, and resolves when it has opened its node or connection. After a failure it has ended again. */
-  static async open(kind: ThreadKind, settings: ThreadHostSettings): Promise<ThreadHost> {
-    const host = new ThreadHost(kind, settings);
-    if (kind !== 'client') host.#locks.prepare();
+  static async open(mode: Mode, settings: ThreadHostSettings, listener: HostListener): Promise<ThreadHost> {
+    const host = new ThreadHost(mode, settings, listener);
+    if (mode !== 'client') host.#locks.prepare();
     const { signal } = settings;
     const abort = (): void => host.#calls.tell('abort');
     const forget = signal?.aborted === true ? abort() : signal && whenAborted(signal, abort);
@@ -137,17 +127,17 @@ export class ThreadHost implements NodeEnvironment {
     }
   }
 
-  readonly runtime: NodeEnvironment['runtime'] = {
-    status: () => nodeStatusIn(this.views),
-    whenReady: (done) => {
-      const ready = (): void =>
-        done(this.#failure === undefined ? { ok: true } : { ok: false, failure: this.#failure });
-      if (this.#readyWaiters === undefined) ready();
-      else this.#readyWaiters.push(ready);
-    },
-  };
+  get role(): FleetRole {
+    return this.#role;
+  }
 
-  readonly figures: NodeEnvironment['figures'] = () => this.views.figures();
+  get node(): NodeReader | undefined {
+    return this.#role === 'client' ? undefined : this.#views;
+  }
+
+  get server(): ServingNode | undefined {
+    return this.#server;
+  }
 
   get outage(): Failure | undefined {
     return this.gateway.outage;
@@ -155,12 +145,6 @@ export class ThreadHost implements NodeEnvironment {
 
   get stoppedBy(): Failure | undefined {
     return this.gateway.stoppedBy;
-  }
-
-  set onFailed(listener: (failure: Failure) => void) {
-    const failure = this.#failure;
-    this.#onFailed = listener;
-    if (failure !== undefined) this.clock.soon(() => listener(failure));
   }
 
   drain(): void {
@@ -196,7 +180,8 @@ export class ThreadHost implements NodeEnvironment {
     return (await raceClock(systemClock, ms, ended)) ?? false;
   }
 
-  #applicationCalls({ logger, discover }: ThreadHostSettings): ApplicationCalls {
+  #applicationCalls({ logger, thread: { discover } }: ThreadHostSettings): ApplicationCalls {
+    const listener = this.#listener;
     const warnings = new MemoryWarnings(systemClock, logger);
     return {
       started: () => {
@@ -206,30 +191,24 @@ export class ThreadHost implements NodeEnvironment {
       warn: ({ message, name, code, detail }) => process.emitWarning(message, { type: name, code, detail }),
       publishRole: (message) => roleChannel.publish(message),
       report: (status, durations, garbageBytes) => {
-        this.views.report(status, durations);
+        this.#views.report(status, durations);
         if (canWatchMemory) warnings.checkProcess(measureMemory(), garbageBytes);
       },
       lock: (dataDir) => this.#locks.lock(dataDir),
       unlock: (lock) => this.#locks.unlock(lock),
       discover: async () => (typeof discover === 'function' ? await discover() : []),
-      metrics: (format) => this.metrics?.(format),
-      caughtUp: () => this.#caughtUp(),
+      metrics: listener.metrics,
+      caughtUp: listener.caughtUp,
       failed: (failure) => this.#fail(failure),
       roleChanged: (role) => {
-        this.role = role;
-        this.onRole(role);
+        this.#role = role;
+        listener.roleChanged(role);
       },
       served: (server, failure) => {
-        this.service = { server, failure };
-        this.onServed?.(server);
+        this.#server = server;
+        listener.served(server, failure);
       },
     };
-  }
-
-  #caughtUp(): void {
-    const waiters = this.#readyWaiters ?? [];
-    this.#readyWaiters = undefined;
-    for (const ready of waiters) ready();
   }
 
   /** The thread has thrown, run out of memory or exited. After `shutDown` that is its normal end. */
@@ -240,7 +219,7 @@ export class ThreadHost implements NodeEnvironment {
       : notStarted(cause).message;
     const failure: Failure = { code: 'BACKEND', text, cause };
     this.#logger.error({ code: failure.code, err: cause }, text);
-    this.views.close(failure);
+    this.#views.close(failure);
     this.#fail(failure);
     this.#disconnect(failure);
   }
@@ -248,21 +227,15 @@ export class ThreadHost implements NodeEnvironment {
   #fail(failure: Failure): void {
     if (this.#failure !== undefined) return;
     this.#failure = failure;
-    this.#onFailed(failure);
+    this.#listener.failed(failure);
   }
 
   #disconnect(failure: Failure | undefined): void {
     const reason = failure ?? this.#failure ?? closed;
-    this.service = { server: undefined, failure: reason };
-    this.views.close(this.#failure);
+    this.#server = undefined;
+    this.#views.close(this.#failure);
     this.gateway.close(reason);
     this.#calls.close(errorFor(reason));
-    this.#caughtUp();
+    this.#listener.caughtUp();
   }
-}
-
-function nodeStatusIn(views: NodeViews): NodeStatus {
-  const status = views.status();
-  invariant(status !== undefined, 'the thread of a node reports its status before it is open');
-  return status;
 }

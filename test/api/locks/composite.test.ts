@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { CompositeHandle } from '../../../src/api/locks/composite.ts';
 import { LockHandle } from '../../../src/api/locks/handle.ts';
 import type { LockProvider } from '../../../src/api/provider/lock-provider.ts';
-import { Provider } from '../../../src/api/provider/provider.ts';
 import type { Part } from '../../../src/commands/index.ts';
 import { LockLostError } from '../../../src/errors.ts';
 import { type Logger, silentLogger as silent } from '../../../src/platform/logger.ts';
@@ -86,7 +85,7 @@ describe('useAll', () => {
     const { gateway } = process();
     const logged: string[] = [];
     const logger: Logger = { ...silent, warn: (_context, text) => logged.push(text) };
-    const provider: LockProvider = manualProvider(Provider, { gateway, clock, logger });
+    const provider: LockProvider = manualProvider({ gateway, clock, logger });
     const endSession = (): void => {
       cluster.closeSession(cluster.table.views.sessions()[0]?.session ?? 0);
       clock.pass(20);

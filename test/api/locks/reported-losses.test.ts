@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
-import { Provider } from '../../../src/api/provider/index.ts';
+import type { Provider } from '../../../src/api/provider/index.ts';
 import { Mutex } from '../../../src/facades/mutex.ts';
 import { WebLocks } from '../../../src/facades/web-locks.ts';
 import type { HoldfastProvider } from '../../../src/index.ts';
@@ -102,7 +102,7 @@ it('a web lock whose grant and loss arrive together rejects, and its callback do
 function providerOnManualClock() {
   const { clock, process, holders } = simulatedProcesses();
   const { gateway } = process();
-  const provider = manualProvider(Provider, { gateway, clock });
+  const provider = manualProvider({ gateway, clock });
   return { clock, holders, provider };
 }
 

@@ -97,7 +97,7 @@ it('a connection does not keep the async context of the call that opened it', as
 
 it('HoldfastProvider has exactly what nodes, clients and fleet providers have in common', () => {
   type AnyProvider = HoldfastNode | HoldfastClient | FleetProvider;
-  type Internal = 'isWaiting' | 'recentLosses' | 'askCheckup' | typeof inspect.custom;
+  type Internal = 'isWaiting' | 'recentLosses' | 'askCheckup' | 'dismissLargeCrowd' | typeof inspect.custom;
   expectTypeOf<keyof HoldfastProvider>().toEqualTypeOf<Exclude<keyof AnyProvider, Internal>>();
   expectTypeOf<AnyProvider>().toExtend<HoldfastProvider>();
   expectTypeOf<HoldfastProvider>().toExtend<LockProvider>();

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { HoldfastClient } from '../../../src/api/provider/index.ts';
 import { HoldfastNode } from '../../../src/holdfast.ts';
+import { HostInbox } from '../../../src/host/contract/index.ts';
+import { ClientHost } from '../../../src/host/remote/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
 import { SimulatedCluster } from '../../../src/testing/index.ts';
 import { SimulatedHost } from '../../../src/testing/simulated-host.ts';
@@ -16,7 +18,8 @@ class EarlyCluster implements Disposable {
   readonly nodes = new SimulatedCluster(['a', 'b', 'c'], { time: this.time.time });
 
   start(nodeId: string): HoldfastNode {
-    return new HoldfastNode(new SimulatedHost(this.nodes, nodeId), { ...settings, nodeId });
+    const inbox = new HostInbox();
+    return new HoldfastNode({ host: new SimulatedHost(this.nodes, nodeId, inbox), inbox, label: nodeId, settings });
   }
 
   /** Starts the nodes beside a. */
@@ -25,16 +28,9 @@ class EarlyCluster implements Disposable {
   }
 
   connect(): HoldfastClient {
-    const { gateway, clock } = this.nodes.connect('client');
-    const { random } = this.nodes;
-    return new HoldfastClient(gateway, {
-      connection: gateway,
-      ...settings,
-      label: 'client',
-      clock,
-      random,
-      shutDown: () => gateway.close(),
-    });
+    const inbox = new HostInbox();
+    const host = new ClientHost({ ...this.nodes.connect('client'), random: this.nodes.random }, inbox);
+    return new HoldfastClient({ host, inbox, label: 'client', settings });
   }
 
   async settle<T>(call: Promise<T>): Promise<T> {

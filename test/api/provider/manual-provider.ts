@@ -1,27 +1,48 @@
 import { onTestFinished } from 'vitest';
-import type { Provider, ProviderDeps } from '../../../src/api/provider/provider.ts';
+import { Provider } from '../../../src/api/provider/provider.ts';
 import type { Gateway } from '../../../src/gateway/index.ts';
+import { type Host, HostInbox } from '../../../src/host/contract/index.ts';
 import { type Logger, silentLogger } from '../../../src/platform/index.ts';
 import { ttlMs } from '../../session/process.ts';
 import { countingRandom, type VirtualClock } from '../virtual-clock.ts';
 
-/** A provider of the class `Kind` on a clock that the test advances. It is closed at the end of the test. */
-export function manualProvider<P extends Provider>(
-  Kind: new (deps: ProviderDeps) => P,
-  { gateway, clock, logger = silentLogger }: { gateway: Gateway; clock: VirtualClock; logger?: Logger },
-): P {
-  const provider = new Kind({
+interface ManualParts {
+  readonly gateway: Gateway;
+  readonly clock: VirtualClock;
+  readonly logger?: Logger;
+  /** With it, the test speaks for the host. */
+  readonly inbox?: HostInbox;
+}
+
+/** A provider on a clock that the test advances. It is closed at the end of the test. */
+export function manualProvider({
+  gateway,
+  clock,
+  logger = silentLogger,
+  inbox = new HostInbox(),
+}: ManualParts): Provider {
+  const host: Host = {
     gateway,
     clock,
-    logger,
     random: countingRandom(),
-    label: 'p',
-    isHome: false,
-    sessionTtlMs: ttlMs,
-    closeTimeoutMs: 0,
-    measured: { type: 'client', clusterId: () => undefined, node: undefined },
-    shutDown: () => undefined,
-  });
+    outage: undefined,
+    stoppedBy: undefined,
+    role: 'client',
+    node: undefined,
+    server: undefined,
+    drain: () => undefined,
+    retire: () => undefined,
+    reload: async () => undefined,
+    shutDown: async () => undefined,
+  };
+  const provider = new Provider(
+    { host, inbox, label: 'p', settings: { logger, sessionTtl: ttlMs, closeTimeout: 0 } },
+    {
+      isHome: false,
+      measured: { type: 'client', clusterId: () => undefined, node: undefined },
+      shutDown: host.shutDown,
+    },
+  );
   onTestFinished(async () => {
     const closed = provider.close();
     clock.pass(1);

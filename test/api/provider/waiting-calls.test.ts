@@ -1,9 +1,8 @@
 import { getEventListeners } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Provider } from '../../../src/api/provider/index.ts';
 import { Mutex } from '../../../src/facades/mutex.ts';
 import { WebLocks } from '../../../src/facades/web-locks.ts';
-import type { Failure } from '../../../src/gateway/index.ts';
+import { HostInbox } from '../../../src/host/contract/index.ts';
 import type { HoldfastProvider, QueuePlace, SignalOptions } from '../../../src/index.ts';
 import { createTestCluster, type TestCluster } from '../../../src/testing/public.ts';
 import { simulatedProcesses } from '../../session/process.ts';
@@ -331,15 +330,11 @@ describe('close', () => {
 });
 
 it('a pending read rejects when the node of its process fails, also if the connection goes on', async () => {
-  class FailingProvider extends Provider {
-    override fail(failure: Failure): void {
-      super.fail(failure);
-    }
-  }
   const { clock, process } = simulatedProcesses();
   const { gateway } = process();
-  const provider = manualProvider(FailingProvider, { gateway, clock });
+  const inbox = new HostInbox();
+  const provider = manualProvider({ gateway, clock, inbox });
   const code = codeOf(provider.inspect('x'));
-  provider.fail({ code: 'BACKEND', text: 'the disk has failed' });
+  inbox.failed({ code: 'BACKEND', text: 'the disk has failed' });
   expect(await code).toBe('BACKEND');
 });

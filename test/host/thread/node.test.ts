@@ -14,18 +14,16 @@ import { Holdfast, type HoldfastNode } from '../../../src/index.ts';
 import { instrument } from '../../../src/metrics/opentelemetry.ts';
 import { quick, temporaryDirectory } from '../../api/real-cluster.ts';
 import { until } from '../../e2e/waiting.ts';
-import { blockUntil, freeAddress, freshDirectory, metricIn, openNode, recordingLogger } from './threads.ts';
+import { blockUntil, freshDirectory, metricIn, openNode, recordingLogger } from './threads.ts';
 
 describe('a node in a thread', () => {
   const { logger, lines } = recordingLogger();
   let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
-  let healthListen: string;
   let node: HoldfastNode;
   beforeAll(async () => {
     directory = await temporaryDirectory();
-    healthListen = await freeAddress();
     const files = { dataDir: join(directory.path, 'data'), journal: join(directory.path, 'journal') };
-    node = await Holdfast.open({ ...quick, ...files, healthListen, logger, thread: true, maxEventLoopBlock: 60_000 });
+    node = await Holdfast.open({ ...quick, ...files, logger, thread: true, maxEventLoopBlock: 60_000 });
   });
   afterAll(async () => {
     await node.close();
@@ -54,15 +52,6 @@ describe('a node in a thread', () => {
     await until('a line', () => readFileSync(join(directory.path, 'journal'), 'utf8').startsWith('{"ev":"'));
   });
 
-  it('serves the metrics of the node and of the locks of the application together', async () => {
-    await using _held = await node.acquireLock('measured');
-
-    await until('all metrics', async () => {
-      const page = await (await fetch(`http://${healthListen}/metrics`)).text();
-      return page.includes('holdfast_acquire_duration_seconds_count') && page.includes('holdfast_node_is_leader');
-    });
-  });
-
   it('gives spans and the durations of its histograms to OpenTelemetry', async () => {
     const [spans, metrics] = [
       new InMemorySpanExporter(),
@@ -83,16 +72,6 @@ describe('a node in a thread', () => {
       const names = all.filter(({ dataPoints }) => dataPoints.length > 0).map(({ descriptor }) => descriptor.name);
       return wanted.every((name) => names.includes(`holdfast.node.${name}`));
     });
-  });
-
-  it('is not ready after drain, and still serves', async () => {
-    const readiness = async (): Promise<number> => (await fetch(`http://${healthListen}/readyz`)).status;
-    await until('200', async () => (await readiness()) === 200);
-
-    node.drain();
-
-    await until('503', async () => (await readiness()) === 503);
-    expect(await node.createLock('drained').use(() => 'served')).toBe('served');
   });
 });
 

@@ -30,6 +30,14 @@ export const sharingMutants: readonly Mutant[] = [
     killer: sharing,
   },
   {
+    id: 'sharing-unnoticed-failure',
+    guard: 'a process whose shared node has stopped by itself loses its locks at once',
+    in: 'SharedNode',
+    find: 'if (hasServed) this.#ended(failure);',
+    plant: 'if (!hasServed) this.#ended(failure);',
+    killer: { tests: ['test/host/conformance.test.ts'] },
+  },
+  {
     id: 'sharing-network-disk',
     guard: 'a node on a network file system is not shared unless its locks are declared reliable',
     in: 'SharedNode',

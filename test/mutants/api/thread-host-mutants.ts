@@ -6,6 +6,14 @@ const order = { tests: ['test/host/thread/remote-calls.test.ts'] };
 /** Bugs around the data directory of a node in a worker thread. */
 export const threadHostMutants: readonly Mutant[] = [
   {
+    id: 'host-early-failure',
+    guard: 'a provider learns of a failure that its host has reported before the provider existed',
+    in: 'HostInbox',
+    find: 'this.#earlyFailure ??= failure',
+    plant: 'this.#earlyFailure = undefined',
+    killer: { tests: ['test/host/contract/host-inbox.test.ts'] },
+  },
+  {
     id: 'thread-host-held-lock-as-inherited',
     guard: 'a lock file counts as inherited only if no thread of this process holds its lock',
     in: 'isInheritedLock',

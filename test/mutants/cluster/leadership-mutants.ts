@@ -73,9 +73,9 @@ export const leadershipMutants: readonly Mutant[] = [
   {
     id: 'calls-before-catching-up',
     guard: 'a node unseals its cluster and reports events only when it has caught up',
-    in: 'catchingUpOf',
-    find: 'let isOver = false',
-    plant: 'let isOver = true',
+    in: 'HoldfastNode',
+    find: '() => inbox.catchingUp',
+    plant: '() => undefined',
     killer: early,
   },
   {

@@ -1,5 +1,7 @@
 import { FleetProvider } from '../../../src/api/provider/index.ts';
-import { FleetConnection } from '../../../src/client/index.ts';
+import type { FleetConnection } from '../../../src/client/index.ts';
+import { HostInbox } from '../../../src/host/contract/index.ts';
+import { SwitchingHost } from '../../../src/host/remote/index.ts';
 import { silentLogger as logger } from '../../../src/platform/index.ts';
 import { NodeClock, type SimulatedCluster } from '../../../src/testing/index.ts';
 
@@ -31,9 +33,11 @@ export class SharedMachine {
     const clock = new NodeClock(time);
     const common = { clock, random, logger, label: this.nodeId };
     const dial = this.#cluster.dialFrom(this.nodeId, clock);
-    const connection = new FleetConnection({ ...common, dial, pingIntervalMs: 200, insecure: true });
-    const shutDown = async (): Promise<void> => connection.gateway.close();
-    const provider = new FleetProvider({ ...common, connection, shutDown, sessionTtl: 2_000, closeTimeout: 1_000 });
+    const inbox = new HostInbox();
+    const host = new SwitchingHost({ ...common, dial, pingIntervalMs: 200, insecure: true }, inbox);
+    const settings = { logger, sessionTtl: 2_000, closeTimeout: 1_000 };
+    const provider = new FleetProvider({ host, inbox, label: this.nodeId, settings });
+    const { connection } = host;
     const process = { clock, connection, provider };
     this.processes.add(process);
     connection.gateway.start(() => undefined);

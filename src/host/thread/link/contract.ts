@@ -1,23 +1,21 @@
 import type { MessagePort } from 'node:worker_threads';
-import type { FleetRole, ServingNode } from '../../../client/index.ts';
-import type { Failure, NodeStatus } from '../../../gateway/index.ts';
-import type { MetricsFormat, RoleMessage } from '../../../metrics/index.ts';
+import type { NodeStatus } from '../../../gateway/index.ts';
+import type { RoleMessage } from '../../../metrics/index.ts';
 import type { Logger } from '../../../platform/index.ts';
+import type { HostListener } from '../../contract/index.ts';
+import type { Mode } from '../../modes/index.ts';
 import type { HistogramName, PackedFigures } from './packed-figures.ts';
 
 /**
  * Raise it with each change to the messages between the two threads. After an upgrade in place, or in a bundle, the
  * program of the thread can be of another version than the application's side.
  */
-export const contractVersion = 4;
-
-/** What runs in the thread: `Holdfast.open` in one of its three forms, or `Holdfast.connect`. */
-export type ThreadKind = 'node' | 'shared' | 'joining' | 'client';
+export const contractVersion = 5;
 
 /** The `workerData` of the thread. */
 export interface ThreadTask {
   readonly version: number;
-  readonly kind: ThreadKind;
+  readonly mode: Mode;
   /** See `ThreadSettings`. */
   readonly options: object;
   readonly blockMsMax: number;
@@ -67,8 +65,8 @@ export interface ThreadCalls {
   shutDown(leftMs: number): void;
 }
 
-/** What the thread asks of the application, or tells it. */
-export interface ApplicationCalls {
+/** What the thread asks of the application, or tells it. The host in the thread has the calls of its listener. */
+export interface ApplicationCalls extends HostListener {
   /** The program of the thread has begun. */
   started(): void;
   log(logLevel: keyof Logger, context: object, text: string): void;
@@ -87,12 +85,4 @@ export interface ApplicationCalls {
   lock(dataDir: string): Promise<number>;
   unlock(lock: number): Promise<void>;
   discover(): Promise<unknown>;
-  /** Undefined while there is no provider. */
-  metrics(format: MetricsFormat): string | undefined;
-  /** The node can serve for the first time, or has ended before. */
-  caughtUp(): void;
-  failed(failure: Failure): void;
-  roleChanged(role: FleetRole): void;
-  /** Another node serves the client, or none. `failure` has the reason for the latter. */
-  served(server: ServingNode | undefined, failure: Failure): void;
 }

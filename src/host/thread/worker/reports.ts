@@ -1,9 +1,9 @@
 import { type Histogram, type RoleMessage, roleChannel } from '../../../metrics/index.ts';
 import type { Logger } from '../../../platform/index.ts';
+import type { NodeReader } from '../../contract/index.ts';
 import type { ApplicationCalls, ThreadCalls } from '../link/contract.ts';
 import { type HistogramName, histogramNames, histogramsIn } from '../link/packed-figures.ts';
 import type { RemoteCalls } from '../link/remote-calls.ts';
-import type { Hosted } from './hosted.ts';
 
 /** The most lines and messages, and the most durations, that wait for a blocked application. Further ones are dropped. */
 const waitingMax = 10_000;
@@ -50,7 +50,7 @@ export class Reports {
   }
 
   /** Call it when the event loop of the application has turned, and at the end. */
-  send(node: ReturnType<Hosted['node']>): void {
+  send(node: NodeReader | undefined): void {
     const dropped = this.#dropped;
     this.#waiting = 0;
     this.#dropped = 0;

@@ -1,14 +1,15 @@
 import type { MessagePort } from 'node:worker_threads';
 import { type DirectoryLock, StorageError, type StorageErrorCode } from '../../../../storage/index.ts';
 import { errorFor } from '../../../gateway/index.ts';
-import type { MetricsFormat } from '../../../metrics/index.ts';
 import { type Clock, systemClock as clock, codeOf, messageOf, raceClock } from '../../../platform/index.ts';
+import type { Application } from '../../../settings.ts';
 import { GatewayRelay } from '../../../thread/index.ts';
+import type { Host, HostListener } from '../../contract/index.ts';
+import { modes } from '../../modes/index.ts';
 import type { ApplicationCalls, NodeView, ThreadCalls, ThreadTask } from '../link/contract.ts';
 import { packFigures } from '../link/packed-figures.ts';
 import { portOf } from '../link/port.ts';
 import { RemoteCalls } from '../link/remote-calls.ts';
-import { type Hosted, type HostedDeps, openHosted } from './hosted.ts';
 import { LogMove } from './log-move.ts';
 import { Reports } from './reports.ts';
 import { prepareEnd } from './thread-end.ts';
@@ -29,7 +30,7 @@ export class ThreadProgram {
   readonly #opening = new AbortController();
   readonly #logMove = new LogMove();
   /** Undefined until it is open. */
-  #hosted: Hosted | undefined;
+  #host: Host | undefined;
 
   constructor(task: ThreadTask, parent: MessagePort) {
     const { gatewayPort, ttlMs, blockMsMax } = task;
@@ -40,9 +41,9 @@ export class ThreadProgram {
       open: () => this.#open(),
       abort: () => this.#abort(),
       view: (withFigures) => this.#view({ withFigures, isLast: false }),
-      drain: () => this.#hosted?.drain?.(),
-      retire: (stopMs) => this.#hosted?.retire?.(stopMs),
-      reload: async () => await this.#hosted?.reload?.(),
+      drain: () => this.#host?.drain(),
+      retire: (stopMs) => this.#host?.retire(stopMs),
+      reload: async () => await this.#host?.reload(),
       shutDown: (leftMs) => void this.#shutDown(leftMs),
     };
     this.#calls = new RemoteCalls({ port: parent, own, gateway: this.#relay });
@@ -58,27 +59,26 @@ export class ThreadProgram {
   }
 
   async #open(): Promise<void> {
-    const { kind, options, hasLogger, discover, blockMsMax } = this.#task;
+    const { mode, options, hasLogger, discover, blockMsMax } = this.#task;
     const own = {
       signal: this.#opening.signal,
       ...(hasLogger ? { logger: this.#reports.logger } : {}),
       ...(discover === undefined ? {} : { discover: discover === true ? () => this.#calls.ask('discover') : discover }),
     };
     const startedAt = clock.now();
-    this.#hosted = await openHosted[kind]({
-      options: { ...options, ...own },
-      application: {
-        blockMsMax,
-        loop: this.#relay.application,
-        lockDirectory: (dataDir) => this.#lock(dataDir),
-        onLogMove: this.#logMove.onPhase,
-      },
-      events: this.#events(),
-      metrics: (format) => this.#metrics(format),
-    });
-    this.#relay.serve(this.#hosted);
-    const { readyTimeout } = this.#hosted;
-    if (readyTimeout !== undefined) await this.#logMove.whenOver(clock, startedAt + readyTimeout);
+    const application: Application = {
+      blockMsMax,
+      loop: this.#relay.application,
+      lockDirectory: (dataDir) => this.#lock(dataDir),
+      onLogMove: this.#logMove.onPhase,
+    };
+    const plan = modes[mode]({ ...options, ...own }, application);
+    const host = await plan.open(this.#listener());
+    this.#host = host;
+    this.#relay.serve(host);
+    // A host reports only changes, and the role of an embedded node never changes.
+    this.#calls.tell('roleChanged', host.role);
+    if (plan.awaitsLogMove) await this.#logMove.whenOver(clock, startedAt + plan.settings.readyTimeout);
     this.#view({ withFigures: true, isLast: false });
     this.#report();
   }
@@ -88,9 +88,10 @@ export class ThreadProgram {
     this.#logMove.interrupt(errorFor({ code: 'NOT_READY', text: 'the start of this node was aborted' }));
   }
 
-  #events(): HostedDeps['events'] {
+  #listener(): HostListener {
     const calls = this.#calls;
     return {
+      metrics: (format, type) => this.#metrics(format, type),
       caughtUp: () => calls.tell('caughtUp'),
       roleChanged: (role) => calls.tell('roleChanged', role),
       served: (server, failure) => calls.tell('served', server, failure),
@@ -103,12 +104,12 @@ export class ThreadProgram {
   }
 
   #report(): void {
-    this.#reports.send(this.#hosted?.node());
+    this.#reports.send(this.#host?.node);
   }
 
   #view({ withFigures, isLast }: { readonly withFigures: boolean; readonly isLast: boolean }): void {
     const { viewPort, viewCount } = this.#task;
-    const node = this.#hosted?.node();
+    const node = this.#host?.node;
     const figures = withFigures ? node?.figures() : undefined;
     const view: NodeView = { isLast, status: node?.status(), figures: figures && packFigures(figures) };
     viewPort.postMessage(view);
@@ -124,14 +125,14 @@ export class ThreadProgram {
     return { close: () => this.#calls.ask('unlock', lock) };
   }
 
-  #metrics(format: MetricsFormat): Promise<string | undefined> {
+  #metrics(...asked: Parameters<HostListener['metrics']>): Promise<string | undefined> {
     if (this.#relay.application.blockedMs > metricsMs) return Promise.resolve(undefined);
-    return raceClock(clock, metricsMs, this.#calls.ask('metrics', format)).catch(() => undefined);
+    return raceClock(clock, metricsMs, this.#calls.ask('metrics', ...asked)).catch(() => undefined);
   }
 
   /** With its ports closed, the thread ends by itself when the store has finished its last write. */
   async #shutDown(leftMs: number): Promise<void> {
-    await this.#hosted?.shutDown(leftMs);
+    await this.#host?.shutDown(leftMs);
     this.#view({ withFigures: true, isLast: true });
     this.#report();
     this.#relay.flush();

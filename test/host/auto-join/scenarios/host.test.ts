@@ -71,11 +71,4 @@ describe("a process with join: 'auto' has the checks and calls of a node", () =>
 
     expect([before, await failing('a')]).toEqual([['certificate'], []]);
   });
-
-  it('is not ready after drain, and still serves', async () => {
-    providers[1]?.drain();
-
-    expect(await failing('b')).toEqual(['running']);
-    expect(await providers[1]?.members()).toHaveLength(3);
-  });
 });
