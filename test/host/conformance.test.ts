@@ -145,6 +145,7 @@ describe.concurrent.each([false, true])('a node that stops by itself, thread: %s
       ]);
 
       await expectFailure(provider, 'REMOVED', () => staying.removeMember(name, { force: true }));
+      await staying.close();
     },
   );
 
