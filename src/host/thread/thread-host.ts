@@ -5,7 +5,6 @@ import { roleChannel } from '../../metrics/index.ts';
 import {
   type Clock,
   canWatchMemory,
-  invariant,
   keepProcessAlive,
   type Logger,
   MemoryWarnings,
