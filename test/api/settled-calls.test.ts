@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HoldfastProvider } from '../../src/index.ts';
 import type { TestCluster } from '../../src/testing/public.ts';
-import { startForTest as start } from '../testing/start.ts';
+import { start } from '../testing/start.ts';
 import { outcomeOf } from './pair.ts';
 
 const slot = new Date('2026-11-14T03:00:00Z');

@@ -3,7 +3,7 @@ import { isDiskLow } from '../../../src/gateway/index.ts';
 import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { TestCluster } from '../../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../../src/testing/test-cluster-options.ts';
-import { startForTest as start } from '../../testing/start.ts';
+import { start } from '../../testing/start.ts';
 import { Crew, failing, logger, type Stint, stopped } from './crew.ts';
 import { legacy } from './legacy-worker.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Logger } from '../../../src/index.ts';
-import { codeOf, startForTest as start } from '../../testing/start.ts';
+import { codeOf, start } from '../../testing/start.ts';
 import { outcomeOf } from '../pair.ts';
 import { Crew, type Stint, stopped } from './crew.ts';
 

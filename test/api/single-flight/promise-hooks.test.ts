@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { startForTest as start } from '../../testing/start.ts';
+import { start } from '../../testing/start.ts';
 
 // On Node.js 20, every promise of the process is slower while a storage is enabled.
 it('a single flight disables its async storage when the last work has ended', async () => {

@@ -3,7 +3,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { HoldfastProvider, LockHandle, SingleFlightOptions } from '../../../src/index.ts';
 import type { TestCluster } from '../../../src/testing/public.ts';
-import { codeOf, startForTest as start } from '../../testing/start.ts';
+import { codeOf, start } from '../../testing/start.ts';
 import { outcomeOf } from '../pair.ts';
 
 const quick = { sessionTtl: 2_000, networkDelay: 1 };

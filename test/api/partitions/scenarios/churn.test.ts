@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { RandomStream } from '../../../../src/testing/index.ts';
 import type { TestCluster } from '../../../../src/testing/public.ts';
-import { startForTest as start } from '../../../testing/start.ts';
+import { start } from '../../../testing/start.ts';
 import { Crew } from '../crew.ts';
 
 /** See test/README.md. */
