@@ -19,6 +19,7 @@ const maxWorkers = 4;
 /** Tests of the sources, the package and the tools of this repository. `npm run verify` runs them. */
 const repository = [
   ...['repo', 'package', 'api-surface', 'mutants', 'bench', 'chaos'].map((folder) => `test/${folder}/**/*.test.ts`),
+  'test/support/*.test.ts',
   'test/e2e/json-output.test.ts',
   'test/linearizability/long*.test.ts',
 ];

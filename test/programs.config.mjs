@@ -3,6 +3,7 @@ import { defineConfig } from 'rolldown';
 
 /** The programs for developers: `npm run sim`, `combinations`, `mutants`, `chaos`, `fuzz` and `bench`, and the processes that they start. */
 const programs = [
+  'test/support/ports',
   'test/sim/main',
   'test/sim/search-worker/main',
   'test/combinations/main',

@@ -9,7 +9,8 @@ import { latch } from '../../src/adapters/lazy-result.ts';
 import { TimeoutError } from '../../src/index.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
 import { freshName } from '../api/pair.ts';
-import { freePorts, quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 import { bodies, pausingWork } from './lazy-work.ts';
 import { processWarnings } from './warnings.ts';
 

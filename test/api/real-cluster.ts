@@ -1,5 +1,4 @@
 import { mkdtemp, rm } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -9,6 +8,7 @@ import {
   type HoldfastNode,
   type HoldfastOptions,
 } from '../../src/index.ts';
+import { freeAddresses } from '../support/ports.ts';
 
 /** Short times for tests, but long enough for a busy machine. */
 export const quick = {
@@ -23,25 +23,6 @@ export const quick = {
 export const temporaryDirectory = async (): Promise<AsyncDisposable & { readonly path: string }> => {
   const path = await mkdtemp(join(tmpdir(), 'holdfast-api-'));
   return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
-};
-
-/** Unused ports of loopback. */
-export const freePorts = async (count: number): Promise<readonly number[]> => {
-  const servers = Array.from({ length: count }, () => createServer());
-  const ports = await Promise.all(
-    servers.map(
-      (server) =>
-        new Promise<number>((resolve, reject) => {
-          server.once('error', reject);
-          server.listen({ host: '127.0.0.1', port: 0 }, () => {
-            const address = server.address();
-            resolve(address !== null && typeof address === 'object' ? address.port : 0);
-          });
-        }),
-    ),
-  );
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
 };
 
 /** Three real nodes in this process, with LevelDB in a temporary directory and gRPC on loopback. */
@@ -61,8 +42,7 @@ export class RealCluster {
 
   /** Creates the cluster without starting a node. */
   static async prepare(): Promise<RealCluster> {
-    const ports = await freePorts(3);
-    const members = Object.fromEntries(['a', 'b', 'c'].map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
+    const members = await freeAddresses(['a', 'b', 'c']);
     return new RealCluster(await temporaryDirectory(), members);
   }
 

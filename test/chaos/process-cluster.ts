@@ -1,12 +1,12 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { freePorts } from '../support/ports.ts';
 import { Host } from './host.ts';
 import type { Connection, HostRole } from './messages.ts';
 import { NamespaceNetwork } from './namespaces/namespace-network.ts';
 import type { Network, NetworkKind } from './network.ts';
 import { journalPath } from './node-journals.ts';
-import { unusedPorts } from './ports.ts';
 import { DiskImage } from './power/disk-image.ts';
 import type { Problems } from './problems.ts';
 import { ProxyNetwork } from './proxy-network.ts';
@@ -105,7 +105,7 @@ export class ProcessCluster {
 
 const networks: Readonly<Record<NetworkKind, (nodeIds: readonly string[]) => Promise<Network>>> = {
   proxy: async (nodeIds) => {
-    const ports = await unusedPorts(nodeIds.length);
+    const ports = await freePorts(nodeIds.length);
     return await ProxyNetwork.of(Object.fromEntries(nodeIds.map((id, at) => [id, ports[at] ?? 0])), clientHosts);
   },
   namespaces: (nodeIds) => NamespaceNetwork.of(nodeIds, clientHosts),

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { until } from '../e2e/waiting.ts';
+import { until } from '../support/waiting.ts';
 import { Link } from './proxy.ts';
 import { ProxyNetwork } from './proxy-network.ts';
 

@@ -6,7 +6,8 @@ import { runDoctor } from '../../src/cli/inspect/doctor.ts';
 import { showStatus } from '../../src/cli/inspect/status.ts';
 import { dedicateProcess } from '../../src/host/embedded/index.ts';
 import { Holdfast, type HoldfastNode, type HoldfastOptions } from '../../src/index.ts';
-import { freePorts, quick, RealCluster, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick, RealCluster, temporaryDirectory } from '../api/real-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 import { doctor, flagsFor, printedBy } from './doctor-run.ts';
 
 /** Passes connections to these addresses in turn. Without any, it accepts them and stays silent. */

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
-import { freePorts } from '../../src/cli/demo/free-ports.ts';
 import { Serving } from '../e2e/serving.ts';
-import { until } from '../e2e/waiting.ts';
+import { freePorts } from '../support/ports.ts';
+import { until } from '../support/waiting.ts';
 import { needsPosix } from '../systems.ts';
 
 vi.setConfig({ testTimeout: 60_000 });

@@ -1,8 +1,8 @@
 import { createServer, type Server } from 'node:http';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { freePorts } from '../../src/cli/demo/free-ports.ts';
 import { exitCodes } from '../../src/cli/output/exit-codes.ts';
 import { checkHealth } from '../../src/cli/serve/health.ts';
+import { freePorts } from '../support/ports.ts';
 
 let port = 0;
 let server: Server;

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import { until } from '../e2e/waiting.ts';
+import { until } from '../support/waiting.ts';
 import { Manifest, Namespace, type Pod } from './pods.ts';
 import { at, listAt, textAt, type Yaml } from './yaml.ts';
 

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { expect, it, vi } from 'vitest';
-import { freePorts } from '../../src/cli/demo/free-ports.ts';
-import { isAlive, until } from '../e2e/waiting.ts';
+import { freePorts } from '../support/ports.ts';
+import { isAlive, until } from '../support/waiting.ts';
 import { needsPosix } from '../systems.ts';
 
 const app = fileURLToPath(new URL('../../deploy/node-cluster/app.mjs', import.meta.url));

@@ -3,13 +3,13 @@
 import { execFile } from 'node:child_process';
 import { cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { get } from 'node:http';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { freePorts } from '../../.programs/test/support/ports.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const versions = process.argv.length > 2 ? process.argv.slice(2) : ['7'];
@@ -19,7 +19,7 @@ const execute = promisify(execFile);
 
 async function test(version) {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-pm2-'));
-  const port = await freePort();
+  const [port] = await freePorts(1);
   const env = { ...process.env, PM2_HOME: join(folder, 'home'), PORT: String(port), DATA_DIR: join(folder, 'node') };
   const pm2 = (...args) =>
     execute(process.execPath, [join(folder, 'node_modules/pm2/bin/pm2'), ...args], { cwd: folder, env });
@@ -86,15 +86,6 @@ const ask = (port) =>
       'error',
       reject,
     );
-  });
-
-const freePort = () =>
-  new Promise((resolve) => {
-    const server = createServer();
-    server.listen(0, '127.0.0.1', () => {
-      const { port } = server.address();
-      server.close(() => resolve(port));
-    });
   });
 
 for (const version of versions) await test(version);

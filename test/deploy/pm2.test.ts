@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, it, vi } from 'vitest';
-import { freePorts } from '../../src/cli/demo/free-ports.ts';
+import { freePorts } from '../support/ports.ts';
 import { needsPosix } from '../systems.ts';
 
 interface App {

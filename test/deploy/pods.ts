@@ -5,9 +5,9 @@ import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../src/cli/demo/free-ports.ts';
 import { run } from '../e2e/serving.ts';
-import { until } from '../e2e/waiting.ts';
+import { freePorts } from '../support/ports.ts';
+import { until } from '../support/waiting.ts';
 import { at, documentsIn, listAt, textAt, type Yaml } from './yaml.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { freePorts } from '../../src/cli/demo/free-ports.ts';
 import { exitCodes } from '../../src/cli/output/exit-codes.ts';
 import { SystemdNotifier } from '../../src/cli/serve/systemd-notifier.ts';
 import { Cli } from '../e2e/serving.ts';
-import { until } from '../e2e/waiting.ts';
+import { freePorts } from '../support/ports.ts';
+import { until } from '../support/waiting.ts';
 import { isLinux } from '../systems.ts';
 
 const unit = readFileSync(fileURLToPath(new URL('../../deploy/systemd/holdfast.service', import.meta.url)), 'utf8');

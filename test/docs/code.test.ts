@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process';
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { withoutShownLosses } from '../shown-losses.ts';
+import { freeAddress } from '../support/ports.ts';
 import { type Block, blocksOf, documents } from './markdown.ts';
 
 /** A block may start a cluster; on a busy machine that takes its time. */
@@ -26,22 +26,11 @@ const plain = runnable.filter(({ block }) => block.lead.startsWith('<!-- runs --
 
 const addressesIn = (code: string): readonly string[] => [...new Set(code.match(/127\.0\.0\.1:\d+/g) ?? [])];
 
-function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once('error', reject);
-    server.listen(0, '127.0.0.1', () => {
-      const bound = server.address();
-      server.close(() => resolve(bound !== null && typeof bound === 'object' ? bound.port : 0));
-    });
-  });
-}
-
 /** The same code on addresses that are free on this machine. */
 async function elsewhere(code: string, known: ReadonlyMap<string, string>): Promise<string> {
   let moved = code;
   for (const address of addressesIn(code)) {
-    moved = moved.replaceAll(address, known.get(address) ?? `127.0.0.1:${await freePort()}`);
+    moved = moved.replaceAll(address, known.get(address) ?? (await freeAddress()));
   }
   return moved;
 }
@@ -166,7 +155,7 @@ describe('code in documents', () => {
     'of $path runs, line $line',
     async ({ path, line, block }) => {
       const served = /with a cluster at (\S+)/.exec(block.lead)?.[1];
-      const known = new Map(served === undefined ? [] : [[served, `127.0.0.1:${await freePort()}`]]);
+      const known = new Map(served === undefined ? [] : [[served, await freeAddress()]]);
       const code = await elsewhere(transpiled(block), known);
       const name = `${path.replace(/\W/g, '-')}-${line}`;
       const address = served === undefined ? undefined : known.get(served);

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { freePorts } from '../api/real-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 
 const holdfast = new URL('../../dist/src/index.js', import.meta.url).href;
 

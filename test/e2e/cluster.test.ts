@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { monotonicNow, until } from '../support/waiting.ts';
 import { needsPosix } from '../systems.ts';
 import { Cli, run, Serving } from './serving.ts';
-import { monotonicNow, until } from './waiting.ts';
 
 const three = ['a', 'b', 'c'] as const;
 

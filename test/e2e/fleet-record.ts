@@ -1,4 +1,4 @@
-import { monotonicNow } from './waiting.ts';
+import { monotonicNow } from '../support/waiting.ts';
 
 /** A time in which a caller certainly had a lock, by `monotonicNow`. */
 interface Hold {

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { unusedPorts } from '../chaos/ports.ts';
+import { freePorts } from '../support/ports.ts';
+import { until } from '../support/waiting.ts';
 import { FleetRecord } from './fleet-record.ts';
-import { until } from './waiting.ts';
 
 const program = fileURLToPath(new URL('./programs/joining.mjs', import.meta.url));
 
@@ -61,7 +61,7 @@ export class Fleet implements AsyncDisposable {
   /** Starts all processes, and does not wait for them. */
   static async start(options: FleetOptions): Promise<Fleet> {
     const folder = await mkdtemp(join(tmpdir(), 'holdfast-fleet-'));
-    const fleet = new Fleet(options, folder, await unusedPorts(options.founders + options.size));
+    const fleet = new Fleet(options, folder, await freePorts(options.founders + options.size));
     for (const name of fleet.names) fleet.launch(name);
     return fleet;
   }

@@ -2,12 +2,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'vitest';
-import { freePorts } from '../../src/cli/demo/free-ports.ts';
 import { fieldsByKind, fieldsOf } from '../api-surface/json-fields.ts';
 import { expectKept } from '../api-surface/released.ts';
 import type { TypeSurface } from '../api-surface/surface.ts';
+import { freePorts } from '../support/ports.ts';
+import { until } from '../support/waiting.ts';
 import { Cli, run, Serving } from './serving.ts';
-import { until } from './waiting.ts';
 
 // The rule is that of `test/api-surface`: fields may be added, none may disappear or change its type.
 

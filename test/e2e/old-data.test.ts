@@ -1,4 +1,3 @@
-import { createServer } from 'node:net';
 import { type FleetProvider, Holdfast, type HoldfastNode } from 'holdfast';
 import { describe, expect, it } from 'vitest';
 import { temporaryDirectory } from '../api/real-cluster.ts';
@@ -10,15 +9,8 @@ import {
   type Recorded,
   recorded,
 } from '../formats/golden.ts';
-import { until } from './waiting.ts';
-
-/** The addresses are stored in the data: another run of this test on the same machine may be using them. */
-const isFree = (port: number): Promise<boolean> =>
-  new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', () => resolve(false));
-    server.listen({ host: '127.0.0.1', port }, () => server.close(() => resolve(true)));
-  });
+import { isFree } from '../support/ports.ts';
+import { until } from '../support/waiting.ts';
 
 async function open(
   { addresses, limits, options: given }: Recorded,
@@ -27,6 +19,7 @@ async function open(
   const ids = Object.keys(addresses);
   if (ids.length === 1) return [await Holdfast.open({ nodeId: 'a', dataDir: copy.of('a'), limits })];
   const ports = Object.values(addresses).map((address) => Number(address.split(':')[1]));
+  // The addresses are stored in the data: another run of this test on the same machine may be using them.
   await until('free ports', async () => (await Promise.all(ports.map(isFree))).every((free) => free), 60_000);
   const founders = given?.founders;
   return await Promise.all(

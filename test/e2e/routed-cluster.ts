@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { freePorts } from '../../src/cli/demo/free-ports.ts';
 import { Link } from '../chaos/proxy.ts';
+import { freePorts } from '../support/ports.ts';
+import { until } from '../support/waiting.ts';
 import { Cli, run } from './serving.ts';
-import { until } from './waiting.ts';
 
 export const voters = ['a', 'b', 'c'] as const;
 

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { type ConnectOptions, Holdfast, type HoldfastClient, type NodeStatus } from 'holdfast';
-import { freePorts } from '../../src/cli/demo/free-ports.ts';
-import { until } from './waiting.ts';
+import { freePorts } from '../support/ports.ts';
+import { until } from '../support/waiting.ts';
 
 const cli = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url));
 

@@ -1,13 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { type Block, blocksOf, document } from '../docs/markdown.ts';
+import { isFree } from '../support/ports.ts';
+import { until } from '../support/waiting.ts';
 import { prompt, Terminal } from './terminal.ts';
-import { until } from './waiting.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -171,13 +171,6 @@ async function freeBase(): Promise<number> {
     if ((await Promise.all(needed)).every(Boolean)) return base;
   }
 }
-
-const isFree = (port: number): Promise<boolean> =>
-  new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', () => resolve(false));
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
-  });
 
 function record(path: string, results: readonly Shown[]): void {
   const host = hostname();

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import { isAlive, until } from '../support/waiting.ts';
 import { needsPosix } from '../systems.ts';
-import { isAlive, until } from './waiting.ts';
 
 const program = fileURLToPath(new URL('programs/sharing.mjs', import.meta.url));
 const library = new URL('../../dist/src/index.js', import.meta.url).href;

@@ -7,8 +7,9 @@ import { catalogue } from '../../src/metrics/catalogue.ts';
 import { LockMetrics } from '../../src/metrics/lock-metrics.ts';
 import type { MetricsSource } from '../../src/metrics/source.ts';
 import { metricsText } from '../../src/metrics/text.ts';
-import { freePorts, quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick, temporaryDirectory } from '../api/real-cluster.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
+import { freePorts } from '../support/ports.ts';
 import { closeAll, start } from './clusters.ts';
 import { parseText, totalOf } from './parse-text.ts';
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { freePorts } from '../../src/cli/demo/free-ports.ts';
 import { temporaryDirectory } from '../api/real-cluster.ts';
-import { until } from '../e2e/waiting.ts';
+import { freePorts } from '../support/ports.ts';
+import { until } from '../support/waiting.ts';
 import { project } from './install.ts';
 import { Process } from './process.ts';
 import { bun, deno, newestLts } from './runtimes.ts';

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { makeClientCertificate, makeNodeCertificate } from '../../src/cli/admin/cert.ts';
-import { freePorts } from '../../src/cli/demo/free-ports.ts';
 import { Holdfast } from '../../src/index.ts';
 import { temporaryDirectory } from '../api/real-cluster.ts';
-import { isAlive, until } from '../e2e/waiting.ts';
+import { freePorts } from '../support/ports.ts';
+import { isAlive, until } from '../support/waiting.ts';
 import { project } from './install.ts';
 import { bun, deno, newestLts, offline, programOf } from './runtimes.ts';
 

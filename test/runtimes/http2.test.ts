@@ -4,7 +4,7 @@ import { constants, createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
-import { until } from '../e2e/waiting.ts';
+import { until } from '../support/waiting.ts';
 import { project } from './install.ts';
 import { Process } from './process.ts';
 import { bun, deno, newestLts, offline, poisonedMemory, programOf } from './runtimes.ts';

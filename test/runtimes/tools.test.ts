@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import { until } from '../e2e/waiting.ts';
+import { until } from '../support/waiting.ts';
 import { project } from './install.ts';
 
 const template = fileURLToPath(new URL('tools', import.meta.url));

@@ -12,8 +12,9 @@ import {
   sourcesIn,
   type TlsSecurity,
 } from '../../src/transport/index.ts';
-import { freePorts, quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick, temporaryDirectory } from '../api/real-cluster.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
+import { freePorts } from '../support/ports.ts';
 import { TestNode, Waitable } from '../transport/node.ts';
 import { Authority } from './authority.ts';
 

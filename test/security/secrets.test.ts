@@ -14,7 +14,7 @@ import { serveUi } from '../../src/dashboard/index.ts';
 import { Holdfast, type HoldfastNode } from '../../src/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
 import { checkNodeOptions } from '../../src/settings.ts';
-import { freePorts } from '../api/real-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 import { Issuer, ofAuthority, ofNodeA } from './issuer.ts';
 
 const issuer = new Issuer();

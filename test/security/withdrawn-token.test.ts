@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { Holdfast } from '../../src/index.ts';
 import { silentLogger as logger } from '../../src/platform/index.ts';
-import { freePorts, temporaryDirectory } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../api/real-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 
 const token = 'a-secret-token-of-the-billing-service';
 

@@ -20,7 +20,8 @@ import {
   type PeerHandlers,
   type Value,
 } from '../../src/transport/index.ts';
-import { freePorts, quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 import { StreamHarness } from './stream-harness.ts';
 
 let directory: Awaited<ReturnType<typeof temporaryDirectory>>;

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { Holdfast, type HoldfastNode } from '../../src/index.ts';
-import { freePorts, quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 import { ConnectionProxy, type ProxiedConnection } from './connection-proxy.ts';
 import { formerHost, NameServer } from './name-server.ts';
 

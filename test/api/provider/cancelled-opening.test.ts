@@ -14,7 +14,7 @@ import {
   type HoldfastProvider,
   type LockProvider,
 } from '../../../src/index.ts';
-import { freePorts } from '../real-cluster.ts';
+import { freePorts } from '../../support/ports.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'holdfast-opening-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast, type HoldfastProvider } from '../../../src/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
-import { freePorts, quick, temporaryDirectory } from '../real-cluster.ts';
+import { freePorts } from '../../support/ports.ts';
+import { quick, temporaryDirectory } from '../real-cluster.ts';
 
 const modes = ['embedded', 'shared', 'join', 'auto'] as const;
 

@@ -1,7 +1,8 @@
 import { createServer, type Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Holdfast, type HoldfastNode } from '../../../src/index.ts';
-import { freePorts, quick, RealCluster } from '../real-cluster.ts';
+import { freePorts } from '../../support/ports.ts';
+import { quick, RealCluster } from '../real-cluster.ts';
 
 let cluster: RealCluster;
 

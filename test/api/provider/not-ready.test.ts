@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { freePorts } from '../../support/ports.ts';
 import { outcomeOf } from '../pair.ts';
-import { freePorts, RealCluster } from '../real-cluster.ts';
+import { RealCluster } from '../real-cluster.ts';
 
 let cluster: RealCluster;
 beforeEach(async () => {

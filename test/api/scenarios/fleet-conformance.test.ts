@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe } from 'vitest';
-import { freePorts } from '../../../src/cli/demo/free-ports.ts';
 import { type FleetProvider, Holdfast } from '../../../src/index.ts';
+import { freePorts } from '../../support/ports.ts';
 import { conformance, gatewayConformance } from '../conformance/conformance.ts';
 import { quick, temporaryDirectory } from '../real-cluster.ts';
 

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { until } from '../../e2e/waiting.ts';
+import { until } from '../../support/waiting.ts';
 import { missingForNamespaces } from './missing.ts';
 import { NamespaceNetwork } from './namespace-network.ts';
 

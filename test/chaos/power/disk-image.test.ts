@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { until } from '../../e2e/waiting.ts';
+import { until } from '../../support/waiting.ts';
 import { DiskImage, unmountAbandoned } from './disk-image.ts';
 import { missingForPowerLoss } from './missing.ts';
 

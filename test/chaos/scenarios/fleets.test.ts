@@ -4,10 +4,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { freePorts } from '../../../src/cli/demo/free-ports.ts';
 import { RandomStream } from '../../../src/testing/index.ts';
-import { monotonicNow, until } from '../../e2e/waiting.ts';
 import { type JobEvent, violationsOfJobs } from '../../sim/fleet/job-oracle.ts';
+import { freePorts } from '../../support/ports.ts';
+import { monotonicNow, until } from '../../support/waiting.ts';
 
 const program = new URL('../child/fleet-jobs.mjs', import.meta.url);
 

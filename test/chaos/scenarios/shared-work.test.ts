@@ -1,8 +1,8 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { expect, it, onTestFinished } from 'vitest';
 import { RealCluster } from '../../api/real-cluster.ts';
-import { monotonicNow, until } from '../../e2e/waiting.ts';
 import { postgresql } from '../../fencing/databases.ts';
+import { monotonicNow, until } from '../../support/waiting.ts';
 
 const program = new URL('../child/shared-work.mjs', import.meta.url);
 

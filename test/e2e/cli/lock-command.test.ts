@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { isAlive, monotonicNow, until } from '../../support/waiting.ts';
 import { isLinux, isPosix } from '../../systems.ts';
 import { lastTickOf, processOf, tickingArgs } from '../locking.ts';
 import { withOneNode } from '../one-node.ts';
 import { refusal } from '../refusal.ts';
 import { Cli, run, Serving } from '../serving.ts';
-import { isAlive, monotonicNow, until } from '../waiting.ts';
 
 const { connect, environment, inspect, run: lock, start: locking } = withOneNode('lock');
 

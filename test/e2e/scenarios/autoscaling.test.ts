@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { Manifest, Namespace, type Pod, untilReady } from '../../deploy/pods.ts';
-import { until } from '../waiting.ts';
+import { until } from '../../support/waiting.ts';
 
 /** Asks a pod for a report until it makes one in one of these roles, and returns the token of its lock. */
 const tokenOf = (pod: Pod, roles: readonly string[]): Promise<number> =>

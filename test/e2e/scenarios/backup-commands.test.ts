@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { until } from '../../support/waiting.ts';
 import { Cli, run, Serving } from '../serving.ts';
-import { until } from '../waiting.ts';
 
 const environmentOf = (serving: Serving) => ({ HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });
 

@@ -2,13 +2,13 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Holdfast } from 'holdfast';
 import { expect, it } from 'vitest';
-import { freePorts } from '../../../src/cli/demo/free-ports.ts';
 import { guardedUpsert } from '../../../src/fencing/index.ts';
 import { document } from '../../docs/markdown.ts';
 import { commandsOf } from '../../docs/procedures.ts';
 import { postgresql, sqlite } from '../../fencing/databases.ts';
+import { freePorts } from '../../support/ports.ts';
+import { until } from '../../support/waiting.ts';
 import { Shell } from '../shell.ts';
-import { until } from '../waiting.ts';
 
 const documentedPorts = ['7401', '7402', '7403', '8401', '8402', '8403'];
 

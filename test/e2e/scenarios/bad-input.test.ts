@@ -1,8 +1,8 @@
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
-import { freePorts } from '../../../src/cli/demo/free-ports.ts';
+import { freePorts } from '../../support/ports.ts';
+import { until } from '../../support/waiting.ts';
 import { Cli, run, Serving } from '../serving.ts';
-import { until } from '../waiting.ts';
 
 /** Sends bytes and waits until the other side has had enough of us, or we of it. */
 async function throwAt(address: string, bytes: Uint8Array): Promise<void> {

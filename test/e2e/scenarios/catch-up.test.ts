@@ -1,7 +1,7 @@
 import type { HoldfastClient } from 'holdfast';
 import { expect, it } from 'vitest';
+import { until } from '../../support/waiting.ts';
 import { run, Serving } from '../serving.ts';
-import { until } from '../waiting.ts';
 
 /** `npm run test:long` asks for many more, with a node's own limits. */
 const asked = process.env['HOLDFAST_TEST_ENTRIES'];

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { until } from '../../support/waiting.ts';
 import { type Cli, run, Serving } from '../serving.ts';
-import { until } from '../waiting.ts';
 
 const three = ['a', 'b', 'c'] as const;
 

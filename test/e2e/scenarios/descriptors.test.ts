@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Holdfast } from 'holdfast';
 import { expect, it, onTestFinished } from 'vitest';
-import { freePorts } from '../../../src/cli/demo/free-ports.ts';
 import { silentLogger as logger, systemClock } from '../../../src/platform/index.ts';
 import { connectClient, type Refused } from '../../../src/transport/index.ts';
-import { until } from '../waiting.ts';
+import { freePorts } from '../../support/ports.ts';
+import { until } from '../../support/waiting.ts';
 
 const program = fileURLToPath(new URL('../programs/many-files.mjs', import.meta.url));
 const limit = 256;

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { Holdfast, type HoldfastClient } from 'holdfast';
 import { describe, expect, it } from 'vitest';
+import { until } from '../../support/waiting.ts';
 import { RoutedCluster, voters } from '../routed-cluster.ts';
-import { until } from '../waiting.ts';
 
 /** Longer than the default TTL of a session, so that a lock is kept only if heartbeats get through. */
 const holdSeconds = 12;

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type ConnectOptions, Holdfast, type HoldfastClient } from 'holdfast';
 import { describe, expect, it } from 'vitest';
-import { freePorts } from '../../../src/cli/demo/free-ports.ts';
+import { freePorts } from '../../support/ports.ts';
+import { until } from '../../support/waiting.ts';
 import { RoutedCluster, voters } from '../routed-cluster.ts';
-import { until } from '../waiting.ts';
 
 const shipped = readFileSync(new URL('../../../deploy/haproxy/haproxy.cfg', import.meta.url), 'utf8');
 

@@ -1,6 +1,6 @@
 import { it } from 'vitest';
 import { Manifest, Namespace, untilReady } from '../../deploy/pods.ts';
-import { until } from '../waiting.ts';
+import { until } from '../../support/waiting.ts';
 
 it('the StatefulSet grows to five nodes, shrinks, and recovers a node with a lost volume, as documented', async () => {
   const manifest = new Manifest('deploy/kubernetes/holdfast.yaml');

@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Link } from '../../chaos/proxy.ts';
 import { type Cause, causesIn } from '../../sim/losses/named-causes.ts';
+import { until } from '../../support/waiting.ts';
 import { Cli, run, Serving } from '../serving.ts';
-import { until } from '../waiting.ts';
 
 const program = fileURLToPath(new URL('../programs/losing.mjs', import.meta.url));
 

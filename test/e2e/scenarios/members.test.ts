@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it } from 'vitest';
+import { until } from '../../support/waiting.ts';
 import { Load } from '../load.ts';
 import { type Cli, run, Serving } from '../serving.ts';
-import { until } from '../waiting.ts';
 
 const three = ['a', 'b', 'c'] as const;
 

@@ -1,9 +1,9 @@
 import { Holdfast, type NodeStatus } from 'holdfast';
 import { expect, it } from 'vitest';
-import { freePorts } from '../../../src/cli/demo/free-ports.ts';
+import { freePorts } from '../../support/ports.ts';
+import { until } from '../../support/waiting.ts';
 import { MixedCluster } from '../mixed-cluster.ts';
 import { builtRelease, commitOf, entryOf } from '../released-build.ts';
-import { until } from '../waiting.ts';
 
 const ids = ['a', 'b', 'c'] as const;
 

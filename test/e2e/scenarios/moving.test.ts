@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Holdfast, type HoldfastClient, type NodeStatus } from 'holdfast';
 import { expect, it } from 'vitest';
-import { freePorts } from '../../../src/cli/demo/free-ports.ts';
+import { freePorts } from '../../support/ports.ts';
+import { until } from '../../support/waiting.ts';
 import { Cli, run } from '../serving.ts';
-import { until } from '../waiting.ts';
 
 type Addresses = Readonly<Record<string, string>>;
 type Members = readonly { readonly id: string; readonly address: string }[];

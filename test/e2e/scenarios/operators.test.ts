@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { until } from '../../support/waiting.ts';
 import { refusal } from '../refusal.ts';
 import { Cli, run, Serving } from '../serving.ts';
-import { until } from '../waiting.ts';
 
 let serving: Serving;
 let client: Awaited<ReturnType<Serving['connect']>>;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { monotonicNow } from '../../support/waiting.ts';
 import { Fleet, type Work } from '../fleet.ts';
-import { monotonicNow } from '../waiting.ts';
 
 /** See test/README.md. */
 const rounds = Number(process.env['HOLDFAST_TEST_ROUNDS'] ?? 1);

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Holdfast, type HoldfastClient } from 'holdfast';
 import { expect, it } from 'vitest';
-import { freePorts } from '../../../src/cli/demo/free-ports.ts';
 import { blocksOf, type Document, document, sectionOf, textAt } from '../../docs/markdown.ts';
+import { freePorts } from '../../support/ports.ts';
+import { until } from '../../support/waiting.ts';
 import { Shell } from '../shell.ts';
-import { until } from '../waiting.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 

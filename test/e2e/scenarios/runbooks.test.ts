@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Holdfast, type HoldfastClient } from 'holdfast';
 import { expect, it } from 'vitest';
-import { freePorts } from '../../../src/cli/demo/free-ports.ts';
 import { blocksOf, type Document, document } from '../../docs/markdown.ts';
 import { commandsOf } from '../../docs/procedures.ts';
+import { freePorts } from '../../support/ports.ts';
+import { until } from '../../support/waiting.ts';
 import { Shell } from '../shell.ts';
-import { until } from '../waiting.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 

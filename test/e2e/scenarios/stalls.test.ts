@@ -2,8 +2,8 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { until } from '../../support/waiting.ts';
 import { Serving } from '../serving.ts';
-import { until } from '../waiting.ts';
 
 const program = fileURLToPath(new URL('../programs/blocking.mjs', import.meta.url));
 

@@ -1,9 +1,9 @@
 import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { until } from '../../support/waiting.ts';
 import { Load } from '../load.ts';
 import { run, Serving } from '../serving.ts';
-import { until } from '../waiting.ts';
 
 const three = ['a', 'b', 'c'] as const;
 

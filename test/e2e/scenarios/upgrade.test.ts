@@ -1,11 +1,11 @@
 import { Holdfast, type HoldfastClient } from 'holdfast';
 import { expect, it, onTestFinished, type TestContext, vi } from 'vitest';
-import { freePorts } from '../../../src/cli/demo/free-ports.ts';
 import type { Release } from '../../formats/golden.ts';
+import { freePorts } from '../../support/ports.ts';
+import { until } from '../../support/waiting.ts';
 import { Load } from '../load.ts';
 import { MixedCluster, type Version } from '../mixed-cluster.ts';
 import { builtRelease, commitOf, entryOf } from '../released-build.ts';
-import { until } from '../waiting.ts';
 
 // Each test restarts nodes nine or twelve times.
 vi.setConfig({ testTimeout: 400_000 });

@@ -4,7 +4,8 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Holdfast } from '../../../src/holdfast.ts';
 import { checkJoiningOptions } from '../../../src/host/auto-join/joining-settings.ts';
 import type { JoiningOptions } from '../../../src/options.ts';
-import { freePorts, temporaryDirectory } from '../../api/real-cluster.ts';
+import { temporaryDirectory } from '../../api/real-cluster.ts';
+import { freePorts } from '../../support/ports.ts';
 
 const founders = { a: '127.0.0.1:7401', b: '127.0.0.1:7402', c: '127.0.0.1:7403' };
 const valid: JoiningOptions = { join: 'auto', nodeId: 'd', listen: '127.0.0.1:0', dataDir: 'data', founders };

@@ -6,8 +6,9 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { NodeStatus } from '../../../src/gateway/index.ts';
 import { Health } from '../../../src/host/embedded/health.ts';
 import { Holdfast, type HoldfastNode } from '../../../src/index.ts';
-import { freePorts, quick, RealCluster, temporaryDirectory } from '../../api/real-cluster.ts';
+import { quick, RealCluster, temporaryDirectory } from '../../api/real-cluster.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
+import { freePorts } from '../../support/ports.ts';
 
 interface Reply {
   readonly code: number | undefined;

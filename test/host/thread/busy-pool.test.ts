@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast } from '../../../src/index.ts';
 import { RealCluster } from '../../api/real-cluster.ts';
-import { until } from '../../e2e/waiting.ts';
+import { until } from '../../support/waiting.ts';
 import { blockPool, namedPipe } from './blocked-pool.ts';
 import { closedAfterTest, freshDirectory } from './threads.ts';
 

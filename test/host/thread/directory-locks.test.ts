@@ -3,16 +3,9 @@ import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast } from '../../../src/index.ts';
+import { freeAddress } from '../../support/ports.ts';
 import { needsPosix } from '../../systems.ts';
-import {
-  blockUntil,
-  closedAfterTest,
-  freeAddress,
-  freshDirectory,
-  openNode,
-  programOf,
-  withFaults,
-} from './threads.ts';
+import { blockUntil, closedAfterTest, freshDirectory, openNode, programOf, withFaults } from './threads.ts';
 
 /** Waits for the file `go`, then until the port of the node is closed, and then for its directory. */
 const openAfterItsEnd = `

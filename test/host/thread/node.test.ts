@@ -13,7 +13,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { Holdfast, type HoldfastNode } from '../../../src/index.ts';
 import { instrument } from '../../../src/metrics/opentelemetry.ts';
 import { quick, temporaryDirectory } from '../../api/real-cluster.ts';
-import { until } from '../../e2e/waiting.ts';
+import { until } from '../../support/waiting.ts';
 import { blockUntil, freshDirectory, metricIn, openNode, recordingLogger } from './threads.ts';
 
 describe('a node in a thread', () => {

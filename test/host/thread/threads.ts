@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { BroadcastChannel, type ResourceLimits, type Worker } from 'node:worker_threads';
 import { onTestFinished } from 'vitest';
 import { Holdfast, type HoldfastNode, type HoldfastOptions, type Logger } from '../../../src/index.ts';
-import { freePorts, quick, temporaryDirectory } from '../../api/real-cluster.ts';
+import { quick, temporaryDirectory } from '../../api/real-cluster.ts';
 import { parseText } from '../../metrics/parse-text.ts';
 import { preloadInThreads } from './preload.ts';
 
@@ -13,8 +13,6 @@ export async function freshDirectory(): Promise<string> {
   onTestFinished(async () => await directory[Symbol.asyncDispose]());
   return directory.path;
 }
-
-export const freeAddress = async (): Promise<string> => `127.0.0.1:${(await freePorts(1))[0]}`;
 
 /** The result is closed after the test. */
 export async function closedAfterTest<P extends { close(): Promise<void> }>(opening: Promise<P>): Promise<P> {

@@ -7,7 +7,8 @@ import { checkClientOptions, checkNodeOptions, verifyTls } from '../../../src/se
 import { type CertificateStore, nodeTlsOf } from '../../../src/transport/index.ts';
 import { hasPlainChain } from '../../../src/transport/tls/plain-chain.ts';
 import { trialHandshake } from '../../../src/transport/tls/trial-handshake.ts';
-import { freePorts, temporaryDirectory } from '../../api/real-cluster.ts';
+import { temporaryDirectory } from '../../api/real-cluster.ts';
+import { freePorts } from '../../support/ports.ts';
 import {
   chained,
   type Files,

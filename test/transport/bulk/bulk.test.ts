@@ -5,7 +5,7 @@ import { capabilities, frameOf } from '../../../src/transport/bulk/frames.ts';
 import { encodeFrames } from '../../../src/transport/codec/frame-codec.ts';
 import { encodeValue } from '../../../src/transport/codec/msgpack.ts';
 import type { Packet } from '../../../src/transport/index.ts';
-import { until } from '../../e2e/waiting.ts';
+import { until } from '../../support/waiting.ts';
 import { ConnectionProxy, type ProxiedConnection } from '../connection-proxy.ts';
 import { append, linked, TestNode, type TestNodeOptions } from '../node.ts';
 import { helloTuple, peerPath, RawPeer, RawStream } from '../raw-stream.ts';

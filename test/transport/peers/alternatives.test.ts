@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { freeAddress } from '../../support/ports.ts';
 import { TestNode } from '../node.ts';
 
 const open: { close(): unknown }[] = [];
@@ -12,18 +13,11 @@ afterEach(async () => {
   await Promise.all(open.splice(0).map((one) => one.close()));
 });
 
-/** An address that no longer has a listener. */
-async function unusedAddress(): Promise<string> {
-  const node = await start('gone');
-  await node.transport.close();
-  return node.address;
-}
-
 describe('a peer with several known addresses', () => {
   it('is found at the last one, after an unused address and one of another node', async () => {
     const [a, b, c] = [await start('a'), await start('b'), await start('c')];
 
-    a.transport.setPeers([{ nodeId: 'b', address: await unusedAddress(), alternatives: () => [c.address, b.address] }]);
+    a.transport.setPeers([{ nodeId: 'b', address: await freeAddress(), alternatives: () => [c.address, b.address] }]);
     await a.until(() => a.ups.length > 0);
 
     expect(a.ups).toMatchObject([{ member: b.member }]);
@@ -41,7 +35,7 @@ describe('a peer with several known addresses', () => {
 
   it('counts as gone only when its last working address refuses connections', async () => {
     const [a, b] = [await start('a'), await start('b')];
-    const former = await unusedAddress();
+    const former = await freeAddress();
     a.transport.setPeers([{ nodeId: 'b', address: b.address, alternatives: () => [former] }]);
     await a.until(() => a.ups.length > 0);
 

@@ -4,6 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { CertificateStore, sourcesIn, type TlsSecurity } from '../../../src/transport/index.ts';
 import { Authority } from '../../security/authority.ts';
+import { portOf } from '../../support/ports.ts';
 import { needsLinux } from '../../systems.ts';
 import { formerHost, NameServer } from '../name-server.ts';
 import { heartbeat, linked, TestNode, type TestNodeOptions } from '../node.ts';
@@ -47,8 +48,6 @@ async function attemptsFail(a: TestNode): Promise<void> {
   const before = a.downs.length;
   await a.until(() => a.downs.length >= before + 3);
 }
-
-const portOf = (address: string): string | undefined => address.split(':').at(-1);
 
 const hasIpv6 = Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === '::1'));
 

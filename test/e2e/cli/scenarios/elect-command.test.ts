@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { isAlive, until } from '../../../support/waiting.ts';
 import { ticking } from '../../guarded.ts';
 import { withOneNode } from '../../one-node.ts';
 import { refusal } from '../../refusal.ts';
 import { type Cli, run } from '../../serving.ts';
-import { isAlive, until } from '../../waiting.ts';
 
 const { environment, inspect, run: elect, start: electing } = withOneNode('elect');
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { isAlive, until } from '../../../support/waiting.ts';
 import { tickingArgs } from '../../locking.ts';
 import { run, Serving } from '../../serving.ts';
 import { ctrlC, ctrlZ, Terminal } from '../../terminal.ts';
-import { isAlive, until } from '../../waiting.ts';
 
 let serving: Serving;
 beforeAll(async () => {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { isAlive } from '../../../support/waiting.ts';
 import { processOf, tickingArgs } from '../../locking.ts';
 import { withOneNode } from '../../one-node.ts';
 import { Cli, run, Serving } from '../../serving.ts';
-import { isAlive } from '../../waiting.ts';
 
 const { environment, run: lock, start: locking } = withOneNode('lock');
 

@@ -7,10 +7,10 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { Holdfast, type HoldfastClient } from 'holdfast';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { freePorts } from '../../../../src/cli/demo/free-ports.ts';
+import { freePorts } from '../../../support/ports.ts';
+import { until } from '../../../support/waiting.ts';
 import { Serving } from '../../serving.ts';
 import { Terminal } from '../../terminal.ts';
-import { until } from '../../waiting.ts';
 
 const cli = fileURLToPath(new URL('../../../../dist/src/cli/main.js', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-lost-output-'));

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../../../api/real-cluster.ts';
+import { until } from '../../../support/waiting.ts';
 import { isLinux } from '../../../systems.ts';
 import { Terminal } from '../../terminal.ts';
-import { until } from '../../waiting.ts';
 
 const cli = fileURLToPath(new URL('../../../../dist/src/cli/main.js', import.meta.url));
 const serve = ['serve', '--listen', '127.0.0.1:0', '--health-listen', 'off', '--data-dir'];

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { until } from '../../../support/waiting.ts';
 import { Cli, run, Serving } from '../../serving.ts';
-import { until } from '../../waiting.ts';
 
 let serving: Serving;
 beforeAll(async () => {

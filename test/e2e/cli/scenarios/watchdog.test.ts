@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
+import { isAlive, until } from '../../../support/waiting.ts';
 import { Guarded, ticking } from '../../guarded.ts';
-import { isAlive, until } from '../../waiting.ts';
 
 /** The watchdog is the parent of the command. */
 const parentOf = (pid: number): number =>

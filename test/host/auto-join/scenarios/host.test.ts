@@ -2,8 +2,9 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type FleetProvider, Holdfast } from '../../../../src/index.ts';
 import { systemClock } from '../../../../src/platform/index.ts';
-import { freePorts, temporaryDirectory } from '../../../api/real-cluster.ts';
+import { temporaryDirectory } from '../../../api/real-cluster.ts';
 import { Authority } from '../../../security/authority.ts';
+import { freePorts } from '../../../support/ports.ts';
 
 const names = ['a', 'b', 'c'];
 const day = 86_400_000;

@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast } from '../../../../src/index.ts';
+import { freeAddress } from '../../../support/ports.ts';
 import {
   blockUntil,
   closedAfterTest,
-  freeAddress,
   freshDirectory,
   metricIn,
   openNode,

@@ -4,9 +4,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { Holdfast } from '../../../../src/index.ts';
-import { until } from '../../../e2e/waiting.ts';
+import { freeAddress } from '../../../support/ports.ts';
+import { until } from '../../../support/waiting.ts';
 import { blockPool, namedPipe } from '../blocked-pool.ts';
-import { closedAfterTest, freeAddress, freshDirectory, programOf } from '../threads.ts';
+import { closedAfterTest, freshDirectory, programOf } from '../threads.ts';
 
 it('a fleet with threads grants locks while the thread pool is occupied', async () => {
   const pipe = await namedPipe();

@@ -2,8 +2,9 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ConnectionError, Holdfast } from '../../../../src/index.ts';
 import { RealCluster } from '../../../api/real-cluster.ts';
-import { until } from '../../../e2e/waiting.ts';
-import { closedAfterTest, freeAddress, freshDirectory, recordingLogger } from '../threads.ts';
+import { freeAddress } from '../../../support/ports.ts';
+import { until } from '../../../support/waiting.ts';
+import { closedAfterTest, freshDirectory, recordingLogger } from '../threads.ts';
 
 async function prepareCluster(): Promise<RealCluster> {
   const cluster = await RealCluster.prepare();

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
-import { freeAddress, freshDirectory, programOf } from '../threads.ts';
+import { freeAddress } from '../../../support/ports.ts';
+import { freshDirectory, programOf } from '../threads.ts';
 
 const faults = new URL('../faults.mjs', import.meta.url).href;
 

@@ -2,8 +2,9 @@ import { once } from 'node:events';
 import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { Holdfast, type HoldfastNode } from '../../../../src/index.ts';
-import { until } from '../../../e2e/waiting.ts';
-import { closedAfterTest, type FaultyThread, freeAddress, freshDirectory, openNode, withFaults } from '../threads.ts';
+import { freeAddress } from '../../../support/ports.ts';
+import { until } from '../../../support/waiting.ts';
+import { closedAfterTest, type FaultyThread, freshDirectory, openNode, withFaults } from '../threads.ts';
 
 type Failing = FaultyThread<HoldfastNode>;
 

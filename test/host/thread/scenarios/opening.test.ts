@@ -2,7 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { Holdfast } from '../../../../src/index.ts';
-import { closedAfterTest, freeAddress, freshDirectory, openNode } from '../threads.ts';
+import { freeAddress } from '../../../support/ports.ts';
+import { closedAfterTest, freshDirectory, openNode } from '../threads.ts';
 
 /** Prepares a call that fails, and returns it. */
 type Failing = (dataDir: string) => Promise<(thread: boolean) => Promise<unknown>>;

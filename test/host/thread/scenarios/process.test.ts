@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { freeAddress, freshDirectory, openNode, programOf } from '../threads.ts';
+import { freeAddress } from '../../../support/ports.ts';
+import { freshDirectory, openNode, programOf } from '../threads.ts';
 
 /** Runs a program to its end. `given` has the options of a node. */
 async function run(code: string) {

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { type ConnectOptions, Holdfast, PermissionDeniedError } from '../../../../src/index.ts';
 import { Authority } from '../../../security/authority.ts';
-import { closedAfterTest, freeAddress, freshDirectory, metricIn, openNode, recordingLogger } from '../threads.ts';
+import { freeAddress } from '../../../support/ports.ts';
+import { closedAfterTest, freshDirectory, metricIn, openNode, recordingLogger } from '../threads.ts';
 
 const token = 'a-secret-token-of-the-billing-service';
 
