@@ -1,10 +1,13 @@
 import { randomInt } from 'node:crypto';
 import { createServer, type Server } from 'node:net';
 
-/** Below the ports that systems give to outgoing connections, which could take the port of a node while it is down. */
-const lowest = 15_000;
+/**
+ * The blocks end below the ports that systems give to outgoing connections, which could take the port of a node while
+ * it is down. They begin above the fixed ports of the golden data.
+ */
+const lowest = 20_000;
 const blockSize = 50;
-const blocks = 300;
+const blocks = 250;
 
 /** The ports of this process's blocks that it has not handed out yet. */
 const unused: number[] = [];
@@ -23,7 +26,7 @@ export async function freePorts(count: number): Promise<readonly number[]> {
   return found;
 }
 
-/** Like `freePorts`, for one address such as `127.0.0.1:15001`. */
+/** Like `freePorts`, for one address such as `127.0.0.1:20001`. */
 export const freeAddress = async (): Promise<string> => `127.0.0.1:${(await freePorts(1))[0]}`;
 
 /** Like `freePorts`, with an address for each id, as the option `members` takes them. */
