@@ -1,8 +1,8 @@
+import { TcpProxy } from '../support/proxy.ts';
 import { type Network, type NetworkAccess, type Route, routesBetween } from './network.ts';
-import { Link } from './proxy.ts';
 
 interface ProxyRoute extends Route {
-  readonly link: Link;
+  readonly link: TcpProxy;
 }
 
 /** A network on loopback with one proxy for each route. */
@@ -20,7 +20,7 @@ export class ProxyNetwork implements Network {
   static async of(nodes: Readonly<Record<string, number>>, others: readonly string[]): Promise<ProxyNetwork> {
     const members = Object.fromEntries(Object.entries(nodes).map(([id, port]) => [id, `127.0.0.1:${port}`]));
     const routes = routesBetween(Object.keys(nodes), others);
-    const linked = routes.map(async (route) => ({ ...route, link: await Link.to(nodes[route.to] ?? 0) }));
+    const linked = routes.map(async (route) => ({ ...route, link: await TcpProxy.to(nodes[route.to] ?? 0) }));
     return new ProxyNetwork(members, await Promise.all(linked));
   }
 
@@ -72,7 +72,7 @@ export class ProxyNetwork implements Network {
     await Promise.all(this.#routes.map(({ link }) => link.close()));
   }
 
-  #linksOf(routes: readonly Route[]): readonly Link[] {
+  #linksOf(routes: readonly Route[]): readonly TcpProxy[] {
     const isMeant = ({ from, to }: Route): boolean => routes.some((route) => route.from === from && route.to === to);
     return this.#routes.filter(isMeant).map(({ link }) => link);
   }

@@ -1,5 +1,3 @@
-import { once } from 'node:events';
-import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runDoctor } from '../../src/cli/inspect/doctor.ts';
@@ -7,27 +5,17 @@ import { showStatus } from '../../src/cli/inspect/status.ts';
 import { dedicateProcess } from '../../src/host/embedded/index.ts';
 import { Holdfast, type HoldfastNode, type HoldfastOptions } from '../../src/index.ts';
 import { quick, RealCluster, temporaryDirectory } from '../api/real-cluster.ts';
-import { freePorts } from '../support/ports.ts';
+import { freePorts, portOf } from '../support/ports.ts';
+import { TcpProxy } from '../support/proxy.ts';
 import { doctor, flagsFor, printedBy } from './doctor-run.ts';
 
 /** Passes connections to these addresses in turn. Without any, it accepts them and stays silent. */
 async function balancerFor(addresses: readonly string[]): Promise<string> {
-  const sockets: Socket[] = [];
-  let turns = 0;
-  const server = createServer((front) => {
-    sockets.push(front.on('error', () => undefined));
-    if (addresses.length === 0) return;
-    const port = Number(addresses[turns++ % addresses.length]?.split(':')[1]);
-    const back = connect(port, '127.0.0.1').on('error', () => front.destroy());
-    sockets.push(back);
-    front.pipe(back).pipe(front);
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => {
-    server.close();
-    for (const socket of sockets) socket.destroy();
-  });
-  return `127.0.0.1:${Reflect.get(Object(server.address()), 'port')}`;
+  const isSilent = addresses.length === 0;
+  const proxy = await TcpProxy.to(isSilent ? await freePorts(1) : addresses.map(portOf));
+  onTestFinished(() => proxy.close());
+  if (isSilent) proxy.hold();
+  return proxy.address;
 }
 
 /** A node that is a cluster of its own. A long election timeout keeps a busy machine from looking like a blocked loop. */

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { Link } from '../chaos/proxy.ts';
 import { freePorts } from '../support/ports.ts';
+import { TcpProxy } from '../support/proxy.ts';
 import { until } from '../support/waiting.ts';
 import { Cli, run } from './serving.ts';
 
@@ -30,7 +30,7 @@ interface Ports {
 interface Route {
   readonly from: string;
   readonly to: string;
-  readonly link: Link;
+  readonly link: TcpProxy;
 }
 
 /**
@@ -120,8 +120,8 @@ export class RoutedCluster implements AsyncDisposable {
   isolate(nodeId: string, isIsolated = true): void {
     for (const { from, to, link } of this.#routes) {
       if (from !== nodeId && to !== nodeId) continue;
-      link.hold('up', isIsolated);
-      link.hold('down', isIsolated);
+      if (isIsolated) link.hold();
+      else link.resume();
     }
   }
 
@@ -136,7 +136,7 @@ export class RoutedCluster implements AsyncDisposable {
   }
 
   async #addRoute(from: string, to: string): Promise<void> {
-    const link = await Link.to(this.portsOf(to).listen);
+    const link = await TcpProxy.to(this.portsOf(to).listen);
     link.delay(this.#roundTripMs(from, to) / 2);
     this.#routes.push({ from, to, link });
   }

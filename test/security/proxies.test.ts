@@ -15,6 +15,7 @@ import {
 import { quick, temporaryDirectory } from '../api/real-cluster.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
 import { freePorts } from '../support/ports.ts';
+import { TcpProxy } from '../support/proxy.ts';
 import { TestNode, Waitable } from '../transport/node.ts';
 import { Authority } from './authority.ts';
 
@@ -209,21 +210,16 @@ describe('a lone client behind a balancer that takes two nodes in turn', () => {
     ['with', files],
   ])('reaches the one that serves %s TLS', async (_, tls) => {
     await using directory = await temporaryDirectory();
-    const [port = 0, balancerPort = 0] = await freePorts(2);
+    const [port = 0] = await freePorts(1);
     const options = { ...quick, dataDir: directory.path, nodeId: 'a', listen: `127.0.0.1:${port}`, tls };
     await using node = await Holdfast.open(options);
     const refusing: ClientAcceptor = { accept: () => ({ code: 'NOT_READY', text: 'it knows no leader' }) };
     const cutOff = await new TestNode('b', { tls: tls === undefined ? undefined : tlsOfB, clients: refusing }).start();
     closing.push(() => cutOff.transport.close());
-    let turn = 0;
-    const balancer = createServer((socket) => {
-      const far = connect(++turn % 2 === 1 ? cutOff.port : port, '127.0.0.1').on('error', ignore);
-      socket.on('error', ignore).pipe(far).pipe(socket);
-    });
-    await once(balancer.listen(balancerPort, '127.0.0.1'), 'listening');
+    const balancer = await TcpProxy.to([cutOff.port, port]);
     closing.push(() => balancer.close());
 
-    await using client = await Holdfast.connect({ endpoints: [`127.0.0.1:${balancerPort}`], tls });
+    await using client = await Holdfast.connect({ endpoints: [balancer.address], tls });
 
     expect(await node.verify(await client.acquireLock('job'))).toBe(true);
   });

@@ -1,6 +1,7 @@
 import { expect } from 'vitest';
 import type { Packet, PeerTransport } from '../../src/transport/index.ts';
-import { ConnectionProxy, onlyHttp2 } from './connection-proxy.ts';
+import { onlyHttp2 } from '../support/proxied-connection.ts';
+import { TcpProxy } from '../support/proxy.ts';
 import { TestNode } from './node.ts';
 import { SimulatedPair } from './simulated-pair.ts';
 
@@ -34,8 +35,8 @@ const timing = { redialMsMin: 5, redialMsMax: 10 };
 /** Two nodes on loopback, behind proxies that let all connections through, or only HTTP/2. */
 async function pairOnLoopback(firewall?: typeof onlyHttp2): Promise<Pair> {
   const nodes = [await new TestNode('a', { timing }).start(), await new TestNode('b', { timing }).start()] as const;
-  const proxies = nodes.map(({ port }) => new ConnectionProxy(port, firewall));
-  const [toA = '', toB = ''] = await Promise.all(proxies.map((proxy) => proxy.listen()));
+  const proxies = await Promise.all(nodes.map(({ port }) => TcpProxy.to(port, firewall)));
+  const [toA = '', toB = ''] = proxies.map(({ address }) => address);
   const [a, b] = nodes;
   return {
     a: { node: a, transport: a.transport, peer: toB },
@@ -60,18 +61,18 @@ async function pairOnLoopback(firewall?: typeof onlyHttp2): Promise<Pair> {
       }
     },
     silence: () => {
-      for (const { connections } of proxies) for (const connection of connections) connection.hold('up', 'down');
+      for (const { connections } of proxies) for (const connection of connections) connection.hold();
     },
     heal: () => {
       for (const { connections } of proxies) for (const connection of connections) connection.heal();
     },
     killB: async () => {
       await b.transport.close();
-      proxies[1]?.close();
+      await proxies[1]?.close();
     },
     close: async () => {
       await Promise.all([a.transport.close(), b.transport.close()]);
-      for (const proxy of proxies) proxy.close();
+      await Promise.all(proxies.map((proxy) => proxy.close()));
     },
   };
 }

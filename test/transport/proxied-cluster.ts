@@ -3,7 +3,8 @@ import { setImmediate } from 'node:timers/promises';
 import { Holdfast, type HoldfastNode } from '../../src/index.ts';
 import { quick, temporaryDirectory } from '../api/real-cluster.ts';
 import { freePorts } from '../support/ports.ts';
-import { ConnectionProxy, type ProxiedConnection } from './connection-proxy.ts';
+import type { ProxiedConnection } from '../support/proxied-connection.ts';
+import { TcpProxy } from '../support/proxy.ts';
 import { formerHost, NameServer } from './name-server.ts';
 
 export const nodeIds = ['a', 'b', 'c'] as const;
@@ -28,7 +29,7 @@ export interface Fault {
 /** Three real nodes in this process that reach each other by name through proxies, and acquire locks all the time. */
 export class ProxiedCluster {
   readonly #directory: Awaited<ReturnType<typeof temporaryDirectory>>;
-  readonly #proxies: readonly ConnectionProxy[];
+  readonly #proxies: readonly TcpProxy[];
   readonly #names: NameServer;
   readonly nodes: readonly HoldfastNode[];
   readonly #load: readonly Promise<void>[];
@@ -40,7 +41,7 @@ export class ProxiedCluster {
 
   private constructor(
     directory: Awaited<ReturnType<typeof temporaryDirectory>>,
-    proxies: readonly ConnectionProxy[],
+    proxies: readonly TcpProxy[],
     names: NameServer,
     nodes: readonly HoldfastNode[],
     faults: Map<Fault, Set<ProxiedConnection>>,
@@ -59,22 +60,21 @@ export class ProxiedCluster {
     const directory = await temporaryDirectory();
     const ports = await freePorts(nodeIds.length);
     const faults = new Map<Fault, Set<ProxiedConnection>>();
-    const proxies = ports.map(
-      (port, at) =>
-        new ConnectionProxy(port, (connection) => {
-          connection.limit(bytesPerSecond);
-          for (const [fault, disturbed] of faults) {
-            const isMeant = fault.nth === undefined && (fault.to ?? nodeIds[at]) === nodeIds[at];
-            if (!isMeant || (fault.kind ?? connection.kind) !== connection.kind) continue;
-            disturbed.add(connection);
-            disturb(connection, fault);
-          }
-        }),
+    const starting = ports.map((port, at) =>
+      TcpProxy.to(port, (connection) => {
+        connection.limit(bytesPerSecond);
+        for (const [fault, disturbed] of faults) {
+          const isMeant = fault.nth === undefined && (fault.to ?? nodeIds[at]) === nodeIds[at];
+          if (!isMeant || (fault.kind ?? connection.kind) !== connection.kind) continue;
+          disturbed.add(connection);
+          disturb(connection, fault);
+        }
+      }),
     );
-    const addresses = await Promise.all(proxies.map((proxy) => proxy.listen()));
+    const proxies = await Promise.all(starting);
     const names = new NameServer(Object.fromEntries(nodeIds.map((nodeId) => [nameOf(nodeId), presentHost])));
     const members = Object.fromEntries(
-      nodeIds.map((nodeId, at) => [nodeId, addresses[at]?.replace(presentHost, nameOf(nodeId)) ?? '']),
+      nodeIds.map((nodeId, at) => [nodeId, proxies[at]?.address.replace(presentHost, nameOf(nodeId)) ?? '']),
     );
     const nodes = await Promise.all(
       nodeIds.map((nodeId, at) =>
@@ -145,7 +145,7 @@ export class ProxiedCluster {
     this.#isClosed = true;
     await Promise.all(this.#load);
     await Promise.all(this.nodes.map((node) => node.close()));
-    for (const proxy of this.#proxies) proxy.close();
+    await Promise.all(this.#proxies.map((proxy) => proxy.close()));
     this.#names.close();
     await this.#directory[Symbol.asyncDispose]();
   }
@@ -175,7 +175,7 @@ const nameOf = (nodeId: NodeId): string => `${nodeId}.test`;
 function disturb(connection: ProxiedConnection, { how }: Fault): void {
   switch (how) {
     case 'hold':
-      return connection.hold('up', 'down');
+      return connection.hold();
     case 'hold requests':
       return connection.hold('up');
     case 'hold replies':
@@ -183,7 +183,7 @@ function disturb(connection: ProxiedConnection, { how }: Fault): void {
     case 'delay':
       return connection.delay(80);
     case 'cut':
-      return connection.cut();
+      return connection.reset();
     case 'end requests':
       return connection.endHalf('up');
     case 'end replies':

@@ -4,8 +4,8 @@ import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Link } from '../../chaos/proxy.ts';
 import { type Cause, causesIn } from '../../sim/losses/named-causes.ts';
+import { TcpProxy } from '../../support/proxy.ts';
 import { until } from '../../support/waiting.ts';
 import { Cli, run, Serving } from '../serving.ts';
 
@@ -89,7 +89,7 @@ describe('a process in a healthy cluster names the cause of its loss:', () => {
   });
 
   it('late answers', async () => {
-    const link = await Link.to(Number(serving.addressOf('a').split(':')[1]));
+    const link = await TcpProxy.to(Number(serving.addressOf('a').split(':')[1]));
     // The client would otherwise move to the addresses that the nodes advertise.
     const routes = serving.endpoints.map((endpoint) => [endpoint, { port: link.port, connectMs: 0 }]);
     const preload = new URL('../programs/routes.mjs', import.meta.url).href;

@@ -8,7 +8,7 @@ import type { ClientAcceptor, TlsSecurity } from '../../../src/transport/index.t
 import { CertificateStore, connectClient, sourcesIn } from '../../../src/transport/index.ts';
 import { bulkProtocol, probeProtocol } from '../../../src/transport/tls/acceptor.ts';
 import { RealCluster, temporaryDirectory } from '../../api/real-cluster.ts';
-import { ConnectionProxy } from '../../transport/connection-proxy.ts';
+import { TcpProxy } from '../../support/proxy.ts';
 import { append, TestNode, Waitable } from '../../transport/node.ts';
 import { Authority } from '../authority.ts';
 
@@ -152,13 +152,13 @@ it('Log entries have an encrypted connection of their own', async () => {
     ['a', 'b'].map((id) => new TestNode(id, { tls: tlsOf({ directory: directoryOf(id) }) }).start()),
   );
   if (a === undefined || b === undefined) throw new Error('two nodes were started');
-  const proxy = new ConnectionProxy(b.port);
+  const proxy = await TcpProxy.to(b.port);
   open.push(
     () => a.transport.close(),
     () => b.transport.close(),
     async () => proxy.close(),
   );
-  a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+  a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
   await a.until(() => a.ups.length > 0);
 
   for (let request = 1; request <= 20; request += 1) a.transport.send(b.member, [append(a, b, request, 100_000)]);

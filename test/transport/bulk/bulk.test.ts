@@ -5,8 +5,9 @@ import { capabilities, frameOf } from '../../../src/transport/bulk/frames.ts';
 import { encodeFrames } from '../../../src/transport/codec/frame-codec.ts';
 import { encodeValue } from '../../../src/transport/codec/msgpack.ts';
 import type { Packet } from '../../../src/transport/index.ts';
+import type { ProxiedConnection } from '../../support/proxied-connection.ts';
+import { TcpProxy } from '../../support/proxy.ts';
 import { until } from '../../support/waiting.ts';
-import { ConnectionProxy, type ProxiedConnection } from '../connection-proxy.ts';
 import { append, linked, TestNode, type TestNodeOptions } from '../node.ts';
 import { helloTuple, peerPath, RawPeer, RawStream } from '../raw-stream.ts';
 import { RawBulkConnection } from './raw-bulk-connection.ts';
@@ -189,8 +190,8 @@ describe('a bulk connection', () => {
 
   it('carries the forwarded requests that prefer it, while others use gRPC', async () => {
     const [a, b] = [await start('a'), await start('b')];
-    const proxy = opened(new ConnectionProxy(b.port));
-    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    const proxy = opened(await TcpProxy.to(b.port));
+    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
     await answered(a, b);
 
     for (const connection of proxy.connections) if (connection.kind !== 'bulk') connection.hold('up');
@@ -205,7 +206,7 @@ describe('a bulk connection', () => {
   it('takes over forwarded requests only when none that used gRPC can be under way', async () => {
     const [a, b] = [await start('a', { timing: { bulkConnectWaitMs: 0 } }), await start('b')];
     const proxy = opened(
-      new ConnectionProxy(b.port, (connection) => connection.kind === 'bulk' && connection.hold('up')),
+      await TcpProxy.to(b.port, (connection) => connection.kind === 'bulk' && connection.hold('up')),
     );
     const hold = (kind: 'http2' | 'bulk'): void => {
       for (const connection of proxy.connections) connection.heal();
@@ -213,7 +214,7 @@ describe('a bulk connection', () => {
     };
     const send = (body: string, followsOthers: boolean): void =>
       a.transport.send(b.member, [{ kind: 'forward', isReply: false, body, prefersBulk: true, followsOthers }]);
-    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
     await a.until(() => a.ups.length > 0);
     send('first', false);
     await b.until(() => forwardedTo(b).includes('first'));
@@ -237,12 +238,12 @@ describe('a bulk connection', () => {
 
   it('carries no forwarded request to an earlier version, which would close it', async () => {
     const [a, b] = [await start('a'), await start('b')];
-    const proxy = opened(new ConnectionProxy(b.port));
+    const proxy = opened(await TcpProxy.to(b.port));
     const [offered = 0] = capabilities;
     // Both nodes are in this process, and send this buffer.
     capabilities[0] = 1;
     onTestFinished(() => void capabilities.fill(offered));
-    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
     await answered(a, b);
 
     for (const connection of proxy.connections) if (connection.kind === 'bulk') connection.hold('up');
@@ -304,8 +305,8 @@ describe('a bulk connection', () => {
     const peer = opened(new RawPeer(b.hello(), []));
     const kinds: unknown[] = [];
     const port = Number((await peer.start()).split(':')[1]);
-    const proxy = opened(new ConnectionProxy(port, ({ kind }) => kinds.push(kind)));
-    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    const proxy = opened(await TcpProxy.to(port, ({ kind }) => kinds.push(kind)));
+    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
     await a.until(() => a.ups.length > 0);
 
     a.transport.send(b.member, [append(a, b, 1, 10)]);
@@ -323,9 +324,9 @@ describe('a bulk connection', () => {
     const answersAsOther = ({ kind }: ProxiedConnection): void => {
       if (kind === 'bulk') b.hello = () => ({ ...own, ...other });
     };
-    const proxy = opened(new ConnectionProxy(b.port, answersAsOther));
+    const proxy = opened(await TcpProxy.to(b.port, answersAsOther));
 
-    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
     await a.until(() => a.ups.length > 0);
 
     expect(a.warnings).toMatchObject([{ kind: 'bulk', text: expect.stringContaining('another process') }]);
@@ -334,10 +335,10 @@ describe('a bulk connection', () => {
   it('that a firewall silently drops does not delay the start', async () => {
     const [a, b] = [await start('a', { timing: { helloMs: 60_000, bulkConnectWaitMs: 0 } }), await start('b')];
     const swallows = (connection: ProxiedConnection): void => {
-      if (connection.kind === 'bulk') connection.hold('up', 'down');
+      if (connection.kind === 'bulk') connection.hold();
     };
-    const proxy = opened(new ConnectionProxy(b.port, swallows));
-    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    const proxy = opened(await TcpProxy.to(b.port, swallows));
+    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
 
     await a.until(() => a.ups.length > 0);
     a.transport.send(b.member, [append(a, b, 1, 10)]);
@@ -351,8 +352,8 @@ describe('a bulk connection', () => {
     const late = (connection: ProxiedConnection): void => {
       if (connection.kind === 'bulk') connection.hold('down');
     };
-    const proxy = opened(new ConnectionProxy(b.port, late));
-    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    const proxy = opened(await TcpProxy.to(b.port, late));
+    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
     await a.until(() => a.ups.length > 0);
     const bulk = proxy.connections.find(({ kind }) => kind === 'bulk');
 
@@ -389,10 +390,10 @@ describe('a bulk connection', () => {
     const [a, b] = [await start('a', { timing: { bulkRetryMsMin: 20, bulkRetryMsMax: 20 } }), await start('b')];
     let isBlocked = true;
     const firewall = (connection: ProxiedConnection): void => {
-      if (connection.kind === 'bulk' && isBlocked) connection.cut();
+      if (connection.kind === 'bulk' && isBlocked) connection.reset();
     };
-    const proxy = opened(new ConnectionProxy(b.port, firewall));
-    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    const proxy = opened(await TcpProxy.to(b.port, firewall));
+    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
     await a.until(() => a.ups.length > 0);
 
     a.transport.send(b.member, [append(a, b, 1, 10)]);
@@ -411,14 +412,14 @@ describe('a bulk connection', () => {
     const [a, b] = [await start('a', { timing: { bulkRetryMsMin: 0, bulkConnectWaitMs: 60_000 } }), await start('b')];
     let attempts = 0;
     const proxy = opened(
-      new ConnectionProxy(b.port, ({ kind }) => {
+      await TcpProxy.to(b.port, ({ kind }) => {
         if (kind === 'bulk') attempts += 1;
       }),
     );
-    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
     await a.until(() => a.ups.length > 0);
 
-    for (const connection of proxy.connections) if (connection.kind === 'bulk') connection.cut();
+    for (const connection of proxy.connections) if (connection.kind === 'bulk') connection.reset();
     await a.until(() => a.ups.length > 1);
     a.transport.send(b.member, [append(a, b, 2, 10)]);
     await b.until(() => b.received.length > 0);
@@ -466,12 +467,12 @@ describe('a bulk connection', () => {
     };
     const a = await start('a', { clock: { ...systemClock, after }, timing: { keepaliveMs: limitMs } });
     const b = await start('b');
-    const proxy = opened(new ConnectionProxy(b.port));
-    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    const proxy = opened(await TcpProxy.to(b.port));
+    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
     await a.until(() => a.ups.length > 0);
     const bulk = proxy.connections.find(({ kind }) => kind === 'bulk');
 
-    bulk?.hold('up', 'down');
+    bulk?.hold();
     a.transport.send(b.member, [append(a, b, 1, 10)]);
     await until('the link is down', () => {
       for (const fire of [...due]) if (due.delete(fire)) fire();

@@ -12,8 +12,8 @@ import {
   TransportError,
   type Value,
 } from '../../../src/transport/index.ts';
+import { TcpProxy } from '../../support/proxy.ts';
 import { TestNode, type TestNodeOptions, Waitable } from '../node.ts';
-import { TcpProxy } from '../proxy.ts';
 import { clientPath, RawStream } from '../raw-stream.ts';
 
 const open: { close(): unknown }[] = [];
@@ -146,11 +146,11 @@ describe('a client stream', () => {
   it('notifies the node when the client disappears without closing', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor);
-    const proxy = new TcpProxy(node.port);
-    dialled(await proxy.listen());
+    const proxy = await TcpProxy.to(node.port);
+    dialled(proxy.address);
     const inbound = await acceptor.inbound();
 
-    proxy.close();
+    await proxy.close();
     await inbound.end.until(() => inbound.end.ends.length > 0);
 
     expect(inbound.end.ends).toMatchObject([{ text: 'the client ended the stream or its connection' }]);
@@ -159,12 +159,12 @@ describe('a client stream', () => {
   it('is ended by the node when the network goes silent', async () => {
     const acceptor = new RecordingAcceptor();
     const node = await start(acceptor, { timing: { inboundKeepaliveMs: 50 } });
-    const proxy = new TcpProxy(node.port);
+    const proxy = await TcpProxy.to(node.port);
     open.push(proxy);
-    dialled(await proxy.listen());
+    dialled(proxy.address);
     const inbound = await acceptor.inbound();
 
-    proxy.freeze();
+    proxy.hold();
     await inbound.end.until(() => inbound.end.ends.length > 0);
 
     expect(inbound.end.ends).toHaveLength(1);
@@ -233,10 +233,10 @@ describe('a client stream', () => {
 describe('connecting', () => {
   it('makes a single TCP connection', async () => {
     const acceptor = new RecordingAcceptor();
-    const proxy = new TcpProxy((await start(acceptor)).port);
+    const proxy = await TcpProxy.to((await start(acceptor)).port);
     open.push(proxy);
 
-    dialled(await proxy.listen());
+    dialled(proxy.address);
     await acceptor.inbound();
 
     expect(proxy.made.all).toBe(1);
@@ -280,10 +280,10 @@ describe('connecting', () => {
 
   it('to a server that accepts but stays silent times out', async () => {
     const node = await start(new RecordingAcceptor());
-    const proxy = new TcpProxy(node.port);
+    const proxy = await TcpProxy.to(node.port);
     open.push(proxy);
-    const endpoint = await proxy.listen();
-    proxy.freeze();
+    const endpoint = proxy.address;
+    proxy.hold();
 
     const { end } = dialled(endpoint, { dialTimeoutMs: 80 });
     await end.until(() => end.ends.length > 0);

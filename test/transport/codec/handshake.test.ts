@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { RefusalCode } from '../../../src/transport/index.ts';
+import { TcpProxy } from '../../support/proxy.ts';
 import { heartbeat, TestNode, type TestNodeOptions } from '../node.ts';
-import { TcpProxy } from '../proxy.ts';
 import { helloTuple, peerPath, RawStream } from '../raw-stream.ts';
 
 const open: { close(): unknown }[] = [];
@@ -101,7 +101,7 @@ describe('the handshake', () => {
 
   it('makes the connection for log entries only if the peer has not refused the first one', async () => {
     const [a, b] = [await start('a', { timing: { redialMsMin: 5, redialMsMax: 10 } }), await start('b')];
-    const proxy = new TcpProxy(b.port);
+    const proxy = await TcpProxy.to(b.port);
     open.push(proxy);
     let judged = 0;
     b.judging = () => {
@@ -110,7 +110,7 @@ describe('the handshake', () => {
       return { code: 'NOT_READY', text: 'starting' };
     };
 
-    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
     await b.until(() => judged > 12);
 
     // Each attempt begins with a connection that only probes for a listener.

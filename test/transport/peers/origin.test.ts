@@ -5,10 +5,10 @@ import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { CertificateStore, sourcesIn, type TlsSecurity } from '../../../src/transport/index.ts';
 import { Authority } from '../../security/authority.ts';
 import { portOf } from '../../support/ports.ts';
+import { TcpProxy } from '../../support/proxy.ts';
 import { needsLinux } from '../../systems.ts';
 import { formerHost, NameServer } from '../name-server.ts';
 import { heartbeat, linked, TestNode, type TestNodeOptions } from '../node.ts';
-import { TcpProxy } from '../proxy.ts';
 import { RawPeer } from '../raw-stream.ts';
 
 const authority = new Authority();
@@ -130,10 +130,10 @@ describe('the origin of a peer is not used', () => {
   it('if this node has refused the peer', async () => {
     const a = await start('a', { judge: (hello) => ({ code: 'UNKNOWN_MEMBER', text: hello.nodeId }) });
     const b = await start('b');
-    const proxy = new TcpProxy(b.port);
+    const proxy = await TcpProxy.to(b.port);
     open.push(proxy);
 
-    a.transport.setPeers([{ nodeId: 'b', address: `b.test:${portOf(await proxy.listen())}` }]);
+    a.transport.setPeers([{ nodeId: 'b', address: `b.test:${proxy.port}` }]);
     b.transport.setPeers([a]);
     await b.until(() => b.refusals.length > 0);
     await attemptsFail(a);
@@ -169,10 +169,10 @@ describe('behind NAT or a proxy, nobody notices that the origin of a peer leads'
 
   it('to another process of that node, which is asked only once', async () => {
     const [a, b, twin] = [await start('a'), await start('b'), await start('b', { hello: { boot: 'b2' } })];
-    const proxy = new TcpProxy(twin.port);
+    const proxy = await TcpProxy.to(twin.port);
     open.push(proxy);
 
-    await call(a, b, `b.test:${portOf(await proxy.listen())}`);
+    await call(a, b, `b.test:${proxy.port}`);
     await a.until(() => proxy.made.used > 0);
     await attemptsFail(a);
 

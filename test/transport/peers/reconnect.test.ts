@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { type Clock, systemClock, type Timer } from '../../../src/platform/index.ts';
+import { TcpProxy } from '../../support/proxy.ts';
 import { heartbeat, linked, TestNode, type TestNodeOptions } from '../node.ts';
-import { TcpProxy } from '../proxy.ts';
 
 const open: { close(): unknown }[] = [];
 const start = async (nodeId: string, options?: TestNodeOptions): Promise<TestNode> => {
@@ -91,12 +91,12 @@ describe('a link that broke', () => {
 
   it('is noticed when the network goes silent without closing anything (S115)', async () => {
     const [a, b] = [await start('a', { timing: { keepaliveMs: 100 } }), await start('b')];
-    const proxy = new TcpProxy(b.port);
+    const proxy = await TcpProxy.to(b.port);
     open.push(proxy);
-    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
     await a.until(() => a.ups.length > 0);
 
-    proxy.freeze();
+    proxy.hold();
     const down = await a.until(() => a.downs[0]);
 
     expect(down).toMatchObject({ nodeId: 'b', member: b.member, wasRefused: false });
@@ -104,12 +104,13 @@ describe('a link that broke', () => {
 
   it.each([0, 1])('is down as a whole when connection %i of it breaks', async (nth) => {
     const [a, b] = [await start('a'), await start('b')];
-    const proxy = new TcpProxy(b.port);
+    const proxy = await TcpProxy.to(b.port);
     open.push(proxy);
-    a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
-    await a.until(() => a.ups.length > 0 && proxy.count === 2);
+    a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
+    await a.until(() => a.ups.length > 0 && proxy.connections.length === 2);
 
-    proxy.break(nth);
+    proxy.stopListening();
+    proxy.connections[nth]?.close();
     const down = await a.until(() => a.downs[0]);
 
     expect(down).toMatchObject({ nodeId: 'b', member: b.member });

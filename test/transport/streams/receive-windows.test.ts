@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect, createServer, type ServerHttp2Session } from 'node:http2';
 import { afterEach, expect, it } from 'vitest';
-import { Link } from '../../../bench/link/link.ts';
-import { ConnectionProxy, onlyHttp2 } from '../connection-proxy.ts';
+import { onlyHttp2 } from '../../support/proxied-connection.ts';
+import { TcpProxy } from '../../support/proxy.ts';
 import { append, TestNode } from '../node.ts';
 
 const closing: (() => unknown)[] = [];
@@ -61,11 +61,11 @@ it.each([
   ['over gRPC', onlyHttp2, 256],
 ])('log entries %s can have half a megabyte or more in flight', async (_, firewall, kibibytes) => {
   const [a, b] = [await start('a'), await start('b')];
-  const link = new Link(b.port, { delayMs: 50, bytesPerSecond: 125_000_000, bufferBytes: 16_384 * kibibyte });
-  closing.push(() => link.close());
-  const proxy = new ConnectionProxy(await link.listen(), firewall);
+  const proxy = await TcpProxy.to(b.port, firewall);
   closing.push(() => proxy.close());
-  a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+  proxy.delay(50);
+  proxy.limit(125_000_000, 16_384 * kibibyte);
+  a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
   await a.until(() => a.ups.length > 0);
 
   // As many at once as a queue takes, and more as they arrive.
@@ -76,19 +76,21 @@ it.each([
   }
   await b.until(() => b.messages('append').length >= count - ahead);
 
-  expect(link.underwayBytesMax).toBeGreaterThan(512 * kibibyte);
+  expect(proxy.underwayBytesMax).toBeGreaterThan(512 * kibibyte);
 });
 
 it.each([256, 16])('log entries of %d KiB do not fill the buffers of a slow link', async (kibibytes) => {
   const [a, b] = [await start('a'), await start('b')];
-  const link = new Link(b.port, { delayMs: 2, bytesPerSecond: 5_000_000, bufferBytes: 16_384 * kibibyte });
-  closing.push(() => link.close());
-  a.transport.setPeers([{ nodeId: 'b', address: `127.0.0.1:${await link.listen()}` }]);
+  const proxy = await TcpProxy.to(b.port);
+  closing.push(() => proxy.close());
+  proxy.delay(2);
+  proxy.limit(5_000_000, 16_384 * kibibyte);
+  a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
   await a.until(() => a.ups.length > 0);
 
   const count = 4_096 / kibibytes;
   for (let sent = 0; sent < count; sent += 1) a.transport.send(b.member, [append(a, b, sent, kibibytes * kibibyte)]);
   await b.until(() => b.messages('append').length === count);
 
-  expect(link.underwayBytesMax).toBeLessThan(1_536 * kibibyte);
+  expect(proxy.underwayBytesMax).toBeLessThan(1_536 * kibibyte);
 });

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { ProxyNetwork } from '../chaos/proxy-network.ts';
 import { until } from '../support/waiting.ts';
-import { Link } from './proxy.ts';
-import { ProxyNetwork } from './proxy-network.ts';
+import { TcpProxy } from './proxy.ts';
 
 /** A server that keeps all received data. */
 class Far {
@@ -52,21 +52,21 @@ class Near {
 }
 
 let far: Far;
-let link: Link;
+let proxy: TcpProxy;
 let dialled: Near[] = [];
 beforeEach(async () => {
   far = new Far();
-  link = await Link.to(await far.listen());
+  proxy = await TcpProxy.to(await far.listen());
 });
 afterEach(async () => {
   for (const { socket } of dialled) socket.destroy();
   dialled = [];
   far.close();
-  await link.close();
+  await proxy.close();
 });
 
 const dial = (): Near => {
-  const near = new Near(link.port);
+  const near = new Near(proxy.port);
   dialled.push(near);
   return near;
 };
@@ -83,7 +83,7 @@ async function establishedConnection(): Promise<{ readonly near: Near; readonly 
   return { near, back };
 }
 
-describe('a link', () => {
+describe('a proxy', () => {
   it('forwards data and connection close in both directions', async () => {
     const { near, back } = await establishedConnection();
 
@@ -91,19 +91,19 @@ describe('a link', () => {
     await once(back, 'close');
 
     expect(near.error).toBeUndefined();
-    expect(link.affected).toBe(0);
+    expect(proxy.affected).toBe(0);
   });
 
   it('that stalls one direction lets the other through, and delivers late', async () => {
     const { near, back } = await establishedConnection();
 
-    link.hold('up');
+    proxy.hold('up');
     near.socket.write('2');
     back.write('b');
     await until('the answer', () => near.heard === 'ab');
-    await until('the harm', () => link.affected === 1);
+    await until('the harm', () => proxy.affected === 1);
     expect(far.heard).toBe('1');
-    link.hold('up', false);
+    proxy.resume();
 
     await until('the late byte', () => far.heard === '12');
   });
@@ -111,14 +111,14 @@ describe('a link', () => {
   it('that stalls replies delivers them in order once healed', async () => {
     const { near, back } = await establishedConnection();
 
-    link.hold('down');
+    proxy.hold('down');
     back.write('b');
     back.write('c');
     near.socket.write('2');
     await until('the question', () => far.heard === '12');
-    await until('the harm', () => link.affected === 2);
+    await until('the harm', () => proxy.affected === 2);
     expect(near.heard).toBe('a');
-    link.heal();
+    proxy.heal();
 
     await until('the late answers', () => near.heard === 'abc');
   });
@@ -126,12 +126,12 @@ describe('a link', () => {
   it('that stalls does not forward a connection close until it is healed', async () => {
     const { near, back } = await establishedConnection();
 
-    link.hold('up');
+    proxy.hold('up');
     near.socket.destroy();
     await until('its end', () => near.socket.closed);
     back.write('b');
     expect(back.destroyed).toBe(false);
-    link.heal();
+    proxy.heal();
 
     await once(back, 'close');
   });
@@ -139,19 +139,19 @@ describe('a link', () => {
   it('delays traffic', async () => {
     const { near } = await establishedConnection();
 
-    link.delay(100);
+    proxy.delay(100);
     const startedAt = performance.now();
     near.socket.write('2');
     await until('the byte', () => far.heard === '12');
 
     expect(performance.now() - startedAt).toBeGreaterThanOrEqual(95);
-    expect(link.affected).toBe(1);
+    expect(proxy.affected).toBe(1);
   });
 
   it('that resets breaks existing connections and lets new ones through', async () => {
     const { near } = await establishedConnection();
 
-    link.reset();
+    proxy.reset();
     await until('its end', () => near.socket.closed);
     dial().socket.write('2');
 
@@ -162,15 +162,60 @@ describe('a link', () => {
   it('that refuses breaks new connections, too, until it is healed', async () => {
     await establishedConnection();
 
-    link.refuse();
+    proxy.refuse();
     const refused = dial();
     await until('its end', () => refused.socket.closed);
     expect(far.sockets).toHaveLength(1);
-    link.heal();
+    proxy.heal();
     dial().socket.write('2');
 
     await until('the new connection', () => far.heard === '12');
-    expect(link.affected).toBe(2);
+    expect(proxy.affected).toBe(2);
+  });
+
+  it('that stalls also stalls connections that are made later', async () => {
+    proxy.hold();
+    dial().socket.write('1');
+    await until('the harm', () => proxy.affected === 1);
+    expect(far.heard).toBe('');
+    proxy.heal();
+
+    await until('the late byte', () => far.heard === '1');
+  });
+
+  it('can stall one connection, and let another through', async () => {
+    const { near } = await establishedConnection();
+
+    proxy.connections[0]?.hold();
+    near.socket.write('2');
+    await until('the harm', () => proxy.affected === 1);
+    dial().socket.write('3');
+
+    await until('the byte of the other', () => far.heard === '13');
+    expect(proxy.made).toEqual({ all: 2, used: 2 });
+  });
+
+  it('with a large buffer takes more from a sender than it otherwise would, and counts it', async () => {
+    proxy.limit(10_000, 4_000_000);
+
+    dial().socket.write(Buffer.alloc(3_000_000));
+
+    await until('a full buffer', () => proxy.underwayBytesMax > 2_500_000);
+  });
+
+  it('to several ports passes connections to them in turn', async () => {
+    const other = new Far();
+    onTestFinished(() => other.close());
+    await using balancer = await TcpProxy.to([proxy.port, await other.listen()]);
+
+    for (const text of ['1', '2', '3']) {
+      const near = new Near(balancer.port);
+      dialled.push(near);
+      near.socket.write(text);
+      await until('the byte', () => (far.heard + other.heard).includes(text));
+    }
+
+    expect([far.heard, other.heard]).toEqual(['13', '2']);
   });
 
   it('breaks the connection when nothing listens at the target', async () => {
@@ -187,7 +232,7 @@ describe('a network of proxies', () => {
   it('with a one-way cut stalls only the data in that direction', async () => {
     const other = new Far();
     const port = await other.listen();
-    const network = await ProxyNetwork.of({ a: link.port, b: port }, ['c']);
+    const network = await ProxyNetwork.of({ a: proxy.port, b: port }, ['c']);
     const nears = ['a', 'c'].map((from) => new Near(network.accessOf(from).proxyPorts[`127.0.0.1:${port}`] ?? 0));
     dialled.push(...nears);
 
