@@ -9,7 +9,8 @@ import { latch } from '../../src/adapters/lazy-result.ts';
 import { TimeoutError } from '../../src/index.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
 import { freshName } from '../api/pair.ts';
-import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { bodies, pausingWork } from './lazy-work.ts';
 import { processWarnings } from './warnings.ts';
@@ -257,7 +258,7 @@ describe('the lock of a route', () => {
 });
 
 it("the plugin's own node writes to the log of the application", async () => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const log: string[] = [];
   const app = Fastify({ logger: { level: 'warn', stream: { write: (line: string) => void log.push(line) } } });
   await app.register(holdfastPlugin, { ...quick, logger: undefined, dataDir: directory.path });
@@ -273,7 +274,7 @@ it("the plugin's own node writes to the log of the application", async () => {
 
 describe('a plugin whose cluster is not there', () => {
   it("fails before Fastify's pluginTimeout, names it, and leaves no node running", async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const app = Fastify({ pluginTimeout: 300 });
     const [a = '', b = '', c = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
     const options = { ...quick, nodeId: 'a', listen: a, members: { a, b, c }, dataDir: directory.path };

@@ -5,7 +5,8 @@ import { afterAll, beforeAll, describe, expect, expectTypeOf, it, onTestFinished
 import { type HoldfastPluginOptions, holdfastPlugin } from '../../src/adapters/fastify.ts';
 import { FleetProvider, Holdfast, type JoiningOptions } from '../../src/index.ts';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
-import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -21,7 +22,7 @@ async function application() {
 
 it("takes the options of join: 'auto' and of a shared node, and then provides a FleetProvider", async () => {
   expectTypeOf<JoiningOptions | { provider: FleetProvider }>().toExtend<HoldfastPluginOptions>();
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const app = Fastify();
   await app.register(holdfastPlugin, { ...quick, dataDir: directory.path, shared: true });
   app.get('/', { config: { lock: 'x' } }, async (request) => request.lock?.name);
@@ -171,7 +172,7 @@ describe('a handler whose client has disconnected', () => {
   });
 
   it('can finish its work when the application closes', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const app = Fastify();
     await app.register(holdfastPlugin, { ...quick, dataDir: directory.path });
     const work = new EventEmitter();

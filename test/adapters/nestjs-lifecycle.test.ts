@@ -7,14 +7,14 @@ import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { latch } from '../../src/adapters/lazy-result.ts';
 import { HOLDFAST, HoldfastModule, OncePerTick, OnLeader, WithLock } from '../../src/adapters/nestjs/index.ts';
 import type { HoldfastNode } from '../../src/index.ts';
-import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { decorate, moduleOf, recordingLogger } from './nestjs-application.ts';
 
 afterEach(() => void vi.useRealTimers());
 
 async function started({ imports = [], providers = [] }: ModuleMetadata) {
-  const directory = await temporaryDirectory();
-  onTestFinished(() => directory[Symbol.asyncDispose]());
+  const directory = temporaryDirectory({ removedBy: onTestFinished });
   const holdfast = HoldfastModule.forRoot({ ...quick, dataDir: directory.path });
   const { logger, log } = recordingLogger();
   const root = moduleOf({ imports: [ScheduleModule.forRoot(), holdfast, ...imports], providers });

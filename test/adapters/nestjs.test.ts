@@ -7,14 +7,15 @@ import { scheduledTimeOf } from '../../src/adapters/nestjs/cron-slot.ts';
 import { currentLock, HOLDFAST, HoldfastModule, OncePerTick, WithLock } from '../../src/adapters/nestjs/index.ts';
 import { parameterNames } from '../../src/adapters/nestjs/parameter-names.ts';
 import type { HoldfastNode } from '../../src/index.ts';
-import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick } from '../api/real-cluster.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
 import { decorate } from './nestjs-application.ts';
 
-let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
-beforeEach(async () => {
-  directory = await temporaryDirectory();
+let directory: TemporaryDirectory;
+beforeEach(() => {
+  directory = temporaryDirectory();
 });
-afterEach(() => directory[Symbol.asyncDispose]());
+afterEach(() => directory.remove());
 
 async function applicationWith(provider: new () => object) {
   class App {}

@@ -4,14 +4,15 @@ import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ConnectOptions, Holdfast, type HoldfastOptions } from '../../src/index.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
 import { needsLinux } from '../systems.ts';
-import { quick, temporaryDirectory } from './real-cluster.ts';
+import { quick } from './real-cluster.ts';
 
-let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
-beforeAll(async () => {
-  directory = await temporaryDirectory();
+let directory: TemporaryDirectory;
+beforeAll(() => {
+  directory = temporaryDirectory();
 });
-afterAll(() => directory[Symbol.asyncDispose]());
+afterAll(() => directory.remove());
 
 const members = { a: '127.0.0.1:7401', b: '127.0.0.1:7402', c: '127.0.0.1:7403' };
 

@@ -1,5 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
   type ConnectOptions,
@@ -8,6 +6,7 @@ import {
   type HoldfastNode,
   type HoldfastOptions,
 } from '../../src/index.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
 import { freeAddresses } from '../support/ports.ts';
 
 /** Short times for tests, but long enough for a busy machine. */
@@ -19,23 +18,14 @@ export const quick = {
   readyTimeout: 15_000,
 } as const;
 
-/** A directory that is removed after the test. */
-export const temporaryDirectory = async (): Promise<AsyncDisposable & { readonly path: string }> => {
-  const path = await mkdtemp(join(tmpdir(), 'holdfast-api-'));
-  return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
-};
-
 /** Three real nodes in this process, with LevelDB in a temporary directory and gRPC on loopback. */
 export class RealCluster {
-  readonly #directory: AsyncDisposable & { readonly path: string };
+  readonly #directory: TemporaryDirectory;
   readonly members: Readonly<Record<string, string>>;
   readonly #nodes = new Map<string, HoldfastNode>();
   readonly #clients: HoldfastClient[] = [];
 
-  private constructor(
-    directory: AsyncDisposable & { readonly path: string },
-    members: Readonly<Record<string, string>>,
-  ) {
+  private constructor(directory: TemporaryDirectory, members: Readonly<Record<string, string>>) {
     this.#directory = directory;
     this.members = members;
   }
@@ -43,7 +33,7 @@ export class RealCluster {
   /** Creates the cluster without starting a node. */
   static async prepare(): Promise<RealCluster> {
     const members = await freeAddresses(['a', 'b', 'c']);
-    return new RealCluster(await temporaryDirectory(), members);
+    return new RealCluster(temporaryDirectory(), members);
   }
 
   static async start(overrides: Partial<HoldfastOptions> = {}): Promise<RealCluster> {
@@ -113,7 +103,7 @@ export class RealCluster {
   async stop(): Promise<void> {
     await Promise.all(this.#clients.map((client) => client.close()));
     await Promise.all(this.nodes.map((node) => node.close()));
-    await this.#directory[Symbol.asyncDispose]();
+    this.#directory.remove();
   }
 
   #one(matches: (node: HoldfastNode) => boolean, what: string): HoldfastNode {

@@ -2,7 +2,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Holdfast, type HoldfastClient, type HoldfastNode } from '../../src/index.ts';
 import { outcomeOf } from '../api/pair.ts';
-import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick } from '../api/real-cluster.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
 
 const collected = async (lines: AsyncIterable<string>): Promise<readonly string[]> => {
   const all: string[] = [];
@@ -11,7 +12,7 @@ const collected = async (lines: AsyncIterable<string>): Promise<readonly string[
 };
 
 describe('a backup', () => {
-  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+  let directory: TemporaryDirectory;
   const open: HoldfastNode[] = [];
   let clusters = 0;
 
@@ -25,12 +26,12 @@ describe('a backup', () => {
   const clientOf = (node: HoldfastNode): Promise<HoldfastClient> =>
     Holdfast.connect({ endpoints: node.status().members.map(({ address }) => address) });
 
-  beforeAll(async () => {
-    directory = await temporaryDirectory();
+  beforeAll(() => {
+    directory = temporaryDirectory();
   });
   afterAll(async () => {
     await Promise.all(open.map((node) => node.close()));
-    await directory[Symbol.asyncDispose]();
+    directory.remove();
   });
 
   it('is restored by a client into a new cluster, with registers, limits, sticky holds and higher tokens', async () => {

@@ -7,8 +7,9 @@ import { resetDataDir } from '../../src/host/embedded/index.ts';
 import { backupOfStoppedNode } from '../../src/host/embedded/stopped-node.ts';
 import { Holdfast } from '../../src/index.ts';
 import { outcomeOf } from '../api/pair.ts';
-import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick } from '../api/real-cluster.ts';
 import { DirectoriesCopy, levelOf, recorded, releases } from '../formats/golden.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 /** The hashes of all files of a node but those of its lock. */
 const filesOf = (dataDir: string): readonly string[] =>
@@ -20,7 +21,7 @@ const filesOf = (dataDir: string): readonly string[] =>
 
 describe('a backup from disk', () => {
   it('contains everything that was acknowledged, and leaves the directory unchanged', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const dataDir = join(directory.path, 'data');
     const node = await Holdfast.open({ ...quick, dataDir });
     const guard = await node.acquireLock('x', { sticky: true });
@@ -45,7 +46,7 @@ describe('a backup from disk', () => {
   it.each(releases)('can be taken of a killed node of release %s', async (release) => {
     const directories = { release, name: 'three-nodes-killed' } as const;
     using copy = new DirectoriesCopy(directories);
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const [[nodeId, state] = ['', undefined]] = Object.entries(recorded(directories).state);
 
     const { clusterId, page } = await backupOfStoppedNode(copy.of(nodeId), join(directory.path, 'file'));
@@ -55,7 +56,7 @@ describe('a backup from disk', () => {
   });
 
   it('of a wiped node names the place where its data was kept', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const [dataDir, file] = [join(directory.path, 'data'), join(directory.path, 'file')];
     const node = await Holdfast.open({ ...quick, dataDir });
     await node.acquireLock('x');
@@ -68,7 +69,7 @@ describe('a backup from disk', () => {
   });
 
   it('needs the data directory of a node', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const empty = join(directory.path, 'empty');
     await mkdir(empty);
 

@@ -1,9 +1,9 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { RandomStream } from '../../src/testing/index.ts';
 import { checkHistory, describeVerdict, parseHistory } from '../linearizability/index.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { ContentionTracker } from './contention-tracker.ts';
 import { FencedResource } from './fenced-resource.ts';
 import { HistoryWriter } from './history-writer.ts';
@@ -56,7 +56,7 @@ const ttlMs = 2_000;
 
 /** Runs `scenario` on a new cluster. It leaves no process and no file behind. */
 export async function runScenario(scenario: Scenario): Promise<ScenarioResult> {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-scenario-'));
+  const { path: folder, remove } = temporaryDirectory();
   mkdirSync(join(folder, 'data'));
   const problems = new Problems();
   const cluster = await ProcessCluster.of({
@@ -79,7 +79,7 @@ export async function runScenario(scenario: Scenario): Promise<ScenarioResult> {
   }
   const verdict = checkHistory(parseHistory(readFileSync(history.path, 'utf8')));
   compareJournals(folder, problems);
-  rmSync(folder, { recursive: true, force: true });
+  remove();
   const wrong = problems.list.map(({ kind, text }) => `${kind}: ${text}`);
   const report = [...wrong, ...(verdict.passed ? [] : [describeVerdict(verdict)])].join('\n');
   return { report, acquires: tally.acquires, faults: scenario.faults.length };

@@ -1,13 +1,12 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { linesOfFile, writeBackupFile } from '../../src/cli/admin/backup-file.ts';
 import { Holdfast } from '../../src/index.ts';
 import { quick } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-backup-file-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = temporaryDirectory({ removedBy: afterAll }).path;
 
 async function linesIn(content: string | Buffer): Promise<readonly string[]> {
   const path = join(folder, 'backup.jsonl');

@@ -4,30 +4,28 @@ import {
   appendFileSync,
   cpSync,
   existsSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { makeClientCertificate, makeNodeCertificate } from '../../src/cli/admin/cert.ts';
 import { CertificateStore, sourcesIn } from '../../src/transport/index.ts';
 import { Issuer, type Pair } from '../security/issuer.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { isPosix } from '../systems.ts';
 
 let dir = '';
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'holdfast-cert-'));
+  dir = temporaryDirectory({ removedBy: onTestFinished }).path;
   vi.spyOn(process.stdout, 'write').mockReturnValue(true);
 });
 afterEach(() => {
   vi.restoreAllMocks();
   vi.unstubAllEnvs();
-  rmSync(dir, { recursive: true, force: true });
 });
 
 const certificateOf = (name: string) => new X509Certificate(readFileSync(join(dir, name, 'tls.crt')));

@@ -4,7 +4,8 @@ import { runDoctor } from '../../src/cli/inspect/doctor.ts';
 import { showStatus } from '../../src/cli/inspect/status.ts';
 import { dedicateProcess } from '../../src/host/embedded/index.ts';
 import { Holdfast, type HoldfastNode, type HoldfastOptions } from '../../src/index.ts';
-import { quick, RealCluster, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick, RealCluster } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts, portOf } from '../support/ports.ts';
 import { TcpProxy } from '../support/proxy.ts';
 import { doctor, flagsFor, printedBy } from './doctor-run.ts';
@@ -20,12 +21,12 @@ async function balancerFor(addresses: readonly string[]): Promise<string> {
 
 /** A node that is a cluster of its own. A long election timeout keeps a busy machine from looking like a blocked loop. */
 async function single(options: Partial<HoldfastOptions> = {}): Promise<{ node: HoldfastNode; endpoint: string }> {
-  const directory = await temporaryDirectory();
+  const directory = temporaryDirectory();
   const usual = { dataDir: join(directory.path, 'data'), listen: '127.0.0.1:0', electionTimeout: 60_000 };
   const node = await Holdfast.open({ ...usual, ...options });
   onTestFinished(async () => {
     await node.close();
-    await directory[Symbol.asyncDispose]();
+    directory.remove();
   });
   return { node, endpoint: `127.0.0.1:${node.status().members[0]?.address.split(':')[1]}` };
 }

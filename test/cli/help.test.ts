@@ -1,11 +1,11 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { program } from '../../src/cli/program.ts';
 import { type ServeFlags, serveSettings } from '../../src/cli/serve/settings.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { needsPosix } from '../systems.ts';
 
 const everyCommand = (command: Command): readonly Command[] => [command, ...command.commands.flatMap(everyCommand)];
@@ -80,8 +80,7 @@ it('serve lists its flags in groups of at most ten', () => {
 it('no example of backup overwrites an earlier backup when the command fails', () => {
   needsPosix('sh');
   const [, examples = ''] = (helps.get('holdfast backup') ?? '').split(/^Examples:\n/m);
-  const cwd = mkdtempSync(join(tmpdir(), 'holdfast-help-'));
-  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const cwd = temporaryDirectory({ removedBy: onTestFinished }).path;
   const files = [...new Set(examples.match(/\w+\.jsonl\S*/g))].map((name) => join(cwd, name));
   for (const file of files) writeFileSync(file, 'good');
 

@@ -2,7 +2,7 @@ import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { homePath, shellPath, tildeFolderWarning } from '../../src/config/home-path.ts';
-import { temporaryDirectory } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { needsPosix } from '../systems.ts';
 
 const before = process.cwd();
@@ -10,7 +10,7 @@ afterEach(() => void vi.unstubAllEnvs());
 
 /** Works in a new directory, which has the home directory in it. */
 async function inNewDirectory(work: () => void): Promise<void> {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   for (const name of ['HOME', 'USERPROFILE']) vi.stubEnv(name, join(directory.path, 'home'));
   process.chdir(directory.path);
   try {

@@ -14,8 +14,8 @@ import { monotonicNow, type WatchdogReport } from '../../src/cli/watchdog/protoc
 import { ForeignGroup } from '../../src/cli/watchdog/supervised-group.ts';
 import { Watchdog } from '../../src/cli/watchdog/watchdog.ts';
 import { treeKillLeadMs } from '../../src/cli/watchdog/windows-tree.ts';
-import { temporaryDirectory } from '../api/real-cluster.ts';
 import { imposeWindowsRules } from '../storage/windows-rules.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { isLinux } from '../systems.ts';
 
 afterEach(() => {
@@ -47,7 +47,7 @@ function lastReportOf(command: string, ...args: readonly string[]): Promise<Watc
 
 describe.runIf(isLinux)('by the rules of Windows', () => {
   it('a backup is written although no directory can be synced, and replaces one that is being read', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const path = join(directory.path, 'backup');
     using _rules = imposeWindowsRules(() => closeSync(reader));
     await writeBackupFile(path, ['first']);

@@ -3,7 +3,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { configFileOf, type ServeFlags, serveSettings, serveWarnings } from '../../src/cli/serve/settings.ts';
-import { temporaryDirectory } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 const warningsFor = (flags: ServeFlags, environment: NodeJS.ProcessEnv = {}) =>
   serveWarnings(serveSettings(flags, environment), configFileOf(flags, environment), environment);
@@ -12,7 +12,7 @@ it.each([
   ['{ "insecure": false,\n  "insecure": true }', 'line 2, column 3: "insecure"'],
   ['{ "members": { "a": "127.0.0.1:1", "b": "127.0.0.1:2",\n"b": "127.0.0.1:3" } }', 'line 2, column 1: "b"'],
 ])('a name that is repeated in the configuration file gets a warning: %j', async (content, place) => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const config = join(directory.path, 'holdfast.json');
   writeFileSync(config, content);
 
@@ -68,7 +68,7 @@ it('the variables of clients, and those that holdfast lock sets, get no warning'
 });
 
 it('a data directory below ~ is in the home directory, unless it exists in a folder named ~', async () => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const before = process.cwd();
   mkdirSync(join(directory.path, '~', 'old'), { recursive: true });
   process.chdir(directory.path);

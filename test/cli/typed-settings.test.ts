@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { endpointsFrom } from '../../src/cli/common/endpoints.ts';
 import { serveSettings } from '../../src/cli/serve/settings.ts';
-import { temporaryDirectory } from '../api/real-cluster.ts';
 import { refusal } from '../e2e/refusal.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 it('a list may end with a comma', () => {
   const settings = serveSettings({ members: 'a=h:1, ', founders: 'a=h:1,', tlsDir: 'x', tlsNodeNames: 'n,' }, {});
@@ -74,7 +74,7 @@ it.each([
   ['value', { listen: 'k'.repeat(1e6) }],
   ['list', { members: Object.fromEntries(Array.from({ length: 20_000 }, (_, at) => [`n${at}`, 'h:1'])) }],
 ])('a configuration file with a huge %s is refused in a short message', async (_what, values) => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const config = join(directory.path, 'holdfast.json');
   writeFileSync(config, JSON.stringify(values));
 

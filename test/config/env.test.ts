@@ -7,7 +7,7 @@ import { optionsFromEnv } from '../../src/config/env.ts';
 import { type Environment, settingKeys, settingOf, variableName } from '../../src/config/index.ts';
 import type { SettingKind } from '../../src/config/setting-kinds.ts';
 import type { FleetProvider, Holdfast, HoldfastNode, HoldfastOptions, JoiningOptions } from '../../src/index.ts';
-import { temporaryDirectory } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { needsPosix } from '../systems.ts';
 
 const single = { HOLDFAST_MEMBERS: 'a=127.0.0.1:7400', HOLDFAST_DATA_DIR: 'data' };
@@ -78,7 +78,7 @@ describe('optionsFromEnv', () => {
   });
 
   it('reads the file of HOLDFAST_CONFIG, below the variables', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const path = join(directory.path, 'holdfast.json');
     writeFileSync(path, '{ "auth": "old", "auth": "rules.json", "nodeId": "c", "join": true, "ui": true }');
     const env = { ...three, HOLDFAST_CONFIG: path };
@@ -152,7 +152,7 @@ describe.each([
 
   it('keeps a data directory that an earlier release has made with a carriage return', async () => {
     needsPosix('such a name');
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const [old, fresh] = [join(directory.path, 'old'), join(directory.path, 'fresh')];
     mkdirSync(`${old}\r`);
 

@@ -1,8 +1,7 @@
 import { accessSync, constants } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { type BrowserContext, chromium, type Page } from 'playwright-core';
+import { temporaryDirectory } from '../support/directory.ts';
 import { closeAtEnd } from './site.ts';
 
 const names = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'];
@@ -36,8 +35,7 @@ const quiet = [
 
 /** A browser with a new profile, which is closed after the tests of the file. */
 export async function openBrowser(): Promise<BrowserContext> {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-browser-'));
-  closeAtEnd(() => rm(folder, { recursive: true, force: true, maxRetries: 5 }));
+  const folder = temporaryDirectory({ removedBy: closeAtEnd }).path;
   const options = {
     headless: true,
     args: quiet,

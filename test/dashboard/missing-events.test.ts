@@ -1,10 +1,9 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
 import { ClusterRecord } from '../../src/dashboard/cluster-record.ts';
 import { Holdfast, type HoldfastNode } from '../../src/index.ts';
 import { type Clock, systemClock } from '../../src/platform/index.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { closeAll, closeAtEnd } from './site.ts';
 
 afterAll(closeAll);
@@ -20,8 +19,7 @@ const fast: Clock = {
 
 /** A node that stores only 1,024 events. */
 async function openNode(): Promise<HoldfastNode> {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-events-'));
-  closeAtEnd(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryDirectory({ removedBy: closeAtEnd }).path;
   const node = await Holdfast.open({ dataDir: join(folder, 'data'), limits: { keptEvents: 1_024 } });
   closeAtEnd(() => node.close());
   return node;

@@ -1,12 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { get } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { isAlive, until } from '../support/waiting.ts';
 import { needsPosix } from '../systems.ts';
@@ -28,7 +27,7 @@ const answerFrom = (port: number | undefined): Promise<string> =>
 
 it('node:cluster workers lock through the node of their primary, survive a worker kill, and exit with it', async () => {
   needsPosix('SIGTERM');
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-workers-'));
+  const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
   const [listen, port] = await freePorts(2);
   const { PATH } = process.env;
   const variables = { DATA_DIR: join(folder, 'node'), NODE_LISTEN: `127.0.0.1:${listen}`, PORT: String(port) };
@@ -58,6 +57,5 @@ it('node:cluster workers lock through the node of their primary, survive a worke
     expect(remaining.filter(isAlive)).toEqual([]);
   } finally {
     primary.kill('SIGKILL');
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   }
 });

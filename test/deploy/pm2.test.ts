@@ -1,11 +1,10 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, expect, it, vi } from 'vitest';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { needsPosix } from '../systems.ts';
 
@@ -22,11 +21,10 @@ const { apps }: { readonly apps: readonly App[] } = createRequire(import.meta.ur
 
 vi.setConfig({ testTimeout: 60_000 });
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-pm2-'));
+const folder = temporaryDirectory({ removedBy: afterAll }).path;
 const processes: ChildProcess[] = [];
 afterEach(async () => {
   await Promise.all(processes.map((child) => end(child, 'SIGKILL')));
-  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 });
 
 /** Starts an app of the file as PM2 does, with a channel for messages, and waits until it has sent "ready". */

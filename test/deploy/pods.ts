@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { run } from '../e2e/serving.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { until } from '../support/waiting.ts';
 import { at, documentsIn, listAt, textAt, type Yaml } from './yaml.ts';
@@ -111,7 +111,8 @@ export const untilReady = (pods: readonly Pod[]): Promise<boolean> =>
 export class Namespace implements AsyncDisposable {
   readonly #manifest: Manifest;
   readonly #ports: ReadonlyMap<string, number>;
-  readonly #folder = mkdtempSync(join(tmpdir(), 'holdfast-pods-'));
+  readonly #directory = temporaryDirectory();
+  readonly #folder: string = this.#directory.path;
   readonly #subnet = `127.${randomInt(1, 255)}.${randomInt(255)}`;
   readonly #pods: Pod[] = [];
 
@@ -210,7 +211,7 @@ export class Namespace implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#pods.map((pod) => pod.end('SIGKILL')));
-    rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
+    this.#directory.remove();
   }
 }
 

@@ -1,11 +1,11 @@
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { exitCodes } from '../../src/cli/output/exit-codes.ts';
 import { SystemdNotifier } from '../../src/cli/serve/systemd-notifier.ts';
 import { Cli } from '../e2e/serving.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { until } from '../support/waiting.ts';
 import { isLinux } from '../systems.ts';
@@ -18,10 +18,9 @@ vi.setConfig({ testTimeout: 60_000 });
 let folder = '';
 let environment: NodeJS.ProcessEnv = {};
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'holdfast-systemd-'));
+  folder = temporaryDirectory({ removedBy: onTestFinished }).path;
   environment = { PATH: `${folder}:${process.env['PATH']}`, NOTIFY_SOCKET: join(folder, 'socket') };
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
 
 /** Puts a program in the place of `systemd-notify` that records its arguments. */
 function standIn(script = `echo "$@" >> "${folder}/messages"`): void {

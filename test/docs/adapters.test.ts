@@ -3,7 +3,7 @@ import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { temporaryDirectory } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { blocksOf, document, sectionOf } from './markdown.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -31,7 +31,7 @@ const compilerOptions = {
 it('every example of adapters and scheduled jobs compiles as strict TypeScript against the built package', async () => {
   const pages = [document('docs/adapters.md'), sectionOf(document('docs/sharing-work.md'), '## A job that runs once')];
   const files = pages.flatMap((page, at) => blocksOf(page).map(({ line, code }) => [`page${at}-line${line}.ts`, code]));
-  await using project = await temporaryDirectory();
+  using project = temporaryDirectory();
   const modules = join(project.path, 'node_modules');
   await mkdir(modules);
   await symlink(root, join(modules, 'holdfast'), 'junction');

@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { withoutShownLosses } from '../shown-losses.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freeAddress } from '../support/ports.ts';
 import { type Block, blocksOf, documents } from './markdown.ts';
 
@@ -42,17 +42,14 @@ const transpiled = ({ language, code }: Block): string =>
         compilerOptions: { target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext },
       }).outputText;
 
-let folder = '';
+const folder = temporaryDirectory({ removedBy: afterAll }).path;
 
 /** A project that has installed the package. */
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'holdfast-readme-'));
   await mkdir(join(folder, 'node_modules'));
   await symlink(root, join(folder, 'node_modules', 'holdfast'), 'dir');
   await symlink(join(root, 'node_modules', 'vitest'), join(folder, 'node_modules', 'vitest'), 'dir');
 });
-
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 interface Ended {
   readonly code: number | null;

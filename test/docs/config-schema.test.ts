@@ -1,5 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
@@ -7,6 +6,7 @@ import { serveSettings } from '../../src/cli/serve/settings.ts';
 import { type SettingKind, settingKinds } from '../../src/config/setting-kinds.ts';
 import { flagName } from '../../src/config/setting-names.ts';
 import { settingKeys, settingOf } from '../../src/config/setting-table.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 /** holdfast.schema.json, made from the table of settings. */
 const schema = {
@@ -29,8 +29,7 @@ const schema = {
 const text = `${JSON.stringify(schema, null, 2)}\n`;
 const checked = z.fromJSONSchema(JSON.parse(text));
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-schema-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = temporaryDirectory({ removedBy: afterAll }).path;
 
 /** What `holdfast serve` says to this file; undefined if it accepts it. */
 const errorOf = (values: object): string | undefined => {

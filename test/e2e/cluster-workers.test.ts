@@ -1,10 +1,10 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 
 const holdfast = new URL('../../dist/src/index.js', import.meta.url).href;
@@ -35,7 +35,7 @@ if (cluster.isPrimary) {
 it.each(['listen', 'healthListen'])(
   'only one of two node:cluster workers can bind the address of %s',
   async (option) => {
-    const folder = mkdtempSync(join(tmpdir(), 'holdfast-workers-'));
+    const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
     const [port = 0] = await freePorts(1);
     const file = join(folder, 'program.mjs');
     writeFileSync(file, program(`${option}: '127.0.0.1:${port}'`));
@@ -43,7 +43,6 @@ it.each(['listen', 'healthListen'])(
 
     const [report] = await once(child, 'message');
     await once(child, 'exit');
-    rmSync(folder, { recursive: true, force: true });
 
     expect([...report].sort()).toEqual([expect.stringContaining(`${port}`), 'open']);
   },

@@ -1,12 +1,11 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { checkJournals } from '../linearizability/index.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-journal-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = temporaryDirectory({ removedBy: afterAll }).path;
 
 const library = new URL('../../dist/unbundled/src/host/embedded/trace-file.js', import.meta.url).href;
 

@@ -1,10 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { it } from 'vitest';
+import { it, onTestFinished } from 'vitest';
 import { fieldsByKind, fieldsOf } from '../api-surface/json-fields.ts';
 import { expectKept } from '../api-surface/released.ts';
 import type { TypeSurface } from '../api-surface/surface.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { until } from '../support/waiting.ts';
 import { Cli, run, Serving } from './serving.ts';
@@ -20,7 +20,7 @@ const linesOf = (text: string): readonly object[] =>
 it('prints the same JSON fields and sets the same variables as the release', async () => {
   const [health = 0] = await freePorts(1);
   const healthListen = `127.0.0.1:${health}`;
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-json-'));
+  const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
   const journal = join(folder, 'journal');
   await using serving = await Serving.of(['a'], ['--health-listen', healthListen, '--journal', journal]);
   const printed = async (...args: readonly string[]): Promise<readonly object[]> => {
@@ -64,7 +64,6 @@ it('prints the same JSON fields and sets the same variables as the release', asy
   Object.assign(found, fieldsByKind('watch --json', 'kind', linesOf(watching.out.join('\n'))));
   await serving.node('a').kill();
   Object.assign(found, fieldsByKind('journal', 'ev', linesOf(readFileSync(journal, 'utf8'))));
-  rmSync(folder, { recursive: true });
   found['wipe --json'] = fieldsOf(await printed('wipe', serving.dataDir('a'), '--yes', '--json'));
 
   const types = Object.fromEntries(Object.entries(found).sort(([a], [b]) => (a < b ? -1 : 1)));

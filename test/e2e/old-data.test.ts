@@ -1,6 +1,5 @@
 import { type FleetProvider, Holdfast, type HoldfastNode } from 'holdfast';
 import { describe, expect, it } from 'vitest';
-import { temporaryDirectory } from '../api/real-cluster.ts';
 import {
   backupOf,
   DirectoriesCopy,
@@ -9,6 +8,7 @@ import {
   type Recorded,
   recorded,
 } from '../formats/golden.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { isFree } from '../support/ports.ts';
 import { until } from '../support/waiting.ts';
 
@@ -78,7 +78,7 @@ it.each(['0.2.0', '0.3.0'] as const)(
   'restores a backup of release %s with its registers and sticky holds, and continues with higher tokens',
   async (release) => {
     const { answers } = recorded({ release, name: 'one-node-stopped' });
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     await using node = await Holdfast.open({ nodeId: 'a', dataDir: directory.path, sealed: true });
 
     await node.restore(backupOf(release), { wait: false });

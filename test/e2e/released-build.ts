@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, renameSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { type BuildOptions, build } from 'rolldown';
 import type { Release } from '../formats/golden.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -32,7 +33,7 @@ export async function builtRelease(commit: string): Promise<{ readonly root: str
   } catch {
     return { missing: `commit ${commit} is not in the history of this clone: fetch all of it to run this test` };
   }
-  const draft = mkdtempSync(join(tmpdir(), 'holdfast-build-'));
+  const { path: draft, remove } = temporaryDirectory();
   const archive = execFileSync('git', ['archive', commit, '--', '.', ':!test', ':!docs'], {
     cwd: repository,
     maxBuffer: 64 * 1024 * 1024,
@@ -44,7 +45,7 @@ export async function builtRelease(commit: string): Promise<{ readonly root: str
     renameSync(draft, root);
   } catch {
     // Another run was faster.
-    rmSync(draft, { recursive: true, force: true });
+    remove();
   }
   return { root };
 }

@@ -1,10 +1,11 @@
 import { writeFileSync } from 'node:fs';
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { hostname, tmpdir } from 'node:os';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { type Block, blocksOf, document } from '../docs/markdown.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { isFree } from '../support/ports.ts';
 import { until } from '../support/waiting.ts';
 import { prompt, Terminal } from './terminal.ts';
@@ -32,7 +33,7 @@ export interface Shown {
  * With `isRecording`, the output is written into the document.
  */
 export async function play(path: string, isRecording: boolean): Promise<readonly Shown[]> {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-sessions-'));
+  const { path: folder, remove } = temporaryDirectory();
   await mkdir(join(folder, 'node_modules'));
   await symlink(root, join(folder, 'node_modules', 'holdfast'), 'dir');
   const stage = new Stage(folder, await freeBase(), isRecording);
@@ -46,7 +47,7 @@ export async function play(path: string, isRecording: boolean): Promise<readonly
     }
   } finally {
     await stage.close();
-    await rm(folder, { recursive: true, force: true, maxRetries: 5 });
+    remove();
   }
   if (isRecording) record(path, results);
   return results;

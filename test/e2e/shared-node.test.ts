@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { temporaryDirectory } from '../support/directory.ts';
 import { isAlive, until } from '../support/waiting.ts';
 import { needsPosix } from '../systems.ts';
 
@@ -42,7 +42,7 @@ function violations(events: readonly Event[]): readonly number[] {
 
 it('workers share a node: whenever its host is killed another one takes over, and no lock has two holders', async () => {
   needsPosix('SIGSTOP');
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-shared-'));
+  const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
   writeFileSync(join(folder, 'events'), '');
   const primary = spawn(process.execPath, [program, library, folder, SHARED_WORKERS], { stdio: 'inherit' });
   const killed: number[] = [];
@@ -94,7 +94,6 @@ it('workers share a node: whenever its host is killed another one takes over, an
     const workers = [...new Set(eventsIn(folder).map(({ pid }) => pid))].filter((pid) => !killed.includes(pid));
     for (const pid of workers) killAnyway(pid);
     await until('the end of the workers', () => !workers.some(isAlive));
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   }
 });
 

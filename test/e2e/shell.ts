@@ -1,16 +1,17 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { temporaryDirectory } from '../support/directory.ts';
 import { until } from '../support/waiting.ts';
 
 const cli = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url));
 
 /** A shell to which a person types, in a folder of its own. */
 export class Shell implements AsyncDisposable {
-  readonly folder = mkdtempSync(join(tmpdir(), 'holdfast-shell-'));
+  readonly #directory = temporaryDirectory();
+  readonly folder: string = this.#directory.path;
   readonly #child;
   #output = '';
   #typed = 0;
@@ -43,6 +44,6 @@ export class Shell implements AsyncDisposable {
     const ended = once(this.#child, 'close');
     this.#child.stdin.end('kill -9 $(jobs -p); wait\n');
     await ended;
-    rmSync(this.folder, { recursive: true, force: true });
+    this.#directory.remove();
   }
 }

@@ -1,9 +1,8 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { chownSync, existsSync, readdirSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import type { SqlDialect, SqlStatement } from '../../src/fencing/index.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 /** A database of a test, gone after it. */
 export interface Database {
@@ -65,7 +64,7 @@ export const sqlite: DatabaseKind =
     : { dialect: 'sqlite', missing: undefined, open: () => openSqlite(sqliteProgram) };
 
 async function openSqlite(path: string): Promise<Database> {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-sqlite-'));
+  const { path: folder, remove } = temporaryDirectory();
   const program = { path, args: ['-batch', '-bail', 'database'], cwd: folder };
   const bound = (values: readonly unknown[]): string =>
     values
@@ -79,7 +78,7 @@ async function openSqlite(path: string): Promise<Database> {
     },
     query: (text) => outputOf(program, `${text};\n`),
     environment: {},
-    close: () => rm(folder, { recursive: true, force: true }),
+    close: async () => remove(),
   };
 }
 
@@ -104,7 +103,7 @@ const owner = (): { readonly uid: number; readonly gid: number } | undefined => 
 };
 
 async function openPostgres(programs: string): Promise<Database> {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-postgres-'));
+  const { path: folder, remove } = temporaryDirectory();
   const who = owner();
   if (who !== undefined) chownSync(folder, who.uid, who.gid);
   const initdb = ['-D', join(folder, 'data'), '-U', 'postgres', '-A', 'trust', '--no-sync', '--no-instructions'];
@@ -135,7 +134,7 @@ async function openPostgres(programs: string): Promise<Database> {
     close: async () => {
       server.kill('SIGINT');
       await ended;
-      await rm(folder, { recursive: true, force: true });
+      remove();
     },
   };
 }

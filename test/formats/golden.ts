@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { LockInspection, LockSummary, RegisterEntry, SessionView } from '../../src/index.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 export const releases = ['0.1.0', '0.2.0', '0.3.0'] as const;
 
@@ -75,7 +75,8 @@ export const recorded = ({ release, name }: Directories): Recorded =>
 
 /** A copy of the data directories of a cluster, each called after its node; it is gone after the block. */
 export class DirectoriesCopy implements Disposable {
-  readonly #folder: string = mkdtempSync(join(tmpdir(), 'holdfast-golden-'));
+  readonly #directory = temporaryDirectory();
+  readonly #folder: string = this.#directory.path;
 
   constructor({ release, name }: Directories) {
     // Without paths, because the tar of Git for Windows takes a drive for a host.
@@ -87,7 +88,7 @@ export class DirectoriesCopy implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    rmSync(this.#folder, { recursive: true, force: true });
+    this.#directory.remove();
   }
 }
 

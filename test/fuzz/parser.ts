@@ -1,8 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { StorageError } from '../../storage/errors.ts';
 import { releases, wireSamples } from '../formats/golden.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 export interface Parser {
   /** Valid inputs. */
@@ -59,10 +57,6 @@ export function piecesOf(bytes: Buffer): Buffer[] {
 
 /** Gives `use` an empty folder, and removes it afterwards. */
 export async function inFolder<T>(use: (folder: string) => T | Promise<T>): Promise<T> {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-fuzz-'));
-  try {
-    return await use(folder);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  using directory = temporaryDirectory();
+  return await use(directory.path);
 }

@@ -5,15 +5,16 @@ import { getHeapStatistics } from 'node:v8';
 import { afterAll, expect, it } from 'vitest';
 import { Holdfast } from '../../src/index.ts';
 import { measureMemory } from '../../src/platform/index.ts';
-import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick } from '../api/real-cluster.ts';
 import { Authority } from '../security/authority.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { parseText, totalOf } from './parse-text.ts';
 
 const authority = new Authority();
 afterAll(() => authority.remove());
 
 it('a node with TLS reports when its certificate expires', async () => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const { directory: tls, cert } = authority.issue('a', { names: ['URI:holdfast:node:a', 'IP:127.0.0.1'], days: 7 });
   await using node = await Holdfast.open({ ...quick, nodeId: 'a', tls, dataDir: join(directory.path, 'data') });
 
@@ -23,7 +24,7 @@ it('a node with TLS reports when its certificate expires', async () => {
 });
 
 it('a node reports the heap usage of its process', async () => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   await using node = await Holdfast.open({ ...quick, dataDir: join(directory.path, 'data') });
 
   const families = parseText(node.metrics());

@@ -7,8 +7,9 @@ import { catalogue } from '../../src/metrics/catalogue.ts';
 import { LockMetrics } from '../../src/metrics/lock-metrics.ts';
 import type { MetricsSource } from '../../src/metrics/source.ts';
 import { metricsText } from '../../src/metrics/text.ts';
-import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick } from '../api/real-cluster.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { closeAll, start } from './clusters.ts';
 import { parseText, totalOf } from './parse-text.ts';
@@ -145,7 +146,7 @@ const scrape = (port: number, accept: string): Promise<{ readonly type: string |
   });
 
 it('the health port has the same text, in the format that the scraper prefers', async () => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const [port = 0] = await freePorts(1);
   await using node = await Holdfast.open({
     ...quick,
@@ -168,7 +169,7 @@ it('the health port has the same text, in the format that the scraper prefers', 
 });
 
 it('the health port shows the metrics of a node that is still looking for its cluster', async () => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const [port = 0, own = 0, other = 0] = await freePorts(3);
   const address = `127.0.0.1:${own}`;
   const opening = Holdfast.open({

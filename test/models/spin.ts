@@ -1,9 +1,9 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
-import { copyFile, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { temporaryDirectory } from '../support/directory.ts';
 
 const folder = fileURLToPath(new URL('.', import.meta.url));
 
@@ -49,7 +49,7 @@ export const missingPrograms = (): readonly string[] =>
 
 /** Searches all states of a model. Optimizing the verifier pays only if the search is expected to visit them all. */
 export async function search(file: string, flags: string, optimization: '-O0' | '-O1'): Promise<Search> {
-  const cwd = await mkdtemp(join(tmpdir(), 'holdfast-spin-'));
+  const { path: cwd, remove } = temporaryDirectory();
   const run = (program: string, args: readonly string[]): Promise<string> =>
     new Promise((resolve, reject) => {
       // Spin prints its errors to the standard output.
@@ -65,7 +65,7 @@ export async function search(file: string, flags: string, optimization: '-O0' | 
     const output = await run(join(cwd, 'pan'), [`-m${depthMax}`, '-E', '-n']);
     return { verdict: verdictOf(output), output };
   } finally {
-    await rm(cwd, { recursive: true, force: true });
+    remove();
   }
 }
 

@@ -1,16 +1,15 @@
 import { execFile } from 'node:child_process';
-import { cp, mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, readFile, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
+import { temporaryDirectory } from '../support/directory.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 it('copies every project and configuration of the build into the image', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-image-'));
-  onTestFinished(() => rm(folder, { recursive: true, force: true }));
+  const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
   const [, stage = ''] = (await readFile(join(root, 'Dockerfile'), 'utf8')).split(/^FROM /m);
   const paths = [...stage.matchAll(/^COPY (.+) \S+$/gm)].flatMap(([, copied = '']) => copied.split(' '));
   const sent = (await readFile(join(root, '.dockerignore'), 'utf8')).split('\n');

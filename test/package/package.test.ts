@@ -1,27 +1,25 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { rolldown } from 'rolldown';
 import type ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { temporaryDirectory } from '../api/real-cluster.ts';
 import { document, linksOf, resolved } from '../docs/markdown.ts';
 import { closingServer } from '../runtimes/closing-server.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const run = promisify(execFile);
 
 /** A project that has the packed package, and beside it the dependencies that are installed here. */
-let project: string;
+const project = temporaryDirectory({ removedBy: afterAll }).path;
 const files = new Set<string>();
 
 beforeAll(async () => {
-  project = await mkdtemp(join(tmpdir(), 'holdfast-package-'));
   const { stdout } = await run('npm', ['pack', '--ignore-scripts', '--json', '--pack-destination', project], {
     cwd: root,
   });
@@ -34,7 +32,6 @@ beforeAll(async () => {
   await symlink('../package', join(project, 'node_modules', 'holdfast'));
   await symlink(join(root, 'node_modules'), join(project, 'package', 'node_modules'));
 });
-afterAll(() => rm(project, { recursive: true, force: true }));
 
 const isPacked = (path: string): boolean =>
   files.has(path) || [...files].some((file) => file.startsWith(`${path.replace(/\/$/, '')}/`));
@@ -211,7 +208,7 @@ describe('the package', () => {
       import { Holdfast } from 'holdfast';
       Holdfast.open({ dataDir: 'unused' }).catch(({ message }) => console.log(message));`;
     await writeFile(join(project, 'embedding.mjs'), program);
-    await using elsewhere = await temporaryDirectory();
+    using elsewhere = temporaryDirectory();
     const bundle = await rolldown({ input: join(project, 'embedding.mjs'), platform: 'node', external: ['level'] });
     await bundle.write({ dir: elsewhere.path, format: 'cjs' });
 
@@ -351,7 +348,7 @@ describe('the option thread', () => {
 
   it('gives the thread the order of addresses and the ban on native modules that the process has', async () => {
     await using server = await closingServer();
-    await using folder = await temporaryDirectory();
+    using folder = temporaryDirectory();
     const program = `
       import { getDefaultResultOrder } from 'node:dns';
       try { process.dlopen({}, 'none'); } catch ({ code }) { throw new Error(getDefaultResultOrder() + ' ' + code); }`;
@@ -367,7 +364,7 @@ describe('the option thread', () => {
   });
 
   it('works in a bundle beside the installed package, and says what to do without that', async () => {
-    await using folder = await temporaryDirectory();
+    using folder = temporaryDirectory();
     await writeFile(join(project, 'threaded.mjs'), withThread(join(folder.path, 'data')));
     const bundle = await rolldown({ input: join(project, 'threaded.mjs'), platform: 'node', external: ['level'] });
     await bundle.write({ dir: folder.path, format: 'cjs' });
@@ -386,7 +383,7 @@ describe('the option thread', () => {
     ['a module that only the thread loads', 'chunks/embedded.js', 'the store cannot be loaded: .*embedded'],
     ['the module that locks the directory', 'chunks/store-lock.js', 'the store cannot be loaded: .*store-lock'],
   ] as const)('rejects with a BackendError, and lets the process end, if %s is missing', async ([, file, text]) => {
-    await using folder = await temporaryDirectory();
+    using folder = temporaryDirectory();
     await rm(join(await copyInto(folder.path), file));
 
     expect(await node(join(folder.path, 'main.mjs'))).toMatch(new RegExp(`^BackendError: ${text}`));

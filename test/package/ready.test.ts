@@ -1,16 +1,15 @@
 import { execFile } from 'node:child_process';
-import { cp, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
+import { temporaryDirectory } from '../support/directory.ts';
 
 const ready = fileURLToPath(new URL('../../.ci/ready.mjs', import.meta.url));
 
 it('a project that installs a clone without its dependencies is told to install them first', async () => {
-  const clone = await mkdtemp(join(tmpdir(), 'holdfast-clone-'));
-  onTestFinished(() => rm(clone, { recursive: true, force: true }));
+  const clone = temporaryDirectory({ removedBy: onTestFinished }).path;
   await cp(ready, join(clone, '.ci', 'ready.mjs'));
 
   const preparing = promisify(execFile)(process.execPath, [join(clone, '.ci', 'ready.mjs'), 'build']);

@@ -1,9 +1,9 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { temporaryDirectory } from '../support/directory.ts';
 
 const script = fileURLToPath(new URL('../../.ci/release.mjs', import.meta.url));
 const changelog = '# Changelog\n\n## Unreleased\n\n### Added\n\n- A lock.\n\n## 0.1.0\n\n- First.\n';
@@ -29,14 +29,13 @@ const release = (...args: readonly string[]) => {
 };
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'holdfast-release-'));
+  folder = temporaryDirectory({ removedBy: onTestFinished }).path;
   writeFileSync(join(folder, 'package.json'), '{ "name": "x", "version": "0.1.0" }\n');
   writeFileSync(join(folder, 'CHANGELOG.md'), changelog);
   git('init', '--quiet');
   git('add', '.');
   git('commit', '--quiet', '--message', 'Begin');
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 it('a dry run prints the notes and changes nothing', () => {
   expect(release('0.2.0', '--dry-run')).toEqual({ status: 0, stdout: '### Added\n\n- A lock.\n', stderr: noLinks });

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { temporaryDirectory } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 const tally = fileURLToPath(new URL('../../.ci/tally.mjs', import.meta.url));
 
@@ -23,7 +23,7 @@ it.for([
   ['counts a failure outside the tests', 1, [['passed']], '1 passed, 1 failed, 0 skipped', 1],
   ['counts a missing report as a failure', 0, [['passed'], null], '1 passed, 1 failed, 0 skipped', 1],
 ] as const)('the last line of CI %s', async ([, exitCode, reports, line, status]) => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const paths = reports.map((results, at) => {
     const path = join(directory.path, `${at}.json`);
     const assertionResults = results?.map((result) => ({ status: result, fullName: 'a test' }));

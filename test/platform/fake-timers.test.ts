@@ -1,9 +1,7 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Holdfast } from '../../src/index.ts';
 import { systemClock } from '../../src/platform/index.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 /** Everything that Vitest fakes on demand; it refuses to fake `nextTick` in a child process. */
 const all = [
@@ -13,17 +11,10 @@ const all = [
 
 const fake = () => vi.useFakeTimers({ toFake: [...all], now: 0 });
 
-const folders: string[] = [];
-
-const folder = (): string => {
-  const made = mkdtempSync(join(tmpdir(), 'holdfast-fakes-'));
-  folders.push(made);
-  return made;
-};
+const folder = (): string => temporaryDirectory({ removedBy: onTestFinished }).path;
 
 afterEach(() => {
   vi.useRealTimers();
-  for (const made of folders.splice(0)) rmSync(made, { recursive: true, force: true });
 });
 
 describe('while a test fakes the timers of its process', () => {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { temporaryDirectory } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { until } from '../support/waiting.ts';
 import { project } from './install.ts';
@@ -19,8 +19,7 @@ const leaderOf = (nodes: readonly Process[]): Promise<Process> =>
 it.for([newestLts, bun, deno])(
   'on $name, locks survive a killed leader and a restart from disk, and all processes exit',
   async (runtime) => {
-    const directory = await temporaryDirectory();
-    onTestFinished(() => directory[Symbol.asyncDispose]());
+    const directory = temporaryDirectory({ removedBy: onTestFinished });
     const members = Object.fromEntries((await freePorts(3)).map((port, at) => [`n${at}`, `127.0.0.1:${port}`]));
     const startNodes = (): readonly Process[] =>
       Object.entries(members).map(

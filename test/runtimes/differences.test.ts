@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { makeClientCertificate, makeNodeCertificate } from '../../src/cli/admin/cert.ts';
 import { Holdfast } from '../../src/index.ts';
-import { temporaryDirectory } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { isAlive, until } from '../support/waiting.ts';
 import { project } from './install.ts';
@@ -22,7 +22,7 @@ describe.for([newestLts, bun, deno])('on $name', (runtime) => {
 
   /** Runs a program that ignores SIGTERM under `holdfast lock` or `holdfast elect`. */
   async function supervise(command: string) {
-    const directory = await temporaryDirectory();
+    const directory = temporaryDirectory();
     const node = await Holdfast.open({ dataDir: directory.path, listen: '127.0.0.1:0' });
     const flags = ['--ttl', '2500ms', '--grace', '0s', '--endpoints', node.status().members[0]?.address ?? ''];
     // `seq` runs before the report. A signal that ended it would leave the loop empty.
@@ -33,7 +33,7 @@ describe.for([newestLts, bun, deno])('on $name', (runtime) => {
     onTestFinished(async () => {
       parent.kill('SIGKILL');
       await node.close();
-      await directory[Symbol.asyncDispose]();
+      directory.remove();
     });
     const [pid, watchdog] = String(await once(parent.stdout, 'data')).split(' ');
     return { node, parent, pid: Number(pid), watchdog: Number(watchdog) };
@@ -68,7 +68,7 @@ describe.for([newestLts, bun, deno])('on $name', (runtime) => {
   });
 
   it('TLS works with the files of holdfast cert, and refuses wrong certificates', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const [ours, theirs] = [join(directory.path, 'ours'), join(directory.path, 'theirs')];
     makeNodeCertificate('a', ['127.0.0.1', 'LocalHost'], { dir: ours, days: 1 });
     makeNodeCertificate('localhost', ['127.0.0.1'], { dir: ours, days: 1 });
@@ -91,7 +91,7 @@ describe.for([newestLts, bun, deno])('on $name', (runtime) => {
   });
 
   it('onabort of a handle runs in the async context in which it was set', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
 
     expect(await outputOf('onabort.mjs', directory.path)).toBe('last last\n');
   });

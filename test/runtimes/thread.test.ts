@@ -3,7 +3,7 @@ import { cp, mkdir, readFile, realpath, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { temporaryDirectory } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { closingServer } from './closing-server.ts';
 import { project } from './install.ts';
 import { bun, deno, newestLts, offline, programOf, type Runtime } from './runtimes.ts';
@@ -24,7 +24,7 @@ async function outputOf(
   args: readonly string[],
   { cwd = project, variables = {} }: { readonly cwd?: string; readonly variables?: NodeJS.ProcessEnv } = {},
 ): Promise<string> {
-  await using folder = await temporaryDirectory();
+  using folder = temporaryDirectory();
   const env = { ...process.env, ...offline, ...variables, FOLDER: folder.path };
   const options = { cwd, env, timeout: 150_000, killSignal: 'SIGKILL' } as const;
   return (await promisify(execFile)(programOf(runtime), [...runtime.flags, ...args], options)).stdout.trim();
@@ -53,7 +53,7 @@ describe('the option thread', () => {
   });
 
   it("does so with Yarn Plug'n'Play", async () => {
-    await using folder = await temporaryDirectory();
+    using folder = temporaryDirectory();
     const cwd = await yarnProjectIn(folder.path);
     const yarn = join(project, 'node_modules', '@yarnpkg', 'cli-dist', 'bin', 'yarn.js');
     const variables = {
@@ -99,7 +99,7 @@ describe('under the permission model, a thread', () => {
   it.runIf(process.version.startsWith('v20.'))('grants locks on Node.js 20 while the pool is occupied', async () => {
     const allowed = ['worker', 'addons', 'child-process', 'fs-read=*', 'fs-write=*'].map((name) => `--allow-${name}`);
     const script = ['--input-type=module', '-e', "import './busy-pool.mjs';"];
-    await using folder = await temporaryDirectory();
+    using folder = temporaryDirectory();
     const options = { cwd: project, env: { ...process.env, FOLDER: folder.path }, timeout: 60_000 };
     const args = ['--experimental-permission', ...allowed, ...script];
 

@@ -1,12 +1,13 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { temporaryDirectory } from '../support/directory.ts';
 import { until } from '../support/waiting.ts';
 import { project } from './install.ts';
 
@@ -26,9 +27,7 @@ beforeAll(() => {
 
 /** A folder that is removed after the test. Within `project`, programs find the packed package. */
 function folderIn(parent: string): string {
-  const folder = mkdtempSync(join(parent, 'holdfast-app-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, maxRetries: 5 }));
-  return folder;
+  return temporaryDirectory({ parent, removedBy: onTestFinished }).path;
 }
 
 it.each([

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { AccessControl } from '../../src/access/index.ts';
 import { silentLogger, systemClock } from '../../src/platform/index.ts';
 import { ClientPermissions } from '../../src/server/client-permissions.ts';
-import { temporaryDirectory } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 const hash = (token: string) => `sha256:${createHash('sha256').update(token).digest('hex')}`;
 
@@ -93,14 +93,14 @@ describe('Permissions', () => {
     ['has a rule without who', '{ "rules": [\n  { "admin": true }] }', 'line 2, column 3: the rule has no "who"'],
     ['has a name twice', '{ "rules": [], "rules": [] }', 'line 1, column 16: "rules" is there twice'],
   ])('are refused if their file %s', async (_name, text, message) => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const path = join(directory.path, 'auth.json');
     writeFileSync(path, text);
     expect(() => new AccessControl(path)).toThrow(message);
   });
 
   it('allow nothing to a name with blanks around it, and warn once of each version that has one', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const path = join(directory.path, 'auth.json');
     const write = (...names: readonly string[]) =>
       writeFileSync(path, JSON.stringify({ rules: names.map((who) => ({ who, admin: true })) }));
@@ -120,7 +120,7 @@ describe('Permissions', () => {
   });
 
   it('are revoked on open connections when a token is replaced', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const path = join(directory.path, 'auth.json');
     const write = (token: string) =>
       writeFileSync(path, JSON.stringify({ tokens: { a: hash(token) }, rules: [{ who: ['a', '*'], admin: true }] }));
@@ -136,7 +136,7 @@ describe('Permissions', () => {
   });
 
   it('are reloaded from their file, where a mistake changes nothing and is reported with its location', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const path = join(directory.path, 'auth.json');
     const errors: unknown[] = [];
     const logger = { ...silentLogger, error: (fields: object) => errors.push(Reflect.get(fields, 'reason')) };

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { temporaryDirectory } from '../support/directory.ts';
 
 export interface IssueOptions {
   /** Subject alternative names as OpenSSL writes them, such as `DNS:localhost`. */
@@ -21,13 +21,13 @@ export interface Issued {
 
 /** A certificate authority for tests. It makes all certificates with OpenSSL. */
 export class Authority {
-  readonly directory: string;
+  readonly #directory = temporaryDirectory();
+  readonly directory: string = this.#directory.path;
   readonly ca: string;
   readonly #key: string;
   #count = 0;
 
   constructor(name = 'Test authority') {
-    this.directory = mkdtempSync(join(tmpdir(), 'holdfast-ca-'));
     this.ca = join(this.directory, 'ca.pem');
     this.#key = join(this.directory, 'ca.key');
     openssl('req', '-x509', ...newKey, '-keyout', this.#key, '-out', this.ca, '-days', '30', '-subj', `/CN=${name}`);
@@ -56,7 +56,7 @@ export class Authority {
   }
 
   remove(): void {
-    rmSync(this.directory, { recursive: true, force: true });
+    this.#directory.remove();
   }
 }
 

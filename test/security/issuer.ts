@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { temporaryDirectory } from '../support/directory.ts';
 
 /** A certificate and its key, in PEM. */
 export interface Pair {
@@ -43,7 +43,8 @@ commonName=supplied
 
 /** Makes unusual certificates with OpenSSL: of any dates, extensions and keys, and in chains. */
 export class Issuer {
-  readonly directory: string = mkdtempSync(join(tmpdir(), 'holdfast-issuer-'));
+  readonly #directory = temporaryDirectory();
+  readonly directory: string = this.#directory.path;
   /** Each start of OpenSSL takes time. */
   readonly #requests = new Map<string, Buffer>();
 
@@ -75,7 +76,7 @@ export class Issuer {
   }
 
   remove(): void {
-    rmSync(this.directory, { recursive: true, force: true });
+    this.#directory.remove();
   }
 }
 

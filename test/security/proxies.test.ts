@@ -12,8 +12,9 @@ import {
   sourcesIn,
   type TlsSecurity,
 } from '../../src/transport/index.ts';
-import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick } from '../api/real-cluster.ts';
 import { VirtualClock } from '../api/virtual-clock.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { TcpProxy } from '../support/proxy.ts';
 import { TestNode, Waitable } from '../transport/node.ts';
@@ -209,7 +210,7 @@ describe('a lone client behind a balancer that takes two nodes in turn', () => {
     ['without', undefined],
     ['with', files],
   ])('reaches the one that serves %s TLS', async (_, tls) => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const [port = 0] = await freePorts(1);
     const options = { ...quick, dataDir: directory.path, nodeId: 'a', listen: `127.0.0.1:${port}`, tls };
     await using node = await Holdfast.open(options);

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { Holdfast } from '../../src/index.ts';
 import { Crew } from '../api/partitions/crew.ts';
-import { temporaryDirectory } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 
 const patiently = { timeout: 30_000 };
 
 it('partitions and single flight need acquire and inspect for their prefix, and nothing else', async () => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const auth = { rules: [{ who: '*', acquire: ['app/*', 'blind/*'], inspect: ['app/*', 'seen/*'] }] };
   await using node = await Holdfast.open({ dataDir: directory.path, listen: '127.0.0.1:0', auth });
   await using client = await Holdfast.connect({ endpoints: node.status().members.map(({ address }) => address) });

@@ -10,7 +10,8 @@ import { Holdfast } from '../../src/index.ts';
 import { silentLogger, systemClock } from '../../src/platform/index.ts';
 import { clientTlsOf } from '../../src/transport/index.ts';
 import { TlsAcceptor } from '../../src/transport/tls/acceptor.ts';
-import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { needsPosix } from '../systems.ts';
 import { TestNode } from '../transport/node.ts';
@@ -47,7 +48,7 @@ it.each([
   ['intermediate authority', middle, first],
   ['intermediate authority, which is also in the chain of the node,', middle, chained],
 ])('A client is disconnected and refused after its %s was removed', async (_kind, authority, ofNode) => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
   const tls = install(ofNode, root.cert + authority.cert);
   await using node = await Holdfast.open({ ...quick, dataDir: directory.path, nodeId: 'a', listen, tls });
@@ -80,7 +81,7 @@ it('A node ends its own link to a peer whose authority was removed, so that it c
 });
 
 it('A process that takes over a shared node uses the newest files, not those of its own start', async () => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const [port = 0] = await freePorts(1);
   const tls = install(first);
   const options = { ...quick, dataDir: directory.path, nodeId: 'a', listen: `127.0.0.1:${port}`, tls };
@@ -148,7 +149,7 @@ it('Certificates, keys and tokens are refused beyond their limits of size', () =
 });
 
 it('A token is replaced without a gap by the steps of the manual', async () => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
   const allow = (...names: readonly string[]): string => {
     const hashOf = (name: string) => `sha256:${createHash('sha256').update(`token-of-${name}`).digest('hex')}`;

@@ -2,13 +2,13 @@ import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { Holdfast } from '../../src/index.ts';
 import { silentLogger as logger } from '../../src/platform/index.ts';
-import { temporaryDirectory } from '../api/real-cluster.ts';
+import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 
 const token = 'a-secret-token-of-the-billing-service';
 
 it('a client whose token was withdrawn fails its calls with the next step, until the token is valid again', async () => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
   const openAccepting = (accepted: string) => {
     const tokens = { billing: `sha256:${createHash('sha256').update(accepted).digest('hex')}` };

@@ -20,19 +20,20 @@ import {
   type PeerHandlers,
   type Value,
 } from '../../src/transport/index.ts';
-import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick } from '../api/real-cluster.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { StreamHarness } from './stream-harness.ts';
 
-let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+let directory: TemporaryDirectory;
 let node: HoldfastNode;
 beforeAll(async () => {
-  directory = await temporaryDirectory();
+  directory = temporaryDirectory();
   node = await Holdfast.open({ ...quick, dataDir: directory.path, listen: '127.0.0.1:0' });
 });
 afterAll(async () => {
   await node.close();
-  await directory[Symbol.asyncDispose]();
+  directory.remove();
 });
 
 const eventually = <T>(check: () => T) => expect.poll(check, { timeout: 5_000, interval: 10 });

@@ -1,11 +1,11 @@
-import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { Level } from 'level';
 import type { Entry } from '../../raft/index.ts';
 import { rowsBegin, rowsEnd } from '../../storage/format/keys.ts';
 import { LevelDbStore, type LevelDbStoreOptions, StorageError } from '../../storage/index.ts';
 import { defaultDatabaseOptions, openDatabase, scan } from '../../storage/leveldb/database.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
 import { isPosix } from '../systems.ts';
 import {
   asked,
@@ -24,16 +24,18 @@ type MachineOptions = Partial<LevelDbStoreOptions> & { readonly log?: 'LevelDB' 
 /** A data directory on a real disk, with the process that may use it. */
 export class LevelDbMachine {
   readonly root: string;
+  readonly #directory: TemporaryDirectory;
   readonly #options: MachineOptions;
   #stores: LevelDbStore[] = [];
 
-  constructor(root: string, options: MachineOptions = {}) {
-    this.root = root;
+  constructor(directory: TemporaryDirectory, options: MachineOptions = {}) {
+    this.#directory = directory;
+    this.root = directory.path;
     this.#options = options;
   }
 
   static async make(options: MachineOptions = {}): Promise<LevelDbMachine> {
-    return new LevelDbMachine(await mkdtemp(join(tmpdir(), 'holdfast-store-')), options);
+    return new LevelDbMachine(temporaryDirectory(), options);
   }
 
   get dataDir(): string {
@@ -79,7 +81,7 @@ export class LevelDbMachine {
 
   async remove(): Promise<void> {
     await this.stop();
-    await rm(this.root, { recursive: true, force: true });
+    this.#directory.remove();
   }
 }
 

@@ -1,6 +1,5 @@
-import { mkdtemp } from 'node:fs/promises';
-import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { temporaryDirectory } from '../support/directory.ts';
 import { copiesRoot, type Image, imageOf } from './consistency/image.ts';
 import { StoreRecorder } from './consistency/store-recorder.ts';
 import { checkDirectory, never } from './consistency/verdict.ts';
@@ -18,8 +17,8 @@ export class RecordedMember {
   }
 
   static async with(log: 'LevelDB' | 'segments'): Promise<RecordedMember> {
-    const root = await mkdtemp(join(copiesRoot, 'holdfast-store-'));
-    const machine = new LevelDbMachine(root, { log, levelMax: 3, after: never });
+    const directory = temporaryDirectory({ parent: copiesRoot });
+    const machine = new LevelDbMachine(directory, { log, levelMax: 3, after: never });
     onTestFinished(() => machine.remove());
     const { store } = await machine.open();
     await asked((done) => store.form(genesis, done));

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { Holdfast, type HoldfastNode } from '../../src/index.ts';
-import { quick, temporaryDirectory } from '../api/real-cluster.ts';
+import { quick } from '../api/real-cluster.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import type { ProxiedConnection } from '../support/proxied-connection.ts';
 import { TcpProxy } from '../support/proxy.ts';
@@ -28,7 +29,7 @@ export interface Fault {
 
 /** Three real nodes in this process that reach each other by name through proxies, and acquire locks all the time. */
 export class ProxiedCluster {
-  readonly #directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+  readonly #directory: TemporaryDirectory;
   readonly #proxies: readonly TcpProxy[];
   readonly #names: NameServer;
   readonly nodes: readonly HoldfastNode[];
@@ -40,7 +41,7 @@ export class ProxiedCluster {
   #pause: Promise<unknown> | undefined;
 
   private constructor(
-    directory: Awaited<ReturnType<typeof temporaryDirectory>>,
+    directory: TemporaryDirectory,
     proxies: readonly TcpProxy[],
     names: NameServer,
     nodes: readonly HoldfastNode[],
@@ -57,7 +58,7 @@ export class ProxiedCluster {
   }
 
   static async start(): Promise<ProxiedCluster> {
-    const directory = await temporaryDirectory();
+    const directory = temporaryDirectory();
     const ports = await freePorts(nodeIds.length);
     const faults = new Map<Fault, Set<ProxiedConnection>>();
     const starting = ports.map((port, at) =>
@@ -147,7 +148,7 @@ export class ProxiedCluster {
     await Promise.all(this.nodes.map((node) => node.close()));
     await Promise.all(this.#proxies.map((proxy) => proxy.close()));
     this.#names.close();
-    await this.#directory[Symbol.asyncDispose]();
+    this.#directory.remove();
   }
 
   #connectionsOf({ kind, to, nth }: Pick<Fault, 'kind' | 'to' | 'nth'>): readonly ProxiedConnection[] {

@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { textAt } from '../../docs/markdown.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 import type { Surface } from '../surface.ts';
 import { type Described, describedIn, kinds } from './model.ts';
 
@@ -13,7 +13,7 @@ const root = fileURLToPath(new URL('../../../', import.meta.url));
 /** The exported names of each entry. `api-surface.test.ts` keeps them current, without TypeDoc. */
 const { entries }: Surface = JSON.parse(textAt('test/api-surface/released.txt'));
 
-let folder = '';
+const folder = temporaryDirectory({ removedBy: afterAll }).path;
 let generation: ReturnType<typeof run>;
 let all: readonly Described[] = [];
 
@@ -24,15 +24,12 @@ function run(program: string, ...args: readonly string[]): { status: number | nu
 }
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'holdfast-reference-'));
   const [pages, model] = [join(folder, 'pages'), join(folder, 'model.json')];
   const options = fileURLToPath(new URL('typedoc.config.mjs', import.meta.url));
   generation = run('typedoc/bin/typedoc', '--options', options, '--out', pages, '--json', model);
   if (generation.status !== 0) throw new Error(generation.output);
   all = describedIn(JSON.parse(readFileSync(model, 'utf8')));
 }, 180_000);
-
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const filesIn = (path: string): Readonly<Record<string, string>> =>
   Object.fromEntries(readdirSync(path).map((name) => [name, readFileSync(join(path, name), 'utf8')]));

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { type FleetProvider, Holdfast, type HoldfastClient, type HoldfastNode } from '../../../src/index.ts';
-import { quick, RealCluster, temporaryDirectory } from '../real-cluster.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
+import { quick, RealCluster } from '../real-cluster.ts';
 import { conformance, gatewayConformance } from './conformance.ts';
 
 describe('in a cluster of three', () => {
@@ -17,29 +18,29 @@ describe('in a cluster of three', () => {
 });
 
 describe('in a cluster of one', () => {
-  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+  let directory: TemporaryDirectory;
   let node: HoldfastNode;
   let client: HoldfastClient;
   beforeAll(async () => {
-    directory = await temporaryDirectory();
+    directory = temporaryDirectory();
     node = await Holdfast.open({ ...quick, dataDir: join(directory.path, 'data'), listen: '127.0.0.1:0' });
     client = await Holdfast.connect({ endpoints: node.status().members.map((member) => member.address) });
   });
   afterAll(async () => {
     await client.close();
     await node.close();
-    await directory[Symbol.asyncDispose]();
+    directory.remove();
   });
 
   gatewayConformance('its only node', async () => ({ subject: node, other: client }));
 });
 
 describe('with a shared node', () => {
-  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+  let directory: TemporaryDirectory;
   let host: FleetProvider;
   let client: FleetProvider;
   beforeAll(async () => {
-    directory = await temporaryDirectory();
+    directory = temporaryDirectory();
     const options = { ...quick, dataDir: join(directory.path, 'data'), shared: true } as const;
     host = await Holdfast.open(options);
     client = await Holdfast.open(options);
@@ -47,7 +48,7 @@ describe('with a shared node', () => {
   afterAll(async () => {
     await client.close();
     await host.close();
-    await directory[Symbol.asyncDispose]();
+    directory.remove();
   });
 
   gatewayConformance('its host', async () => ({ subject: host, other: client }));

@@ -1,8 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { getEventListeners } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { inspect } from 'node:util';
 import { afterAll, describe, expect, expectTypeOf, it } from 'vitest';
 import { opening } from '../../../src/api/provider/index.ts';
@@ -14,12 +11,12 @@ import {
   type HoldfastProvider,
   type LockProvider,
 } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
 
-const root = mkdtempSync(join(tmpdir(), 'holdfast-opening-'));
-afterAll(() => rmSync(root, { recursive: true, force: true }));
+const root = temporaryDirectory({ removedBy: afterAll }).path;
 
-const newDir = (): string => mkdtempSync(join(root, 'data-'));
+const newDir = (): string => temporaryDirectory({ parent: root }).path;
 
 /** A logger that aborts the signal at the first message with this text. */
 function abortAt(text: string) {

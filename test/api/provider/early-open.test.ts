@@ -4,20 +4,21 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast, type HoldfastProvider } from '../../../src/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
-import { quick, temporaryDirectory } from '../real-cluster.ts';
+import { quick } from '../real-cluster.ts';
 
 const modes = ['embedded', 'shared', 'join', 'auto'] as const;
 
 type Mode = (typeof modes)[number];
 
-let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+let directory: TemporaryDirectory;
 let members: Record<string, string>;
 let healthListen: string;
 const opened: HoldfastProvider[] = [];
 
 beforeEach(async () => {
-  directory = await temporaryDirectory();
+  directory = temporaryDirectory();
   const [a = '', b = '', c = '', health = ''] = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
   members = { a, b, c };
   healthListen = health;
@@ -25,7 +26,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await Promise.all(opened.splice(0).map((provider) => provider.close()));
-  await directory[Symbol.asyncDispose]();
+  directory.remove();
 });
 
 async function open(mode: Mode, nodeId: string) {

@@ -1,7 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { Holdfast, type HoldfastClient, type HoldfastNode } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { TcpProxy } from '../../support/proxy.ts';
-import { quick, temporaryDirectory } from '../real-cluster.ts';
+import { quick } from '../real-cluster.ts';
 
 const closing: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -9,8 +10,8 @@ afterEach(async () => {
 });
 
 const setUp = async (): Promise<{ node: HoldfastNode; client: HoldfastClient; proxy: TcpProxy }> => {
-  const directory = await temporaryDirectory();
-  closing.push(async () => directory[Symbol.asyncDispose]());
+  const directory = temporaryDirectory();
+  closing.push(async () => directory.remove());
   const node = await Holdfast.open({ ...quick, dataDir: directory.path, listen: '127.0.0.1:0' });
   closing.push(() => node.close());
   const proxy = await TcpProxy.to(Number(node.status().members[0]?.address.split(':').at(-1)));

@@ -1,13 +1,14 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Holdfast, type HoldfastClient, type HoldfastNode } from '../../../src/index.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { freshName, outcomeOf } from '../pair.ts';
-import { quick, temporaryDirectory } from '../real-cluster.ts';
+import { quick } from '../real-cluster.ts';
 
-let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+let directory: TemporaryDirectory;
 let node: HoldfastNode;
 let client: HoldfastClient;
 beforeAll(async () => {
-  directory = await temporaryDirectory();
+  directory = temporaryDirectory();
   const limits = { keptEvents: 1_024 };
   node = await Holdfast.open({ ...quick, dataDir: directory.path, listen: '127.0.0.1:0', limits });
   client = await Holdfast.connect({ endpoints: node.status().members.map(({ address }) => address) });
@@ -15,7 +16,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await client.close();
   await node.close();
-  await directory[Symbol.asyncDispose]();
+  directory.remove();
 });
 
 it.each(['node', 'client'])(

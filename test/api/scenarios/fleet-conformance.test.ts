@@ -1,24 +1,25 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { type FleetProvider, Holdfast } from '../../../src/index.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
 import { conformance, gatewayConformance } from '../conformance/conformance.ts';
-import { quick, temporaryDirectory } from '../real-cluster.ts';
+import { quick } from '../real-cluster.ts';
 
 /** Runs all tests for the first of these providers, and those of the connection for the second, which has a thread. */
 function describeFleet(title: string, open: (folder: string) => Promise<readonly FleetProvider[]>): void {
   describe('in a fleet', () => {
-    let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+    let directory: TemporaryDirectory;
     let providers: readonly FleetProvider[] = [];
     beforeAll(async () => {
-      directory = await temporaryDirectory();
+      directory = temporaryDirectory();
       providers = await open(directory.path);
       // A new cluster of founders waits before its first grant.
       await providers[0]?.createLock('first').use(() => undefined);
     }, 90_000);
     afterAll(async () => {
       await Promise.all(providers.map((provider) => provider.close()));
-      await directory[Symbol.asyncDispose]();
+      directory.remove();
     });
 
     const pairWith = (at: number) => async () => {

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, describe } from 'vitest';
 import { type FleetProvider, Holdfast, type HoldfastNode } from '../../../src/index.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { conformance, gatewayConformance } from '../conformance/conformance.ts';
-import { quick, RealCluster, temporaryDirectory } from '../real-cluster.ts';
+import { quick, RealCluster } from '../real-cluster.ts';
 
 const thread = true;
 
@@ -25,11 +26,11 @@ describe('in a cluster of three, with a thread', () => {
 });
 
 describe('with a shared node in a thread', () => {
-  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+  let directory: TemporaryDirectory;
   let host: FleetProvider;
   let client: FleetProvider;
   beforeAll(async () => {
-    directory = await temporaryDirectory();
+    directory = temporaryDirectory();
     const options = { ...quick, dataDir: directory.path, shared: true } as const;
     host = await Holdfast.open({ ...options, thread });
     client = await Holdfast.open(options);
@@ -37,7 +38,7 @@ describe('with a shared node in a thread', () => {
   afterAll(async () => {
     await client.close();
     await host.close();
-    await directory[Symbol.asyncDispose]();
+    directory.remove();
   });
 
   gatewayConformance('its host', async () => ({ subject: host, other: client }));

@@ -1,11 +1,11 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { until } from '../../support/waiting.ts';
 import { DiskImage, unmountAbandoned } from './disk-image.ts';
 import { missingForPowerLoss } from './missing.ts';
@@ -18,9 +18,8 @@ if (missing !== undefined) console.warn(`The tests of disk images are skipped: t
 describe.skipIf(missing !== undefined)('a disk image', () => {
   let folder: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'holdfast-images-'));
+    folder = temporaryDirectory({ removedBy: onTestFinished }).path;
   });
-  afterEach(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
 
   const linesOfFolder = (text: string): readonly string[] => text.split('\n').filter((line) => line.includes(folder));
   const mounts = (): readonly string[] => linesOfFolder(readFileSync('/proc/self/mounts', 'utf8'));

@@ -1,21 +1,17 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { DiskImage, unmountAbandoned } from './disk-image.ts';
 
 /** Describes what this process lacks to cut the power of a disk image. Undefined if it can. */
 export async function missingForPowerLoss(): Promise<string | undefined> {
   if (process.platform !== 'linux') return 'Linux';
   if (process.getuid?.() !== 0) return 'root';
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-trial-'));
+  using directory = temporaryDirectory();
   try {
-    await tryPowerLoss(folder);
+    await tryPowerLoss(directory.path);
     return undefined;
   } catch (error) {
     const reason = error instanceof Error ? error.message.trim() : String(error);
     return `loop devices, the capability SYS_ADMIN, mount and mkfs.ext4 (package e2fsprogs), but: ${reason}`;
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
   }
 }
 

@@ -1,11 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { configFileOf, serveSettings, typedNames } from '../../../src/cli/serve/settings.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-config-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = temporaryDirectory({ removedBy: afterAll }).path;
 
 const path = join(folder, 'holdfast.json');
 

@@ -1,8 +1,7 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { CriticalSectionLog } from '../../../src/cli/demo/critical-section-log.ts';
 import { GuardedCounter } from '../../../src/cli/demo/guarded-counter.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 
 it('the demo log detects an overlap, a decreasing token, and a gap', () => {
   const ledger = new CriticalSectionLog();
@@ -28,13 +27,12 @@ it('the demo log ends the critical section of a killed process', () => {
 });
 
 it('the demo counter refuses an older token, and accepts the same one again', () => {
-  const folder = mkdtempSync(`${tmpdir()}/holdfast-counter-`);
+  const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
   const counter = new GuardedCounter(`${folder}/till`);
 
   expect([counter.write(5, 1), counter.write(4, 9), counter.write(5, 2)]).toEqual([true, false, true]);
 
   expect([counter.value, counter.increments, counter.refused]).toEqual([2, 2, 1]);
-  rmSync(folder, { recursive: true });
 });
 
 it('the demo log distinguishes grants in flight at a kill from the first one requested after it', () => {

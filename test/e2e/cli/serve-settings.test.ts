@@ -1,13 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { serveSettings } from '../../../src/cli/serve/settings.ts';
 import { durationMs, passedTo } from '../../../src/config/index.ts';
 import { checkNodeOptions } from '../../../src/settings.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-settings-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = temporaryDirectory({ removedBy: afterAll }).path;
 
 function fileWith(content: string): string {
   const path = join(folder, `${content.length}.json`);

@@ -1,11 +1,10 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { readdirSync } from 'node:fs';
+import { expect, it, onTestFinished } from 'vitest';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { run } from '../serving.ts';
 
 it('the demo survives the loss of its leader, finds no violation, and cleans up', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-leftovers-'));
+  const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
 
   const { code, out } = await run(['demo', '--json', '--seconds', '5'], { TMPDIR: folder });
 
@@ -18,5 +17,4 @@ it('the demo survives the loss of its leader, finds no violation, and cleans up'
   expect(summary.longestGapMs).toBeLessThan(10_000);
   expect(code).toBe(0);
   expect(readdirSync(folder)).toEqual([]);
-  rmSync(folder, { recursive: true });
 });

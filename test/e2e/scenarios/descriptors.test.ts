@@ -1,14 +1,14 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Holdfast } from 'holdfast';
 import { expect, it, onTestFinished } from 'vitest';
 import { silentLogger as logger, systemClock } from '../../../src/platform/index.ts';
 import { connectClient, type Refused } from '../../../src/transport/index.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
 import { until } from '../../support/waiting.ts';
 
@@ -71,8 +71,7 @@ async function flood(address: string): Promise<void> {
 }
 
 it.runIf(process.platform === 'linux')('a node with too many clients keeps its peers, disk and ports', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-descriptors-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
+  const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
   const [a = '', b = '', healthListen = '', ui = ''] = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
   // Both nodes are needed for a majority, so each grant shows that the disk and the links of node a work.
   const common = { members: { a, b }, readyTimeout: 60_000, limits: { checkpointEntries: 16 } };

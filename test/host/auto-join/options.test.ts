@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Holdfast } from '../../../src/holdfast.ts';
 import { checkJoiningOptions } from '../../../src/host/auto-join/joining-settings.ts';
 import type { JoiningOptions } from '../../../src/options.ts';
-import { temporaryDirectory } from '../../api/real-cluster.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
 
 const founders = { a: '127.0.0.1:7401', b: '127.0.0.1:7402', c: '127.0.0.1:7403' };
@@ -125,7 +125,7 @@ it('a process that finds no founder reports after readyTimeout which nodes can f
 });
 
 it('with the option founded, a founder that finds no cluster says what to do', async () => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const [a = '', b = '', c = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const options = { ...valid, nodeId: 'a', listen: a, founders: { a, b, c }, dataDir: directory.path };
 
@@ -136,7 +136,7 @@ it('with the option founded, a founder that finds no cluster says what to do', a
 });
 
 it('/readyz of such a founder says the same', async () => {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   const [a = '', b = '', c = '', healthListen = ''] = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
   const options = { ...valid, nodeId: 'a', listen: a, founders: { a, b, c }, dataDir: directory.path, healthListen };
   const waiting = new AbortController();

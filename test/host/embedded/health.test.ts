@@ -6,8 +6,9 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { NodeStatus } from '../../../src/gateway/index.ts';
 import { Health } from '../../../src/host/embedded/health.ts';
 import { Holdfast, type HoldfastNode } from '../../../src/index.ts';
-import { quick, RealCluster, temporaryDirectory } from '../../api/real-cluster.ts';
+import { quick, RealCluster } from '../../api/real-cluster.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
 
 interface Reply {
@@ -36,8 +37,8 @@ afterEach(async () => {
 });
 
 const alone = async (): Promise<{ readonly node: HoldfastNode; readonly port: number }> => {
-  const directory = await temporaryDirectory();
-  closing.push(async () => directory[Symbol.asyncDispose]());
+  const directory = temporaryDirectory();
+  closing.push(async () => directory.remove());
   const [port = 0] = await freePorts(1);
   const dataDir = join(directory.path, 'data');
   const node = await Holdfast.open({ ...quick, dataDir, healthListen: `127.0.0.1:${port}` });
@@ -78,8 +79,8 @@ describe('health', () => {
 
   it('is alive but not ready with too little disk, and refuses new locks from every provider', async () => {
     const [port = 0] = await freePorts(1);
-    const directory = await temporaryDirectory();
-    closing.push(async () => directory[Symbol.asyncDispose]());
+    const directory = temporaryDirectory();
+    closing.push(async () => directory.remove());
     const node = await Holdfast.open({
       ...quick,
       dataDir: join(directory.path, 'data'),

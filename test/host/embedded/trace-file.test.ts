@@ -3,15 +3,15 @@ import { devNull } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Holdfast, type HoldfastNode } from '../../../src/index.ts';
-import { temporaryDirectory } from '../../api/real-cluster.ts';
 import { checkJournals } from '../../linearizability/index.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { isPosix } from '../../systems.ts';
 
-let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
-beforeAll(async () => {
-  directory = await temporaryDirectory();
+let directory: TemporaryDirectory;
+beforeAll(() => {
+  directory = temporaryDirectory();
 });
-afterAll(() => directory[Symbol.asyncDispose]());
+afterAll(() => directory.remove());
 
 const inside = (name: string): string => join(directory.path, name);
 

@@ -7,17 +7,18 @@ import { readHostRecord, writeHostRecord } from '../../../src/host/embedded/inde
 import { HostTerm } from '../../../src/host/shared/host-term.ts';
 import { type FleetProvider, Holdfast, type SharedNodeOptions } from '../../../src/index.ts';
 import { LevelDbStore, lockDataDir } from '../../../storage/index.ts';
-import { quick, temporaryDirectory } from '../../api/real-cluster.ts';
+import { quick } from '../../api/real-cluster.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { needsPosix } from '../../systems.ts';
 
-let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+let directory: TemporaryDirectory;
 const opened: AsyncDisposable[] = [];
-beforeEach(async () => {
-  directory = await temporaryDirectory();
+beforeEach(() => {
+  directory = temporaryDirectory();
 });
 afterEach(async () => {
   await Promise.all(opened.splice(0).map((each) => each[Symbol.asyncDispose]()));
-  await directory[Symbol.asyncDispose]();
+  directory.remove();
 });
 
 async function share(options: Partial<SharedNodeOptions> = {}): Promise<FleetProvider> {

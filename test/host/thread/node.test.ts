@@ -12,22 +12,23 @@ import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast, type HoldfastNode } from '../../../src/index.ts';
 import { instrument } from '../../../src/metrics/opentelemetry.ts';
-import { quick, temporaryDirectory } from '../../api/real-cluster.ts';
+import { quick } from '../../api/real-cluster.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { until } from '../../support/waiting.ts';
 import { blockUntil, freshDirectory, metricIn, openNode, recordingLogger } from './threads.ts';
 
 describe('a node in a thread', () => {
   const { logger, lines } = recordingLogger();
-  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+  let directory: TemporaryDirectory;
   let node: HoldfastNode;
   beforeAll(async () => {
-    directory = await temporaryDirectory();
+    directory = temporaryDirectory();
     const files = { dataDir: join(directory.path, 'data'), journal: join(directory.path, 'journal') };
     node = await Holdfast.open({ ...quick, ...files, logger, thread: true, maxEventLoopBlock: 60_000 });
   });
   afterAll(async () => {
     await node.close();
-    await directory[Symbol.asyncDispose]();
+    directory.remove();
   });
 
   it('has a synchronous status and metrics that advance without a turn of the event loop', async () => {

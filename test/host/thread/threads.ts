@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { BroadcastChannel, type ResourceLimits, type Worker } from 'node:worker_threads';
 import { onTestFinished } from 'vitest';
 import { Holdfast, type HoldfastNode, type HoldfastOptions, type Logger } from '../../../src/index.ts';
-import { quick, temporaryDirectory } from '../../api/real-cluster.ts';
+import { quick } from '../../api/real-cluster.ts';
 import { parseText } from '../../metrics/parse-text.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { preloadInThreads } from './preload.ts';
 
 /** A directory that is removed after the test. */
 export async function freshDirectory(): Promise<string> {
-  const directory = await temporaryDirectory();
-  onTestFinished(async () => await directory[Symbol.asyncDispose]());
+  const directory = temporaryDirectory({ removedBy: onTestFinished });
   return directory.path;
 }
 

@@ -6,10 +6,9 @@ import { readBackup } from '../../../src/backup/index.ts';
 import { linesOfFile } from '../../../src/cli/admin/backup-file.ts';
 import { configFileAt } from '../../../src/config/config-file.ts';
 import { bytesAt, jsonBytesMax, readBytes } from '../../../src/platform/files/index.ts';
-import { temporaryDirectory } from '../../api/real-cluster.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 
-const directory = await temporaryDirectory();
-afterAll(() => directory[Symbol.asyncDispose]());
+const directory = temporaryDirectory({ removedBy: afterAll });
 
 const path = join(directory.path, 'given');
 

@@ -7,7 +7,8 @@ import { systemClock } from '../../../src/platform/index.ts';
 import type { ClientAcceptor, TlsSecurity } from '../../../src/transport/index.ts';
 import { CertificateStore, connectClient, sourcesIn } from '../../../src/transport/index.ts';
 import { bulkProtocol, probeProtocol } from '../../../src/transport/tls/acceptor.ts';
-import { RealCluster, temporaryDirectory } from '../../api/real-cluster.ts';
+import { RealCluster } from '../../api/real-cluster.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { TcpProxy } from '../../support/proxy.ts';
 import { append, TestNode, Waitable } from '../../transport/node.ts';
 import { Authority } from '../authority.ts';
@@ -270,7 +271,7 @@ describe('The access rules of a cluster', () => {
     const lines: string[] = [];
     const log = (_fields: object, text: string) => void lines.push(text);
     const logger = { debug: log, info: log, warn: log, error: log };
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const auth = { rules: [{ who: 'ops', admin: true }] };
     const node = await Holdfast.open({ dataDir: directory.path, listen: '127.0.0.1:0', auth, logger });
     await node.close();

@@ -7,7 +7,7 @@ import { checkClientOptions, checkNodeOptions, verifyTls } from '../../../src/se
 import { type CertificateStore, nodeTlsOf } from '../../../src/transport/index.ts';
 import { hasPlainChain } from '../../../src/transport/tls/plain-chain.ts';
 import { trialHandshake } from '../../../src/transport/tls/trial-handshake.ts';
-import { temporaryDirectory } from '../../api/real-cluster.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
 import {
   chained,
@@ -185,7 +185,7 @@ describe('A node', () => {
   });
 
   it.each(['embedded', 'shared', 'fleet'])('does not open with files that TLS refuses: %s', async (mode) => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const [a = '', b = '', c = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
     const tls = written({ ...plain, ca: other.cert });
     const options = { dataDir: directory.path, nodeId: 'a', listen: a, tls, readyTimeout: 1_000 };

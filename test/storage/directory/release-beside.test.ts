@@ -1,12 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { builtRelease } from '../../e2e/released-build.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 
 const program = fileURLToPath(new URL('../programs/opens-node.mjs', import.meta.url));
 const present = fileURLToPath(new URL('../../../dist/src/index.js', import.meta.url));
@@ -21,14 +20,13 @@ beforeAll(async () => {
 
 let dataDir = '';
 const processes: ChildProcess[] = [];
-beforeEach(async () => {
-  dataDir = await mkdtemp(join(tmpdir(), 'holdfast-beside-'));
+beforeEach(() => {
+  dataDir = temporaryDirectory({ removedBy: onTestFinished }).path;
 });
 afterEach(async () => {
   for (const child of processes.splice(0)) {
     if (child.exitCode === null && child.signalCode === null && child.kill('SIGKILL')) await once(child, 'exit');
   }
-  await rm(dataDir, { recursive: true, force: true });
 });
 
 /** Lets a process open the directory, and returns `ok` or the code of its error. */

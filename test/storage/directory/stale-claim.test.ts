@@ -1,13 +1,11 @@
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { lockDirectory } from '../../../storage/directory/directory-lock.ts';
 import { layoutOf } from '../../../storage/directory/layout.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 
 it.runIf(process.platform === 'linux')('a stale claim with the id of one of our threads is replaced', async () => {
-  const layout = layoutOf(await mkdtemp(join(tmpdir(), 'holdfast-claim-')));
-  onTestFinished(() => rm(layout.root, { recursive: true }));
+  const layout = layoutOf(temporaryDirectory({ removedBy: onTestFinished }).path);
   const thread = (await readdir('/proc/self/task')).find((id) => id !== String(process.pid));
   await writeFile(layout.claim, `${thread}\n`);
 

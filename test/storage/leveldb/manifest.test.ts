@@ -1,12 +1,12 @@
-import { cp, link, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, link, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Level } from 'level';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { preflight } from '../../../storage/leveldb/preflight.ts';
 import { readLog } from '../../../storage/leveldb/write-ahead-log.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 
-let root = '';
+const root = temporaryDirectory({ removedBy: afterAll }).path;
 /** The database as LevelDB had it when it had written an edit and done nothing about it yet, and right after that. */
 let undecided = '';
 let decided = '';
@@ -21,7 +21,6 @@ async function manifestOf(directory: string): Promise<typeof manifest> {
 
 /** Fills write-ahead logs, so that LevelDB makes table files of them, says so in its MANIFEST, and removes the logs. */
 beforeAll(async () => {
-  root = await mkdtemp(join(tmpdir(), 'holdfast-manifest-'));
   const live = join(root, 'live');
   decided = join(root, 'decided');
   undecided = join(root, 'undecided');
@@ -41,7 +40,6 @@ beforeAll(async () => {
   await cp(decided, undecided, { recursive: true });
   manifest = await manifestOf(decided);
 });
-afterAll(() => rm(root, { recursive: true, force: true }));
 
 /** What is said of `directory` with `bytes` for its MANIFEST, and how many keys LevelDB itself finds. */
 async function checked(

@@ -18,8 +18,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { backupOfStoppedNode, resetDataDir } from '../../../src/host/embedded/stopped-node.ts';
-import { temporaryDirectory } from '../../api/real-cluster.ts';
 import { DirectoriesCopy } from '../../formats/golden.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 
 const cli = fileURLToPath(new URL('../../../dist/src/cli/main.js', import.meta.url));
 
@@ -89,7 +89,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
     ['a reset', (dataDir: string) => resetDataDir(dataDir)],
     ['a backup', (dataDir: string) => backupOfStoppedNode(dataDir, `${dataDir}.jsonl`)],
   ])('%s by root leaves no files of root', async (_name, work) => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const dataDir = await stoppedNode(directory.path);
 
     await work(dataDir);
@@ -98,7 +98,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
   });
 
   it('a backup by root has no files of root there while it copies, so it can be interrupted', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const dataDir = await stoppedNode(directory.path);
     const owners = new Set<number>();
     const lookAndCopy = async (from: string, to: string): Promise<void> => {
@@ -113,7 +113,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
   });
 
   it('a reset by root leaves a volume of root open to the group of the service', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const dataDir = await stoppedNode(directory.path);
     chownSync(dataDir, 0, service);
     await promises.chmod(dataDir, 0o770);
@@ -133,7 +133,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
       ['lock', '.'],
       ['lock/LOCK', 'missing'],
     ])('and is refused, if %s is a symbolic link to %s', async (name, target) => {
-      await using directory = await temporaryDirectory();
+      using directory = temporaryDirectory();
       const { dataDir, outside, plant } = await besideFilesOfRoot(directory.path);
       const before = contentOf(outside);
       plant(symlinkSync, name, target);
@@ -149,7 +149,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
       ['lock/MANIFEST-000001', symlinkSync],
       ['lock/MANIFEST-000001', linkSync],
     ])('if %s is a link to a file of root (%#)', async (name, link) => {
-      await using directory = await temporaryDirectory();
+      using directory = temporaryDirectory();
       const { dataDir, outside, plant } = await besideFilesOfRoot(directory.path);
       const before = contentOf(outside);
       plant(link, name, 'notes');
@@ -160,7 +160,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
     });
 
     it('and is refused while the node runs', async () => {
-      await using directory = await temporaryDirectory();
+      using directory = temporaryDirectory();
       const dataDir = await stoppedNode(directory.path);
       await using _holder = await lockInOtherProcess(dataDir);
 
@@ -176,7 +176,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
     ['a backup', (dataDir: string) => backupOfStoppedNode(dataDir, `${dataDir}.jsonl`)],
   ])('without a temporary directory, %s by root', (_name, work) => {
     it('works, and leaves no files of root', async () => {
-      await using directory = await temporaryDirectory();
+      using directory = temporaryDirectory();
       const dataDir = await stoppedNode(directory.path);
       vi.stubEnv('TMPDIR', join(directory.path, 'missing'));
 
@@ -186,7 +186,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
     });
 
     it('is refused while the node runs', async () => {
-      await using directory = await temporaryDirectory();
+      using directory = temporaryDirectory();
       const dataDir = await stoppedNode(directory.path);
       await using _holder = await lockInOtherProcess(dataDir);
       vi.stubEnv('TMPDIR', join(directory.path, 'missing'));
@@ -204,7 +204,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
         },
       ],
     ])('is refused if %s replaces the folder that it has made instead', async (_what, put) => {
-      await using directory = await temporaryDirectory();
+      using directory = temporaryDirectory();
       const { dataDir, outside } = await besideFilesOfRoot(directory.path);
       const before = contentOf(outside);
       vi.stubEnv('TMPDIR', join(directory.path, 'missing'));
@@ -224,7 +224,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
   });
 
   it('a reset by root is refused if the quarantine is a link', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const { dataDir, outside, plant } = await besideFilesOfRoot(directory.path);
     const before = contentOf(outside);
     plant(symlinkSync, 'quarantine', '.');
@@ -235,7 +235,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
   });
 
   it('a backup by root is refused if a link is among the data', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const { dataDir, plant } = await besideFilesOfRoot(directory.path);
     plant(symlinkSync, 'table-99', '.');
 
@@ -245,7 +245,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
   it.runIf(process.platform === 'linux').each(['quarantine/reset-1', 'quarantine', '.'])(
     'a reset by root follows no link that replaces %s while the data is moved',
     async (name) => {
-      await using directory = await temporaryDirectory();
+      using directory = temporaryDirectory();
       const { dataDir, outside } = await besideFilesOfRoot(directory.path);
       for (const folder of ['reset-1', 'quarantine/reset-1']) mkdirSync(join(outside, folder), { recursive: true });
       const before = contentOf(outside);
@@ -265,7 +265,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
   );
 
   it('a user who can only read the files gets a backup', async ({ skip }) => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const dataDir = await stoppedNode(directory.path);
     await promises.chmod(directory.path, 0o777);
     for (const path of pathsIn(dataDir)) await promises.chmod(path, 0o555);
@@ -281,7 +281,7 @@ describe.skipIf(!isRoot)('in the data directory of another user', () => {
 
 describe('beside a node that the lock has not kept out', () => {
   it('a backup is refused if a file changes while it is copied', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     const dataDir = await stoppedNode(directory.path);
     const copyAndChange = async (from: string, to: string): Promise<void> => {
       await copyFile(from, to);

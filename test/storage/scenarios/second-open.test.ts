@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { temporaryDirectory } from '../../support/directory.ts';
 
 const repository = fileURLToPath(new URL('../../../', import.meta.url));
 const program = fileURLToPath(new URL('../programs/opens-twice.mjs', import.meta.url));
@@ -20,14 +20,13 @@ vi.setConfig({ testTimeout: 60_000 });
 
 let root = '';
 let processes: ChildProcess[] = [];
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), 'holdfast-second-'));
+beforeEach(() => {
+  root = temporaryDirectory({ removedBy: onTestFinished }).path;
 });
 afterEach(async () => {
   for (const child of processes.splice(0)) {
     if (child.exitCode === null && child.signalCode === null && child.kill('SIGKILL')) await once(child, 'exit');
   }
-  await rm(root, { recursive: true, force: true });
 });
 
 /** A process that opens the directory in one way or another; see the program. */

@@ -1,7 +1,8 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path/posix';
 import { setTimeout } from 'node:timers/promises';
 import { type DatabaseOptions, type IteratorOptions, Level } from 'level';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { copiesRoot, type Image } from '../consistency/image.ts';
 import { SimulatedFile } from './simulated-file.ts';
 import type { SimulatedFileSystem } from './simulated-file-system.ts';
@@ -34,7 +35,7 @@ export class MirroredLevelDb {
   readonly location: string;
   readonly #host: LevelDbHost;
   readonly #options: Options;
-  #opened: { readonly level: RealLevel; readonly copy: string } | undefined;
+  #opened: { readonly level: RealLevel; readonly copy: string; readonly remove: () => void } | undefined;
   /** The name of the write-ahead log. */
   #log = '';
 
@@ -116,11 +117,11 @@ export class MirroredLevelDb {
   /** Closes the real database and removes the copy. */
   async discard(): Promise<void> {
     if (this.#opened === undefined) return;
-    const { level, copy } = this.#opened;
+    const { level, remove } = this.#opened;
     this.#opened = undefined;
     this.#host.databases.delete(this);
     await level.close();
-    rmSync(copy, { recursive: true });
+    remove();
   }
 
   get #level(): RealLevel {
@@ -137,10 +138,10 @@ export class MirroredLevelDb {
 
   /** Returns the files of the copy, as soon as LevelDB has stopped changing them. */
   async #openCopy(before: Image): Promise<Image> {
-    const copy = mkdtempSync(join(copiesRoot, 'holdfast-level-'));
+    const { path: copy, remove } = temporaryDirectory({ parent: copiesRoot });
     for (const [name, bytes] of before) writeFileSync(join(copy, name), bytes);
     const level: RealLevel = new Level(copy, this.#options);
-    this.#opened = { level, copy };
+    this.#opened = { level, copy, remove };
     this.#host.databases.add(this);
     await level.open();
     while (newTableFiles(level) >= compactedFiles) await setTimeout(1);

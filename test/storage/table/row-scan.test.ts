@@ -1,9 +1,7 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { rowKey, rowsBegin, rowsEnd } from '../../../storage/format/keys.ts';
 import { defaultDatabaseOptions, openDatabase, scanTextKeys } from '../../../storage/leveldb/database.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 
 it.each([
   ['text in any script', Buffer.from('11500 größe 🔒\0')],
@@ -12,8 +10,7 @@ it.each([
   ['bytes right after a batch', Buffer.from('10999\0\xff', 'latin1')],
   ['half of a surrogate pair at the end', Buffer.of(0xed, 0xa0, 0x80)],
 ])('a scan returns each key once and unchanged, also with %s', async (_name, other) => {
-  const path = await mkdtemp(join(tmpdir(), 'holdfast-scan-'));
-  onTestFinished(() => rm(path, { recursive: true }));
+  const path = temporaryDirectory({ removedBy: onTestFinished }).path;
   await using database = await openDatabase(path, { ...defaultDatabaseOptions, create: true });
   const keys = [other, ...Array.from({ length: 2_100 }, (_, at) => Buffer.from(`${10_000 + at}`))].map(rowKey);
   await database.batch(keys.map((key) => ({ type: 'put', key, value: key })));

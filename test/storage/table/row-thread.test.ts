@@ -1,28 +1,26 @@
 import { once } from 'node:events';
-import { cp, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { rowKey } from '../../../storage/format/keys.ts';
 import { type Database, defaultDatabaseOptions, openDatabase } from '../../../storage/leveldb/database.ts';
 import { TableDatabase } from '../../../storage/table/table-database.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { headAt, start } from '../samples.ts';
 
 const names = Array.from({ length: 2_500 }, (_, at) => `row-${10_000 + at}`);
 const everyRow = names.map((name) => `${name}=${name.toUpperCase()}`);
 const options = { ...defaultDatabaseOptions, create: true };
 const someKey = rowKey(Buffer.from('row-11500'));
-let root: string;
+const root = temporaryDirectory({ removedBy: afterAll }).path;
 
 beforeAll(async () => {
-  root = await mkdtemp(join(tmpdir(), 'holdfast-thread-'));
   const table = await TableDatabase.create({ path: join(root, 'original'), number: 1, tag: 7, options }, headAt(start));
   const rows = names.map((name) => ({ key: Buffer.from(name), value: Buffer.from(name.toUpperCase()) }));
   await table.checkpoint({ head: headAt(start), rows });
   await table.close();
 });
-afterAll(() => rm(root, { recursive: true }));
 
 interface Faults {
   readonly damage?: (database: Database) => Promise<void>;
@@ -31,7 +29,7 @@ interface Faults {
 
 /** Opens a copy of the table as if it were large, writes to it, and returns the rows that were read. */
 async function rowsAfter({ damage, started = () => undefined }: Faults): Promise<readonly string[]> {
-  const path = await mkdtemp(join(root, 'copy-'));
+  const { path } = temporaryDirectory({ parent: root });
   await cp(join(root, 'original'), path, { recursive: true });
   const database = await openDatabase(path, options);
   await damage?.(database);

@@ -1,7 +1,6 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { symlinkSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { measureDescriptors } from '../../../src/platform/descriptor-reserve.ts';
@@ -12,6 +11,7 @@ import { defaultTransportLimits, defaultTransportTiming } from '../../../src/tra
 import { ConnectionListener } from '../../../src/transport/listen/connection-listener.ts';
 import { RateLimitedLog, silentLogger } from '../../../src/transport/rate-limited-log.ts';
 import { ReceiveWindows } from '../../../src/transport/streams/receive-windows.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 import { needsPosix } from '../../systems.ts';
 import { Waitable } from '../node.ts';
 
@@ -42,11 +42,10 @@ class Listening extends Waitable implements ClientAcceptor {
     const listener = new ConnectionListener(context);
     const streams = new ClientStreams(listener, context, this);
     streams.register(listener.server);
-    const folder = mkdtempSync(join(tmpdir(), 'holdfast-'));
+    const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
     onTestFinished(async () => {
       streams.close();
       await listener.close();
-      rmSync(folder, { recursive: true });
     });
     if (kind === 'tcp') this.endpoint = `127.0.0.1:${await listener.listen({ host: '127.0.0.1', port: 0 })}`;
     else {
@@ -190,8 +189,7 @@ describe('the reserve of file descriptors', () => {
 describe.runIf(process.platform === 'linux')('the file descriptors of a process', () => {
   /** The directory of a process with these figures, and with the few descriptors of this one. */
   function processWith(limit: number, slots: number): string {
-    const folder = mkdtempSync(join(tmpdir(), 'holdfast-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
     writeFileSync(
       join(folder, 'limits'),
       `Max open files            ${limit}              ${limit}              files\n`,

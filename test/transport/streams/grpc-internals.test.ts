@@ -4,8 +4,9 @@ import { Http2SubchannelConnector } from '@grpc/grpc-js/build/src/transport.js';
 import { afterAll, afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { Holdfast } from '../../../src/index.ts';
 import { http2ServersOf, watchSockets } from '../../../src/transport/streams/grpc-internals.ts';
-import { quick, temporaryDirectory } from '../../api/real-cluster.ts';
+import { quick } from '../../api/real-cluster.ts';
 import { Authority } from '../../security/authority.ts';
+import { temporaryDirectory } from '../../support/directory.ts';
 
 const authority = new Authority();
 const tls = authority.issue('a', { names: ['URI:holdfast:node:a', 'IP:127.0.0.1'] }).directory;
@@ -19,7 +20,7 @@ async function warningsOf(action: () => unknown): Promise<readonly string[]> {
 }
 
 async function serveTwoClients(): Promise<void> {
-  await using directory = await temporaryDirectory();
+  using directory = temporaryDirectory();
   await using node = await Holdfast.open({
     ...quick,
     nodeId: 'a',

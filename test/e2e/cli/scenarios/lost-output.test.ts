@@ -1,19 +1,19 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { closeSync, existsSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { Holdfast, type HoldfastClient } from 'holdfast';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { temporaryDirectory } from '../../../support/directory.ts';
 import { freePorts } from '../../../support/ports.ts';
 import { until } from '../../../support/waiting.ts';
 import { Serving } from '../../serving.ts';
 import { Terminal } from '../../terminal.ts';
 
 const cli = fileURLToPath(new URL('../../../../dist/src/cli/main.js', import.meta.url));
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-lost-output-'));
+const folder = temporaryDirectory({ removedBy: afterAll }).path;
 
 /** As a shell shows a process that SIGHUP ended. */
 const hungUp = 129;
@@ -29,7 +29,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await client.close();
   await serving[Symbol.asyncDispose]();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 /** Less than the TTL of the locks, which would free them as well. */

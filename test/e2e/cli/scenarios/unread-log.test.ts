@@ -4,7 +4,7 @@ import { closeSync, constants, existsSync, openSync, readFileSync, readSync, wri
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { temporaryDirectory } from '../../../api/real-cluster.ts';
+import { temporaryDirectory } from '../../../support/directory.ts';
 import { until } from '../../../support/waiting.ts';
 import { isLinux } from '../../../systems.ts';
 import { Terminal } from '../../terminal.ts';
@@ -15,7 +15,7 @@ const ctrlS = '\x13';
 
 /** Starts a node whose standard output and standard error are one full pipe. */
 async function serveIntoFullPipe(...flags: readonly string[]) {
-  const directory = await temporaryDirectory();
+  const directory = temporaryDirectory();
   const path = join(directory.path, 'log');
   execFileSync('mkfifo', [path]);
   const pipe = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
@@ -28,7 +28,7 @@ async function serveIntoFullPipe(...flags: readonly string[]) {
     node.kill('SIGKILL');
     await ended;
     for (const descriptor of [pipe, log]) closeSync(descriptor);
-    await directory[Symbol.asyncDispose]();
+    directory.remove();
   });
   const read = (): string => {
     const bytes = Buffer.alloc(filledBytes);
@@ -68,7 +68,7 @@ describe.runIf(isLinux)('holdfast serve, whose log is not read,', () => {
   });
 
   it('stops on a paused terminal', async () => {
-    await using directory = await temporaryDirectory();
+    using directory = temporaryDirectory();
     await using shell = await Terminal.open({ DIR: directory.path });
     const result = join(directory.path, 'code');
     shell.line(`("$NODE" "$CLI" ${serve.join(' ')} $DIR/data & read; kill $!; wait $!; echo $? > $DIR/code)`);

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type FleetProvider, Holdfast } from '../../../../src/index.ts';
 import { systemClock } from '../../../../src/platform/index.ts';
-import { temporaryDirectory } from '../../../api/real-cluster.ts';
 import { Authority } from '../../../security/authority.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../../../support/directory.ts';
 import { freePorts } from '../../../support/ports.ts';
 
 const names = ['a', 'b', 'c'];
@@ -13,7 +13,7 @@ const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet };
 
 describe("a process with join: 'auto' has the checks and calls of a node", () => {
   let authority: Authority;
-  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+  let directory: TemporaryDirectory;
   let health: Record<string, string>;
   let providers: FleetProvider[] = [];
   const issue = (nodeId: string, days: number) =>
@@ -32,7 +32,7 @@ describe("a process with join: 'auto' has the checks and calls of a node", () =>
 
   beforeAll(async () => {
     authority = new Authority();
-    directory = await temporaryDirectory();
+    directory = temporaryDirectory();
     const ports = await freePorts(6);
     const at = (offset: number) => Object.fromEntries(names.map((id, n) => [id, `127.0.0.1:${ports[offset + n]}`]));
     const founders = at(0);
@@ -59,7 +59,7 @@ describe("a process with join: 'auto' has the checks and calls of a node", () =>
 
   afterAll(async () => {
     await Promise.all(providers.map((provider) => provider.close()));
-    await directory[Symbol.asyncDispose]();
+    directory.remove();
     authority.remove();
   });
 
