@@ -1,8 +1,8 @@
-import { spawn } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { withoutShownLosses } from '../shown-losses.ts';
+import { type Ending, runToEnd } from '../support/subprocess.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 /**
@@ -17,16 +17,10 @@ const elsewhere: readonly string[] = [
 ];
 const examples = readdirSync(`${root}/examples`).filter((file) => file.endsWith('.mjs') && !elsewhere.includes(file));
 
-const run = (file: string): Promise<{ readonly code: number | null; readonly errors: string }> =>
-  new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [`examples/${file}`], { cwd: root, stdio: ['ignore', 'ignore', 'pipe'] });
-    let errors = '';
-    child.stderr.setEncoding('utf8').on('data', (part: string) => {
-      errors += part;
-    });
-    child.on('error', reject);
-    child.on('close', (code) => resolve({ code, errors: withoutShownLosses(errors) }));
-  });
+async function run(file: string): Promise<{ readonly code: Ending; readonly errors: string }> {
+  const { code, stderr } = await runToEnd([`examples/${file}`], { cwd: root });
+  return { code, errors: withoutShownLosses(stderr) };
+}
 
 /** They use the package as its users do: built, and by its name. */
 describe('the examples', () => {

@@ -1,8 +1,6 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { type Ending, runToEnd } from '../support/subprocess.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -10,14 +8,9 @@ const root = fileURLToPath(new URL('../../', import.meta.url));
 async function chaos(
   args: readonly string[],
   env = process.env,
-): Promise<{ readonly code: number; readonly stderr: string }> {
-  const child = spawn(process.execPath, [`${root}.programs/test/chaos/main.js`, ...args], {
-    env,
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
-  const stderr = text(child.stderr);
-  const [code] = await once(child, 'close');
-  return { code, stderr: await stderr };
+): Promise<{ readonly code: Ending; readonly stderr: string }> {
+  const { code, stderr } = await runToEnd([`${root}.programs/test/chaos/main.js`, ...args], { env });
+  return { code, stderr };
 }
 
 describe('the chaos program', () => {

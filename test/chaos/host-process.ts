@@ -1,17 +1,8 @@
-import { type ChildProcess, fork } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { Subprocess } from '../support/subprocess.ts';
 import type { Answer, HostSettings, Order, Question, Report } from './messages.ts';
-
-/** All running processes of this harness. They must end with it. */
-const running = new Set<ChildProcess>();
-
-/** Kills all processes that this harness started, by their ids. */
-export function killAll(): void {
-  for (const child of running) child.kill('SIGKILL');
-}
-process.on('exit', killAll);
 
 /** The options to start a process. */
 export interface LaunchOptions {
@@ -27,7 +18,7 @@ export interface LaunchOptions {
 
 /** A process of the run, from its start to its end. */
 export class HostProcess {
-  readonly #child: ChildProcess;
+  readonly #subprocess: Subprocess;
   readonly #asked: Map<number, (answer: Answer | undefined) => void> = new Map();
   readonly #exited: Promise<void>;
   #asks = 0;
@@ -35,22 +26,19 @@ export class HostProcess {
   /** `hear` receives all messages that are not answers. */
   constructor({ settings, commandPrefix, environment, outputPath }: LaunchOptions, hear: (report: Report) => void) {
     const output = openSync(outputPath, 'a');
-    const [execPath = process.execPath, ...execArgv] = [...commandPrefix, process.execPath];
-    this.#child = fork(fileURLToPath(new URL('./child/main.js', import.meta.url)), [JSON.stringify(settings)], {
-      execPath,
-      execArgv,
+    const main = fileURLToPath(new URL('./child/main.js', import.meta.url));
+    const [program = process.execPath, ...args] = [...commandPrefix, process.execPath, main, JSON.stringify(settings)];
+    this.#subprocess = new Subprocess(args, {
+      program,
       stdio: ['ignore', output, output, 'ipc'],
       env: { ...process.env, ...environment },
     });
     closeSync(output);
-    running.add(this.#child);
-    this.#child.on('message', (report: Report) => {
+    this.#subprocess.child.on('message', (report: Report) => {
       if (report.kind === 'answer') this.#answered(report.id, report.answer);
       else hear(report);
     });
-    // The process may end during a write. Its exit is handled elsewhere.
-    this.#child.on('error', () => undefined);
-    this.#exited = new Promise<void>((resolve) => this.#child.once('exit', () => resolve())).then(() => this.#ended());
+    this.#exited = this.#subprocess.end().then(() => this.#ended());
   }
 
   /** Resolves when the process has ended. */
@@ -60,12 +48,12 @@ export class HostProcess {
 
   /** Describes how the process ended. */
   get ending(): string {
-    const { exitCode, signalCode } = this.#child;
-    return signalCode === null ? `exit code ${exitCode}` : `signal ${signalCode}`;
+    const { ending } = this.#subprocess;
+    return typeof ending === 'string' ? `signal ${ending}` : `exit code ${ending}`;
   }
 
   get endedWell(): boolean {
-    return this.#child.exitCode === 0;
+    return this.#subprocess.ending === 0;
   }
 
   /** The number of the next request. It also identifies a hold that the request acquires. */
@@ -85,38 +73,38 @@ export class HostProcess {
   }
 
   async kill(): Promise<void> {
-    this.#child.kill('SIGKILL');
+    this.#subprocess.signal('SIGKILL');
     await this.#exited;
   }
 
   /** Stops the process with SIGSTOP. Returns true when the system reports it as stopped. */
   async freeze(): Promise<boolean> {
-    this.#child.kill('SIGSTOP');
+    this.#subprocess.signal('SIGSTOP');
     for (let polls = 0; polls < 50 && this.isRunning; polls += 1) {
-      if (stateOf(this.#child.pid ?? 0) === 'T') return true;
+      if (stateOf(this.#subprocess.pid) === 'T') return true;
       await pause(10);
     }
     return false;
   }
 
   thaw(): void {
-    this.#child.kill('SIGCONT');
+    this.#subprocess.signal('SIGCONT');
   }
 
   /** Asks the process to close, and kills it after `timeoutMs`. */
   async stop(timeoutMs: number): Promise<void> {
     this.#send({ kind: 'stop' });
-    const timer = setTimeout(() => this.#child.kill('SIGKILL'), timeoutMs);
+    const timer = setTimeout(() => this.#subprocess.signal('SIGKILL'), timeoutMs);
     await this.#exited;
     clearTimeout(timer);
   }
 
   get isRunning(): boolean {
-    return this.#child.exitCode === null && this.#child.signalCode === null;
+    return this.#subprocess.isRunning;
   }
 
   #send(order: Order): void {
-    if (this.#child.connected) this.#child.send(order, () => undefined);
+    this.#subprocess.send(order);
   }
 
   #answered(id: number, answer: Answer): void {
@@ -125,7 +113,6 @@ export class HostProcess {
   }
 
   #ended(): void {
-    running.delete(this.#child);
     for (const resolve of this.#asked.values()) resolve(undefined);
     this.#asked.clear();
   }

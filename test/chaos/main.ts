@@ -1,5 +1,5 @@
+import { killAllSubprocesses } from '../support/subprocess.ts';
 import { type FaultKind, faultKinds } from './faults/fault.ts';
-import { killAll } from './host-process.ts';
 import { type MutantResult, MutantTests, mutantLine } from './mutant-tests.ts';
 import { type VisibleMutant, visibleMutants } from './mutants.ts';
 import { missingForNamespaces } from './namespaces/missing.ts';
@@ -130,7 +130,7 @@ const needsPower = ({ needsPowerLoss }: VisibleMutant): boolean => needsPowerLos
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   // Ctrl-C arrives twice, from the terminal and from npm. The second signal must not end the clean-up.
   process.on(signal, () => {
-    killAll();
+    killAllSubprocesses();
     process.exit(exitCodes.interrupted);
   });
 }

@@ -1,10 +1,10 @@
 import { createServer, type IncomingHttpHeaders, type RequestListener, request } from 'node:http';
 import { createTestCluster, type TestCluster } from '../../src/testing/public.ts';
 
-const closings: (() => unknown)[] = [];
+const closings: (() => Promise<void> | void)[] = [];
 
 /** Registers what a test has opened. */
-export const closeAtEnd = (close: () => unknown): void => void closings.push(close);
+export const closeAtEnd = (close: () => Promise<void> | void): void => void closings.push(close);
 
 /** Closes everything that the tests of a file have opened, the newest first. Files share this module, so each calls it. */
 export async function closeAll(): Promise<void> {

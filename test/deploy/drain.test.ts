@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
-import { Serving } from '../e2e/serving.ts';
 import { freePorts } from '../support/ports.ts';
+import { Serving } from '../support/serving.ts';
 import { until } from '../support/waiting.ts';
 import { needsPosix } from '../systems.ts';
 
@@ -41,7 +41,7 @@ it('a second signal ends the drain at once', async () => {
   const { serving, readiness } = await start('1h');
   await using _ = serving;
   const node = serving.node('a');
-  node.child.kill('SIGTERM');
+  node.signal('SIGTERM');
   await until('an answer that sends clients elsewhere', async () => (await readiness()) === 503);
 
   expect(await node.kill('SIGTERM')).toBe(143);

@@ -1,5 +1,3 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -7,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
+import { Subprocess } from '../support/subprocess.ts';
 import { isAlive, until } from '../support/waiting.ts';
 import { needsPosix } from '../systems.ts';
 
@@ -31,11 +30,10 @@ it('node:cluster workers lock through the node of their primary, survive a worke
   const [listen, port] = await freePorts(2);
   const { PATH } = process.env;
   const variables = { DATA_DIR: join(folder, 'node'), NODE_LISTEN: `127.0.0.1:${listen}`, PORT: String(port) };
-  const primary = spawn(process.execPath, [app], {
+  await using primary = new Subprocess([app], {
     env: { PATH, ...variables },
     stdio: ['ignore', 'ignore', 'inherit'],
   });
-  const exit = once(primary, 'exit');
   const seen = new Set<number>();
   /** Asks until as many workers have answered, and returns their process ids. */
   const workers = (count: number): Promise<readonly number[]> =>
@@ -45,17 +43,11 @@ it('node:cluster workers lock through the node of their primary, survive a worke
       const alive = [...seen].filter(isAlive);
       return alive.length >= count && alive;
     });
-  try {
-    const [first = 0] = await workers(2);
-    process.kill(first, 'SIGKILL');
-    await until('the end of the worker', () => !isAlive(first));
-    const remaining = await workers(2);
+  const [first = 0] = await workers(2);
+  process.kill(first, 'SIGKILL');
+  await until('the end of the worker', () => !isAlive(first));
+  const remaining = await workers(2);
 
-    primary.kill('SIGTERM');
-
-    expect(await exit).toEqual([0, null]);
-    expect(remaining.filter(isAlive)).toEqual([]);
-  } finally {
-    primary.kill('SIGKILL');
-  }
+  expect(await primary.kill('SIGTERM')).toBe(0);
+  expect(remaining.filter(isAlive)).toEqual([]);
 });

@@ -1,4 +1,3 @@
-import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -6,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
+import { Subprocess } from '../support/subprocess.ts';
 import { needsPosix } from '../systems.ts';
 
 interface App {
@@ -22,34 +22,25 @@ const { apps }: { readonly apps: readonly App[] } = createRequire(import.meta.ur
 vi.setConfig({ testTimeout: 60_000 });
 
 const folder = temporaryDirectory({ removedBy: afterAll }).path;
-const processes: ChildProcess[] = [];
+const processes: Subprocess[] = [];
 afterEach(async () => {
-  await Promise.all(processes.map((child) => end(child, 'SIGKILL')));
+  await Promise.all(processes.map((subprocess) => subprocess.kill()));
 });
 
 /** Starts an app of the file as PM2 does, with a channel for messages, and waits until it has sent "ready". */
-async function start(app: App | undefined, environment: Readonly<Record<string, string>>): Promise<ChildProcess> {
+async function start(app: App | undefined, environment: Readonly<Record<string, string>>): Promise<Subprocess> {
   const script = app?.script.replace(/^node_modules\/holdfast/, repository) ?? '';
   const path = script.startsWith(repository) ? script : join(repository, 'deploy/pm2', script);
   const { PATH, TMPDIR } = process.env;
-  const child = fork(path, app?.args?.split(' ') ?? [], {
+  const subprocess = new Subprocess([path, ...(app?.args?.split(' ') ?? [])], {
     cwd: folder,
     env: { PATH, TMPDIR, ...app?.env, ...environment },
-    execArgv: [],
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
   });
-  processes.push(child);
-  const [message] = await once(child, 'message');
+  processes.push(subprocess);
+  const [message] = await once(subprocess.child, 'message');
   expect(message).toBe('ready');
-  return child;
-}
-
-async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<number | null> {
-  if (child.exitCode !== null || child.signalCode !== null) return child.exitCode;
-  const exit = once(child, 'exit');
-  child.kill(signal);
-  await exit;
-  return child.exitCode;
+  return subprocess;
 }
 
 it('the apps of the PM2 file report readiness, work together, and exit cleanly on the stop signal', async () => {
@@ -63,6 +54,6 @@ it('the apps of the PM2 file report readiness, work together, and exit cleanly o
   const answer = await (await fetch(`http://127.0.0.1:${port}/`)).text();
 
   expect(answer).toMatch(/^\d+ made the report with token \d+\n$/);
-  expect(await end(worker, 'SIGINT')).toBe(0);
-  expect(await end(server, 'SIGINT')).toBe(0);
+  expect(await worker.kill('SIGINT')).toBe(0);
+  expect(await server.kill('SIGINT')).toBe(0);
 });

@@ -1,12 +1,11 @@
-import { type ChildProcess, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { once } from 'node:events';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { run } from '../e2e/serving.ts';
+import { run } from '../support/cli.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
+import { type Ending, Subprocess } from '../support/subprocess.ts';
 import { until } from '../support/waiting.ts';
 import { at, documentsIn, listAt, textAt, type Yaml } from './yaml.ts';
 
@@ -51,18 +50,18 @@ export class Pod {
   readonly workload: Yaml;
   readonly host: string;
   readonly #ports: ReadonlyMap<string, number>;
-  readonly #child: ChildProcess;
+  readonly #subprocess: Subprocess;
 
-  constructor({ name, workload, host, ports }: PodParts, child: ChildProcess) {
+  constructor({ name, workload, host, ports }: PodParts, subprocess: Subprocess) {
     this.name = name;
     this.workload = workload;
     this.host = host;
     this.#ports = ports;
-    this.#child = child;
+    this.#subprocess = subprocess;
   }
 
   get isRunning(): boolean {
-    return this.#child.exitCode === null && this.#child.signalCode === null;
+    return this.#subprocess.isRunning;
   }
 
   /** Asks the port that has this name in the manifest. */
@@ -87,13 +86,9 @@ export class Pod {
     return (await this.probe('readinessProbe')) === 200;
   }
 
-  /** Sends the signal, and returns the exit code. */
-  async end(signal: NodeJS.Signals): Promise<number | null> {
-    if (!this.isRunning) return this.#child.exitCode;
-    const exit = once(this.#child, 'exit');
-    this.#child.kill(signal);
-    await exit;
-    return this.#child.exitCode;
+  /** Sends the signal, and waits for the end. */
+  end(signal: NodeJS.Signals): Promise<Ending> {
+    return this.#subprocess.kill(signal);
   }
 }
 
@@ -142,12 +137,12 @@ export class Namespace implements AsyncDisposable {
   /** Starts one pod. `changed` are variables that the manifest has got since the others were started. */
   start(workload: Yaml, name: string, changed: Readonly<Record<string, string>> = {}): Pod {
     const parts = { name, workload, host: `${this.#subnet}.${this.#pods.length + 1}`, ports: this.#ports };
-    const child = spawn(process.execPath, argumentsOf(containerOf(workload)), {
+    const subprocess = new Subprocess(argumentsOf(containerOf(workload)), {
       cwd: dirname(this.#manifest.path),
       env: { ...this.#variablesOf(parts), ...changed, ...this.#networkOf(parts.host) },
       stdio: ['ignore', 'ignore', 'inherit'],
     });
-    const pod = new Pod(parts, child);
+    const pod = new Pod(parts, subprocess);
     this.#pods.push(pod);
     this.#publishNames();
     return pod;

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { exitCodes } from '../../src/cli/output/exit-codes.ts';
 import { SystemdNotifier } from '../../src/cli/serve/systemd-notifier.ts';
-import { Cli } from '../e2e/serving.ts';
+import { Cli } from '../support/cli.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { until } from '../support/waiting.ts';

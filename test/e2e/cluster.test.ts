@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { Cli, run } from '../support/cli.ts';
+import { Serving } from '../support/serving.ts';
 import { monotonicNow, until } from '../support/waiting.ts';
 import { needsPosix } from '../systems.ts';
-import { Cli, run, Serving } from './serving.ts';
 
 const three = ['a', 'b', 'c'] as const;
 
@@ -34,7 +35,7 @@ describe('three nodes', () => {
     // They grant on within seconds of the loss of their leader.
     const leader = await serving.leader();
     const killedAt = monotonicNow();
-    serving.node(leader).child.kill('SIGKILL');
+    serving.node(leader).signal('SIGKILL');
     const handle = await client.acquireLock('next', { timeout: 20_000 });
     expect(handle.isHeld).toBe(true);
     expect(monotonicNow() - killedAt).toBeLessThan(5_000);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { run, Serving } from './serving.ts';
+import { run } from '../support/cli.ts';
+import { Serving } from '../support/serving.ts';
 
 describe('a data directory', () => {
   it('that another process has open, or that belongs to another node, is refused with 73', async () => {

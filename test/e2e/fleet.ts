@@ -1,11 +1,8 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { createInterface } from 'node:readline';
+import { rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../support/ports.ts';
+import { ProcessGroup } from '../support/process-group.ts';
+import { Subprocess } from '../support/subprocess.ts';
 import { until } from '../support/waiting.ts';
 import { FleetRecord } from './fleet-record.ts';
 
@@ -43,16 +40,16 @@ export class Fleet implements AsyncDisposable {
   readonly names: readonly string[];
   readonly record: FleetRecord = new FleetRecord();
   readonly #options: FleetOptions;
-  readonly #folder: string;
+  readonly #processes = new ProcessGroup();
   readonly #founders: Readonly<Record<string, string>>;
   readonly #health: Readonly<Record<string, string>>;
-  readonly #children: Map<string, ChildProcess> = new Map();
+  /** The processes whose output is not complete yet. */
+  readonly #running = new Set<string>();
 
-  private constructor(options: FleetOptions, folder: string, ports: readonly number[]) {
+  private constructor(options: FleetOptions, ports: readonly number[]) {
     const addresses = (some: readonly number[]): Record<string, string> =>
       Object.fromEntries(some.map((port, at) => [`p${at}`, `127.0.0.1:${port}`]));
     this.#options = options;
-    this.#folder = folder;
     this.#founders = addresses(ports.slice(0, options.founders));
     this.#health = addresses(ports.slice(options.founders));
     this.names = Object.keys(this.#health);
@@ -60,8 +57,7 @@ export class Fleet implements AsyncDisposable {
 
   /** Starts all processes, and does not wait for them. */
   static async start(options: FleetOptions): Promise<Fleet> {
-    const folder = await mkdtemp(join(tmpdir(), 'holdfast-fleet-'));
-    const fleet = new Fleet(options, folder, await freePorts(options.founders + options.size));
+    const fleet = new Fleet(options, await freePorts(options.founders + options.size));
     for (const name of fleet.names) fleet.launch(name);
     return fleet;
   }
@@ -72,7 +68,7 @@ export class Fleet implements AsyncDisposable {
       founders: this.#founders,
       listen: this.#founders[name] ?? '127.0.0.1:0',
       healthListen: this.#health[name],
-      dataDir: join(this.#folder, name),
+      dataDir: this.#processes.pathOf(name),
       sessionTtl: this.#options.sessionTtl,
     };
     this.#spawn(name, options, this.#options.work);
@@ -85,19 +81,19 @@ export class Fleet implements AsyncDisposable {
 
   /** Sends the signal, and waits for the end of the process. After SIGTERM, its exit code must be 0. */
   async end(name: string, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
-    const child = this.#children.get(name);
-    if (child === undefined) throw new Error(`${name} does not run`);
+    if (!this.#running.has(name)) throw new Error(`${name} does not run`);
+    const subprocess = this.#processes.get(name);
     this.record.ending(name);
     this.record.note(name, `gets ${signal}`);
-    child.kill(signal);
-    await this.until(`the end of ${name}`, () => !this.#children.has(name));
-    if (signal === 'SIGTERM' && child.exitCode !== 0) {
-      throw new Error(`${name} ended with ${child.exitCode ?? child.signalCode}${this.record.log}`);
+    subprocess.signal(signal);
+    await this.until(`the end of ${name}`, () => !this.#running.has(name));
+    if (signal === 'SIGTERM' && subprocess.ending !== 0) {
+      throw new Error(`${name} ended with ${subprocess.ending}${this.record.log}`);
     }
   }
 
   async emptyDisk(name: string): Promise<void> {
-    await rm(join(this.#folder, name), { recursive: true, force: true });
+    await rm(this.#processes.pathOf(name), { recursive: true, force: true });
   }
 
   /** Waits until `/readyz` answers 200, and for nothing else. */
@@ -145,25 +141,25 @@ export class Fleet implements AsyncDisposable {
 
   /** Kills all processes. The record is complete afterwards. */
   async killAll(): Promise<void> {
-    await Promise.all([...this.#children.keys()].map((name) => this.end(name, 'SIGKILL')));
+    await Promise.all([...this.#running].map((name) => this.end(name, 'SIGKILL')));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.killAll();
-    await rm(this.#folder, { recursive: true, force: true });
+    await this.#processes[Symbol.asyncDispose]();
   }
 
   #spawn(name: string, options: object, work: Work): void {
     const args = [program, JSON.stringify(options), JSON.stringify(work)];
-    const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] });
-    this.#children.set(name, child);
+    const onLine = (text: string): void => this.record.add(name, JSON.parse(text));
+    const subprocess = this.#processes.add(name, new Subprocess(args, { stdio: ['pipe', 'pipe', 'inherit'], onLine }));
+    this.#running.add(name);
     this.record.started(name);
     this.record.note(name, 'starts');
-    createInterface({ input: child.stdout }).on('line', (text) => this.record.add(name, JSON.parse(text)));
-    void once(child, 'close').then(([code]) => {
-      this.#children.delete(name);
-      if (child.killed) this.record.note(name, 'has ended');
-      else this.record.add(name, { kind: 'error', text: `ended by itself with ${code}` });
+    void subprocess.end().then((ending) => {
+      this.#running.delete(name);
+      if (subprocess.child.killed) this.record.note(name, 'has ended');
+      else this.record.add(name, { kind: 'error', text: `ended by itself with ${ending}` });
     });
   }
 }

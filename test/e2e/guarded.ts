@@ -1,7 +1,6 @@
-import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { Subprocess } from '../support/subprocess.ts';
 import { isAlive, until } from '../support/waiting.ts';
 
 const program = (name: string): string => fileURLToPath(new URL(`programs/${name}.mjs`, import.meta.url));
@@ -39,21 +38,18 @@ export class Guarded {
   readonly ticks: Tick[] = [];
   readonly lines: string[] = [];
   readonly reports: ProgramReport[] = [];
-  readonly parent: ChildProcess;
+  readonly parent: Subprocess;
   #outputOver = false;
 
   constructor(run: Run) {
-    this.parent = spawn(process.execPath, [program('guarded'), JSON.stringify(run)], {
+    this.parent = new Subprocess([program('guarded'), JSON.stringify(run)], {
       stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
+      onLine: (line) => this.#read(line),
     });
-    this.parent.on('message', (message: ProgramReport) => this.reports.push(message));
-    const output = this.parent.stdout;
-    if (output === null) throw new Error('no output');
-    createInterface({ input: output })
-      .on('line', (line) => this.#read(line))
-      .once('close', () => {
-        this.#outputOver = true;
-      });
+    this.parent.child.on('message', (message: ProgramReport) => this.reports.push(message));
+    this.parent.child.stdout?.once('end', () => {
+      this.#outputOver = true;
+    });
   }
 
   /** What the parent heard from its watchdog in the end. */
@@ -86,16 +82,17 @@ export class Guarded {
 
   async tell(order: { readonly kind: string; readonly [key: string]: unknown }): Promise<void> {
     await new Promise<void>((resolve, reject) => {
-      this.parent.send(order, (error) => (error === null ? resolve() : reject(error)));
+      this.parent.child.send(order, (error) => (error === null ? resolve() : reject(error)));
     });
   }
 
   /** Ends what a failed test left behind. */
   async [Symbol.asyncDispose](): Promise<void> {
     for (const pid of new Set(this.ticks.map((tick) => tick.pid))) if (isAlive(pid)) process.kill(pid, 'SIGKILL');
-    if (this.parent.exitCode !== null || this.parent.signalCode !== null) return;
-    this.parent.kill('SIGKILL');
-    await once(this.parent, 'exit');
+    if (!this.parent.isRunning) return;
+    // Not `kill`: that would wait for all that hold the output.
+    this.parent.signal('SIGKILL');
+    await once(this.parent.child, 'exit');
   }
 
   #read(line: string): void {

@@ -4,10 +4,11 @@ import { it, onTestFinished } from 'vitest';
 import { fieldsByKind, fieldsOf } from '../api-surface/json-fields.ts';
 import { expectKept } from '../api-surface/released.ts';
 import type { TypeSurface } from '../api-surface/surface.ts';
+import { Cli, run } from '../support/cli.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
+import { Serving } from '../support/serving.ts';
 import { until } from '../support/waiting.ts';
-import { Cli, run, Serving } from './serving.ts';
 
 // The rule is that of `test/api-surface`: fields may be added, none may disappear or change its type.
 

@@ -1,6 +1,6 @@
+import type { Cli } from '../support/cli.ts';
 import { until } from '../support/waiting.ts';
 import { ticking } from './guarded.ts';
-import type { Cli } from './serving.ts';
 
 /** The command of `holdfast lock`, as its output tells. */
 export const processOf = async (cli: Cli): Promise<number> =>

@@ -1,9 +1,9 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { checkJournals } from '../linearizability/journals.ts';
+import { ProcessGroup } from '../support/process-group.ts';
+import { Subprocess } from '../support/subprocess.ts';
 
 const present = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -30,8 +30,7 @@ export class MixedCluster implements AsyncDisposable {
   /** Where each node listens. */
   readonly #addresses: Map<string, string>;
   readonly #roots: Readonly<Record<Version, string>>;
-  readonly #folder: string = mkdtempSync(join(tmpdir(), 'holdfast-mixed-'));
-  readonly #nodes: Map<string, ChildProcess> = new Map();
+  readonly #processes = new ProcessGroup();
 
   /** With `founders`, the processes have `join: 'auto'`. Otherwise all of `members` form the cluster. */
   constructor(members: Readonly<Record<string, string>>, released: string, founders?: readonly string[]) {
@@ -46,7 +45,7 @@ export class MixedCluster implements AsyncDisposable {
     const entry = pathToFileURL(join(this.#roots[version], 'dist', 'src', 'index.js')).href;
     const options = {
       nodeId: id,
-      dataDir: join(this.#folder, id),
+      dataDir: this.#processes.pathOf(id),
       journal: this.#journal(id),
       listen: this.#addresses.get(id),
       ...this.#membership,
@@ -54,61 +53,33 @@ export class MixedCluster implements AsyncDisposable {
       limits: { checkpointEntries: 64, keptEntries: 64 },
     };
     const args = ['--input-type=module', '-e', script, entry, JSON.stringify(options)];
-    const node = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
-    this.#nodes.set(id, node);
-    let stderr = '';
-    node.stderr.on('data', (text: Buffer) => {
-      stderr += text.toString();
-    });
-    const ended = once(node, 'exit').then(([code]) => {
-      throw new Error(`node ${id} of the ${version} version ended with ${code}: ${stderr}`);
-    });
-    ended.catch(() => undefined);
-    await Promise.race([once(node.stdout, 'data'), ended]);
+    try {
+      await this.#processes.add(id, new Subprocess(args)).nextLine();
+    } catch (cause) {
+      throw new Error(`node ${id} of the ${version} version did not start`, { cause });
+    }
   }
 
   /** Stops the node as an operator would, and starts it on its directory with that version, at `address` if it is given. */
   async move(id: string, version: Version, address?: string): Promise<void> {
-    const node = this.#nodes.get(id);
-    if (node === undefined) throw new Error(`${id} was not started`);
-    const ended = once(node, 'exit');
-    node.kill('SIGTERM');
-    await ended;
+    await this.#processes.get(id).kill('SIGTERM');
     if (address !== undefined) this.#addresses.set(id, address);
     await this.start(id, version);
   }
 
-  /** Log indexes at which two nodes, or two runs of one, did not apply the same or have different tables. */
+  /** The contradictions between the debug traces of all nodes and all their runs. */
   disagreements(): readonly string[] {
-    const seen = new Map<string, string>();
-    const found: string[] = [];
-    for (const id of this.#nodes.keys()) {
-      for (const line of readFileSync(this.#journal(id), 'utf8').split('\n')) {
-        if (!line.startsWith('{"ev":"apply"') || !line.endsWith('}')) continue;
-        const { index, term, hash, state }: Readonly<Record<string, unknown>> = JSON.parse(line);
-        for (const [what, value] of Object.entries({ entry: `${term} ${hash}`, state })) {
-          if (value === undefined) continue;
-          const place = `${what} ${index}`;
-          if ((seen.get(place) ?? value) !== value) found.push(`${place} at ${id}`);
-          seen.set(place, String(value));
-        }
-      }
-    }
-    if (![...seen.keys()].some((place) => place.startsWith('state'))) found.push('no table was compared');
-    return found;
+    const traces = this.#processes.names.map((id) => readFileSync(this.#journal(id), 'utf8'));
+    const { violations, states } = checkJournals(traces);
+    if (states === 0 && violations.length === 0) return ['no table was compared'];
+    return violations.map(({ rule, text }) => `${rule}: ${text}`);
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    for (const node of this.#nodes.values()) {
-      if (node.exitCode !== null || node.signalCode !== null) continue;
-      const ended = once(node, 'exit');
-      node.kill('SIGKILL');
-      await ended;
-    }
-    rmSync(this.#folder, { recursive: true, force: true });
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#processes[Symbol.asyncDispose]();
   }
 
   #journal(id: string): string {
-    return join(this.#folder, `${id}.jsonl`);
+    return this.#processes.pathOf(`${id}.jsonl`);
   }
 }

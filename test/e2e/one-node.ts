@@ -1,6 +1,7 @@
 import type { HoldfastClient } from 'holdfast';
 import { afterAll, beforeAll } from 'vitest';
-import { Cli, run, Serving } from './serving.ts';
+import { Cli, run } from '../support/cli.ts';
+import { Serving } from '../support/serving.ts';
 
 /** Runs `holdfast lock` or `holdfast elect` with a cluster of one node, which lasts as long as the tests of a file. */
 export function withOneNode(command: 'lock' | 'elect') {

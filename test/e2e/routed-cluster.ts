@@ -1,25 +1,20 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { Cli, run } from '../support/cli.ts';
+import { Links, type LinksOptions } from '../support/links.ts';
 import { freePorts } from '../support/ports.ts';
-import { TcpProxy } from '../support/proxy.ts';
+import { ProcessGroup } from '../support/process-group.ts';
 import { until } from '../support/waiting.ts';
-import { Cli, run } from './serving.ts';
 
 export const voters = ['a', 'b', 'c'] as const;
 
 /** The nodes listen on 127.0.0.1 only. */
 const advertisedHost = '127.0.0.2';
 
-export interface RoutedClusterOptions {
+export interface RoutedClusterOptions extends LinksOptions {
   readonly hasTls: boolean;
   /** Nodes besides the voters. They start with `--join`. */
   readonly joining?: readonly string[];
-  /** Hosts of commands. */
-  readonly clients?: readonly string[];
-  /** The round trip between two hosts, in milliseconds. Default 0. */
-  readonly roundTripMs?: (from: string, to: string) => number;
 }
 
 interface Ports {
@@ -27,22 +22,16 @@ interface Ports {
   readonly health: number;
 }
 
-interface Route {
-  readonly from: string;
-  readonly to: string;
-  readonly link: TcpProxy;
-}
-
 /**
  * Processes of `holdfast serve` that reach each other through one proxy for each pair. For all other processes, such as
  * that of the test, nothing listens at the advertised addresses.
  */
 export class RoutedCluster implements AsyncDisposable {
-  readonly folder: string = mkdtempSync(join(tmpdir(), 'holdfast-routed-'));
+  readonly #processes = new ProcessGroup();
+  readonly folder: string = this.#processes.folder;
   readonly #options: RoutedClusterOptions;
   readonly #ports = new Map<string, Ports>();
-  readonly #routes: Route[] = [];
-  readonly #nodes = new Map<string, Cli>();
+  #links: Links | undefined;
 
   constructor(options: RoutedClusterOptions) {
     this.#options = options;
@@ -50,17 +39,23 @@ export class RoutedCluster implements AsyncDisposable {
 
   /** Starts the voters, and waits until they are ready. */
   async open(): Promise<void> {
-    const { joining = [], clients = [], hasTls } = this.#options;
+    const { joining = [], hasTls } = this.#options;
     const nodeIds = [...voters, ...joining];
     const free = [...(await freePorts(2 * nodeIds.length))];
     for (const nodeId of nodeIds) {
       const [listen = 0, health = 0] = free.splice(0, 2);
       this.#ports.set(nodeId, { listen, health });
     }
-    for (const from of [...nodeIds, ...clients]) for (const to of nodeIds) await this.#addRoute(from, to);
+    const nodes = nodeIds.map((id) => ({ id, address: this.advertisedBy(id), port: this.portsOf(id).listen }));
+    this.#links = await Links.between(nodes, this.#options);
     if (hasTls) await this.#makeCertificates(nodeIds);
     for (const nodeId of voters) this.start(nodeId);
     await this.untilReady(voters);
+  }
+
+  get links(): Links {
+    if (this.#links === undefined) throw new Error('the cluster was not opened');
+    return this.#links;
   }
 
   /** The option `tls` of clients. */
@@ -79,9 +74,7 @@ export class RoutedCluster implements AsyncDisposable {
   }
 
   node(nodeId: string): Cli {
-    const node = this.#nodes.get(nodeId);
-    if (node === undefined) throw new Error(`${nodeId} was not started`);
-    return node;
+    return this.#processes.get(nodeId);
   }
 
   start(nodeId: string): void {
@@ -92,19 +85,12 @@ export class RoutedCluster implements AsyncDisposable {
     args.push('--members', voters.map((id) => `${id}=${this.advertisedBy(id)}`).join(','));
     if (this.#options.joining?.includes(nodeId) === true) args.push('--join');
     if (this.#options.hasTls) args.push('--tls-dir', join(this.folder, 'certs', nodeId));
-    this.#nodes.set(nodeId, this.command(nodeId, args));
+    this.#processes.add(nodeId, this.command(nodeId, args));
   }
 
   /** Runs `holdfast` on a host that reaches the advertised addresses. */
   command(host: string, args: readonly string[]): Cli {
-    const routes = this.#routes
-      .filter(({ from }) => from === host)
-      .map(({ to, link }) => [this.advertisedBy(to), { port: link.port, connectMs: this.#roundTripMs(host, to) }]);
-    const preload = new URL('programs/routes.mjs', import.meta.url).href;
-    return new Cli(args, {
-      NODE_OPTIONS: `--import=${preload}`,
-      TEST_ROUTES: JSON.stringify(Object.fromEntries(routes)),
-    });
+    return new Cli(args, this.links.environmentOf(host));
   }
 
   async untilReady(nodeIds: readonly string[]): Promise<void> {
@@ -116,29 +102,9 @@ export class RoutedCluster implements AsyncDisposable {
     for (const nodeId of nodeIds) await until(`${nodeId} to be ready`, () => isReady(nodeId), 90_000);
   }
 
-  /** Holds back all bytes between this node and the others. With `false`, delivers them. */
-  isolate(nodeId: string, isIsolated = true): void {
-    for (const { from, to, link } of this.#routes) {
-      if (from !== nodeId && to !== nodeId) continue;
-      if (isIsolated) link.hold();
-      else link.resume();
-    }
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([...this.#nodes.values()].map((node) => node.kill()));
-    await Promise.all(this.#routes.map(({ link }) => link.close()));
-    rmSync(this.folder, { recursive: true, force: true });
-  }
-
-  #roundTripMs(from: string, to: string): number {
-    return this.#options.roundTripMs?.(from, to) ?? 0;
-  }
-
-  async #addRoute(from: string, to: string): Promise<void> {
-    const link = await TcpProxy.to(this.portsOf(to).listen);
-    link.delay(this.#roundTripMs(from, to) / 2);
-    this.#routes.push({ from, to, link });
+    await this.#processes[Symbol.asyncDispose]();
+    await this.#links?.[Symbol.asyncDispose]();
   }
 
   async #makeCertificates(nodeIds: readonly string[]): Promise<void> {

@@ -1,9 +1,9 @@
-import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../support/directory.ts';
+import { Subprocess } from '../support/subprocess.ts';
 import { isAlive, until } from '../support/waiting.ts';
 import { needsPosix } from '../systems.ts';
 
@@ -44,7 +44,7 @@ it('workers share a node: whenever its host is killed another one takes over, an
   needsPosix('SIGSTOP');
   const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
   writeFileSync(join(folder, 'events'), '');
-  const primary = spawn(process.execPath, [program, library, folder, SHARED_WORKERS], { stdio: 'inherit' });
+  const primary = new Subprocess([program, library, folder, SHARED_WORKERS], { stdio: 'inherit' });
   const killed: number[] = [];
   const outages: number[] = [];
   const host = (): number | undefined => eventsIn(folder).findLast(({ kind }) => kind === 'host')?.pid;
@@ -90,7 +90,7 @@ it('workers share a node: whenever its host is killed another one takes over, an
     if (process.env['SHARED_KILLS'] !== undefined) console.log(summaryOf(events, outages));
   } finally {
     // Workers end with their primary process, except for a stopped one.
-    primary.kill('SIGKILL');
+    primary.signal('SIGKILL');
     const workers = [...new Set(eventsIn(folder).map(({ pid }) => pid))].filter((pid) => !killed.includes(pid));
     for (const pid of workers) killAnyway(pid);
     await until('the end of the workers', () => !workers.some(isAlive));

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { ProxyNetwork } from '../chaos/proxy-network.ts';
-import { until } from '../support/waiting.ts';
 import { TcpProxy } from './proxy.ts';
+import { until } from './waiting.ts';
 
 /** A server that keeps all received data. */
 class Far {

@@ -1,11 +1,11 @@
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../../support/directory.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 import { until } from '../../support/waiting.ts';
 import { DiskImage, unmountAbandoned } from './disk-image.ts';
 import { missingForPowerLoss } from './missing.ts';
@@ -28,16 +28,14 @@ describe.skipIf(missing !== undefined)('a disk image', () => {
   /** Starts a chaos run, and ends it with the signal when its nodes use their disks. */
   async function interruptRun(signal: NodeJS.Signals): Promise<void> {
     const env = { ...process.env, TMPDIR: folder };
-    const child = spawn(process.execPath, [chaos, '--faults', 'power'], { env, stdio: 'ignore' });
-    const exited = once(child, 'exit');
+    const child = new Subprocess([chaos, '--faults', 'power'], { env, stdio: 'ignore' });
     const hasJournal = (run: string): boolean => readdirSync(join(folder, run)).includes('n3.journal.jsonl');
     const runs = (): readonly string[] => readdirSync(folder).filter((name) => name.startsWith('holdfast-chaos-'));
     try {
       await until('a running node', () => runs().some(hasJournal), 50_000);
       expect(mounts()).toHaveLength(3);
     } finally {
-      child.kill(signal);
-      await exited;
+      await child.kill(signal);
     }
   }
 

@@ -1,15 +1,14 @@
-import { type ChildProcess, fork } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { type JobEvent, violationsOfJobs } from '../../sim/fleet/job-oracle.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freeAddresses } from '../../support/ports.ts';
+import { ProcessGroup } from '../../support/process-group.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 import { monotonicNow, until } from '../../support/waiting.ts';
 
-const program = new URL('../child/fleet-jobs.mjs', import.meta.url);
+const program = fileURLToPath(new URL('../child/fleet-jobs.mjs', import.meta.url));
 
 /** See test/README.md. */
 const rounds = Number(process.env['HOLDFAST_TEST_ROUNDS'] ?? 1);
@@ -20,10 +19,9 @@ type Fault = 'kill' | 'pause' | 'empty disk' | 'kill all';
 
 /** Real processes that run the same scheduled jobs. */
 class Fleet implements AsyncDisposable {
-  readonly #folder = mkdtempSync(join(tmpdir(), 'holdfast-fleets-'));
-  readonly #journal = join(this.#folder, 'journal');
-  readonly #children = new Map<string, ChildProcess>();
-  readonly #roles = new Map<ChildProcess | undefined, unknown>();
+  readonly #processes = new ProcessGroup();
+  readonly #journal = this.#processes.pathOf('journal');
+  readonly #roles = new Map<Subprocess, unknown>();
   /** Undefined if the processes share a node. */
   readonly #founders: Readonly<Record<string, string>> | undefined;
 
@@ -40,7 +38,7 @@ class Fleet implements AsyncDisposable {
 
   /** The processes whose nodes vote. */
   get voters(): readonly string[] {
-    return names.filter((name) => ['host', 'voter'].includes(String(this.#roles.get(this.#children.get(name)))));
+    return names.filter((name) => ['host', 'voter'].includes(String(this.#roles.get(this.#processes.get(name)))));
   }
 
   /** Waits until all voters run, and each process has completed a call for a new slot. */
@@ -56,35 +54,32 @@ class Fleet implements AsyncDisposable {
     await until('a job at work', () => this.events.at(-1)?.kind === 'began', patienceMs);
     if (fault === 'pause') {
       const from = monotonicNow();
-      this.#children.get(victim)?.kill('SIGSTOP');
+      this.#processes.get(victim).signal('SIGSTOP');
       await until('more than a session TTL', () => monotonicNow() - from > 3_000);
-      return void this.#children.get(victim)?.kill('SIGCONT');
+      return this.#processes.get(victim).signal('SIGCONT');
     }
     const victims = fault === 'kill all' ? names : [victim];
-    await Promise.all(victims.map((name) => this.#kill(name)));
-    if (fault === 'empty disk') rmSync(join(this.#folder, victim), { recursive: true });
+    await Promise.all(victims.map((name) => this.#processes.get(name).kill()));
+    if (fault === 'empty disk') rmSync(this.#processes.pathOf(victim), { recursive: true });
     for (const name of victims) this.#start(name);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(names.map((name) => this.#kill(name)));
-    rmSync(this.#folder, { recursive: true, force: true });
+    await this.#processes[Symbol.asyncDispose]();
   }
 
   #start(nodeId: string): void {
     const founders = this.#founders;
-    const dataDir = join(this.#folder, founders === undefined ? 'shared' : nodeId);
+    const dataDir = this.#processes.pathOf(founders === undefined ? 'shared' : nodeId);
     const own = founders
       ? { join: 'auto', nodeId, founders, listen: founders[nodeId] ?? '127.0.0.1:0' }
       : { shared: true };
-    const child = fork(program, [this.#journal, JSON.stringify({ ...own, dataDir })], { execArgv: [] });
-    child.on('message', (role) => this.#roles.set(child, role));
-    this.#children.set(nodeId, child);
-  }
-
-  async #kill(name: string): Promise<void> {
-    const child = this.#children.get(name);
-    if (child?.kill('SIGKILL') === true) await once(child, 'exit');
+    const args = [program, this.#journal, JSON.stringify({ ...own, dataDir })];
+    const subprocess = this.#processes.add(
+      nodeId,
+      new Subprocess(args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] }),
+    );
+    subprocess.child.on('message', (role) => this.#roles.set(subprocess, role));
   }
 }
 
@@ -95,7 +90,7 @@ it.each<[string, boolean, readonly Fault[]]>([
   'jobs of processes that %s violate no invariant, and resume after each fault',
   async (title, joins, faults) => {
     const stream = new RandomStream(rounds, title);
-    const founders = Object.fromEntries((await freePorts(3)).map((port, at) => [names[at], `127.0.0.1:${port}`]));
+    const founders = await freeAddresses(names.slice(0, 3));
     await using fleet = new Fleet(joins ? founders : undefined);
     await fleet.recover();
     const drawn = Array.from({ length: (rounds - 1) * faults.length }, () => stream.pick(faults));

@@ -1,8 +1,6 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import { runToEnd } from '../../support/subprocess.ts';
 import { missingForPowerLoss } from '../power/missing.ts';
 import type { Summary } from '../summary.ts';
 
@@ -14,8 +12,7 @@ if (missing !== undefined) console.warn(`The test of power losses is skipped: it
 it.skipIf(missing !== undefined)('three power losses of all nodes lose no confirmed grant', async () => {
   // Other tests use the processors too, so the workers need not reach any minimum.
   const args = ['--faults', 'power', '--count', '3', '--minutes', '2', '--gates', '0', '--seed', '7', '--json'];
-  const child = spawn(process.execPath, [chaos, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
-  const [stdout, stderr, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+  const { code, stdout, stderr } = await runToEnd([chaos, ...args]);
 
   expect(code, `${stderr}${stdout}`).toBe(0);
   const summary: Summary = JSON.parse(stdout);

@@ -1,11 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { Cli, run } from '../../support/cli.ts';
+import { Serving } from '../../support/serving.ts';
 import { isAlive, monotonicNow, until } from '../../support/waiting.ts';
 import { isLinux, isPosix } from '../../systems.ts';
 import { lastTickOf, processOf, tickingArgs } from '../locking.ts';
 import { withOneNode } from '../one-node.ts';
 import { refusal } from '../refusal.ts';
-import { Cli, run, Serving } from '../serving.ts';
 
 const { connect, environment, inspect, run: lock, start: locking } = withOneNode('lock');
 
@@ -162,7 +163,7 @@ describe.runIf(isPosix)('the command of a holdfast lock that is killed', () => {
     const [held] = (await client.inspect('fragile')).holders;
     await using next = locking('fragile', '--', process.execPath, '-e', entering);
 
-    holder.child.kill('SIGKILL');
+    holder.signal('SIGKILL');
     expect(await next.end()).toBe(0);
 
     const entered = JSON.parse(next.out.join(''));
@@ -174,11 +175,11 @@ describe.runIf(isPosix)('the command of a holdfast lock that is killed', () => {
   it('also dies when holdfast is only stopped, which exits with 76 once resumed', async () => {
     await using holder = locking('frozen', '--ttl', '2s', ...tickingArgs('SIGTERM'));
     const pid = await processOf(holder);
-    holder.child.kill('SIGSTOP');
+    holder.signal('SIGSTOP');
     await using next = locking('frozen', '--', process.execPath, '-e', entering);
 
     expect(await next.end()).toBe(0);
-    holder.child.kill('SIGCONT');
+    holder.signal('SIGCONT');
 
     expect(isAlive(pid)).toBe(false);
     expect(await holder.end()).toBe(76);

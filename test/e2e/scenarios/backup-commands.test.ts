@@ -1,8 +1,9 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { Cli, run } from '../../support/cli.ts';
+import { Serving } from '../../support/serving.ts';
 import { until } from '../../support/waiting.ts';
-import { Cli, run, Serving } from '../serving.ts';
 
 const environmentOf = (serving: Serving) => ({ HOLDFAST_ENDPOINTS: serving.endpoints.join(',') });
 

@@ -1,8 +1,9 @@
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
+import { Cli, run } from '../../support/cli.ts';
 import { freePorts } from '../../support/ports.ts';
+import { Serving } from '../../support/serving.ts';
 import { until } from '../../support/waiting.ts';
-import { Cli, run, Serving } from '../serving.ts';
 
 /** Sends bytes and waits until the other side has had enough of us, or we of it. */
 async function throwAt(address: string, bytes: Uint8Array): Promise<void> {

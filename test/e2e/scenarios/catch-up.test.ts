@@ -1,7 +1,8 @@
 import type { HoldfastClient } from 'holdfast';
 import { expect, it } from 'vitest';
+import { run } from '../../support/cli.ts';
+import { Serving } from '../../support/serving.ts';
 import { until } from '../../support/waiting.ts';
-import { run, Serving } from '../serving.ts';
 
 /** `npm run test:long` asks for many more, with a node's own limits. */
 const asked = process.env['HOLDFAST_TEST_ENTRIES'];

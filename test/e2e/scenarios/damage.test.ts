@@ -1,8 +1,9 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { type Cli, run } from '../../support/cli.ts';
+import { Serving } from '../../support/serving.ts';
 import { until } from '../../support/waiting.ts';
-import { type Cli, run, Serving } from '../serving.ts';
 
 const three = ['a', 'b', 'c'] as const;
 
@@ -60,7 +61,7 @@ describe('a node with a flipped bit in its log', () => {
     rmSync(serving.dataDir('b'), { recursive: true });
     const stopped = serving.start('b');
     await isRejected(stopped, ['a', 'c']);
-    stopped.child.kill('SIGSTOP');
+    stopped.signal('SIGSTOP');
     const endpoints = `${serving.addressOf('a')},${serving.addressOf('c')}`;
     const startedAt = performance.now();
     const unfinished = await run(['replace', 'b', '--endpoints', endpoints, '--timeout', '1500ms']);

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
+import { run } from '../../support/cli.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
-import { run } from '../serving.ts';
 
 it('the demo survives the loss of its leader, finds no violation, and cleans up', async () => {
   const folder = temporaryDirectory({ removedBy: onTestFinished }).path;

@@ -1,5 +1,3 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
@@ -10,6 +8,7 @@ import { silentLogger as logger, systemClock } from '../../../src/platform/index
 import { connectClient, type Refused } from '../../../src/transport/index.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 import { until } from '../../support/waiting.ts';
 
 const program = fileURLToPath(new URL('../programs/many-files.mjs', import.meta.url));
@@ -25,20 +24,15 @@ interface Application {
 
 async function startApplication(options: object): Promise<Application> {
   const words = [process.execPath, program, JSON.stringify(options)];
-  const child = spawn('sh', ['-c', `ulimit -n ${limit} && exec "$@"`, 'sh', ...words], {
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
-  const ended = once(child, 'exit');
-  onTestFinished(async () => {
-    child.kill('SIGKILL');
-    await ended;
-  });
-  await once(child.stdout, 'data');
+  const args = ['-c', `ulimit -n ${limit} && exec "$@"`, 'sh', ...words];
+  const child = new Subprocess(args, { program: 'sh', stdio: ['pipe', 'pipe', 'inherit'] });
+  onTestFinished(() => child[Symbol.asyncDispose]());
+  await child.nextLine();
   return {
     free: () => limit - readdirSync(`/proc/${child.pid}/fd`).length,
     openFiles: (count) => {
-      child.stdin.write(`${count}\n`);
-      return once(child.stdout, 'data');
+      child.write(`${count}\n`);
+      return child.nextLine();
     },
   };
 }

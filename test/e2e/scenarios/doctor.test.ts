@@ -1,5 +1,3 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Holdfast } from 'holdfast';
@@ -7,11 +5,12 @@ import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { ClientFlags } from '../../../src/cli/common/connect.ts';
 import { doctor } from '../../cli/doctor-run.ts';
 import { Issuer, ofAuthority } from '../../security/issuer.ts';
+import { run } from '../../support/cli.ts';
 import { freePorts } from '../../support/ports.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 import { needsLinux } from '../../systems.ts';
 import { MixedCluster } from '../mixed-cluster.ts';
 import { builtRelease, commitOf } from '../released-build.ts';
-import { run } from '../serving.ts';
 
 const issuer = new Issuer();
 afterAll(() => issuer.remove());
@@ -95,15 +94,8 @@ it('warns of little heap, few descriptors and a clock that is ahead', async () =
   const program = fileURLToPath(new URL('../programs/strained-node.mjs', import.meta.url));
   const options = JSON.stringify({ nodeId: 'a', listen, dataDir: newDataDir() });
   const words = [process.execPath, '--expose-gc', '--max-old-space-size=80', program, options, '80', '170'];
-  const child = spawn('sh', ['-c', 'ulimit -n 256 && exec "$@"', 'sh', ...words], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  const ended = once(child, 'exit');
-  onTestFinished(async () => {
-    child.kill('SIGKILL');
-    await ended;
-  });
-  await once(child.stdout, 'data');
+  await using node = new Subprocess(['-c', 'ulimit -n 256 && exec "$@"', 'sh', ...words], { program: 'sh' });
+  await node.nextLine();
 
   const expected = expect.arrayContaining(['warning clock a', 'warning descriptors a', 'warning heap a']);
   await vi.waitFor(async () => expect((await doctor([listen])).short).toEqual(expected), patience);

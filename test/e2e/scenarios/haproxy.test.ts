@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,6 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type ConnectOptions, Holdfast, type HoldfastClient } from 'holdfast';
 import { describe, expect, it } from 'vitest';
 import { freePorts } from '../../support/ports.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 import { until } from '../../support/waiting.ts';
 import { RoutedCluster, voters } from '../routed-cluster.ts';
 
@@ -23,12 +23,12 @@ interface Fault {
 
 const faults: Readonly<Record<string, Fault>> = {
   'is cut off': {
-    begin: (cluster, nodeId) => cluster.isolate(nodeId),
-    end: (cluster, nodeId) => cluster.isolate(nodeId, false),
+    begin: (cluster, nodeId) => cluster.links.isolate(nodeId),
+    end: (cluster) => cluster.links.heal(),
   },
   hangs: {
-    begin: (cluster, nodeId) => cluster.node(nodeId).child.kill('SIGSTOP'),
-    end: (cluster, nodeId) => cluster.node(nodeId).child.kill('SIGCONT'),
+    begin: (cluster, nodeId) => cluster.node(nodeId).signal('SIGSTOP'),
+    end: (cluster, nodeId) => cluster.node(nodeId).signal('SIGCONT'),
   },
   'is killed and restarted': {
     begin: (cluster, nodeId) => cluster.node(nodeId).kill(),
@@ -45,14 +45,9 @@ async function startHaproxy(cluster: RoutedCluster): Promise<AsyncDisposable & {
   });
   const path = join(cluster.folder, 'haproxy.cfg');
   writeFileSync(path, local);
-  const child = spawn('haproxy', ['-db', '-q', '-f', path], { stdio: 'inherit' });
-  await once(child, 'spawn');
-  const ended = once(child, 'close');
-  const stop = async (): Promise<void> => {
-    child.kill('SIGKILL');
-    await ended;
-  };
-  return { endpoint, [Symbol.asyncDispose]: stop };
+  const haproxy = new Subprocess(['-db', '-q', '-f', path], { program: 'haproxy', stdio: 'inherit' });
+  await once(haproxy.child, 'spawn');
+  return { endpoint, [Symbol.asyncDispose]: () => haproxy[Symbol.asyncDispose]() };
 }
 
 /** A client, and the node that serves it. Its log tells that, and asking for it again and again would add much load. */

@@ -1,13 +1,13 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Cause, causesIn } from '../../sim/losses/named-causes.ts';
+import { Cli, run } from '../../support/cli.ts';
+import { routedBy } from '../../support/links.ts';
 import { TcpProxy } from '../../support/proxy.ts';
+import { Serving } from '../../support/serving.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 import { until } from '../../support/waiting.ts';
-import { Cli, run, Serving } from '../serving.ts';
 
 const program = fileURLToPath(new URL('../programs/losing.mjs', import.meta.url));
 
@@ -23,14 +23,10 @@ async function hold(
   { maxHold, env }: { maxHold?: number; env?: NodeJS.ProcessEnv } = {},
 ) {
   const args = [JSON.stringify({ sessionTtl, ...options }), name, JSON.stringify({ maxHold })];
-  const child = spawn(process.execPath, [program, ...args], { env: { ...process.env, ...env } });
-  const closed = once(child, 'close');
-  const out: string[] = [];
-  const errors: string[] = [];
-  createInterface({ input: child.stdout }).on('line', (line) => out.push(line));
-  createInterface({ input: child.stderr }).on('line', (line) => errors.push(line));
+  const child = new Subprocess([program, ...args], { env: { ...process.env, ...env } });
+  const { out, errors } = child;
   const warnings = (): readonly string[] => errors.filter((line) => line.includes('HoldfastWarning: lost'));
-  await until(`${name} to be held`, () => out.length > 0 || child.exitCode !== null, 60_000);
+  await until(`${name} to be held`, () => out.length > 0 || !child.isRunning, 60_000);
   return {
     child,
     /** The error and the only warning both name this cause and no other. */
@@ -41,8 +37,7 @@ async function hold(
       expect(named, texts.join('\n')).toEqual([[cause], [cause]]);
     },
     async [Symbol.asyncDispose](): Promise<void> {
-      child.kill('SIGKILL');
-      await closed;
+      await child.kill();
     },
   };
 }
@@ -59,21 +54,21 @@ describe('a process in a healthy cluster names the cause of its loss:', () => {
     ['blocked', { thread: true, maxEventLoopBlock: 500 }],
   ] as const)('%s', async (cause, options) => {
     await using holder = await hold(cause, { endpoints: serving.endpoints, ...options });
-    holder.child.stdin.write(String(stallMs));
+    holder.child.write(String(stallMs));
     await holder.expectCause(cause);
   });
 
   it.concurrent('a block of an embedded node without a thread', async () => {
     await using holder = await hold('embedded', { dataDir: serving.dataDir('embedded') });
-    holder.child.stdin.write(String(stallMs));
+    holder.child.write(String(stallMs));
     await holder.expectCause('blocked or stopped');
   });
 
   it.concurrent('a stop, which a thread tells from a block', async () => {
     await using holder = await hold('stop', { endpoints: serving.endpoints, thread: true });
-    holder.child.kill('SIGSTOP');
+    holder.child.signal('SIGSTOP');
     await pause(stallMs);
-    holder.child.kill('SIGCONT');
+    holder.child.signal('SIGCONT');
     await holder.expectCause('stopped');
   });
 
@@ -92,8 +87,7 @@ describe('a process in a healthy cluster names the cause of its loss:', () => {
     const link = await TcpProxy.to(Number(serving.addressOf('a').split(':')[1]));
     // The client would otherwise move to the addresses that the nodes advertise.
     const routes = serving.endpoints.map((endpoint) => [endpoint, { port: link.port, connectMs: 0 }]);
-    const preload = new URL('../programs/routes.mjs', import.meta.url).href;
-    const env = { NODE_OPTIONS: `--import=${preload}`, TEST_ROUTES: JSON.stringify(Object.fromEntries(routes)) };
+    const env = routedBy(Object.fromEntries(routes));
     await using holder = await hold('late', { endpoints: [serving.addressOf('a')] }, { env });
     const start = performance.now();
     const growing = setInterval(() => link.delay((performance.now() - start) / 6), 20);

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
+import { run } from '../../support/cli.ts';
+import { Serving } from '../../support/serving.ts';
 import { until } from '../../support/waiting.ts';
-import { run, Serving } from '../serving.ts';
 
 it('members are added, made leader, removed and replaced while the cluster serves, with one command each', async () => {
   await using serving = await Serving.of(['a', 'b', 'c']);

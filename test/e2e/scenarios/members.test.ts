@@ -1,8 +1,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it } from 'vitest';
+import { type Cli, run } from '../../support/cli.ts';
+import { Serving } from '../../support/serving.ts';
 import { until } from '../../support/waiting.ts';
 import { Load } from '../load.ts';
-import { type Cli, run, Serving } from '../serving.ts';
 
 const three = ['a', 'b', 'c'] as const;
 

@@ -1,7 +1,6 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { type Ending, runToEnd } from '../../support/subprocess.ts';
 
 const root = new URL('../../../', import.meta.url);
 /** CI asks for more; see test/README.md. */
@@ -12,18 +11,10 @@ async function storm(
   seed: number,
   count: number,
   ...more: readonly string[]
-): Promise<{ readonly code: number; readonly out: string; readonly errors: string }> {
+): Promise<{ readonly code: Ending; readonly out: string; readonly errors: string }> {
   const args = ['examples/no-deadlock.mjs', String(seed), String(count), ...more];
-  const child = spawn(process.execPath, args, { cwd: fileURLToPath(root), stdio: ['ignore', 'pipe', 'pipe'] });
-  const output = { out: '', errors: '' };
-  child.stdout.setEncoding('utf8').on('data', (part: string) => {
-    output.out += part;
-  });
-  child.stderr.setEncoding('utf8').on('data', (part: string) => {
-    output.errors += part;
-  });
-  const [code] = await once(child, 'close');
-  return { code, ...output };
+  const { code, stdout, stderr } = await runToEnd(args, { cwd: fileURLToPath(root) });
+  return { code, out: stdout, errors: stderr };
 }
 
 describe('hundreds of random acquireAll calls over twenty names from three processes', () => {

@@ -1,8 +1,9 @@
 import { hostname } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Cli, run } from '../../support/cli.ts';
+import { Serving } from '../../support/serving.ts';
 import { until } from '../../support/waiting.ts';
 import { refusal } from '../refusal.ts';
-import { Cli, run, Serving } from '../serving.ts';
 
 let serving: Serving;
 let client: Awaited<ReturnType<Serving['connect']>>;

@@ -1,11 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { Serving } from '../serving.ts';
+import { Serving } from '../../support/serving.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 
 const program = fileURLToPath(new URL('../programs/scheduled.mjs', import.meta.url));
 
@@ -19,22 +18,20 @@ async function runsOf(at: 'start' | 'end'): Promise<readonly number[]> {
   const journal = join(serving.folder, 'journal');
   const first = Math.ceil(Date.now() / 1_000) * 1_000 + 2_000;
   const shared = { endpoints: serving.endpoints, at, name: 'job', first, everyMs, ticks, journal };
-  const start = (lateMs: number): ChildProcess =>
-    spawn(process.execPath, [program, JSON.stringify({ ...shared, lateMs, startedAt: Date.now() })], {
+  const start = (lateMs: number): Subprocess =>
+    new Subprocess([program, JSON.stringify({ ...shared, lateMs, startedAt: Date.now() })], {
       stdio: 'inherit',
     });
   const steady = [start(1_000), start(2_000)];
-  const ends = steady.map((child) => once(child, 'exit'));
+  const ends = steady.map((child) => child.end());
   const isOver = Promise.all(ends).then(() => true);
   let kills = 0;
   for (let isDone = false; !isDone; ) {
     // The earliest process, because that one does the work.
     const killed = start(0);
     kills += 1;
-    const gone = once(killed, 'exit');
     isDone = await Promise.race([isOver, pause(2_500, false)]);
-    killed.kill('SIGKILL');
-    await gone;
+    await killed.kill();
   }
   const runs = readFileSync(journal, 'utf8').trim().split('\n').map(Number);
   const counts = Array.from({ length: ticks }, (_, tick) => runs.filter((run) => run === tick).length);

@@ -1,9 +1,8 @@
-import { type ChildProcess, fork } from 'node:child_process';
-import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Serving } from '../../support/serving.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 import { until } from '../../support/waiting.ts';
-import { Serving } from '../serving.ts';
 
 const program = fileURLToPath(new URL('../programs/blocking.mjs', import.meta.url));
 
@@ -15,13 +14,13 @@ interface ProgramReport {
 }
 
 /** A process that holds a lock and blocks its event loop once it is told to. */
-class Blocking implements AsyncDisposable {
-  readonly #child: ChildProcess;
+class Blocking extends Subprocess {
   readonly #reports: ProgramReport[] = [];
 
   constructor(method: 'open' | 'connect', options: object, name: string) {
-    this.#child = fork(program, [method, JSON.stringify(options), name, String(blockMs)]);
-    this.#child.on('message', (message: ProgramReport) => this.#reports.push(message));
+    const args = [program, method, JSON.stringify(options), name, String(blockMs)];
+    super(args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+    this.child.on('message', (message: ProgramReport) => this.#reports.push(message));
   }
 
   async heard(kind: ProgramReport['kind']): Promise<ProgramReport> {
@@ -33,13 +32,7 @@ class Blocking implements AsyncDisposable {
   }
 
   block(): void {
-    this.#child.send('now');
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
-    this.#child.kill('SIGKILL');
-    await once(this.#child, 'exit');
+    this.send('now');
   }
 }
 
@@ -81,9 +74,9 @@ describe('a node that is stopped', () => {
     await using client = await serving.connect(60_000);
     const held = await client.acquireLock('kept');
 
-    serving.node(leader).child.kill('SIGSTOP');
+    serving.node(leader).signal('SIGSTOP');
     const during = await client.acquireLock('during', { timeout: 60_000 });
-    serving.node(leader).child.kill('SIGCONT');
+    serving.node(leader).signal('SIGCONT');
     await until('the old leader to follow', async () => (await serving.status(leader))?.role === 'follower');
 
     const { locks } = await client.list();

@@ -1,9 +1,10 @@
 import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { run } from '../../support/cli.ts';
+import { Serving } from '../../support/serving.ts';
 import { until } from '../../support/waiting.ts';
 import { Load } from '../load.ts';
-import { run, Serving } from '../serving.ts';
 
 const three = ['a', 'b', 'c'] as const;
 

@@ -1,12 +1,10 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { chmod, mkdir, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { afterEach, expect, test } from 'vitest';
 import { makeDirectories } from '../../../storage/directory/layout.ts';
 import { LevelDbStore, type Opened, resetDataDir } from '../../../storage/index.ts';
 import { toStorageError } from '../../../storage/translate-error.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 import { needsLinux, needsPosix } from '../../systems.ts';
 import { LevelDbMachine } from '../leveldb-machine.ts';
 import {
@@ -59,16 +57,14 @@ test('a damaged lock database is recreated but keeps its LOCK file, which anothe
 
 test('a directory that another process uses is refused, and free once that one is killed (S103)', async () => {
   const machine = await make();
-  const child = spawn(process.execPath, ['--input-type=module', '-e', holder, built, machine.dataDir]);
-  const [reply] = await once(createInterface(child.stdout), 'line');
-  expect(reply).toBe('open');
+  await using child = new Subprocess(['--input-type=module', '-e', holder, built, machine.dataDir]);
+  expect(await child.nextLine()).toBe('open');
 
   await expect(openAt(machine.dataDir)).rejects.toMatchObject({
     code: 'DATA_DIR_IN_USE',
     message: expect.stringContaining('in use by another process'),
   });
-  child.kill('SIGKILL');
-  await once(child, 'exit');
+  await child.kill();
 
   // The refused attempt has not raised the run: it was never in.
   expect((await machine.open()).found).toMatchObject({ kind: 'blank', identity: { run: 2 } });
@@ -76,13 +72,8 @@ test('a directory that another process uses is refused, and free once that one i
 
 /** The result that a separate process gets when it opens the directory. */
 async function openElsewhere(dataDir: string): Promise<string> {
-  const child = spawn(process.execPath, ['--input-type=module', '-e', holder, built, dataDir]);
-  try {
-    const [reply] = await once(createInterface(child.stdout), 'line');
-    return String(reply);
-  } finally {
-    child.kill('SIGKILL');
-  }
+  await using child = new Subprocess(['--input-type=module', '-e', holder, built, dataDir]);
+  return await child.nextLine();
 }
 
 test('a directory stays locked against others after this process was refused a second open, or a reset', async () => {

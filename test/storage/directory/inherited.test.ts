@@ -1,11 +1,10 @@
-import { spawn } from 'node:child_process';
 import { closeSync, constants, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { expect, it, onTestFinished } from 'vitest';
 import { lockDirectory, openLock } from '../../../storage/directory/directory-lock.ts';
 import { layoutOf } from '../../../storage/directory/layout.ts';
 import { freshDirectory } from '../../host/thread/threads.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 import { needsPosix } from '../../systems.ts';
 
 const built = new URL('../../../dist/unbundled/storage/directory/wait-for-lock.js', import.meta.url).href;
@@ -20,16 +19,10 @@ const locksOnRequest = `
 it('a child process that was started under the lock gets the directory after its parent, and not before', async () => {
   const layout = layoutOf(await freshDirectory());
   const lock = await lockDirectory(layout);
-  const child = spawn(process.execPath, ['--input-type=module', '--eval', locksOnRequest, layout.root]);
-  const closed = new Promise<void>((resolve) => child.once('close', () => resolve()));
-  onTestFinished(() => {
-    child.kill('SIGKILL');
-    return closed;
-  });
-  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  await using child = new Subprocess(['--input-type=module', '--eval', locksOnRequest, layout.root]);
   const attempt = async (): Promise<string> => {
-    child.stdin.write('\n');
-    return (await lines.next()).value;
+    child.write('\n');
+    return await child.nextLine();
   };
 
   expect(await attempt()).toBe('DATA_DIR_IN_USE');

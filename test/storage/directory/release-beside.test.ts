@@ -1,11 +1,9 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { afterEach, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { builtRelease } from '../../e2e/released-build.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 
 const program = fileURLToPath(new URL('../programs/opens-node.mjs', import.meta.url));
 const present = fileURLToPath(new URL('../../../dist/src/index.js', import.meta.url));
@@ -19,24 +17,17 @@ beforeAll(async () => {
 });
 
 let dataDir = '';
-const processes: ChildProcess[] = [];
 beforeEach(() => {
   dataDir = temporaryDirectory({ removedBy: onTestFinished }).path;
-});
-afterEach(async () => {
-  for (const child of processes.splice(0)) {
-    if (child.exitCode === null && child.signalCode === null && child.kill('SIGKILL')) await once(child, 'exit');
-  }
 });
 
 /** Lets a process open the directory, and returns `ok` or the code of its error. */
 async function opened(modulePath: string): Promise<string> {
-  const child = spawn(process.execPath, [program, pathToFileURL(modulePath).href, dataDir], {
+  const child = new Subprocess([program, pathToFileURL(modulePath).href, dataDir], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  processes.push(child);
-  const [reply] = await once(createInterface(child.stdout), 'line');
-  return String(reply);
+  onTestFinished(() => child[Symbol.asyncDispose]());
+  return await child.nextLine();
 }
 
 test.for([

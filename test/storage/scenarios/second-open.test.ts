@@ -1,11 +1,9 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createInterface, type Interface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { temporaryDirectory } from '../../support/directory.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 
 const repository = fileURLToPath(new URL('../../../', import.meta.url));
 const program = fileURLToPath(new URL('../programs/opens-twice.mjs', import.meta.url));
@@ -19,41 +17,22 @@ const packages = `level classic-level abstract-level browser-level level-support
 vi.setConfig({ testTimeout: 60_000 });
 
 let root = '';
-let processes: ChildProcess[] = [];
 beforeEach(() => {
   root = temporaryDirectory({ removedBy: onTestFinished }).path;
 });
-afterEach(async () => {
-  for (const child of processes.splice(0)) {
-    if (child.exitCode === null && child.signalCode === null && child.kill('SIGKILL')) await once(child, 'exit');
-  }
-});
 
 /** A process that opens the directory in one way or another; see the program. */
-class Opener {
-  readonly #child: ChildProcess;
-  readonly #lines: Interface;
-
+class Opener extends Subprocess {
   constructor() {
     const options = ['--experimental-vm-modules', '--no-warnings'];
     const copy = join(root, 'copy/dist/unbundled/storage/index.js');
-    const child = spawn(process.execPath, [...options, program, built, join(root, 'node'), copy], {
-      stdio: ['pipe', 'pipe', 'inherit'],
-    });
-    this.#child = child;
-    this.#lines = createInterface(child.stdout);
-    processes = [...processes, child];
+    super([...options, program, built, join(root, 'node'), copy]);
+    onTestFinished(() => this[Symbol.asyncDispose]());
   }
 
-  get pid(): number | undefined {
-    return this.#child.pid;
-  }
-
-  async does(step: string): Promise<string> {
-    const answer = Promise.race([once(this.#lines, 'line'), once(this.#child, 'exit').then(() => ['no answer'])]);
-    this.#child.stdin?.write(`${step}\n`);
-    const [reply] = await answer;
-    return String(reply);
+  does(step: string): Promise<string> {
+    this.write(`${step}\n`);
+    return this.nextLine();
   }
 }
 

@@ -1,4 +1,3 @@
-import { type ChildProcess, spawn } from 'node:child_process';
 import dns from 'node:dns';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -7,6 +6,7 @@ import { systemClock } from '../../../src/platform/index.ts';
 import { DnsCache } from '../../../src/transport/dial/dns-cache.ts';
 import { type ProbeOutcome, probe } from '../../../src/transport/dial/probe.ts';
 import { VirtualClock } from '../../api/virtual-clock.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 import { linked, TestNode } from '../node.ts';
 
 const closing: (() => unknown)[] = [];
@@ -26,9 +26,9 @@ const listening = async (host: string): Promise<number> => {
 const deadAt = async (port: number): Promise<void> => {
   const program = `require('node:net').createServer().listen({ port: ${port}, host: '127.0.0.2', backlog: 1 }, () => {
     console.log('up'); process.kill(process.pid, 'SIGSTOP'); });`;
-  const child: ChildProcess = spawn(process.execPath, ['-e', program], { stdio: ['ignore', 'pipe', 'inherit'] });
-  closing.push(() => child.kill('SIGKILL'));
-  if (child.stdout !== null) await once(child.stdout, 'data');
+  const child = new Subprocess(['-e', program]);
+  closing.push(() => child.kill());
+  await child.nextLine();
   // Those that the kernel still takes fill the queue; the first that waits shows that it is full.
   for (let isFull = false; !isFull; ) {
     const socket: Socket = connect(port, '127.0.0.2').on('error', () => undefined);

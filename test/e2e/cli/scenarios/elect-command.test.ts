@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { type Cli, run } from '../../../support/cli.ts';
 import { isAlive, until } from '../../../support/waiting.ts';
 import { ticking } from '../../guarded.ts';
 import { withOneNode } from '../../one-node.ts';
 import { refusal } from '../../refusal.ts';
-import { type Cli, run } from '../../serving.ts';
 
 const { environment, inspect, run: elect, start: electing } = withOneNode('elect');
 
@@ -84,9 +84,9 @@ describe('holdfast elect', () => {
     await using cli = electing('lost', '--ttl', '2s', '--retry-delay', '10ms', ...ticks('SIGTERM'));
     const pid = await processOf(cli);
     const token = await tokenOf('lost');
-    cli.child.kill('SIGSTOP');
+    cli.signal('SIGSTOP');
     await until('the loss', async () => (await tokenOf('lost')) === undefined);
-    cli.child.kill('SIGCONT');
+    cli.signal('SIGCONT');
 
     const next = await processOf(cli, 2);
 
@@ -98,9 +98,9 @@ describe('holdfast elect', () => {
   it('exits with 76 when its single term is lost', async () => {
     await using cli = electing('lost/once', '--once', '--ttl', '2s', ...ticks('SIGTERM'));
     await processOf(cli);
-    cli.child.kill('SIGSTOP');
+    cli.signal('SIGSTOP');
     await until('the loss', async () => (await tokenOf('lost/once')) === undefined);
-    cli.child.kill('SIGCONT');
+    cli.signal('SIGCONT');
 
     expect(await cli.end()).toBe(76);
   });

@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { run } from '../../../support/cli.ts';
+import { Serving } from '../../../support/serving.ts';
 import { isAlive, until } from '../../../support/waiting.ts';
 import { tickingArgs } from '../../locking.ts';
-import { run, Serving } from '../../serving.ts';
 import { ctrlC, ctrlZ, Terminal } from '../../terminal.ts';
 
 let serving: Serving;

@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { Cli, run } from '../../../support/cli.ts';
+import { Serving } from '../../../support/serving.ts';
 import { isAlive } from '../../../support/waiting.ts';
 import { processOf, tickingArgs } from '../../locking.ts';
 import { withOneNode } from '../../one-node.ts';
-import { Cli, run, Serving } from '../../serving.ts';
 
 const { environment, run: lock, start: locking } = withOneNode('lock');
 

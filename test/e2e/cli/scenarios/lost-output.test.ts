@@ -1,15 +1,13 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { Holdfast, type HoldfastClient } from 'holdfast';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { temporaryDirectory } from '../../../support/directory.ts';
 import { freePorts } from '../../../support/ports.ts';
+import { Serving } from '../../../support/serving.ts';
+import { type Ending, runToEnd, Subprocess } from '../../../support/subprocess.ts';
 import { until } from '../../../support/waiting.ts';
-import { Serving } from '../../serving.ts';
 import { Terminal } from '../../terminal.ts';
 
 const cli = fileURLToPath(new URL('../../../../dist/src/cli/main.js', import.meta.url));
@@ -106,12 +104,11 @@ describe('a closed terminal', () => {
 });
 
 /** Runs a line of shell in which `holdfast` is the built program, ended after a minute. */
-async function shell(line: string): Promise<{ readonly code: number | null; readonly stderr: string }> {
-  const child = spawn('sh', ['-c', `holdfast() { timeout -s KILL 60 "$NODE" "$CLI" "$@"; }; ${line}`], {
-    stdio: ['ignore', 'ignore', 'pipe'],
+async function shell(line: string): Promise<{ readonly code: Ending; readonly stderr: string }> {
+  const { code, stderr } = await runToEnd(['-c', `holdfast() { timeout -s KILL 60 "$NODE" "$CLI" "$@"; }; ${line}`], {
+    program: 'sh',
     env: { ...process.env, NODE: process.execPath, CLI: cli, ...environment() },
   });
-  const [stderr, [code]] = await Promise.all([text(child.stderr), once(child, 'close')]);
   return { code, stderr };
 }
 
@@ -134,16 +131,10 @@ describe.skipIf(!existsSync('/dev/full'))('a full disk', () => {
     const address = `127.0.0.1:${port}`;
     const args = [cli, 'serve', '--data-dir', join(folder, 'node'), '--listen', address, '--health-listen', 'off'];
     const full = openSync('/dev/full', 'w');
-    const node = spawn(process.execPath, args, { stdio: ['ignore', full, 'ignore'] });
+    await using node = new Subprocess(args, { stdio: ['ignore', full, 'ignore'] });
     closeSync(full);
-    const ended = once(node, 'exit');
-    try {
-      await using remote = await Holdfast.connect({ endpoints: [address] });
-      expect(await remote.tryAcquireLock('unlogged')).not.toBeNull();
-      node.kill('SIGTERM');
-      expect(await ended).toEqual([0, null]);
-    } finally {
-      node.kill('SIGKILL');
-    }
+    await using remote = await Holdfast.connect({ endpoints: [address] });
+    expect(await remote.tryAcquireLock('unlogged')).not.toBeNull();
+    expect(await node.kill('SIGTERM')).toBe(0);
   });
 });

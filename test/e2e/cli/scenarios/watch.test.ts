@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Cli, run } from '../../../support/cli.ts';
+import { Serving } from '../../../support/serving.ts';
 import { until } from '../../../support/waiting.ts';
-import { Cli, run, Serving } from '../../serving.ts';
 
 let serving: Serving;
 beforeAll(async () => {

@@ -129,7 +129,7 @@ describe('a parent that fails', () => {
     await using guarded = new Guarded({ ...ticking('SIGTERM', 'child'), heldMs: longMs });
     const pids = await guarded.pids(2);
 
-    guarded.parent.kill('SIGKILL');
+    guarded.parent.signal('SIGKILL');
     await guarded.allGone();
 
     expect(pids.filter(isAlive)).toEqual([]);
@@ -141,9 +141,9 @@ describe('a parent that fails', () => {
     await using guarded = new Guarded({ ...ticking('SIGTERM'), heldMs: 4_000 });
     const pids = await guarded.pids();
 
-    guarded.parent.kill('SIGSTOP');
+    guarded.parent.signal('SIGSTOP');
     await until('the end of the command', () => !pids.some(isAlive));
-    guarded.parent.kill('SIGCONT');
+    guarded.parent.signal('SIGCONT');
 
     expect(await guarded.ended()).toEqual({ kind: 'exited', signal: 'SIGKILL', cause: 'deadline' });
     expect(guarded.lastTickAt).toBeLessThan(guarded.heldUntil);

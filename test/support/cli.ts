@@ -1,0 +1,22 @@
+import { fileURLToPath } from 'node:url';
+import { type Ending, Subprocess } from './subprocess.ts';
+
+const main = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url));
+
+/** A running `holdfast`, whatever the command. It inherits no variable that configures Holdfast. */
+export class Cli extends Subprocess {
+  constructor(args: readonly string[], environment: NodeJS.ProcessEnv = {}) {
+    const { PATH, HOME, TMPDIR } = process.env;
+    super([main, ...args], { stdio: ['ignore', 'pipe', 'pipe'], env: { PATH, HOME, TMPDIR, ...environment } });
+  }
+}
+
+/** Runs `holdfast` to its end. */
+export async function run(
+  args: readonly string[],
+  environment: NodeJS.ProcessEnv = {},
+): Promise<{ readonly code: Ending; readonly out: string; readonly stderr: string }> {
+  const cli = new Cli(args, environment);
+  const code = await cli.end();
+  return { code, out: cli.out.join('\n'), stderr: cli.stderr };
+}

@@ -1,0 +1,17 @@
+import { expect, it } from 'vitest';
+import { Serving } from './serving.ts';
+
+it('a leader that is cut off is replaced, and a lock that it granted stays held', async () => {
+  await using cluster = await Serving.withLinks(['a', 'b', 'c']);
+  await using client = await cluster.connect(60_000);
+  const handle = await client.acquireLock('job');
+  const former = await cluster.leader();
+  const others = cluster.ids.filter((id) => id !== former);
+
+  for (const other of others) cluster.links.cut(former, other);
+  const next = await cluster.leader(others);
+  cluster.links.heal();
+
+  await expect.poll(async () => (await cluster.status(former))?.leader, { timeout: 20_000 }).toBe(next);
+  expect(await client.verify(handle)).toBe(true);
+});
