@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { withoutShownLosses } from '../shown-losses.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freeAddress } from '../support/ports.ts';
+import { type Ending, runToEnd, Subprocess } from '../support/subprocess.ts';
 import { type Block, blocksOf, documents } from './markdown.ts';
 
 /** A block may start a cluster; on a busy machine that takes its time. */
@@ -52,7 +52,7 @@ beforeAll(async () => {
 });
 
 interface Ended {
-  readonly code: number | null;
+  readonly code: Ending;
   readonly out: string;
   readonly stderr: string;
 }
@@ -88,20 +88,9 @@ async function runInVitest(name: string, code: string): Promise<Ended> {
   return start([runner, 'run', '--root', folder, `${name}.test.mjs`]);
 }
 
-function start(args: readonly string[]): Promise<Ended> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, args, { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] });
-    let out = '';
-    let stderr = '';
-    child.stdout.on('data', (bytes: Buffer) => {
-      out += bytes.toString();
-    });
-    child.stderr.on('data', (bytes: Buffer) => {
-      stderr += bytes.toString();
-    });
-    child.once('error', reject);
-    child.once('close', (exitCode) => resolve({ code: exitCode, out, stderr }));
-  });
+async function start(args: readonly string[]): Promise<Ended> {
+  const { code, stdout, stderr } = await runToEnd(args, { cwd: folder });
+  return { code, out: stdout, stderr };
 }
 
 /** A node at `address` that ends when its standard input does. */
@@ -114,17 +103,13 @@ async function servedAt<T>(address: string, work: () => Promise<T>): Promise<T> 
   `;
   const path = join(folder, 'served.mjs');
   await writeFile(path, code);
-  const child = spawn(process.execPath, [path], { cwd: folder, stdio: ['pipe', 'pipe', 'inherit'] });
-  const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
+  const node = new Subprocess([path], { cwd: folder });
   try {
-    await Promise.race([
-      new Promise<void>((resolve) => child.stdout.once('data', () => resolve())),
-      ended.then(() => Promise.reject(new Error('the node ended before it was ready'))),
-    ]);
+    await node.nextLine();
     return await work();
   } finally {
-    child.stdin.end();
-    await ended;
+    node.child.stdin?.end();
+    await node.end();
   }
 }
 

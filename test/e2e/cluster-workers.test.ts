@@ -1,11 +1,10 @@
-import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
+import { Subprocess } from '../support/subprocess.ts';
 
 const holdfast = new URL('../../dist/src/index.js', import.meta.url).href;
 
@@ -39,10 +38,10 @@ it.each(['listen', 'healthListen'])(
     const [port = 0] = await freePorts(1);
     const file = join(folder, 'program.mjs');
     writeFileSync(file, program(`${option}: '127.0.0.1:${port}'`));
-    const child = fork(fileURLToPath(new URL(`file://${file}`)), [folder], { execArgv: [] });
+    await using primary = new Subprocess([file, folder], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
 
-    const [report] = await once(child, 'message');
-    await once(child, 'exit');
+    const [report] = await once(primary.child, 'message');
+    await primary.end();
 
     expect([...report].sort()).toEqual([expect.stringContaining(`${port}`), 'open']);
   },

@@ -1,8 +1,10 @@
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { chownSync, existsSync, readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { SqlDialect, SqlStatement } from '../../src/fencing/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
+import { Subprocess } from '../support/subprocess.ts';
+import { until } from '../support/waiting.ts';
 
 /** A database of a test, gone after it. */
 export interface Database {
@@ -34,24 +36,12 @@ interface Program {
 }
 
 /** The output of a program for the given input; its error output becomes an error. */
-const outputOf = ({ path, args, cwd }: Program, input: string): Promise<readonly string[]> =>
-  new Promise((resolve, reject) => {
-    const child = spawn(path, args, { cwd, stdio: ['pipe', 'pipe', 'pipe'] });
-    let out = '';
-    let stderr = '';
-    child.stdout.setEncoding('utf8').on('data', (part: string) => {
-      out += part;
-    });
-    child.stderr.setEncoding('utf8').on('data', (part: string) => {
-      stderr += part;
-    });
-    child.once('error', reject);
-    child.once('close', (code) => {
-      if (code === 0) resolve(out.split('\n').filter((line) => line !== ''));
-      else reject(new Error(stderr));
-    });
-    child.stdin.end(input);
-  });
+async function outputOf({ path, args, cwd }: Program, input: string): Promise<readonly string[]> {
+  const subprocess = new Subprocess(args, { program: path, cwd });
+  subprocess.child.stdin?.end(input);
+  if ((await subprocess.end()) !== 0) throw new Error(subprocess.stderr);
+  return subprocess.out.filter((line) => line !== '');
+}
 
 const sqliteProgram = (process.env['PATH'] ?? '')
   .split(delimiter)
@@ -110,14 +100,9 @@ async function openPostgres(programs: string): Promise<Database> {
   execFileSync(join(programs, 'initdb'), initdb, { ...who, cwd: folder, stdio: 'ignore' });
   // No address: a socket in the folder is enough, and no port can be taken.
   const args = ['-D', join(folder, 'data'), '-h', '', '-k', folder, '-c', 'fsync=off'];
-  const server = spawn(join(programs, 'postgres'), args, { ...who, cwd: folder, stdio: ['ignore', 'ignore', 'pipe'] });
-  const ended = new Promise<void>((resolve) => server.once('close', () => resolve()));
-  const ready = new Promise<void>((resolve) => {
-    server.stderr.setEncoding('utf8').on('data', (part: string) => {
-      if (part.includes('ready to accept connections')) resolve();
-    });
-  });
-  await Promise.race([ready, ended.then(() => Promise.reject(new Error('postgres ended before it was ready')))]);
+  const server = new Subprocess(args, { ...who, program: join(programs, 'postgres'), cwd: folder });
+  await until('postgres', () => server.stderr.includes('ready to accept connections') || !server.isRunning, 60_000);
+  if (!server.isRunning) throw new Error(`postgres ended before it was ready: ${server.stderr}`);
   const psql = ['-X', '-A', '-t', '-v', 'ON_ERROR_STOP=1', '-h', folder, '-U', 'postgres'];
   const program = { path: join(programs, 'psql'), args: psql, cwd: folder };
   return {
@@ -132,8 +117,7 @@ async function openPostgres(programs: string): Promise<Database> {
     query: (text) => outputOf(program, `${text};\n`),
     environment: { PGHOST: folder, PGUSER: 'postgres' },
     close: async () => {
-      server.kill('SIGINT');
-      await ended;
+      await server.kill('SIGINT');
       remove();
     },
   };

@@ -1,4 +1,4 @@
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -13,6 +13,7 @@ import { TlsAcceptor } from '../../src/transport/tls/acceptor.ts';
 import { quick } from '../api/real-cluster.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
+import { Subprocess } from '../support/subprocess.ts';
 import { needsPosix } from '../systems.ts';
 import { TestNode } from '../transport/node.ts';
 import { Issuer, ofAuthority, ofNodeA, type Pair } from './issuer.ts';
@@ -124,14 +125,14 @@ it('A file that is a pipe is read once, and a reload keeps its content', async (
   needsPosix('mkfifo');
   const ca = join(issuer.directory, 'pipe');
   execFileSync('mkfifo', [ca]);
-  const writer = spawn('cp', [issuer.write('root.crt', root.cert), ca]);
+  const writer = new Subprocess([issuer.write('root.crt', root.cert), ca], { program: 'cp' });
   const store = clientTlsOf({ ca });
   const error = vi.fn();
 
   await store.reload({ clock: systemClock, logger: { ...silentLogger, error } });
 
   expect(error).not.toHaveBeenCalled();
-  if (writer.exitCode === null) await once(writer, 'exit');
+  await writer.end();
 });
 
 it('Certificates, keys and tokens are refused beyond their limits of size', () => {

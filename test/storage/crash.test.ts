@@ -1,10 +1,8 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { cp, readdir, readFile, truncate } from 'node:fs/promises';
-import { createInterface } from 'node:readline';
 import { Level } from 'level';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { LevelDbStore, LevelDbStoreOptions } from '../../storage/index.ts';
+import { Subprocess } from '../support/subprocess.ts';
 import { LevelDbMachine, reasonOf } from './leveldb-machine.ts';
 import {
   asked,
@@ -65,13 +63,14 @@ const built = new URL('../../dist/unbundled/storage/index.js', import.meta.url).
 test('a process killed while it writes has everything it acknowledged', async () => {
   const machine = await LevelDbMachine.make();
   machines.push(machine);
-  const child = spawn(process.execPath, ['--input-type=module', '-e', writer, built, machine.dataDir]);
   let acknowledged = 0;
-  for await (const line of createInterface(child.stdout)) {
-    acknowledged = Number.parseInt(line, 10);
-    if (acknowledged === 200) child.kill('SIGKILL');
-  }
-  if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
+  const child: Subprocess = new Subprocess(['--input-type=module', '-e', writer, built, machine.dataDir], {
+    onLine: (line) => {
+      acknowledged = Number.parseInt(line, 10);
+      if (acknowledged === 200) child.signal('SIGKILL');
+    },
+  });
+  await child.end();
 
   const { found } = await machine.open();
 

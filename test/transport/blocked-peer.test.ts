@@ -1,8 +1,8 @@
-import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import { Subprocess } from '../support/subprocess.ts';
 import { needsPosix } from '../systems.ts';
 import { TestNode } from './node.ts';
 
@@ -12,21 +12,19 @@ const program = fileURLToPath(new URL('programs/blocked-peer.mjs', import.meta.u
 it('a process that was stopped until its peers disconnected runs again when resumed', { timeout: 30_000 }, async () => {
   needsPosix('SIGSTOP');
   const node = await new TestNode('a', { timing: { inboundKeepaliveMs: 300 } }).start();
-  const peer = fork(program, [node.address]);
-  const ended = once(peer, 'exit');
-  expect(await once(peer, 'message')).toEqual(['linked', undefined]);
+  await using peer = new Subprocess([program, node.address], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+  expect(await once(peer.child, 'message')).toEqual(['linked', undefined]);
 
-  peer.kill('SIGSTOP');
+  peer.signal('SIGSTOP');
   // The node pings it, and closes the connection without an answer. This takes real time.
   await pause(1_500);
-  peer.kill('SIGCONT');
+  peer.signal('SIGCONT');
   const answered = new Promise((resolve) => {
-    peer.on('message', (message) => message === 'are you there?' && resolve(message));
+    peer.child.on('message', (message) => message === 'are you there?' && resolve(message));
   });
   peer.send('are you there?');
   const answer = await Promise.race([answered, pause(10_000)]);
-  peer.kill('SIGKILL');
-  await ended;
+  await peer.kill();
   await node.transport.close();
 
   expect(answer).toBe('are you there?');

@@ -1,10 +1,11 @@
-import { type ChildProcess, fork } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { RealCluster } from '../../api/real-cluster.ts';
 import { postgresql } from '../../fencing/databases.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 import { monotonicNow, until } from '../../support/waiting.ts';
 
-const program = new URL('../child/shared-work.mjs', import.meta.url);
+const program = fileURLToPath(new URL('../child/shared-work.mjs', import.meta.url));
 
 /** See test/README.md. */
 const isFull = process.env['HOLDFAST_TEST_SIZE'] === 'full';
@@ -13,7 +14,7 @@ const ttlMs = 2_000;
 const patienceMs = 60_000;
 
 interface Note {
-  readonly from: ChildProcess;
+  readonly from: Subprocess;
   readonly kind: string;
   readonly time: number;
   readonly index: number;
@@ -30,12 +31,15 @@ async function start(size: number, environment: Readonly<Record<string, string>>
   const endpoints = cluster.leader.status().members.map(({ address }) => address);
   const notes: Note[] = [];
   const children = Array.from({ length: size }, () => {
-    const options = { execArgv: [], env: { ...process.env, ...environment } };
-    const from: ChildProcess = fork(program, [endpoints.join(), String(ttlMs), String(count)], options);
-    return from.on('message', (note: Note) => notes.push({ ...note, from }));
+    const from = new Subprocess([program, endpoints.join(), String(ttlMs), String(count)], {
+      env: { ...process.env, ...environment },
+      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+    });
+    from.child.on('message', (note: Note) => notes.push({ ...note, from }));
+    return from;
   });
   onTestFinished(async () => {
-    for (const child of children) child.kill('SIGKILL');
+    for (const child of children) child.signal('SIGKILL');
     await cluster.stop();
   });
   const all = (kind: string, key?: string): Note[] => notes.filter((note) => note.kind === kind && note.key === key);
@@ -64,7 +68,7 @@ it.skipIf(postgresql.missing !== undefined)(
       return Math.max(...owners().map(({ time }) => time));
     };
     const rest = [...live];
-    const recoveryMs = async (fault: (child: ChildProcess) => void): Promise<number> => {
+    const recoveryMs = async (fault: (child: Subprocess) => void): Promise<number> => {
       const from = monotonicNow();
       for (const child of rest.splice(-1)) fault(child);
       return Math.round((await balanced()) - from);
@@ -73,12 +77,12 @@ it.skipIf(postgresql.missing !== undefined)(
     await balanced();
 
     const stopMs = await recoveryMs((child) => child.send({ kind: 'stop' }));
-    const killMs = await recoveryMs((child) => child.kill('SIGKILL'));
+    const killMs = await recoveryMs((child) => child.signal('SIGKILL'));
     const former = owners().find(({ from }) => from === rest.at(-1));
-    const pauseMs = await recoveryMs((child) => child.kill('SIGSTOP'));
+    const pauseMs = await recoveryMs((child) => child.signal('SIGSTOP'));
     const next = owners().find(({ index }) => index === former?.index);
     for (const [at, owner] of [next, former].entries()) {
-      owner?.from.kill('SIGCONT');
+      owner?.from.signal('SIGCONT');
       owner?.from.send({ kind: 'write', index: owner.index, token: owner.token });
       await until('a write', () => all('wrote').length > at, patienceMs);
     }
@@ -102,9 +106,9 @@ it('the work of concurrent callers in several processes completes once, also if 
   ] as const) {
     for (const child of children) child.send({ kind: 'call', key, callers });
     await until('all waiters', async () => (await cluster.leader.inspect(key)).waiting === processes - 1, patienceMs);
-    if (kills > 0) (await until('a runner', () => all('working', key)[0], patienceMs)).from.kill('SIGKILL');
+    if (kills > 0) (await until('a runner', () => all('working', key)[0], patienceMs)).from.signal('SIGKILL');
     const runner = (await until('the last runner', () => all('working', key)[kills], patienceMs)).from;
-    runner.kill('SIGUSR2');
+    runner.signal('SIGUSR2');
     await until('all results', () => all('results', key).length === processes - kills, patienceMs);
 
     const results = all('results', key).flatMap((note) => note.results ?? []);

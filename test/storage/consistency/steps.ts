@@ -1,10 +1,8 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { Entry, LogWrite, Position, SnapshotHead } from '../../../raft/index.ts';
 import { encodeChunk } from '../../../storage/format/chunk.ts';
 import { addChunk, noChunks } from '../../../storage/index.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 import { needsPosix } from '../../systems.ts';
 import { genesis, headAt, positionOf, start } from '../samples.ts';
 import { type ExpectedStates, genesisState, type LogState, stateAfter, type TableState } from './store-recorder.ts';
@@ -115,22 +113,15 @@ export interface ProcessResult {
 /** Runs `lines` in a process that uses `dataDir`. `limits` is a shell command that sets its limits or variables. */
 export async function runSteps(dataDir: string, lines: string, limits = ':'): Promise<ProcessResult> {
   needsPosix('sh');
-  const child = spawn('sh', ['-c', `${limits}; exec "$0" "$@"`, process.execPath, program, built, dataDir], {
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
-  // A killed process does not read the remaining lines.
-  child.stdin.on('error', () => undefined);
-  child.stdin.end(`${lines}\n`);
+  const args = ['-c', `${limits}; exec "$0" "$@"`, process.execPath, program, built, dataDir];
+  const subprocess = new Subprocess(args, { program: 'sh', stdio: ['pipe', 'pipe', 'inherit'] });
+  subprocess.child.stdin?.end(`${lines}\n`);
+  const ending = await subprocess.end();
   let acknowledged = 0;
   let error: string | undefined;
-  for await (const line of createInterface(child.stdout)) {
+  for (const line of subprocess.out) {
     if (line.startsWith('error')) error = line;
     else acknowledged = Number(line) + 1;
   }
-  await ended(child);
-  return { acknowledged, error, isKilled: child.signalCode === 'SIGKILL' };
-}
-
-async function ended(child: ChildProcess): Promise<void> {
-  if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
+  return { acknowledged, error, isKilled: ending === 'SIGKILL' };
 }

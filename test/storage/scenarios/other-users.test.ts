@@ -1,5 +1,4 @@
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import {
   chownSync,
   linkSync,
@@ -20,6 +19,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { backupOfStoppedNode, resetDataDir } from '../../../src/host/embedded/stopped-node.ts';
 import { DirectoriesCopy } from '../../formats/golden.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 
 const cli = fileURLToPath(new URL('../../../dist/src/cli/main.js', import.meta.url));
 
@@ -60,14 +60,14 @@ const contentOf = (folder: string): readonly unknown[] =>
 /** Takes the file lock without a claim, as a node in another container appears to do. */
 async function lockInOtherProcess(dataDir: string): Promise<AsyncDisposable> {
   const script = `const lock = new (require('level').Level)(process.argv[1]);
-    lock.open().then(() => process.stdout.write('locked'));
+    lock.open().then(() => console.log('locked'));
     process.stdin.on('end', () => lock.close()).resume();`;
-  const holder = spawn(process.execPath, ['-e', script, join(dataDir, 'lock')]);
-  await once(holder.stdout, 'data');
+  const holder = new Subprocess(['-e', script, join(dataDir, 'lock')]);
+  await holder.nextLine();
   return {
     async [Symbol.asyncDispose]() {
-      holder.stdin.end();
-      await once(holder, 'exit');
+      holder.child.stdin?.end();
+      await holder.end();
     },
   };
 }

@@ -1,8 +1,8 @@
-import { spawn } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { isLoopback, systemClock } from '../../../src/platform/index.ts';
 import type { TransportErrorCode } from '../../../src/transport/errors.ts';
 import { GrpcTransport, TransportError } from '../../../src/transport/index.ts';
+import { runToEnd } from '../../support/subprocess.ts';
 import { heartbeat, linked, TestNode } from '../node.ts';
 
 const transport = (listen: string | undefined, insecure = false): GrpcTransport =>
@@ -149,17 +149,9 @@ describe('closing', () => {
   });
 
   it('leaves nothing that keeps the process alive', async () => {
-    const child = spawn(process.execPath, ['--input-type=module', '--eval', program], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    let output = '';
-    child.stdout.on('data', (text) => {
-      output += text;
-    });
+    const { code, stdout, stderr } = await runToEnd(['--input-type=module', '--eval', program]);
 
-    const code = await new Promise((resolve) => child.on('exit', resolve));
-
-    expect({ code, output }).toEqual({ code: 0, output: 'closed\n' });
+    expect({ code, stdout }, stderr).toEqual({ code: 0, stdout: 'closed\n' });
   });
 });
 

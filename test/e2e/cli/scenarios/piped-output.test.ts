@@ -1,12 +1,11 @@
-import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import type { HoldfastClient } from 'holdfast';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Serving } from '../../../support/serving.ts';
+import { runToEnd } from '../../../support/subprocess.ts';
 
 const cli = fileURLToPath(new URL('../../../../dist/src/cli/main.js', import.meta.url));
 
@@ -33,12 +32,11 @@ afterAll(async () => {
 async function bash(line: string): Promise<{ readonly out: string; readonly stderr: string }> {
   const script = `holdfast() { "$NODE" "$CLI" "$@"; }; ${line}`;
   const environment = { NODE: process.execPath, CLI: cli, HOLDFAST_ENDPOINTS: serving.endpoints.join(',') };
-  const shell = spawn('bash', ['-c', script], {
-    stdio: ['ignore', 'pipe', 'pipe'],
+  const { stdout, stderr } = await runToEnd(['-c', script], {
+    program: 'bash',
     env: { ...process.env, ...environment },
   });
-  const [out, stderr] = await Promise.all([text(shell.stdout), text(shell.stderr)]);
-  return { out: out.trim(), stderr };
+  return { out: stdout.trim(), stderr };
 }
 
 it('a backup can be piped into the restore of a new cluster', async () => {

@@ -1,10 +1,11 @@
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, constants, existsSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../../../support/directory.ts';
+import { Subprocess } from '../../../support/subprocess.ts';
 import { until } from '../../../support/waiting.ts';
 import { isLinux } from '../../../systems.ts';
 import { Terminal } from '../../terminal.ts';
@@ -22,11 +23,9 @@ async function serveIntoFullPipe(...flags: readonly string[]) {
   const filledBytes = writeSync(pipe, Buffer.alloc(4 * 1024 * 1024));
   const log = openSync(path, 'w');
   const args = [cli, ...serve, join(directory.path, 'data'), ...flags];
-  const node = spawn(process.execPath, args, { stdio: ['ignore', log, log, 'ipc'] });
-  const ended = once(node, 'exit');
+  const node = new Subprocess(args, { stdio: ['ignore', log, log, 'ipc'] });
   onTestFinished(async () => {
-    node.kill('SIGKILL');
-    await ended;
+    await node.kill();
     for (const descriptor of [pipe, log]) closeSync(descriptor);
     directory.remove();
   });
@@ -34,35 +33,35 @@ async function serveIntoFullPipe(...flags: readonly string[]) {
     const bytes = Buffer.alloc(filledBytes);
     return bytes.toString('utf8', 0, readSync(pipe, bytes));
   };
-  return { node, ended, read };
+  return { node, read };
 }
 
 describe.runIf(isLinux)('holdfast serve, whose log is not read,', () => {
   it('stops at a signal', async () => {
-    const { node, ended } = await serveIntoFullPipe();
-    await once(node, 'message');
+    const { node } = await serveIntoFullPipe();
+    await once(node.child, 'message');
 
-    node.kill('SIGTERM');
+    node.signal('SIGTERM');
 
-    expect(await ended).toEqual([0, null]);
+    expect(await node.end()).toBe(0);
   });
 
   it.for([
     [['--no-such-flag'], 64],
     [['--data-dir', cli], 73],
   ] as const)('exits after a failure: %j', async ([flags, code]) => {
-    const { ended } = await serveIntoFullPipe(...flags);
+    const { node } = await serveIntoFullPipe(...flags);
 
-    expect(await ended).toEqual([code, null]);
+    expect(await node.end()).toBe(code);
   });
 
   it('loses no line if the reader goes on', async () => {
-    const { node, ended, read } = await serveIntoFullPipe();
-    await once(node, 'message');
+    const { node, read } = await serveIntoFullPipe();
+    await once(node.child, 'message');
 
     read();
-    node.kill('SIGTERM');
-    await ended;
+    node.signal('SIGTERM');
+    await node.end();
 
     expect(read()).toMatch(/starts.*is ready.*got SIGTERM.*is closed"}\n$/s);
   });
