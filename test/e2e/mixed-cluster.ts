@@ -55,8 +55,8 @@ export class MixedCluster implements AsyncDisposable {
     const args = ['--input-type=module', '-e', script, entry, JSON.stringify(options)];
     try {
       await this.#processes.add(id, new Subprocess(args)).nextLine();
-    } catch (cause) {
-      throw new Error(`node ${id} of the ${version} version did not start`, { cause });
+    } catch (error) {
+      throw new Error(`node ${id} of the ${version} version did not start: ${error}`);
     }
   }
 

@@ -16,8 +16,8 @@ export class Process {
 
   async ask(command: string): Promise<unknown> {
     this.#subprocess.write(`${command}\n`);
-    const line = await this.#subprocess.nextLine().catch((cause: unknown) => {
-      throw new Error(`no answer to "${command}"`, { cause });
+    const line = await this.#subprocess.nextLine().catch((error: unknown) => {
+      throw new Error(`no answer to "${command}": ${error}`);
     });
     return JSON.parse(line);
   }
