@@ -1,11 +1,13 @@
+import { temporaryDirectory, type TemporaryDirectory } from '../support/directory.ts';
+import { until } from '../support/waiting.ts';
+import { freePorts } from '../support/ports.ts';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type FleetProvider, Holdfast, type HoldfastClient, type HoldfastNode } from '../../src/index.ts';
-import { freePorts, quick, temporaryDirectory } from '../api/real-cluster.ts';
-import { until } from '../e2e/waiting.ts';
+import { quick } from '../api/real-cluster.ts';
 import { parseText } from '../metrics/parse-text.ts';
 import { metricIn, recordingLogger, withFaults } from './thread/threads.ts';
 
@@ -26,7 +28,7 @@ const freeDiskBytes = 12_345;
 /** A busy machine needs long for so many nodes and threads at once. */
 const common = { readyTimeout: 50_000, sessionTtl: 10_000, logger: recordingLogger().logger };
 const opened: AnyProvider[] = [];
-let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
+let directory: TemporaryDirectory;
 let addresses: string[];
 
 /** A process with its files and ports, which can be opened again. */
@@ -86,7 +88,7 @@ const running = new Map<string, { readonly subject: Subject; provider: AnyProvid
 
 // All at once, because the founders of a fleet wait some seconds for each other.
 beforeAll(async () => {
-  directory = await temporaryDirectory();
+  directory = temporaryDirectory();
   addresses = (await freePorts(48)).map((port) => `127.0.0.1:${port}`);
   const all = cases.map((each) => ({ ...each, subject: new Subject(each.mode, each.name) }));
   const [server, third] = [new Subject('embedded', 'server'), new Subject('joining', 'third')];
@@ -103,7 +105,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await Promise.all(opened.map((provider) => provider.close()));
-  await directory[Symbol.asyncDispose]();
+  directory.remove();
 });
 
 function withNode(provider: AnyProvider): NodeProvider {

@@ -1,10 +1,10 @@
+import { until } from '../../support/waiting.ts';
 import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Forwarder } from '../../../src/node/forwarding/forwarder.ts';
 import { systemClock } from '../../../src/platform/index.ts';
 import { BulkChannel } from '../../../src/transport/bulk/bulk-channel.ts';
-import { until } from '../../e2e/waiting.ts';
 import { idleHandlers } from '../../node/forwarding/forward-handlers.ts';
 import { ConnectionProxy } from '../connection-proxy.ts';
 import { append, TestNode } from '../node.ts';
