@@ -2,14 +2,11 @@ import { type Summary, summaryOf } from './statistics.ts';
 
 /** What is measured, of whichever subject. */
 export interface Metric {
-  readonly workload: string;
+  readonly part: string;
   /** Where and under which load, such as `leader x 256`. */
   readonly point: string;
   readonly figure: string;
   readonly unit: string;
-  readonly better: 'lower' | 'higher';
-  /** It describes the machine during the measurement, so services are not compared by it. */
-  readonly isCondition?: boolean;
 }
 
 /** One measured value. */
@@ -25,11 +22,12 @@ export interface Figure extends Metric, Summary {
   readonly values: readonly number[];
 }
 
-const keyOf = (metric: Metric): string => [metric.workload, metric.point, metric.figure].join('\n');
+const keyOf = (metric: Metric): string => [metric.part, metric.point, metric.figure].join('\n');
 
 /** Gathers what the rounds of a run measure. */
 export class Figures {
   readonly #metrics: Map<string, Metric> = new Map();
+  readonly #subjects: Set<string> = new Set();
   readonly #samples: Map<string, Map<string, Sample[]>> = new Map();
   readonly #hear: (sample: Sample) => void;
 
@@ -43,11 +41,17 @@ export class Figures {
     return [...this.#metrics.values()];
   }
 
+  /** In the order of their first samples. */
+  get subjects(): readonly string[] {
+    return [...this.#subjects];
+  }
+
   add(sample: Sample): void {
     if (!Number.isFinite(sample.value)) return;
-    const { workload, point, figure, unit, better, isCondition = false } = sample;
+    const { part, point, figure, unit } = sample;
     const key = keyOf(sample);
-    if (!this.#metrics.has(key)) this.#metrics.set(key, { workload, point, figure, unit, better, isCondition });
+    if (!this.#metrics.has(key)) this.#metrics.set(key, { part, point, figure, unit });
+    this.#subjects.add(sample.subject);
     const bySubject = this.#samples.get(key) ?? new Map<string, Sample[]>();
     this.#samples.set(key, bySubject);
     bySubject.set(sample.subject, [...(bySubject.get(sample.subject) ?? []), sample]);
@@ -63,20 +67,19 @@ export class Figures {
   }
 
   /** All of them, by metric and then by subject. */
-  all(subjects: readonly string[]): readonly Figure[] {
+  all(): readonly Figure[] {
     return this.metrics.flatMap((metric) =>
-      subjects.flatMap((subject) => {
+      this.subjects.flatMap((subject) => {
         const figure = this.of(subject, metric);
         return figure === undefined ? [] : [figure];
       }),
     );
   }
 
-  /** By round: `over` through `under`, for the rounds that both have. */
+  /** By round: `over` divided by `under`, for the rounds that both have and in which `under` is not 0. */
   ratios(over: string, under: string, metric: Metric): readonly number[] {
     const bySubject = this.#samples.get(keyOf(metric));
     const [top, bottom] = [bySubject?.get(over) ?? [], bySubject?.get(under) ?? []];
-    const pairs = Math.min(top.length, bottom.length);
-    return Array.from({ length: pairs }, (_, at) => (top[at]?.value ?? Number.NaN) / (bottom[at]?.value ?? Number.NaN));
+    return top.map(({ value }, at) => value / (bottom[at]?.value ?? Number.NaN)).filter(Number.isFinite);
   }
 }

@@ -2,20 +2,21 @@ import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, loadavg, release, totalmem } from 'node:os';
 import { dirname } from 'node:path';
 import type { Figure, Sample } from './figures.ts';
-import type { BenchSettings } from './settings.ts';
 
 /** One line of a file of results. */
 export type JournalLine =
   | ({ readonly line: 'run' } & RunEnvironment)
   | ({ readonly line: 'sample'; readonly load1m: number } & Sample)
   | ({ readonly line: 'figure' } & Figure)
+  /** What a suite with tables of its own has measured. */
+  | { readonly line: 'record'; readonly record: object }
   | { readonly line: 'skipped'; readonly subject: string; readonly reason: string };
 
 /** Under which circumstances a run was made. */
 export interface RunEnvironment {
   readonly startedAt: string;
-  readonly subjects: readonly string[];
-  readonly settings: BenchSettings;
+  readonly suite: string;
+  readonly settings: object;
   readonly node: string;
   readonly system: string;
   readonly cores: number;
@@ -25,9 +26,9 @@ export interface RunEnvironment {
   readonly load1m: number;
 }
 
-export const runEnvironment = (subjects: readonly string[], settings: BenchSettings): RunEnvironment => ({
+export const runEnvironment = (suite: string, settings: object): RunEnvironment => ({
   startedAt: new Date().toISOString(),
-  subjects,
+  suite,
   settings,
   node: process.version,
   system: `${process.platform} ${release()} ${process.arch}`,

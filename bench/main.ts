@@ -1,211 +1,116 @@
-import { existsSync, rmSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
-import { alternate } from './alternation/run.ts';
-import { comparisonTable } from './comparison-table.ts';
-import type { Figures } from './figures.ts';
-import { Journal } from './journal.ts';
-import { peersOf } from './peers.ts';
+import { fileURLToPath } from 'node:url';
+import { drawChart } from './chart/draw.ts';
+import { Figures } from './figures.ts';
+import { fleetSuite } from './fleet/suite.ts';
+import { Journal, load1m, runEnvironment } from './journal.ts';
+import { locksSuite } from './locks/suite.ts';
+import { helpLine, type Options, optionsHelp, parseOptions, someOf, UsageError, word } from './options.ts';
 import { dieTogether } from './processes/children.ts';
-import { figuresTable, ratiosTable } from './report.ts';
+import { tablesOf } from './report.ts';
 import { Revision } from './revisions/worktree.ts';
-import { runRounds } from './run.ts';
-import { type BenchSettings, defaultSettings } from './settings.ts';
-import { features } from './subjects/feature.ts';
-import { holdfast } from './subjects/holdfast.ts';
-import type { Subject } from './subjects/subject.ts';
-import { onlyByName, workloads } from './workloads/catalogue.ts';
-import type { Workload } from './workloads/round.ts';
+import { sickSuite } from './sick/suite.ts';
+import { soakSuite } from './soak/suite.ts';
+import type { Run, SharedSettings, Suite } from './suite.ts';
+import { threadSuite } from './thread/suite.ts';
 
-const usage = `npm run bench -- [--only NAMES] [--rounds N] [--window-ms MS] [--warm-ms MS] [--warm-pairs N] [--widths LIST]
-                 [--crowds LIST] [--kills N] [--locks N] [--minutes M] [--peers] [--subjects NAMES]
-                 [--compare BASE] [--alternate] [--places NAMES] [--features NAMES] [--out FILE]
+// The benchmark: reads the command line, runs one suite, and prints its results.
 
-Measures a cluster of three processes on loopback, each with an embedded node that syncs. Prints the median, least
-and largest of all rounds, marks with ~ what differs by more than 30 %, and writes every sample to FILE as JSON lines.
-
---peers also measures Holdfast with threads, and each other lock service that is installed; --subjects takes some of all.
---features measures the cluster also with each of these: ${features.join(', ')}.
---compare builds the revision BASE in a worktree of its own, runs both in turn, and prints the ratios of each round.
-BASE can also be a folder in which another revision is built.
---alternate turns a change on and off every 100 ms while it measures pairs or contended, at --places; see
-bench/README.md. With --compare or two --subjects, the load alternates between both clusters.
---only takes some of the workloads:
-${[...workloads, ...onlyByName].map(({ name, about }) => `  ${name.padEnd(17)} ${about}`).join('\n')}`;
-
-const { values } = parseArgs({
-  options: {
-    only: { type: 'string', default: '' },
-    rounds: { type: 'string' },
-    'window-ms': { type: 'string' },
-    'warm-ms': { type: 'string' },
-    'warm-pairs': { type: 'string' },
-    widths: { type: 'string' },
-    crowds: { type: 'string' },
-    kills: { type: 'string' },
-    locks: { type: 'string' },
-    minutes: { type: 'string' },
-    peers: { type: 'boolean', default: false },
-    subjects: { type: 'string', default: '' },
-    compare: { type: 'string' },
-    alternate: { type: 'boolean', default: false },
-    places: { type: 'string', default: defaultSettings.places.join(',') },
-    features: { type: 'string', default: '' },
-    out: { type: 'string' },
-    help: { type: 'boolean', default: false },
-  },
-});
+const suites: readonly Suite<object>[] = [locksSuite, threadSuite, fleetSuite, sickSuite, soakSuite];
 
 /** From `.programs/bench`. */
-const root = new URL('../..', import.meta.url).pathname;
+const root = fileURLToPath(new URL('../..', import.meta.url));
 
-function numberOf(name: string, text: string | undefined, otherwise: number): number {
-  if (text === undefined) return otherwise;
-  const number = Number(text);
-  if (Number.isFinite(number) && number > 0) return number;
-  throw new RangeError(`--${name} wants a number above 0, got ${text}`);
+const elapsed = (): string => `${Math.round(process.uptime())} s`;
+const say = (line: string): void => console.error(`${elapsed().padStart(6)}  ${line}`);
+const print = (table: string): void => console.log(`${table}\n`);
+
+function optionsOf({ parts, takesCompare, options }: Suite<object>): Options<object> {
+  const only = someOf(
+    parts.map(({ name }) => name),
+    'the parts to run',
+  );
+  const compare = word('BASE', 'also a revision, or a folder with a built checkout, as the subject "other"');
+  return {
+    ...(parts.length > 0 ? { only } : {}),
+    ...(takesCompare ? { compare } : {}),
+    out: word('FILE', 'gets every sample as a line of JSON (default: a file in .bench/results)'),
+    ...options,
+  };
 }
 
-const listOf = (name: string, text: string | undefined, otherwise: readonly number[]): readonly number[] =>
-  text === undefined ? otherwise : text.split(',').map((part) => numberOf(name, part, 0));
-
-/** As few as give a verdict. */
-const compareRounds = 5;
-
-/** Resolves a difference of about 3 %. */
-const alternationDefaults = { windowMs: 20_000, widths: [1], crowds: [64] } as const;
-
-/** A service waits while the others are measured. V8 then discards compiled code and shrinks the heap. */
-const peersDefaults = { warmMs: 5_000 } as const;
-
-const defaults: BenchSettings = {
-  ...defaultSettings,
-  ...(values.alternate ? alternationDefaults : {}),
-  ...(values.peers ? peersDefaults : {}),
-};
-
-const settingsOf = (): BenchSettings => ({
-  rounds: numberOf('rounds', values.rounds, values.compare === undefined ? defaults.rounds : compareRounds),
-  windowMs: numberOf('window-ms', values['window-ms'], defaults.windowMs),
-  warmMs: numberOf('warm-ms', values['warm-ms'], defaults.warmMs),
-  warmPairs: numberOf('warm-pairs', values['warm-pairs'], defaults.warmPairs),
-  widths: listOf('widths', values.widths, defaults.widths),
-  places: defaults.places.filter((place) => values.places.split(',').includes(place)),
-  crowds: listOf('crowds', values.crowds, defaults.crowds),
-  kills: numberOf('kills', values.kills, defaults.kills),
-  locks: numberOf('locks', values.locks, defaults.locks),
-  minutes: numberOf('minutes', values.minutes, defaults.minutes),
-});
-
-function chosenWorkloads(): readonly Workload[] {
-  if (values.only === '') return workloads;
-  return values.only.split(',').map((name) => {
-    const found = [...workloads, ...onlyByName].find((workload) => workload.name === name);
-    if (found === undefined) throw new RangeError(`there is no workload called ${name}; see --help`);
-    return found;
-  });
+function helpOf(suite: Suite<object>): string {
+  const parts = suite.parts.map(({ name, about, isOnlyByName }) =>
+    helpLine(name, isOnlyByName === true ? `${about} (only if named)` : about),
+  );
+  return [
+    'npm run bench -- [SUITE] [options]\nnpm run bench -- chart FILE [SVG]',
+    `Suites, of which the first is the default. Each has its own --help; see also bench/README.md.
+${suites.map(({ name, about }) => helpLine(name, about)).join('\n')}`,
+    ...(parts.length > 0 ? [`Parts of ${suite.name}:\n${parts.join('\n')}`] : []),
+    `Options of ${suite.name}:\n${optionsHelp(optionsOf(suite), suite.defaults)}`,
+  ].join('\n\n');
 }
 
-function withFeatures(): readonly Subject[] {
-  if (values.features === '') return [];
-  return values.features.split(',').map((name) => {
-    const feature = features.find((each) => each === name);
-    if (feature === undefined) throw new RangeError(`there is no feature called ${name}; see --help`);
-    return holdfast(`with ${name}`, root, feature);
-  });
-}
-
-function chosenSubjects(): readonly Subject[] {
-  const withPeers = values.peers ? [holdfast('holdfast-thread', root, 'thread'), ...peersOf(root)] : [];
-  const all = [holdfast('holdfast', root), ...withFeatures(), ...withPeers];
-  if (values.subjects === '') return all;
-  return values.subjects.split(',').map((name) => {
-    const found = all.find((subject) => subject.name === name);
-    if (found !== undefined) return found;
-    throw new RangeError(`nothing to measure is called ${name}; there are ${namesOf(all).join(', ')}`);
-  });
-}
-
-/** Progress goes to the error output, so that the table can be kept. */
-const say = (line: string): void => {
-  process.stderr.write(`${line}\n`);
-};
-
-/** The names of what `--compare` holds against each other. */
-const [head, base] = ['head', 'base'];
-
-async function measure(folder: string, subjects: readonly Subject[]): Promise<Figures> {
-  const journal = new Journal(values.out ?? join(root, '.bench/results', `${Date.now()}.jsonl`));
-  const { figures, failure } = await runRounds({
-    subjects,
-    workloads: chosenWorkloads(),
-    settings: settingsOf(),
-    folder,
-    journal,
-    say,
-  });
-  console.log(figuresTable(figures, namesOf(subjects)));
-  console.log(`\n${journal.path}`);
-  if (failure !== undefined) throw failure;
-  return figures;
-}
-
-const namesOf = (subjects: readonly Subject[]): readonly string[] => subjects.map(({ name }) => name);
-
-async function measureAll(folder: string, subjects: readonly Subject[]): Promise<void> {
-  const figures = await measure(folder, subjects);
-  const ours = subjects.filter((subject) => subject.root !== undefined);
-  const others = subjects.filter((subject) => subject.root === undefined);
-  if (others.length === 0) return;
-  for (const { name } of ours) console.log(`\n${comparisonTable(figures, name, others)}`);
-}
-
-async function compare(folder: string, name: string): Promise<void> {
-  if (existsSync(join(name, 'dist'))) return await compareWith(folder, resolve(name));
-  say(`building ${name}`);
-  await using revision = await Revision.of(root, name, join(folder, 'revision'));
-  await compareWith(folder, revision.root);
-}
-
-async function compareWith(folder: string, baseRoot: string): Promise<void> {
-  const subjects = [holdfast(head, root), holdfast(base, baseRoot)] as const;
-  if (values.alternate) return await measureAlternately(folder, subjects);
-  const figures = await measure(folder, subjects);
-  console.log(`\n${ratiosTable(figures, head, base)}`);
-}
-
-async function measureAlternately(
+/** Calls `work` with the folder in which `base` is built. A revision is built first, and removed afterwards. */
+async function withOther(
+  base: string | undefined,
   folder: string,
-  subjects: Parameters<typeof alternate>[0]['subjects'],
+  work: (otherRoot: string | undefined) => Promise<void>,
 ): Promise<void> {
-  const loads = values.only === '' ? ['pairs'] : values.only.split(',');
-  const settings = settingsOf();
-  console.log(await alternate({ subjects, settings, loads, places: settings.places, folder, say }));
+  if (base === undefined) return await work(undefined);
+  if (existsSync(join(base, 'dist'))) return await work(resolve(base));
+  say(`building ${base}`);
+  await using revision = await Revision.of(root, base, join(folder, 'revision'));
+  await work(revision.root);
 }
 
-function alternatedSubjects(): Parameters<typeof alternate>[0]['subjects'] {
-  const [on, off, ...more] = chosenSubjects();
-  if (on === undefined || more.length > 0)
-    throw new RangeError('--alternate takes two subjects at most; use --subjects');
-  return off === undefined ? [on] : [on, off];
-}
+async function runSuite(suite: Suite<object>, args: readonly string[]): Promise<void> {
+  if (args.includes('--help')) return console.log(helpOf(suite));
+  const given: SharedSettings = parseOptions<object>(optionsOf(suite), args);
+  const settings = { ...suite.defaults, ...suite.defaultsFor?.(given), ...given };
+  if (suite.needsLinux && process.platform !== 'linux') throw new UsageError(`the suite ${suite.name} needs Linux`);
 
-async function run(): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-bench-'));
-  dieTogether(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = mkdtempSync(join(tmpdir(), 'holdfast-bench-'));
+  const tidyUps = [() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 })];
+  dieTogether(() => {
+    for (const tidyUp of tidyUps.toReversed()) tidyUp();
+  });
+  const journal = new Journal(given.out ?? join(root, '.bench/results', `${suite.name}-${Date.now()}.jsonl`));
+  const environment = runEnvironment(suite.name, settings);
+  journal.write({ line: 'run', ...environment });
+  say(`samples go to ${journal.path}`);
+  const figures = new Figures((sample) => journal.write({ line: 'sample', load1m: load1m(), ...sample }));
+  const atExit: Run['atExit'] = (tidyUp) => tidyUps.push(tidyUp);
   try {
-    if (values.compare !== undefined) await compare(folder, values.compare);
-    else if (values.alternate) await measureAlternately(folder, alternatedSubjects());
-    else await measureAll(folder, chosenSubjects());
+    await withOther(given.compare, folder, (otherRoot) =>
+      suite.measure({ root, otherRoot, folder, only: given.only, figures, journal, say, print, atExit }, settings),
+    );
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    for (const figure of figures.all()) journal.write({ line: 'figure', ...figure });
+    for (const table of tablesOf(figures)) print(table);
   }
+  const machine = `Node.js ${environment.node}, ${environment.cores} processors, load ${environment.load1m} at the start`;
+  console.log(`${machine}, ${elapsed()}: ${[suite.name, ...args].join(' ')}`);
 }
 
-if (values.help) {
-  console.log(usage);
-} else {
-  await run();
+async function runCommand(args: readonly string[]): Promise<void> {
+  const [name, ...rest] = args;
+  if (name === undefined || name.startsWith('-')) return await runSuite(locksSuite, args);
+  if (name === 'chart') return console.log(drawChart(rest));
+  const suite = suites.find((each) => each.name === name);
+  if (suite === undefined) throw new UsageError(`there is no suite "${name}"`);
+  await runSuite(suite, rest);
 }
+
+try {
+  await runCommand(process.argv.slice(2));
+} catch (error) {
+  const isUsage = error instanceof UsageError;
+  console.error(isUsage ? `${error.message}\nSee --help.` : error);
+  process.exitCode = isUsage ? 2 : 1;
+}
+// Children that still run, such as those of the soak, end with this process.
+process.stdout.write('', () => process.exit());

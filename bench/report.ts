@@ -2,70 +2,53 @@ import type { Figure, Figures, Metric } from './figures.ts';
 import { summaryOf } from './statistics.ts';
 import { figureText, textTable } from './text-table.ts';
 
-/** Marks a figure whose rounds differ too much. */
+/** Marks a figure whose samples differ too much. */
 const noiseMark = '~';
 
-/** All figures as text: one column a subject, or with a single subject the median, least and largest of the rounds. */
-export function figuresTable(figures: Figures, subjects: readonly string[]): string {
-  const [only] = subjects;
-  const isSingle = subjects.length === 1 && only !== undefined;
-  return byWorkload(figures, (metrics) => {
-    if (!isSingle) {
-      const rows = metrics.map((metric) => [
-        rowName(metric),
-        ...subjects.map((name) => cell(figures.of(name, metric))),
-      ]);
-      return textTable(['', ...subjects], rows);
-    }
-    const rows = metrics.map((metric) => [rowName(metric), ...columns(figures.of(only, metric))]);
-    return textTable(['', 'median', 'min', 'max', 'rounds', 'spread'], rows);
+/** The subjects whose figures are also divided, if a run has both. */
+const comparedSubjects = [
+  ['holdfast', 'other'],
+  ['holdfast-thread', 'holdfast'],
+] as const;
+
+/** For each part: the medians with a column for each subject, the ranges behind them, and ratios. */
+export function tablesOf(figures: Figures): readonly string[] {
+  const parts = [...new Set(figures.metrics.map(({ part }) => part))];
+  return parts.flatMap((part) => {
+    const metrics = figures.metrics.filter((metric) => metric.part === part);
+    const subjects = figures.subjects.filter((subject) => metrics.some((metric) => figures.of(subject, metric)));
+    const rowsOf = (cellOf: (figure: Figure | undefined) => string): readonly (readonly string[])[] =>
+      metrics.map((metric) => [rowName(metric), ...subjects.map((subject) => cellOf(figures.of(subject, metric)))]);
+    const medians = rowsOf((figure) => figureText(figure?.median));
+    const ranges = rowsOf(rangeText).filter(([, ...cells]) => cells.some((cell) => cell !== '-'));
+    return [
+      ...tableOf([part, ...subjects], medians),
+      ...tableOf([`${part}, least to largest`, ...subjects], ranges),
+      ...comparedSubjects.flatMap(([over, under]) =>
+        tableOf(
+          [`${part}, ${over} / ${under}`, 'median', 'least', 'largest', 'rounds above 1'],
+          metrics.flatMap((metric) => ratioRows(metric, figures.ratios(over, under, metric))),
+        ),
+      ),
+    ];
   });
 }
 
-/** By round, `over` through `under`: what changed between two that ran in turn. */
-export function ratiosTable(figures: Figures, over: string, under: string): string {
-  return byWorkload(figures, (metrics) => {
-    const rows = metrics.map((metric) => {
-      const ratios = figures.ratios(over, under, metric);
-      const { median, min, max, isNoisy } = summaryOf(ratios);
-      const numbers = [median, min, max].map(figureText);
-      return [rowName(metric), ...numbers, isNoisy ? noiseMark : '', verdictOf(ratios, metric)];
-    });
-    return textTable([`${over} / ${under}`, 'median', 'min', 'max', '', 'verdict'], rows);
-  });
-}
-
-/** Two that are alike agree in so many rounds in one figure of sixteen. */
-const verdictRoundsMin = 5;
-
-function verdictOf(ratios: readonly number[], { better, isCondition }: Metric): string {
-  if (isCondition === true) return '';
-  if (ratios.length < verdictRoundsMin) return 'too few rounds';
-  const isAbove = ratios.every((ratio) => ratio > 1);
-  const isBelow = ratios.every((ratio) => ratio < 1);
-  if (!isAbove && !isBelow) return 'no change';
-  return isAbove === (better === 'higher') ? 'better' : 'worse';
-}
-
-function byWorkload(figures: Figures, table: (metrics: readonly Metric[]) => string): string {
-  const workloads = [...new Set(figures.metrics.map(({ workload }) => workload))];
-  return workloads
-    .map((workload) => `${workload}\n${table(figures.metrics.filter((metric) => metric.workload === workload))}`)
-    .join('\n\n');
-}
+/** None without rows. */
+const tableOf = (header: readonly string[], rows: readonly (readonly string[])[]): readonly string[] =>
+  rows.length === 0 ? [] : [textTable(header, rows)];
 
 const rowName = ({ point, figure, unit }: Metric): string => `${point}: ${figure}${unit === '' ? '' : ` [${unit}]`}`;
 
-function columns(figure: Figure | undefined): readonly string[] {
-  if (figure === undefined) return ['-'];
-  const { median, min, max, rounds, spread, isNoisy } = figure;
-  const percent = Number.isFinite(spread) ? `${Math.round(spread * 100)} %` : '-';
-  return [...[median, min, max].map(figureText), `${rounds}`, `${isNoisy ? `${noiseMark} ` : ''}${percent}`];
+function rangeText(figure: Figure | undefined): string {
+  if (figure === undefined || figure.rounds === 1) return '-';
+  return `${figure.isNoisy ? `${noiseMark} ` : ''}${figureText(figure.min)} to ${figureText(figure.max)}`;
 }
 
-function cell(figure: Figure | undefined): string {
-  if (figure === undefined) return '-';
-  const { median, min, max, rounds, isNoisy } = figure;
-  if (rounds === 1) return figureText(median);
-  return `${isNoisy ? noiseMark : ''}${figureText(median)} (${figureText(min)}..${figureText(max)})`;
+/** One row, or none if no round has a ratio. */
+function ratioRows(metric: Metric, ratios: readonly number[]): readonly (readonly string[])[] {
+  if (ratios.length === 0) return [];
+  const { median, min, max } = summaryOf(ratios);
+  const above = ratios.filter((ratio) => ratio > 1).length;
+  return [[rowName({ ...metric, unit: '' }), ...[median, min, max].map(figureText), `${above} of ${ratios.length}`]];
 }

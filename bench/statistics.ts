@@ -69,10 +69,3 @@ export function latencyOf(values: readonly number[]): Latency {
     max: sorted.at(-1) ?? 0,
   };
 }
-
-/** How a value changed over time: the mean of the last third over that of the first; NaN with fewer than three. */
-export function growth(values: readonly number[]): number {
-  const third = Math.floor(values.length / 3);
-  const mean = (part: readonly number[]): number => part.reduce((sum, value) => sum + value, 0) / part.length;
-  return mean(values.slice(values.length - third)) / mean(values.slice(0, third));
-}

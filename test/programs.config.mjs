@@ -18,20 +18,11 @@ const programs = [
   'bench/main',
   'bench/load-generator/main',
   'bench/guard/main',
-  'bench/micro/main',
   'bench/scaling/main',
-  'bench/chart/main',
-  'bench/link/main',
-  'bench/thread/main',
-  'bench/fleet/main',
   'bench/fleet/generator/main',
-  'bench/sick/main',
   'bench/sick/case/main',
   'bench/sick/host/main',
-  'bench/soak/main',
   'bench/soak/process/main',
-  'bench/floor/main',
-  'bench/floor/follower',
 ];
 
 /** Translates them file by file into `.programs/`, without a check of the types, which `tsc -p test` does. */

@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { nowMs } from '../clock.ts';
 import type { AlternationReport, Commands } from '../load-generator/messages.ts';
 import type { LoadProcess } from '../processes/load-process.ts';
-import type { BenchSettings } from '../settings.ts';
-import type { Deployment, Place } from '../subjects/deployment.ts';
+import type { Deployment } from '../subjects/deployment.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { figureText, textTable } from '../text-table.ts';
 import { warmUp } from '../warm-up.ts';
 import { share } from '../workloads/contended.ts';
+import type { LoadSettings } from '../workloads/settings.ts';
 import { cpuPerPair, grantsPerSlot, pairMedian, pairP99, ratioOf, type SlotFigure } from './ratio.ts';
 import { type SlotReport, shortSlotMs } from './slots.ts';
 
@@ -16,10 +16,9 @@ import { type SlotReport, shortSlotMs } from './slots.ts';
 export interface Alternation {
   /** One cluster, in which the change is turned on and off, or two, which get the load in turn. */
   readonly subjects: readonly [Subject] | readonly [on: Subject, off: Subject];
-  readonly settings: BenchSettings;
+  readonly settings: LoadSettings;
   /** `pairs`, `contended` or both. */
   readonly loads: readonly string[];
-  readonly places: readonly Place[];
   readonly folder: string;
   readonly say: (line: string) => void;
 }
@@ -65,7 +64,7 @@ export async function alternate(alternation: Alternation): Promise<string> {
   } finally {
     for (const { deployment } of sides) await deployment.close();
   }
-  return textTable(['', 'on', 'off', 'on / off', 'standard error'], rows);
+  return textTable([subjects.map(({ name }) => name).join(' / '), 'on', 'off', 'on / off', 'standard error'], rows);
 }
 
 function row(name: string, slots: readonly SlotReport[], figure: SlotFigure): string[] {
@@ -73,9 +72,9 @@ function row(name: string, slots: readonly SlotReport[], figure: SlotFigure): st
   return [name, figureText(on), figureText(off), ratio.toFixed(3), standardError.toFixed(3)];
 }
 
-function pointsOf({ loads, places, settings }: Alternation): readonly Point[] {
+function pointsOf({ loads, settings }: Alternation): readonly Point[] {
   const pairs = settings.widths.flatMap((width) =>
-    places.map((place) => ({
+    settings.places.map((place) => ({
       name: `${place} x ${width}`,
       naming: 'distinct' as const,
       workersOf: async (deployment: Deployment) => new Map([[await deployment.at(place), width]]),
@@ -101,7 +100,7 @@ function pointsOf({ loads, places, settings }: Alternation): readonly Point[] {
 export async function measureSlots(
   { workersOf, naming, name, slotMs = shortSlotMs }: AlternatingLoad,
   sides: readonly Side[],
-  { warmMs, windowMs }: Pick<BenchSettings, 'warmMs' | 'windowMs'>,
+  { warmMs, windowMs }: Pick<LoadSettings, 'warmMs' | 'windowMs'>,
 ): Promise<readonly SlotReport[]> {
   const loads = await Promise.all(sides.map(async (side) => ({ ...side, workers: await workersOf(side.deployment) })));
   const fromMs = nowMs() + warmMs;

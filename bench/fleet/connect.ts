@@ -1,10 +1,8 @@
 import { nowMs } from '../clock.ts';
-import { medianLine } from '../lines.ts';
-import { median } from '../statistics.ts';
-import { figureText } from '../text-table.ts';
+import { reportFor } from '../suite.ts';
 import { Cluster } from './cluster.ts';
 import { Fleet } from './fleet.ts';
-import { forEachService, type Part, processesFor, type Run, ratioLine, repeated, settle, usageDuring } from './part.ts';
+import { type FleetPart, type FleetRun, forEachService, processesFor, repeated, settle, usageDuring } from './part.ts';
 import { holdfastService, type Service } from './service.ts';
 
 /** Processor time of all nodes for each client, in milliseconds. */
@@ -15,54 +13,46 @@ interface ConnectCost {
   readonly steady: number;
 }
 
-const stages = { connected: 'until connected', steady: 'until steady' } as const;
-
 /** Clients that connect, and open no session. Only for Holdfast: the others open one with each connection. */
-export const connect: Part = async (run) => {
+export const connect: FleetPart = {
+  name: 'connect',
+  about: 'processor time for each client that connects, without and with TLS',
+  measure: measureAll,
+};
+
+async function measureAll(run: FleetRun): Promise<void> {
   const roots = { holdfast: run.root, other: run.otherRoot };
   for (const hasTls of [false, true]) {
     const services = run.services.flatMap(({ name }) => {
       const root = name === 'holdfast' || name === 'other' ? roots[name] : undefined;
       return root === undefined ? [] : [holdfastService(name, root, hasTls)];
     });
-    const title = hasTls ? 'connect with TLS' : 'connect';
-    const results = await forEachService({ ...run, services }, title, (service) => measure(run, service, title));
-    const [ours, theirs] = [results.get('holdfast'), results.get('other')];
-    if (ours === undefined || theirs === undefined) continue;
-    for (const key of ['connected', 'steady'] as const) {
-      const figure = `relative to other, ${title}: nodes, ${stages[key]}`;
-      run.report(ratioLine(figure, [ours[key], theirs[key]], { goal: 0.3, required: 0.7 }));
-    }
+    const title = hasTls ? 'a client with TLS' : 'a client';
+    await forEachService({ ...run, services }, 'connect', (service) => measure(run, service, title));
   }
-};
+}
 
-function measure(run: Run, service: Service, title: string): Promise<ConnectCost> {
+function measure(run: FleetRun, service: Service, title: string): Promise<void> {
   const { connectClients: clients, rounds } = run.sizes;
   return Cluster.with(service, run.folder, async (cluster) => {
-    run.say(`${service.name}: ${title}`);
+    run.say(`${service.name}: the cost of ${title}`);
     // V8 compiles the code of the nodes meanwhile.
     await Fleet.with(cluster, processesFor(run, clients), (fleet) => fleet.connect(clients, false));
     const samples = await repeated(rounds, () =>
       Fleet.with(cluster, processesFor(run, clients), (fleet) => measureOnce(run, cluster, fleet)),
     );
     const of = (key: keyof (typeof samples)[number]): readonly number[] => samples.map((sample) => sample[key]);
-    run.report(
-      {
-        ...medianLine(`${service.name}, ${title}: nodes, ${stages.connected} [ms]`, of('connected')),
-        detail: `clients ${figureText(median(of('clientMs')))} ms`,
-      },
-      {
-        ...medianLine(`${service.name}, ${title}: nodes, ${stages.steady} [ms]`, of('steady')),
-        detail: `${figureText(median(of('grossMs')))} ms with the idle cost`,
-      },
-    );
-    return { connected: median(of('connected')), steady: median(of('steady')) };
+    const report = reportFor(run, service.name, 'connect', title);
+    report('CPU of the nodes until connected', 'ms', ...of('connected'));
+    report('CPU of the nodes until steady', 'ms', ...of('steady'));
+    report('the same with the idle cost', 'ms', ...of('grossMs'));
+    report('CPU of the client until connected', 'ms', ...of('clientMs'));
   });
 }
 
 /** The idle cost is subtracted. It rises evenly from that of no clients to that of all while they connect. */
 async function measureOnce(
-  run: Run,
+  run: FleetRun,
   cluster: Cluster,
   fleet: Fleet,
 ): Promise<ConnectCost & { readonly grossMs: number; readonly clientMs: number }> {

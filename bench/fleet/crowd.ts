@@ -1,21 +1,28 @@
 import { libraryAt } from '../adapters/holdfast.ts';
 import { nowMs } from '../clock.ts';
-import { demanded, medianLine } from '../lines.ts';
+import { reportFor } from '../suite.ts';
 import { figureText } from '../text-table.ts';
 import { Cluster } from './cluster.ts';
 import { faults } from './faults.ts';
 import { Fleet, sum } from './fleet.ts';
 import type { SessionsReport } from './generator/messages.ts';
-import { countText, type Part, type Run, repeated, usageDuring } from './part.ts';
+import { countText, type FleetPart, type FleetRun, repeated, usageDuring } from './part.ts';
 import { makeWait, timeQueries } from './queries.ts';
 import { holdfastService } from './service.ts';
 
 const sessionsPerProcess = 50_000;
 
 /** Very many light sessions and that of an operator, through a killed leader. */
-export const crowd: Part = (run) => {
+export const crowd: FleetPart = {
+  name: 'crowd',
+  about: 'very many sessions on few connections through a killed leader, and the time of queries',
+  measure,
+};
+
+function measure(run: FleetRun): Promise<void> {
   const { sessions, rounds, windowMs } = run.sizes;
   const title = `${countText(sessions)} sessions`;
+  const report = reportFor(run, 'holdfast', 'crowd', title);
   return Cluster.with(holdfastService('holdfast', run.root), run.folder, (cluster) =>
     Fleet.with(cluster, Math.ceil(sessions / sessionsPerProcess), async (fleet) => {
       await using operator = await (await libraryAt(run.root)).Holdfast.connect({ endpoints: cluster.endpoints });
@@ -27,34 +34,19 @@ export const crowd: Part = (run) => {
       await confirm(fleet);
       // Four seconds by default, which is a multiple of the heartbeat interval.
       const { busiestNode, nodes, clients } = await usageDuring(windowMs * 1.2, cluster, fleet);
-      const KiB = ((cluster.residentMiB - emptyMiB) * 1_024) / sessions;
-      run.report(
-        {
-          ...medianLine(`${title}: busiest node [% of a core]`, [busiestNode]),
-          detail: `all nodes ${figureText(nodes)}, generators ${figureText(clients)}`,
-        },
-        {
-          ...medianLine(`${title}: memory of all nodes for each [KiB]`, [KiB]),
-          detail: `${cluster.nodes.map((node) => figureText(node.residentMiB)).join('/')} MiB`,
-        },
-      );
+      report('CPU of the busiest node', '% of a core', busiestNode);
+      report('CPU of all nodes', '% of a core', nodes);
+      report('CPU of all clients', '% of a core', clients);
+      report('memory of all nodes for each', 'KiB', ((cluster.residentMiB - emptyMiB) * 1_024) / sessions);
       const reports = await repeated(rounds, (round) => killLeader(run, { cluster, fleet, round }));
       const { ended: lightEnded = 0, undecided = 0 } = reports.at(-1) ?? {};
-      const ended = lightEnded + (shown.isHeld ? 0 : 1);
-      const gaps = reports.map(({ longestGapMs }) => longestGapMs / 1_000);
-      run.report(
-        {
-          figure: `${title}: expired when the leader is killed`,
-          measured: countText(ended),
-          target: demanded('none', ended + undecided === 0),
-          detail: `${rounds} kills, ${undecided} not heard`,
-        },
-        { ...medianLine(`${title}: oldest heartbeat [s]`, gaps), detail: 'a holder gives up at 9' },
-      );
-      await timeQueries(run, cluster, operator, title);
+      report('expired in all kills of the leader', '', lightEnded + (shown.isHeld ? 0 : 1));
+      report('not heard after the last kill', '', undecided);
+      report('oldest heartbeat', 's', ...reports.map(({ longestGapMs }) => longestGapMs / 1_000));
+      await timeQueries(run, cluster, operator, report);
     }),
   );
-};
+}
 
 async function confirm(fleet: Fleet): Promise<SessionsReport> {
   const all = await fleet.ask('confirmSessions', { sinceMs: nowMs() });
@@ -66,7 +58,7 @@ async function confirm(fleet: Fleet): Promise<SessionsReport> {
 }
 
 async function killLeader(
-  run: Run,
+  run: FleetRun,
   { cluster, fleet, round }: { readonly cluster: Cluster; readonly fleet: Fleet; readonly round: number },
 ): Promise<SessionsReport> {
   const restart = await faults.kill(cluster, run.sizes);

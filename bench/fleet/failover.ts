@@ -1,34 +1,23 @@
 import { nowMs } from '../clock.ts';
-import { type Line, medianLine, type Target } from '../lines.ts';
 import { median } from '../statistics.ts';
+import { type Report, reportFor } from '../suite.ts';
 import { figureText } from '../text-table.ts';
 import { Cluster } from './cluster.ts';
 import { faults } from './faults.ts';
-import { Fleet, sum } from './fleet.ts';
+import { Fleet } from './fleet.ts';
 import type { Losses } from './generator/messages.ts';
 import {
   countText,
+  type FleetPart,
+  type FleetRun,
   forEachService,
-  type Part,
   processesFor,
-  type Run,
-  ratioLine,
   repeated,
   settle,
   usageDuring,
 } from './part.ts';
 import type { Service, ServiceName } from './service.ts';
 import type { FaultName } from './settings.ts';
-
-/** The clients that must all keep their locks, in so many runs of each fault. */
-const demand = { goal: 10_000, required: 3_000, runs: 10 };
-
-/** Medians without a fault. Processor time is in percent of a core. */
-interface Calm {
-  readonly nodes: number;
-  readonly clients: number;
-  readonly pairMs: number;
-}
 
 /** One run, from the fault until all nodes are back and the connections are steady. */
 interface Outcome extends Losses {
@@ -41,27 +30,21 @@ interface Outcome extends Losses {
   readonly clients: number;
 }
 
-interface Result {
-  readonly calm: Calm;
-  readonly outcomes: ReadonlyMap<FaultName, readonly Outcome[]>;
-}
-
 interface Scene {
-  readonly run: Run;
+  readonly run: FleetRun;
   readonly name: ServiceName;
   readonly cluster: Cluster;
   readonly fleet: Fleet;
 }
 
 /** Holders, of which some are active, while the cluster loses its leader. One fleet serves for all faults and runs. */
-export const failover: Part = async (run) => {
-  const results = await forEachService(run, 'failover', (service) => measure(run, service));
-  const ours = results.get('holdfast');
-  if (ours === undefined) return;
-  for (const [name, theirs] of results) if (name !== 'holdfast') run.report(...comparison(name, ours, theirs));
+export const failover: FleetPart = {
+  name: 'failover',
+  about: 'lost locks and waits when the leader is killed or frozen, and in a rolling update',
+  measure: (run) => forEachService(run, 'failover', (service) => measure(run, service)),
 };
 
-function measure(run: Run, service: Service): Promise<Result> {
+function measure(run: FleetRun, service: Service): Promise<void> {
   const { name } = service;
   const { clients, activePercent, runs, otherRuns } = run.sizes;
   const active = Math.ceil((clients * activePercent) / 100);
@@ -71,10 +54,9 @@ function measure(run: Run, service: Service): Promise<Result> {
       run.say(`${name}: connecting ${countText(clients)} clients`);
       await fleet.connectAndActivate(clients, active);
       await settle(run, cluster, clients);
-      const calm = await measureCalm(scene);
+      await measureCalm(scene);
       const { lost } = await fleet.audit();
-      if (lost > 0) run.report({ figure: `${name}: locks lost without a fault`, measured: countText(lost) });
-      const outcomes = new Map<FaultName, readonly Outcome[]>();
+      reportAt(scene, 'no fault')('lost locks', '', lost);
       let hasLosers = lost > 0;
       for (const fault of run.faults) {
         const all = await repeated(name === 'holdfast' ? runs : otherRuns, async (round) => {
@@ -83,37 +65,34 @@ function measure(run: Run, service: Service): Promise<Result> {
           hasLosers = outcome.lost > 0;
           return outcome;
         });
-        outcomes.set(fault, all);
-        run.report(...faultLines(scene, fault, all));
+        reportOutcomes(reportAt(scene, fault), all);
       }
-      return { calm, outcomes };
     }),
   );
 }
+
+const reportAt = ({ run, name }: Scene, fault: FaultName | 'no fault'): Report =>
+  reportFor(run, name, 'failover', `${countText(run.sizes.clients)} clients, ${fault}`);
 
 async function retake({ run, cluster, fleet }: Scene): Promise<void> {
   await fleet.ask('retake', {});
   await settle(run, cluster, run.sizes.clients);
 }
 
-async function measureCalm({ run, name, cluster, fleet }: Scene): Promise<Calm> {
-  const { rounds, windowMs, clients } = run.sizes;
+async function measureCalm(scene: Scene): Promise<void> {
+  const { run, cluster, fleet } = scene;
+  const { rounds, windowMs } = run.sizes;
   await fleet.activity();
   const samples = await repeated(rounds, async () => ({
     ...(await usageDuring(windowMs, cluster, fleet)),
     pairMs: median((await fleet.activity()).pairsMs),
   }));
-  const of = (key: keyof Calm | 'busiestNode'): readonly number[] => samples.map((sample) => sample[key]);
-  const title = `${name}, ${countText(clients)} clients, no fault`;
-  run.report(
-    medianLine(`${title}: pair p50 [ms]`, of('pairMs')),
-    {
-      ...medianLine(`${title}: nodes [% of a core]`, of('nodes')),
-      detail: `busiest ${figureText(median(of('busiestNode')))}`,
-    },
-    medianLine(`${title}: clients [% of a core]`, of('clients')),
-  );
-  return { nodes: median(of('nodes')), clients: median(of('clients')), pairMs: median(of('pairMs')) };
+  const of = (key: keyof (typeof samples)[number]): readonly number[] => samples.map((sample) => sample[key]);
+  const report = reportAt(scene, 'no fault');
+  report('pair p50', 'ms', ...of('pairMs'));
+  report('CPU of the busiest node', '% of a core', ...of('busiestNode'));
+  report('CPU of all nodes', '% of a core', ...of('nodes'));
+  report('CPU of all clients', '% of a core', ...of('clients'));
 }
 
 async function runOnce({ run, name, cluster, fleet }: Scene, fault: FaultName, round: number): Promise<Outcome> {
@@ -150,67 +129,16 @@ async function runOnce({ run, name, cluster, fleet }: Scene, fault: FaultName, r
   return { ...losses, longestWaitS, pairMs, sessionsPerSecond, seconds, nodes, clients };
 }
 
-function faultLines({ run, name }: Scene, fault: FaultName, outcomes: readonly Outcome[]): readonly Line[] {
-  const { clients } = run.sizes;
-  const title = `${name}, ${countText(clients)} clients, ${fault}`;
+function reportOutcomes(report: Report, outcomes: readonly Outcome[]): void {
   const of = (key: keyof Outcome): readonly number[] => outcomes.map((outcome) => outcome[key]);
-  const clean = outcomes.filter(({ lost }) => lost === 0).length;
-  const isOurs = name === 'holdfast';
-  const usageLine = (key: 'nodes' | 'clients'): Line => {
-    const usedS = median(outcomes.map((outcome) => (outcome[key] / 100) * outcome.seconds));
-    const detail = `${figureText(usedS)} s in runs of ${figureText(median(of('seconds')))} s`;
-    return { ...medianLine(`${title}: ${key} [% of a core]`, of(key)), detail };
-  };
-  const waitBounds = isOurs && fault === 'kill' ? { goal: 0.5, required: 2 } : undefined;
-  return [
-    {
-      figure: `${title}: runs without a loss`,
-      measured: `${clean} of ${outcomes.length}`,
-      ...(isOurs ? { target: keptTarget(clients, clean, outcomes.length) } : {}),
-    },
-    { ...medianLine(`${title}: lost locks`, of('lost')), detail: `${sum(of('unnoticed'))} unnoticed by the holder` },
-    medianLine(`${title}: longest wait for a grant [s]`, of('longestWaitS'), waitBounds),
-    medianLine(`${title}: pair p50 [ms]`, of('pairMs')),
-    medianLine(`${title}: sessions opened and closed [/s]`, of('sessionsPerSecond')),
-    usageLine('nodes'),
-    usageLine('clients'),
-  ];
-}
-
-/** Too few clients or runs prove nothing, and a loss with more clients than required does not miss the requirement. */
-function keptTarget(clients: number, clean: number, runs: number): Target {
-  const texts = { goal: countText(demand.goal), required: countText(demand.required) };
-  if (clean < runs) return { ...texts, verdict: clients > demand.required ? 'reported' : 'MISSED' };
-  if (runs < demand.runs || clients < demand.required) return { ...texts, verdict: 'reported' };
-  return { ...texts, verdict: clients < demand.goal ? 'required' : 'goal' };
-}
-
-function comparison(name: ServiceName, ours: Result, theirs: Result): readonly Line[] {
-  const title = `relative to ${name}`;
-  const bounds = name === 'other' ? undefined : { goal: 1 };
-  const pairBounds = {
-    holdfast: undefined,
-    other: { goal: 1, required: 1 },
-    etcd: undefined,
-    zookeeper: { goal: 0.6 },
-  };
-  const calm = (key: keyof Calm): readonly [number, number] => [ours.calm[key], theirs.calm[key]];
-  const ofFault = (fault: FaultName): readonly Line[] => {
-    const of = ({ outcomes }: Result, key: keyof Outcome): readonly number[] =>
-      (outcomes.get(fault) ?? []).map((outcome) => outcome[key]);
-    const medians = (key: keyof Outcome): readonly [number, number] => [median(of(ours, key)), median(of(theirs, key))];
-    const meanLost = (result: Result): number => sum(of(result, 'lost')) / of(result, 'lost').length;
-    return [
-      medianLine(`${title}, ${fault}: more lost locks in a run`, [meanLost(ours) - meanLost(theirs)], { goal: 0 }),
-      // No verdict, because the runs of the subjects differ in length.
-      ratioLine(`${title}, ${fault}: share of a core of nodes`, medians('nodes')),
-      ratioLine(`${title}, ${fault}: share of a core of clients`, medians('clients')),
-    ];
-  };
-  return [
-    ratioLine(`${title}, no fault: pair p50`, calm('pairMs'), pairBounds[name]),
-    ratioLine(`${title}, no fault: processor time of nodes`, calm('nodes'), bounds),
-    ratioLine(`${title}, no fault: processor time of clients`, calm('clients'), bounds),
-    ...[...ours.outcomes.keys()].flatMap(ofFault),
-  ];
+  report('runs', '', outcomes.length);
+  report('runs with a loss', '', outcomes.filter(({ lost }) => lost > 0).length);
+  report('lost locks', '', ...of('lost'));
+  report('losses that the holder did not notice', '', ...of('unnoticed'));
+  report('longest wait for a grant', 's', ...of('longestWaitS'));
+  report('pair p50', 'ms', ...of('pairMs'));
+  report('sessions opened and closed', '/s', ...of('sessionsPerSecond'));
+  report('length of a run', 's', ...of('seconds'));
+  report('CPU of all nodes', '% of a core', ...of('nodes'));
+  report('CPU of all clients', '% of a core', ...of('clients'));
 }

@@ -1,15 +1,12 @@
-import { medianLine } from '../lines.ts';
-import { median } from '../statistics.ts';
-import { figureText } from '../text-table.ts';
+import { reportFor } from '../suite.ts';
 import { Cluster } from './cluster.ts';
 import { Fleet } from './fleet.ts';
 import {
   countText,
+  type FleetPart,
+  type FleetRun,
   forEachService,
-  type Part,
   processesFor,
-  type Run,
-  ratioLine,
   repeated,
   settle,
   type Usage,
@@ -17,24 +14,17 @@ import {
 } from './part.ts';
 import { holdfastWithObservers, type Service } from './service.ts';
 
-/** Holders that only send heartbeats. */
-export const idle: Part = async (run) => {
-  const results = await forEachService(run, 'idle', (service) => measure(run, service));
-  const ours = results.get('holdfast');
-  if (ours === undefined) return;
-  for (const [name, theirs] of results) {
-    if (name === 'holdfast') continue;
-    const bounds = name === 'other' ? { goal: 0.3, required: 0.6 } : undefined;
-    run.report(
-      ratioLine(`relative to ${name}, idle: busiest node`, [ours.busiestNode, theirs.busiestNode], bounds),
-      ratioLine(`relative to ${name}, idle: all nodes`, [ours.nodes, theirs.nodes]),
-    );
-  }
-  const { busiestNode } = await measure(run, holdfastWithObservers(run.root));
-  run.report(ratioLine('relative to no observers, idle: busiest node', [busiestNode, ours.busiestNode]));
+export const idle: FleetPart = {
+  name: 'idle',
+  about: 'processor time and memory for holders that only send heartbeats',
+  measure: async (run) => {
+    const hasOurs = run.services.some(({ name }) => name === 'holdfast');
+    const services = hasOurs ? [...run.services, holdfastWithObservers(run.root)] : run.services;
+    await forEachService({ ...run, services }, 'idle', (service) => measure(run, service));
+  },
 };
 
-function measure(run: Run, service: Service): Promise<Omit<Usage, 'clients'>> {
+function measure(run: FleetRun, service: Service): Promise<void> {
   const { idleClients: clients, rounds, windowMs } = run.sizes;
   const name = service.observers ? `${service.name} with ${service.observers.count} observers` : service.name;
   return Cluster.with(service, run.folder, (cluster) =>
@@ -45,18 +35,15 @@ function measure(run: Run, service: Service): Promise<Omit<Usage, 'clients'>> {
       await settle(run, cluster, clients, 0.99);
       const samples = await repeated(rounds, () => usageDuring(windowMs, cluster, fleet));
       const KiB = ((cluster.residentMiB - emptyMiB) * 1_024) / clients;
-      const sizes = cluster.nodes.map((node) => figureText(node.residentMiB)).join('/');
-      const files = cluster.nodes.map((node) => node.openFiles).join('/');
+      run.say(`${name}: open files ${cluster.nodes.map((node) => node.openFiles).join('/')}`);
       const { lost } = await fleet.audit();
       const of = (key: keyof Usage): readonly number[] => samples.map((sample) => sample[key]);
-      const title = `${name}, ${countText(clients)} idle clients`;
-      run.report(
-        { ...medianLine(`${title}: busiest node [% of a core]`, of('busiestNode')), detail: `${lost} locks lost` },
-        { ...medianLine(`${title}: all nodes [% of a core]`, of('nodes')), detail: `open files ${files}` },
-        medianLine(`${title}: clients [% of a core]`, of('clients')),
-        { ...medianLine(`${title}: memory of all nodes for each [KiB]`, [KiB]), detail: `${sizes} MiB` },
-      );
-      return { busiestNode: median(of('busiestNode')), nodes: median(of('nodes')) };
+      const report = reportFor(run, name, 'idle', `${countText(clients)} idle clients`);
+      report('CPU of the busiest node', '% of a core', ...of('busiestNode'));
+      report('CPU of all nodes', '% of a core', ...of('nodes'));
+      report('CPU of all clients', '% of a core', ...of('clients'));
+      report('memory of all nodes for each', 'KiB', KiB);
+      report('lost locks', '', lost);
     }),
   );
 }

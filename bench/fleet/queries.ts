@@ -1,11 +1,9 @@
 import type { HoldfastClient, LockHandle } from 'holdfast';
 import { dashboardAt, libraryAt } from '../adapters/holdfast.ts';
 import { nowMs } from '../clock.ts';
-import { medianLine } from '../lines.ts';
-import { median } from '../statistics.ts';
-import { figureText } from '../text-table.ts';
+import { attempt, type Report } from '../suite.ts';
 import type { Cluster } from './cluster.ts';
-import { attempted, countText, type Run, repeated } from './part.ts';
+import { type FleetRun, repeated } from './part.ts';
 import { urlOf } from './service.ts';
 
 const dashboardPaths = {
@@ -23,49 +21,47 @@ export async function makeWait(client: HoldfastClient): Promise<LockHandle> {
 }
 
 /** Times what operators ask. It asks from this process, so that a long answer delays no heartbeat in a generator. */
-export async function timeQueries(run: Run, cluster: Cluster, client: HoldfastClient, title: string): Promise<void> {
+export async function timeQueries(
+  run: FleetRun,
+  cluster: Cluster,
+  client: HoldfastClient,
+  report: Report,
+): Promise<void> {
   const metrics = urlOf((await cluster.leader()).ports[1], '/metrics');
-  const queries: Readonly<Record<string, () => Promise<string>>> = {
-    status: async () => `${(await client.status()).members.length} members`,
-    '/metrics of the leader': () => sizeOf(metrics),
-    listing: async () => `${countText((await client.sessions()).sessions.length)} listed`,
+  const queries: Readonly<Record<string, () => Promise<unknown>>> = {
+    'status()': () => client.status(),
+    '/metrics of the leader': () => download(metrics),
+    'sessions()': () => client.sessions(),
   };
   for (const [name, query] of Object.entries(queries)) {
-    await attempted(run, `${title}: ${name}`, async () => {
-      let detail = '';
-      const times = await repeated(run.sizes.rounds, () =>
-        msOf(async () => {
-          detail = await query();
-        }),
-      );
-      run.report({ ...medianLine(`${title}: ${name} [ms]`, times), detail });
-    });
+    await attempt(run, name, async () => report(name, 'ms', ...(await repeated(run.sizes.rounds, () => msOf(query)))));
   }
   for (const [name, path] of Object.entries(dashboardPaths)) {
-    const figure = `${title}: dashboard, ${name}`;
-    await attempted(run, figure, () => timeDashboard(run, cluster, { figure, path }));
+    await attempt(run, `dashboard, ${name}`, async () => {
+      const samples = await timeDashboard(run, cluster, path);
+      report(`dashboard, ${name}, first answer`, 'ms', ...samples.map(({ firstMs }) => firstMs));
+      report(`dashboard, ${name}, next answer`, 'ms', ...samples.map(({ nextMs }) => nextMs));
+    });
   }
 }
 
 /** Each sample has a new dashboard and client, because a dashboard remembers what it has read, and goes on reading. */
 async function timeDashboard(
-  run: Run,
+  run: FleetRun,
   { endpoints }: Cluster,
-  { figure, path }: { readonly figure: string; readonly path: string },
-): Promise<void> {
+  path: string,
+): Promise<readonly { readonly firstMs: number; readonly nextMs: number }[]> {
   const [{ Holdfast }, { serveUi }] = [await libraryAt(run.root), await dashboardAt(run.root)];
-  const samples = await repeated(run.sizes.rounds, async () => {
+  return await repeated(run.sizes.rounds, async () => {
     await using client = await Holdfast.connect({ endpoints });
     const dashboard = await serveUi(client, { listen: '127.0.0.1:0' });
-    const ask = (): Promise<number> => msOf(() => sizeOf(new URL(path, dashboard.url)));
+    const ask = (): Promise<number> => msOf(() => download(new URL(path, dashboard.url)));
     try {
       return { firstMs: await ask(), nextMs: await ask() };
     } finally {
       await dashboard.close();
     }
   });
-  const [first, next] = [samples.map(({ firstMs }) => firstMs), samples.map(({ nextMs }) => nextMs)];
-  run.report({ ...medianLine(`${figure}, first answer [ms]`, first), detail: `the next ${figureText(median(next))}` });
 }
 
 async function msOf(work: () => Promise<unknown>): Promise<number> {
@@ -74,9 +70,8 @@ async function msOf(work: () => Promise<unknown>): Promise<number> {
   return nowMs() - startedAt;
 }
 
-async function sizeOf(url: string | URL): Promise<string> {
+async function download(url: string | URL): Promise<void> {
   const response = await fetch(url);
   const text = await response.text();
   if (!response.ok) throw new Error(`${url} answered with ${response.status}: ${text}`);
-  return `${countText(text.length)} bytes`;
 }

@@ -1,9 +1,7 @@
-import { medianLine } from '../lines.ts';
-import { median } from '../statistics.ts';
-import { figureText } from '../text-table.ts';
+import { reportFor } from '../suite.ts';
 import { Cluster } from './cluster.ts';
 import { Fleet, sum } from './fleet.ts';
-import { forEachService, type Part, type Run, ratioLine, repeated } from './part.ts';
+import { type FleetPart, type FleetRun, forEachService, repeated } from './part.ts';
 import type { Service } from './service.ts';
 
 /** Each has 16 sessions under way. */
@@ -17,19 +15,13 @@ interface Sample {
   readonly clientsUs: number;
 }
 
-/** Sessions that are opened and closed at once, as fast as the cluster can. */
-export const sessions: Part = async (run) => {
-  const rates = await forEachService(run, 'sessions', (service) => measure(run, service));
-  const ours = rates.get('holdfast');
-  for (const [name, theirs] of rates) {
-    if (ours !== undefined && name !== 'holdfast') {
-      run.report(ratioLine(`relative to ${name}: sessions opened and closed`, [ours, theirs]));
-    }
-  }
+export const sessions: FleetPart = {
+  name: 'sessions',
+  about: 'sessions that are opened and closed at once, as fast as the cluster can',
+  measure: (run) => forEachService(run, 'sessions', (service) => measure(run, service)),
 };
 
-/** Resolves to the median rate. */
-function measure(run: Run, service: Service): Promise<number> {
+function measure(run: FleetRun, service: Service): Promise<void> {
   const { rounds, windowMs } = run.sizes;
   return Cluster.with(service, run.folder, (cluster) =>
     Fleet.with(cluster, 1, async (fleet) => {
@@ -48,13 +40,10 @@ function measure(run: Run, service: Service): Promise<number> {
       await repeated(rounds, sample);
       const samples = await repeated(rounds, sample);
       const of = (key: keyof Sample): readonly number[] => samples.map((each) => each[key]);
-      const bounds =
-        service.name === 'holdfast' ? ({ goal: 5_000, required: 1_000, better: 'higher' } as const) : undefined;
-      run.report({
-        ...medianLine(`${service.name}: sessions opened and closed [/s]`, of('rate'), bounds),
-        detail: `for each, ${figureText(median(of('nodesUs')))} us at the nodes and ${figureText(median(of('clientsUs')))} at the clients`,
-      });
-      return median(of('rate'));
+      const report = reportFor(run, service.name, 'sessions', 'opened and closed');
+      report('sessions/s', '', ...of('rate'));
+      report('CPU of the nodes for each', 'us', ...of('nodesUs'));
+      report('CPU of the clients for each', 'us', ...of('clientsUs'));
     }),
   );
 }

@@ -27,8 +27,6 @@ export interface Sizes {
   readonly killAfterMs: number;
   /** Clients in one process, at most. */
   readonly clientsPerProcess: number;
-  /** Before `throughput` measures. */
-  readonly warmPairs: number;
 }
 
 export const fullSizes: Sizes = {
@@ -46,7 +44,6 @@ export const fullSizes: Sizes = {
   pauseMs: 0,
   killAfterMs: 60_000,
   clientsPerProcess: 1_000,
-  warmPairs: 20_000,
 };
 
 /** Shows that every part works. Its figures mean little. */
@@ -60,5 +57,4 @@ export const quickSizes: Sizes = {
   rounds: 1,
   windowMs: 500,
   steadyMs: 200,
-  warmPairs: 100,
 };

@@ -5,7 +5,7 @@ import type { Answers, Commands } from './messages.ts';
 const neverChanged = new Int32Array(new SharedArrayBuffer(4));
 
 /** Blocks the event loop like a computation, but without a processor, so that the number of cores does not matter. */
-export function blockUntil(atMs: number): void {
+function blockUntil(atMs: number): void {
   Atomics.wait(neverChanged, 0, 0, Math.max(0, atMs - nowMs()));
 }
 

@@ -1,14 +1,13 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { openClient } from '../adapters/open.ts';
-import { nowMs, sleepUntil } from '../clock.ts';
-import type { Reply } from '../processes/command-process.ts';
+import { nowMs } from '../clock.ts';
+import { answerCommands, endWithParent, type Handlers } from '../processes/answer-commands.ts';
 import { alternatingLoop } from './alternating-loop.ts';
-import { blockHalf, blockUntil } from './blocks.ts';
+import { blockHalf } from './blocks.ts';
 import { closedLoop } from './closed-loop.ts';
 import type { Held } from './lock-client.ts';
 import { LoopDelay } from './loop-delay.ts';
-import type { Answers, CommandKind, Commands, LoadProcessSettings, Message } from './messages.ts';
-import { openLoop } from './open-loop.ts';
+import type { Answers, Commands, LoadProcessSettings } from './messages.ts';
 import { Profiler } from './profiler.ts';
 import { Watch } from './watch.ts';
 
@@ -19,13 +18,7 @@ const settings: LoadProcessSettings = JSON.parse(process.argv[2] ?? '{}');
 /** How many locks are asked for at once while many are gathered. */
 const gatherWidth = 500;
 
-const tell = (reply: Reply): void => {
-  if (process.connected) process.send?.(reply);
-};
-
-// A bench that was killed must not leave its load generators behind.
-const orphaned = (): never => process.exit(1);
-process.once('disconnect', orphaned);
+endWithParent();
 
 const profiler = new Profiler();
 if (settings.isProfiled) await profiler.start();
@@ -42,13 +35,10 @@ const countLost = (): Answers['lost'] => ({
   lost: [...sampleOf(kept), ...taken.values()].filter(({ isHeld }) => isHeld === false).length,
 });
 
-type Handlers = { readonly [K in CommandKind]: (command: Commands[K]) => Promise<Answers[K]> };
-
-const handlers: Handlers = {
+const handlers: Handlers<Commands, Answers> = {
   load: (command) => closedLoop(client, command),
   warm,
   alternate: (command) => alternatingLoop(client, command),
-  open: (command) => openLoop(client, command),
   hold: gather,
   take: async ({ name }) => {
     taken.set(name, await client.acquire(name));
@@ -60,11 +50,6 @@ const handlers: Handlers = {
     return {};
   },
   lost: async () => countLost(),
-  block: async ({ fromMs, untilMs }) => {
-    await sleepUntil(fromMs);
-    blockUntil(untilMs);
-    return countLost();
-  },
   blockHalf,
   watchLoop: async () => {
     loopDelay = new LoopDelay(1);
@@ -90,21 +75,7 @@ const handlers: Handlers = {
   },
 };
 
-process.on('message', (message: Message) => {
-  // A failed answer is reported; nothing else can reject.
-  answer(message).catch((error: unknown) => {
-    tell({ kind: 'failed', id: message.id, text: error instanceof Error ? (error.stack ?? '') : String(error) });
-  });
-});
-tell({ kind: 'ready', atMs: nowMs() });
-
-async function answer<K extends CommandKind>({ id, kind, command }: Message<K>): Promise<void> {
-  const answered = await handlers[kind](command);
-  tell({ kind: 'answer', id, answer: answered });
-  if (kind !== 'stop') return;
-  process.off('disconnect', orphaned);
-  process.disconnect();
-}
+answerCommands(handlers, 'stop');
 
 async function warm({ pairs, workers, name }: Commands['warm']): Promise<Answers['warm']> {
   let left = pairs;

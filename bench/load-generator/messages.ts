@@ -32,8 +32,6 @@ export interface Commands {
   readonly warm: { readonly pairs: number; readonly workers: number; readonly name: string };
   /** The same load as `load`, while a change is turned on and off. A process can serve only one of the two. */
   readonly alternate: Commands['load'] & { readonly serves: 'both' | 'on' | 'off'; readonly slotMs: number };
-  /** Pairs that begin when they are due, whatever became of the earlier ones. */
-  readonly open: Window & { readonly ratePerS: number; readonly name: string };
   /** Acquires so many locks below `name` and keeps them. */
   readonly hold: { readonly name: string; readonly count: number };
   /** Acquires one lock and keeps it. */
@@ -42,8 +40,6 @@ export interface Commands {
   readonly drop: { readonly name: string };
   /** Counts the locks of `hold` and `take` that are lost. Beyond the first 10,000, only a sample is asked. */
   readonly lost: Record<never, never>;
-  /** Blocks the event loop for the whole window. `lost` is counted before the loop turns again. */
-  readonly block: Window;
   /** Blocks the event loop for half of the window, in blocks of this length and at a random phase. */
   readonly blockHalf: Window & { readonly blockMs: number };
   /** Measures the delay of the event loop, until `unwatchLoop`. */
@@ -64,19 +60,15 @@ export interface Commands {
   readonly stop: Record<never, never>;
 }
 
-export type CommandKind = keyof Commands;
-
 /** What it answers. */
 export interface Answers {
   readonly load: LoadReport;
   readonly warm: Record<never, never>;
   readonly alternate: AlternationReport;
-  readonly open: OpenReport;
   readonly hold: { readonly seconds: number };
   readonly take: { readonly grantedAtMs: number };
   readonly drop: Record<never, never>;
   readonly lost: { readonly lost: number };
-  readonly block: { readonly lost: number };
   readonly blockHalf: { readonly blockedMs: number };
   readonly watchLoop: Record<never, never>;
   readonly unwatchLoop: { readonly p99Ms: number; readonly maxMs: number };
@@ -112,20 +104,3 @@ export interface AlternationReport {
   readonly failures: number;
   readonly firstFailure?: string | undefined;
 }
-
-/** What an open loop came to. `pair` counts from the time at which each was due. */
-export interface OpenReport {
-  readonly due: number;
-  readonly pair: Latency;
-  /** How late the requests were begun: what of `pair` is this process, not the service. */
-  readonly late: Latency;
-  /** Not begun because too many were under way: the service does not keep up with this rate. */
-  readonly dropped: number;
-  readonly failures: number;
-  readonly firstFailure?: string | undefined;
-}
-
-/** One command to a load generator. */
-export type Message<K extends CommandKind = CommandKind> = {
-  readonly [P in K]: { readonly id: number; readonly kind: P; readonly command: Commands[P] };
-}[K];

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { MicroFigure, MicroSettings } from '../micro/messages.ts';
+import type { ScalingFigure, ScalingSettings } from './messages.ts';
 import { type Shape, shapes } from './shapes.ts';
 
 // One node of the test cluster has no disk and no network, whose costs would hide those that grow with the size.
 
-const { root }: MicroSettings = JSON.parse(process.argv[2] ?? '{}');
+const { root }: ScalingSettings = JSON.parse(process.argv[2] ?? '{}');
 process.once('disconnect', () => process.exit(1));
 
 const { createTestCluster }: typeof import('../../src/testing/public.ts') = await import(
@@ -17,7 +17,7 @@ const [few, many] = [500, 5_000];
 /** The best one counts, because the others also contain the work of V8's compiler. */
 const attempts = 4;
 
-/** Microseconds of processor time for each hold or waiter. Every size has the same number of them in all. */
+/** Scalingseconds of processor time for each hold or waiter. Every size has the same number of them in all. */
 async function costOf(shape: Shape, size: number): Promise<number> {
   await using cluster = await createTestCluster({ nodes: 1 });
   const before = process.cpuUsage();
@@ -26,21 +26,21 @@ async function costOf(shape: Shape, size: number): Promise<number> {
   return (user + system) / many;
 }
 
-async function figuresOf(shape: Shape): Promise<readonly MicroFigure[]> {
+async function figuresOf(shape: Shape): Promise<readonly ScalingFigure[]> {
   let [withFew, withMany] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];
   for (let attempt = 0; attempt < attempts; attempt += 1) {
     withFew = Math.min(withFew, await costOf(shape, few));
     withMany = Math.min(withMany, await costOf(shape, many));
   }
-  const common = { point: shape.name, better: 'lower' } as const;
+  const point = shape.name;
   return [
-    { ...common, figure: `CPU each, ${few}`, unit: 'µs', value: withFew },
-    { ...common, figure: `CPU each, ${many}`, unit: 'µs', value: withMany },
-    { ...common, figure: 'growth', unit: '', value: withMany / withFew },
+    { point, figure: `CPU each, ${few}`, unit: 'us', value: withFew },
+    { point, figure: `CPU each, ${many}`, unit: 'us', value: withMany },
+    { point, figure: 'growth', unit: '', value: withMany / withFew },
   ];
 }
 
-const figures: MicroFigure[] = [];
+const figures: ScalingFigure[] = [];
 for (const shape of shapes) figures.push(...(await figuresOf(shape)));
 process.send?.(figures);
 process.removeAllListeners('disconnect');

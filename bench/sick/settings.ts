@@ -30,8 +30,9 @@ export interface Sizes {
   readonly pauseMs: number;
   readonly diskMs: number;
   readonly delayMs: number;
-  readonly quotaPercent: number;
-  readonly busyLoops: number;
+  /** Of `saturated`: the percent of a processor that all nodes and busy loops share, and the number of the loops. */
+  readonly quota: number;
+  readonly loops: number;
 }
 
 export interface Case {

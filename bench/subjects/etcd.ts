@@ -9,7 +9,6 @@ const ids = ['e0', 'e1', 'e2'] as const;
 /** Three servers with their default settings: every write synced, heartbeats of 100 ms, elections after 1 s. */
 export const etcd = (name: string, packages: string, lock: EtcdSettings['lock']): Peer => ({
   name,
-  isReplicated: true,
   places: ['leader', 'follower'],
   servers: ids.length,
   portsEach: 2,

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { HoldfastClientSettings, HoldfastNodeSettings } from '../adapters/settings.ts';
+import type { HoldfastNodeSettings } from '../adapters/settings.ts';
 import { nowMs, until } from '../clock.ts';
 import { freePorts } from '../processes/free-ports.ts';
 import { LoadProcess } from '../processes/load-process.ts';
@@ -28,11 +28,6 @@ export interface HoldfastChoice {
 interface NodeChoice {
   readonly isProfiled?: boolean;
   readonly options?: HoldfastNodeSettings['options'];
-}
-
-interface ClientChoice {
-  readonly ttlMs: number;
-  readonly options?: HoldfastClientSettings['options'];
 }
 
 export class HoldfastDeployment implements Deployment {
@@ -105,8 +100,8 @@ export class HoldfastDeployment implements Deployment {
     });
   }
 
-  async holder(choice: ClientChoice = { ttlMs: holderTtlMs }): Promise<LoadProcess> {
-    const holder = this.#client('holder', { ...choice, sessions: 1 });
+  async holder(): Promise<LoadProcess> {
+    const holder = this.#client('holder', { ttlMs: holderTtlMs, sessions: 1 });
     this.#holders.push(holder);
     await holder.ready();
     return holder;
@@ -167,21 +162,6 @@ export class HoldfastDeployment implements Deployment {
     await until(`${id} to catch up`, hasCaughtUp, catchUpPatienceMs);
   }
 
-  /** The same cluster without what was killed: only running processes can generate load. */
-  get living(): Deployment {
-    const alive = this.generators.filter(({ isAlive }) => isAlive);
-    return {
-      generators: alive,
-      three: this.three.filter(({ isAlive }) => isAlive),
-      pids: alive.map(({ pid }) => pid),
-      at: (place) => this.at(place),
-      holder: () => this.holder(),
-      killLeader: () => this.killLeader(),
-      restartKilled: () => this.restartKilled(),
-      close: () => this.close(),
-    };
-  }
-
   async close(): Promise<void> {
     this.#feature.stop();
     await Promise.all(this.#holders.map((holder) => holder.kill()));
@@ -189,10 +169,10 @@ export class HoldfastDeployment implements Deployment {
     await Promise.all(this.three.map((generator) => generator.stop()));
   }
 
-  #client(name: string, { ttlMs, sessions, options }: ClientChoice & { readonly sessions: number }): LoadProcess {
+  #client(name: string, { ttlMs, sessions }: { readonly ttlMs: number; readonly sessions: number }): LoadProcess {
     const endpoints = Object.values(this.#members);
     const settings = { kind: 'holdfast-client', root: this.#root, endpoints, sessionTtlMs: ttlMs, sessions } as const;
-    return new LoadProcess(name, { ...settings, options: { ...this.#feature.client, ...options } });
+    return new LoadProcess(name, { ...settings, options: this.#feature.client });
   }
 }
 

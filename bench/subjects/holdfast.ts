@@ -6,7 +6,6 @@ import type { Subject } from './subject.ts';
 export const holdfast = (name: string, root: string, feature?: Feature): Subject => ({
   name,
   root,
-  isReplicated: true,
   places: ['leader', 'follower', 'remote'],
   start: (folder) => HoldfastDeployment.start(root, folder, { feature }),
   startWith: (folder, choice) => HoldfastDeployment.start(root, folder, { ...choice, feature }),

@@ -16,7 +16,6 @@ const clients = 3;
 /** The way a service other than ours is started and used. */
 export interface Peer {
   readonly name: string;
-  readonly isReplicated: boolean;
   readonly places: readonly Place[];
   readonly widthMax?: number;
   readonly servers: number;
@@ -42,7 +41,6 @@ export interface Peer {
 /** `peer` as something that is measured: its servers, and three processes that use it. */
 export const peerSubject = (peer: Peer): Subject => ({
   name: peer.name,
-  isReplicated: peer.isReplicated,
   places: peer.places,
   widthMax: peer.widthMax,
   missing: () => peer.missing(),

@@ -18,7 +18,6 @@ const connectionsMax = 950;
 export const postgres = (packages: string): Subject =>
   peerSubject({
     name: 'postgres',
-    isReplicated: false,
     places: ['leader'],
     // Each of more would be a process of the server.
     widthMax: 256,

@@ -7,8 +7,6 @@ import type { Subject } from './subject.ts';
 export const redlock = (packages: string, fsync: 'always' | 'everysec'): Subject =>
   peerSubject({
     name: `redlock-${fsync}`,
-    // A majority grants, but nothing is ordered, and with `everysec` a crash forgets: not what ratios are taken of.
-    isReplicated: false,
     places: ['leader'],
     servers: 3,
     portsEach: 1,

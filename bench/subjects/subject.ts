@@ -4,8 +4,6 @@ import type { HoldfastChoice, HoldfastDeployment } from './holdfast-deployment.t
 /** A lock service that is measured. */
 export interface Subject {
   readonly name: string;
-  /** Whether a lock survives the loss of a server, by a majority's word: ratios are taken against the best of these. */
-  readonly isReplicated: boolean;
   /** Places that mean something for it. */
   readonly places: readonly Place[];
   /** Pairs at once that it can be asked for; no limit if absent. */

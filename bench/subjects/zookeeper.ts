@@ -16,7 +16,6 @@ const settings = ['tickTime=500', 'initLimit=40', 'syncLimit=20', 'minSessionTim
 /** Three servers. */
 export const zookeeperPeer = (packages: string): Peer => ({
   name: 'zookeeper',
-  isReplicated: true,
   places: ['leader', 'follower'],
   servers: 3,
   portsEach: 3,

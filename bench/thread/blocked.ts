@@ -1,10 +1,9 @@
 import { standardErrorOf } from '../alternation/ratio.ts';
 import { nowMs } from '../clock.ts';
-import { errorText, judged, type Line } from '../lines.ts';
 import type { HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
-import { figureText } from '../text-table.ts';
+import { type Report, reportFor } from '../suite.ts';
 import { warmUp } from '../warm-up.ts';
-import { type Part, type Run, withCluster } from './part.ts';
+import { subjectOf, type ThreadPart, type ThreadRun, withCluster } from './part.ts';
 import type { Sizes } from './sizes.ts';
 
 /** A window with idle hosts is as long as one with blocked hosts, up to this. */
@@ -24,46 +23,39 @@ interface Sample {
 }
 
 /** One caller in a client, while the applications of all three nodes are idle and blocked in turn. */
-export const blocked: Part = async (run) => [...(await measureHosts(run, true)), ...(await measureHosts(run, false))];
+export const blocked: ThreadPart = {
+  name: 'blocked',
+  about: "a client's pairs while the applications of all nodes are blocked half of the time",
+  measure: async (run) => {
+    for (const thread of [true, false]) await measureHosts(run, thread);
+  },
+};
 
-const measureHosts = (run: Run, thread: boolean): Promise<readonly Line[]> =>
+const measureHosts = (run: ThreadRun, thread: boolean): Promise<void> =>
   withCluster(run, { options: { thread } }, async (deployment) => {
-    const prefix = thread ? '' : '  without a thread: ';
+    const reportAt = (point: string): Report => reportFor(run, subjectOf(thread), 'blocked', point);
     const { generators } = deployment;
     await warmUp(deployment, run.sizes.warmPairs);
     await Promise.all(generators.map((each) => each.ask('take', { name: `bench/kept/${each.name}` })));
     const termBefore = await termOf(deployment);
-    const lines: Line[] = [];
     for (const size of run.sizes.blocked) {
       run.say(`blocked: ${size.blockMs} ms, ${thread ? 'with' : 'without'} a thread`);
       // A large difference needs fewer windows.
       const windows = thread ? size.windows : Math.ceil(size.windows / 2);
-      const { ratio, ...texts } = await compare(deployment, { ...size, windows });
-      lines.push({
-        figure: `${prefix}mean pair of a client, blocks of ${size.blockMs} ms / idle hosts`,
-        measured: figureText(ratio),
-        ...texts,
-        ...(thread ? { target: judged(ratio, { goal: 1.1, required: 1.5 }) } : {}),
-      });
+      await compare(deployment, { ...size, windows }, reportAt(`blocks of ${size.blockMs} ms`));
     }
     const losses = await Promise.all(generators.map((each) => each.ask('lost', {})));
-    const countLine = (figure: string, count: number): Line => ({
-      figure: prefix + figure,
-      measured: String(count),
-      ...(thread ? { target: judged(count, { goal: 0, required: 0 }) } : {}),
-    });
-    return [
-      ...lines,
-      countLine('elections meanwhile', (await termOf(deployment)) - termBefore),
-      countLine(`lost locks meanwhile, of ${generators.length}`, sumOf(losses, 'lost')),
-    ];
+    const report = reportAt('all windows');
+    report('elections', '', (await termOf(deployment)) - termBefore);
+    report(`lost locks, of ${generators.length}`, '', sumOf(losses, 'lost'));
   });
 
 /** Each window with blocked hosts lies between two with idle hosts. */
 async function compare(
   deployment: HoldfastDeployment,
   { blockMs, windowMs, windows }: Sizes['blocked'][number],
-): Promise<{ readonly ratio: number; readonly spread: string; readonly detail: string }> {
+  report: Report,
+): Promise<void> {
   const idleMs = Math.min(windowMs, idleMsMax);
   const idle = [await sample(deployment, idleMs)];
   const busy: Sample[] = [];
@@ -72,18 +64,13 @@ async function compare(
     idle.push(await sample(deployment, idleMs));
   }
   const ratios = busy.map((each, at) => meanPairMs([each]) / meanPairMs(idle.slice(at, at + 2)));
-  const failures = sumOf([...busy, ...idle], 'failures');
-  const details = [
-    `${figureText(meanPairMs(busy))} against ${figureText(meanPairMs(idle))} ms`,
-    `slowest ${figureText(Math.max(...busy.map(({ slowestMs }) => slowestMs)))} ms`,
-    `${Math.round((100 * sumOf(busy, 'blockedShare')) / windows)} % blocked`,
-    ...(failures > 0 ? [`${failures} failed`] : []),
-  ];
-  return {
-    ratio: meanPairMs(busy) / meanPairMs(idle),
-    spread: errorText(standardErrorOf(ratios)),
-    detail: details.join(', '),
-  };
+  report('mean pair', 'ms', meanPairMs(busy));
+  report('mean pair with idle hosts', 'ms', meanPairMs(idle));
+  report('ratio of these', '', meanPairMs(busy) / meanPairMs(idle));
+  report('its standard error', '', standardErrorOf(ratios));
+  report('slowest pair', 'ms', Math.max(...busy.map(({ slowestMs }) => slowestMs)));
+  report('failed calls', '', sumOf([...busy, ...idle], 'failures'));
+  report('time blocked', '%', (100 * sumOf(busy, 'blockedShare')) / windows);
 }
 
 /** Without `blockMs` the hosts are idle. */

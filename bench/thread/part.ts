@@ -1,24 +1,18 @@
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Line } from '../lines.ts';
 import { type HoldfastChoice, HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
+import type { Part, Run } from '../suite.ts';
 import type { Sizes } from './sizes.ts';
 
-/** What all parts share. */
-export interface Run {
-  /** Where Holdfast is built. */
-  readonly root: string;
-  /** Another built checkout, with which `pairs` compares this one. */
-  readonly otherRoot: string | undefined;
-  /** For everything that is written. */
-  readonly folder: string;
+export interface ThreadRun extends Run {
   readonly sizes: Sizes;
-  /** Reports progress. */
-  readonly say: (line: string) => void;
 }
 
-/** Measures some lines of the table. */
-export type Part = (run: Run) => Promise<readonly Line[]>;
+export interface ThreadPart extends Part {
+  measure(run: ThreadRun): Promise<void>;
+}
+
+export const subjectOf = (thread: boolean): string => (thread ? 'holdfast-thread' : 'holdfast');
 
 /** Runs `work` with a new cluster. */
 export async function withCluster<T>(

@@ -1,10 +1,9 @@
 import { nowMs, until } from '../clock.ts';
-import { type Bounds, type Line, medianLine } from '../lines.ts';
-import { median } from '../statistics.ts';
 import { catchUpPatienceMs, type HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
+import { reportFor } from '../suite.ts';
 import { figureText } from '../text-table.ts';
 import { choiceForHolding, committed, holdLocks, leaveBehind, tablesAfterSnapshot } from '../workloads/full-table.ts';
-import { type Part, withCluster } from './part.ts';
+import { subjectOf, type ThreadPart, type ThreadRun, withCluster } from './part.ts';
 
 /** While a thread is busy, `status()` returns an earlier status. */
 const statusMs = 2_000;
@@ -17,8 +16,14 @@ interface Installation {
 }
 
 /** A follower returns to a cluster with many locks, and replaces its table by a snapshot. */
-export const snapshot: Part = (run) => {
-  const { locks, installations } = run.sizes.snapshot;
+export const snapshot: ThreadPart = {
+  name: 'snapshot',
+  about: "the delay of the application's event loop while its node installs a snapshot",
+  measure,
+};
+
+function measure(run: ThreadRun): Promise<void> {
+  const { locks, installations } = run.sizes;
   const count = locks.toLocaleString('en-US');
   return withCluster(run, choiceForHolding(locks), async (deployment) => {
     run.say(`snapshot: acquiring ${count} locks`);
@@ -30,12 +35,15 @@ export const snapshot: Part = (run) => {
     if (lost > 0) throw new Error(`${lost} locks were lost, so the snapshots were too small`);
     // To release all locks would take long.
     await Promise.all(deployment.generators.map((generator) => generator.kill()));
-    return [
-      lineOf(`loop delay p99 during a snapshot of ${count} locks [ms]`, withThread, { goal: 5 }),
-      lineOf('  without a thread', without),
-    ];
+    for (const thread of [true, false]) {
+      const all = thread ? withThread : without;
+      const report = reportFor(run, subjectOf(thread), 'snapshot', `${count} locks`);
+      report('loop delay p99', 'ms', ...all.map(({ p99Ms }) => p99Ms));
+      report('longest loop delay', 'ms', Math.max(...all.map(({ maxMs }) => maxMs)));
+      report('time until the first grant', 's', ...all.map(({ tookMs }) => tookMs / 1_000));
+    }
   });
-};
+}
 
 async function install(deployment: HoldfastDeployment, thread: boolean): Promise<Installation> {
   const victim = await leaveBehind(deployment);
@@ -55,10 +63,4 @@ async function install(deployment: HoldfastDeployment, thread: boolean): Promise
   await node.ask('drop', { name });
   await tablesAfterSnapshot(victim);
   return { ...delay, tookMs: grantedAtMs - startedAt };
-}
-
-function lineOf(figure: string, installations: readonly Installation[], bounds?: Bounds): Line {
-  const all = (key: keyof Installation): readonly number[] => installations.map((each) => each[key]);
-  const detail = `longest ${figureText(Math.max(...all('maxMs')))} ms, in ${figureText(median(all('tookMs')) / 1_000)} s`;
-  return { ...medianLine(figure, all('p99Ms'), bounds), detail };
 }

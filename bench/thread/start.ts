@@ -2,13 +2,11 @@ import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { nowMs } from '../clock.ts';
-import { type Line, medianLine } from '../lines.ts';
 import { residentMiBOf } from '../processes/cost.ts';
 import { freePorts } from '../processes/free-ports.ts';
 import { LoadProcess } from '../processes/load-process.ts';
-import { median } from '../statistics.ts';
-import { figureText } from '../text-table.ts';
-import type { Part, Run } from './part.ts';
+import { type Run, reportFor } from '../suite.ts';
+import { subjectOf, type ThreadPart, type ThreadRun } from './part.ts';
 
 /** Time for the work that follows a start, such as compiling in the background. */
 const settleMs = 500;
@@ -21,7 +19,13 @@ interface Start {
 }
 
 /** New processes with a new cluster of one node that listens, with and without a thread in turn. */
-export const start: Part = async (run) => {
+export const start: ThreadPart = {
+  name: 'start',
+  about: 'the time until a single node is open, and its memory',
+  measure,
+};
+
+async function measure(run: ThreadRun): Promise<void> {
   run.say('start');
   // The first process reads the files of the package from disk.
   await startOnce(run, true);
@@ -29,14 +33,12 @@ export const start: Part = async (run) => {
   while (starts.length < run.sizes.starts) {
     starts.push({ off: await startOnce(run, false), on: await startOnce(run, true) });
   }
-  const lineOf = (figure: string, unit: keyof Start, goal: number): Line => {
-    const textOf = (side: 'on' | 'off'): string => figureText(median(starts.map((each) => each[side][unit])));
-    const differences = starts.map(({ on, off }) => on[unit] - off[unit]);
-    const detail = `${textOf('on')} against ${textOf('off')} ${unit}`;
-    return { ...medianLine(`${figure} [${unit}]`, differences, { goal }), detail };
-  };
-  return [lineOf('additional memory', 'MiB', 25), lineOf('additional start-up time', 'ms', 100)];
-};
+  for (const side of ['on', 'off'] as const) {
+    const report = reportFor(run, subjectOf(side === 'on'), 'start', 'one new node');
+    report('time until it is open', 'ms', ...starts.map((each) => each[side].ms));
+    report('resident memory', 'MiB', ...starts.map((each) => each[side].MiB));
+  }
+}
 
 async function startOnce({ root, folder }: Run, thread: boolean): Promise<Start> {
   const [port] = await freePorts(1);

@@ -40,16 +40,15 @@ async function measure(round: Round, place: Place, others: LoadProcess): Promise
   ]);
   checkFailures([sent]);
   checkFailures([beside]);
-  const metric = (figure: string, unit: string, better: Metric['better']): Metric => ({
-    workload: 'burst',
+  const metric = (figure: string, unit: string): Metric => ({
+    part: 'burst',
     point: `from ${place}`,
     figure,
     unit,
-    better,
   });
-  note(round, metric('pair p50 of others', 'ms', 'lower'), beside.pair.p50);
-  note(round, metric('pair p99 of others', 'ms', 'lower'), beside.pair.p99);
+  note(round, metric('pair p50 of others', 'ms'), beside.pair.p50);
+  note(round, metric('pair p99 of others', 'ms'), beside.pair.p99);
   // The calls advance in waves of acquires and of releases, so each of the two counts as half a pair.
   const pairs = (sent.pairs + sent.grants.reduce((sum, count) => sum + count, 0)) / 2;
-  note(round, metric('pairs/s of the sender', '/s', 'higher'), pairs / ((untilMs - fromMs) / 1_000));
+  note(round, metric('pairs/s of the sender', ''), pairs / ((untilMs - fromMs) / 1_000));
 }

@@ -1,33 +1,14 @@
 import { burst } from './burst.ts';
 import { contended, handOff } from './contended.ts';
-import { failover, holder, restart } from './failures.ts';
-import { floor } from './floor.ts';
+import { failover, holder } from './failures.ts';
 import { held } from './held.ts';
-import { idle } from './idle.ts';
-import { micro, scaling } from './micro.ts';
-import { open } from './open.ts';
 import { pairs } from './pairs.ts';
 import { profiles } from './profile.ts';
 import type { Workload } from './round.ts';
-import { soak } from './soak.ts';
-import { startup } from './startup.ts';
+import { scaling } from './scaling.ts';
 
-/** In the order in which they run: those that kill come last. */
-export const workloads: readonly Workload[] = [
-  startup,
-  micro,
-  idle,
-  pairs,
-  contended,
-  open,
-  held,
-  holder,
-  restart,
-  failover,
-];
+/** One needs an option that earlier revisions lack, one overloads the cluster, and the others explain other figures. */
+const onlyByName = [handOff, burst, scaling, ...profiles].map((workload) => ({ ...workload, isOnlyByName: true }));
 
-/**
- * Run only when they are named: one runs for a given duration, another needs an option that earlier revisions lack, one
- * overloads the cluster, and the others say what a figure is made of.
- */
-export const onlyByName: readonly Workload[] = [soak, ...profiles, floor, handOff, scaling, burst];
+/** Of those that run by default, the ones that kill come last. */
+export const workloads: readonly Workload[] = [pairs, contended, held, holder, failover, ...onlyByName];

@@ -7,7 +7,7 @@ import { note, type Round, type Workload } from './round.ts';
 /** One lock, wanted by many in three processes at once. */
 export const contended: Workload = {
   name: 'contended',
-  about: 'one lock, 16 and 64 waiters spread over three processes: hand-offs, fairness, longest wait',
+  about: 'one lock, with waiters spread over three processes: hand-offs, fairness, longest wait',
   run: async (round) => {
     for (const waiters of round.settings.crowds) await measure(round, waiters, 'contended');
   },
@@ -16,7 +16,7 @@ export const contended: Workload = {
 /** Other services run the same load as in `contended`. */
 export const handOff: Workload = {
   name: 'hand-off',
-  about: 'the same, and the waiters of one process hand the lock to each other, if the service can do that',
+  about: 'like contended, but the waiters of one process hand the lock to each other',
   run: async (round) => {
     for (const waiters of round.settings.crowds) await measure(round, waiters, 'hand-off');
   },
@@ -33,24 +33,22 @@ export function contendedLoad({ deployment: { three } }: Round, waiters: number,
 async function measure(round: Round, waiters: number, workload: Contention): Promise<void> {
   const { reports, seconds, cost } = await runLoad(round, contendedLoad(round, waiters, workload));
   const grants = reports.flatMap((report) => report.grants);
-  const metric = (figure: string, unit: string, better: Metric['better']): Metric => ({
-    workload,
+  const metric = (figure: string, unit: string): Metric => ({
+    part: workload,
     point: `${waiters} waiters${workload === 'hand-off' ? ', local hand-off' : ''}`,
     figure,
     unit,
-    better,
   });
   const handOffs = grants.reduce((sum, count) => sum + count, 0);
-  note(round, metric('hand-offs/s', '/s', 'higher'), handOffs / seconds);
-  note(round, metric('Jain index', '', 'higher'), jainIndex(grants));
-  note(round, metric('longest wait', 'ms', 'lower'), Math.max(...reports.map((report) => report.longestWaitMs)));
+  note(round, metric('hand-offs/s', ''), handOffs / seconds);
+  note(round, metric('Jain index', ''), jainIndex(grants));
+  note(round, metric('longest wait', 'ms'), Math.max(...reports.map((report) => report.longestWaitMs)));
   const { cpuUs, machineUs, stealUs } = cost;
   if (cpuUs === undefined || machineUs === undefined || stealUs === undefined) return;
   const percentOfMachine = (us: number): number => us / 1e4 / seconds / cpus().length;
-  const condition = (figure: string): Metric => ({ ...metric(figure, '%', 'lower'), isCondition: true });
-  note(round, metric('CPU/hand-off', 'us', 'lower'), cpuUs / handOffs);
-  note(round, condition('other programs'), percentOfMachine(Math.max(0, machineUs - cpuUs)));
-  note(round, condition('steal time'), percentOfMachine(stealUs));
+  note(round, metric('CPU/hand-off', 'us'), cpuUs / handOffs);
+  note(round, metric('other programs', '%'), percentOfMachine(Math.max(0, machineUs - cpuUs)));
+  note(round, metric('steal time', '%'), percentOfMachine(stealUs));
 }
 
 /** The part of `whole` that the one at `at` of `parts` gets; no two differ by more than one. */

@@ -3,7 +3,6 @@ import { nowMs, until } from '../clock.ts';
 import type { Metric } from '../figures.ts';
 import type { LoadProcess } from '../processes/load-process.ts';
 import type { Deployment } from '../subjects/deployment.ts';
-import { HoldfastDeployment } from '../subjects/holdfast-deployment.ts';
 import { share } from './contended.ts';
 import { note, type Round, type Workload } from './round.ts';
 
@@ -13,13 +12,7 @@ const watchersPerGenerator = 8;
 /** How long a load runs before the kill, so that it has settled. */
 const settledMs = 500;
 
-const metric = (workload: string, figure: string): Metric => ({
-  workload,
-  point: 'SIGKILL',
-  figure,
-  unit: 'ms',
-  better: 'lower',
-});
+const metric = (part: string, figure: string): Metric => ({ part, point: 'SIGKILL', figure, unit: 'ms' });
 
 /** Leader killed under load: when is the first acquire granted that was asked for afterwards, at a survivor? */
 export const failover: Workload = {
@@ -48,30 +41,6 @@ export const holder: Workload = {
     const { grantedAtMs } = await taken;
     await waiter.ask('drop', { name });
     note(round, metric('holder', 'kill -> waiter has it'), grantedAtMs - killedAt);
-  },
-};
-
-/** A node that holds a lock, killed and started again at once: its earlier session ends when it is back. */
-export const restart: Workload = {
-  name: 'restart',
-  about: 'SIGKILL of a node that holds a lock, started again at once, until a waiter has the lock',
-  run: async (round) => {
-    const { deployment } = round;
-    // Other services have no node in the process of a holder.
-    if (!(deployment instanceof HoldfastDeployment)) return;
-    const name = `bench/restart/${round.round}`;
-    const [victim, waiter] = await Promise.all([deployment.at('follower'), deployment.at('leader')]);
-    await victim.ask('take', { name });
-    const taken = waiter.ask('take', { name });
-    await pause(500);
-    await victim.kill();
-    const startedAt = nowMs();
-    const readyAt = await deployment.startNode(victim.name).ready();
-    const { grantedAtMs } = await taken;
-    await waiter.ask('drop', { name });
-    await deployment.caughtUp(victim.name);
-    note(round, metric('restart', 'start -> node is up'), readyAt - startedAt);
-    note(round, metric('restart', 'start -> waiter has it'), grantedAtMs - startedAt);
   },
 };
 

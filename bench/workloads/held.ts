@@ -45,12 +45,11 @@ async function withCluster({ subject, settings, folder, round }: Round, work: Cl
 
 const metricOf =
   ({ settings }: Round) =>
-  (figure: string, unit: string, better: Metric['better'] = 'lower'): Metric => ({
-    workload: 'held',
+  (figure: string, unit: string): Metric => ({
+    part: 'held',
     point: `${settings.locks} locks`,
     figure,
     unit,
-    better,
   });
 
 /** Does one pair cost more because others are held? */
@@ -75,7 +74,7 @@ async function measureMemory(round: Round, deployment: HoldfastDeployment): Prom
     Math.max(...after.map((memory, at) => memory[part] - (before[at]?.[part] ?? 0))) / locks;
   note(round, metric('memory used/lock, worst node', 'B'), perLock('usedBytes'));
   note(round, metric('resident growth/lock, worst node', 'B'), perLock('residentBytes'));
-  note(round, metric('acquired', '/s', 'higher'), locks / seconds);
+  note(round, metric('acquired', '/s'), locks / seconds);
 }
 
 const memoryOf = (nodes: readonly LoadProcess[]): Promise<readonly { usedBytes: number; residentBytes: number }[]> =>
@@ -101,5 +100,5 @@ async function measureCatchUp(round: Round, deployment: HoldfastDeployment): Pro
   const bytes = Math.max(...(await Promise.all(tables.map((table) => bytesBelow(join(victim.dataDir, table))))));
   note(round, metric('start -> caught up by snapshot', 'ms'), seconds * 1_000);
   note(round, metric('snapshot, as on disk', 'MB'), bytes / 1e6);
-  note(round, metric('catching up, process start included', 'MB/s', 'higher'), bytes / 1e6 / seconds);
+  note(round, metric('catching up, process start included', 'MB/s'), bytes / 1e6 / seconds);
 }

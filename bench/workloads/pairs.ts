@@ -43,12 +43,11 @@ async function load(round: Round, place: Place, width: number): Promise<LoadOutc
 
 const metricAt =
   (point: string) =>
-  (figure: string, unit: string, better: Metric['better'] = 'lower'): Metric => ({
-    workload: 'pairs',
+  (figure: string, unit: string): Metric => ({
+    part: 'pairs',
     point,
     figure,
     unit,
-    better,
   });
 
 function tell(
@@ -58,7 +57,7 @@ function tell(
 ): void {
   const { pairs: count, pair, acquire } = report;
   const { cost, seconds, loopDelayMs } = outcome;
-  note(round, metric('pairs/s', '/s', 'higher'), count / seconds);
+  note(round, metric('pairs/s', ''), count / seconds);
   note(round, metric('acquire p50', 'ms'), acquire.p50);
   note(round, metric('pair p50', 'ms'), pair.p50);
   note(round, metric('pair p99', 'ms'), pair.p99);

@@ -46,7 +46,7 @@ export const profiles: readonly Workload[] = [
 function profileOf(name: string, subject: string, run: (round: Round) => Promise<void>): Workload {
   return {
     name,
-    about: `CPU profiles of ${subject}, into .bench/profiles. Only by name`,
+    about: `CPU profiles of ${subject}, into .bench/profiles`,
     run: async (round) => {
       if (round.subject.startWith !== undefined && round.round === 0) await run(round);
     },

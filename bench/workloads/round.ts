@@ -1,13 +1,14 @@
 import type { Figures, Metric } from '../figures.ts';
-import type { BenchSettings } from '../settings.ts';
 import type { Deployment } from '../subjects/deployment.ts';
 import type { Subject } from '../subjects/subject.ts';
+import type { Part } from '../suite.ts';
+import type { LoadSettings } from './settings.ts';
 
 /** One subject in one round: what a workload works on, and where its figures go. */
 export interface Round {
   readonly subject: Subject;
   readonly deployment: Deployment;
-  readonly settings: BenchSettings;
+  readonly settings: LoadSettings;
   readonly figures: Figures;
   readonly round: number;
   /** On the disk that the service writes to. */
@@ -17,10 +18,7 @@ export interface Round {
 }
 
 /** A kind of load. Rounds of all subjects take turns. */
-export interface Workload {
-  readonly name: string;
-  /** One sentence for the help. */
-  readonly about: string;
+export interface Workload extends Part {
   run(round: Round): Promise<void>;
 }
 

@@ -5,11 +5,10 @@ import type { Figure } from '../../bench/figures.ts';
 
 const figure = (part: Partial<Figure>): Figure => ({
   subject: 'ours',
-  workload: 'pairs',
+  part: 'pairs',
   point: 'leader x 256',
   figure: 'pairs/s',
   unit: '/s',
-  better: 'higher',
   values: [],
   median: 20,
   min: 10,

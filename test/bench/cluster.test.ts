@@ -34,12 +34,16 @@ describe('the benchmark', () => {
       '16',
     ];
 
-    const { stdout } = await run(process.execPath, [join(root, '.programs/bench/main.js'), '--alternate', ...short], {
-      env: { ...process.env, TMPDIR: folder },
-    });
+    const { stdout } = await run(
+      process.execPath,
+      [join(root, '.programs/bench/main.js'), '--alternate', ...short, '--out', join(folder, 'alternate.jsonl')],
+      {
+        env: { ...process.env, TMPDIR: folder },
+      },
+    );
 
     // Counts, because on a busy machine few pairs begin and end within 100 ms.
-    const [, on, off] = /leader x 16: pairs in 100 ms +([\d.]+) +([\d.]+)/.exec(stdout) ?? [];
+    const [, on, off] = /leader x 16: pairs in 100 ms +\| +([\d.]+) \| +([\d.]+)/.exec(stdout) ?? [];
     expect(Number(on)).toBeGreaterThan(0);
     expect(Number(off)).toBeGreaterThan(0);
   });
@@ -86,7 +90,7 @@ describe('the benchmark', () => {
     });
 
     for (const title of ['contended-x4-.-leader-with-the-load', 'idle-.-leader', 'start-x10']) {
-      expect(stderr).toMatch(new RegExp(`${title} +self\\n(.*\\n)?.* [\\d.]+ %`));
+      expect(stderr).toMatch(new RegExp(`${title} +\\| +self \\|\\n(.*\\n)?.* [\\d.]+ %`));
     }
   });
 });

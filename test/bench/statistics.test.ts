@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { growth, jainIndex, latencyOf, median, percentile, summaryOf } from '../../bench/statistics.ts';
+import { jainIndex, latencyOf, median, percentile, summaryOf } from '../../bench/statistics.ts';
 import { share } from '../../bench/workloads/contended.ts';
 
 describe('the median', () => {
@@ -61,13 +61,6 @@ describe('latencies', () => {
 
   it('are sorted numerically, not as text', () => {
     expect(latencyOf([100, 9, 20])).toMatchObject({ p50: 20, max: 100 });
-  });
-});
-
-describe('growth', () => {
-  it('compares the last third with the first', () => {
-    expect(growth([10, 10, 50, 20, 20])).toBe(2);
-    expect(growth([5, 5, 5, 5, 5, 5])).toBe(1);
   });
 });
 

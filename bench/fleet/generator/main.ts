@@ -1,12 +1,11 @@
-import { nowMs } from '../../clock.ts';
-import type { Reply } from '../../processes/command-process.ts';
+import { answerCommands, endWithParent } from '../../processes/answer-commands.ts';
 import { Churn, openingsPerConnection } from './churn.ts';
 import type { Connect } from './client.ts';
 import { etcdChurn, etcdClients } from './etcd.ts';
 import { Holders } from './holders.ts';
 import { holdfastClients } from './holdfast.ts';
 import type { LightSessions } from './light-sessions.ts';
-import { type Answers, type Commands, type GeneratorSettings, type Message, ttlMs } from './messages.ts';
+import { type Answers, type Commands, type GeneratorSettings, ttlMs } from './messages.ts';
 import { PairMaker } from './pair-maker.ts';
 import { zookeeperChurn, zookeeperClients } from './zookeeper.ts';
 
@@ -14,11 +13,7 @@ import { zookeeperChurn, zookeeperClients } from './zookeeper.ts';
 
 const { target, endpoints, prefix }: GeneratorSettings = JSON.parse(process.argv[2] ?? '{}');
 
-const tell = (reply: Reply): void => {
-  if (process.connected) process.send?.(reply);
-};
-
-process.once('disconnect', () => process.exit(1));
+endWithParent();
 
 async function clientsOfTarget(): Promise<Connect> {
   if (target.kind === 'holdfast') return await holdfastClients(target, endpoints);
@@ -42,7 +37,7 @@ const churn = new Churn(async () => {
 
 const done = (): Record<string, never> => ({});
 
-const handlers: { readonly [K in keyof Commands]: (command: Commands[K]) => Promise<Answers[K]> } = {
+answerCommands<Commands, Answers>({
   connect: ({ count, holds }) => holders.add(count, holds).then(done),
   activate: async ({ sessionsPerSecond }) => {
     // A client of ZooKeeper waits a third of a TTL for a frozen server.
@@ -58,16 +53,4 @@ const handlers: { readonly [K in keyof Commands]: (command: Commands[K]) => Prom
   churn: (command) => churn.run(command),
   openSessions: async ({ count }) => (await light()).open(count).then(done),
   confirmSessions: async ({ sinceMs }) => (await light()).confirm(sinceMs),
-};
-
-const answer = <K extends keyof Commands>({ kind, command }: Message<K>): Promise<Answers[K]> =>
-  handlers[kind](command);
-
-process.on('message', (message: Message) => {
-  const { id } = message;
-  answer(message).then(
-    (answered) => tell({ kind: 'answer', id, answer: answered }),
-    (error: unknown) => tell({ kind: 'failed', id, text: String(error) }),
-  );
 });
-tell({ kind: 'ready', atMs: nowMs() });

@@ -80,7 +80,3 @@ export interface SessionsReport {
   /** The longest time from sending an acknowledged heartbeat of a session until its next acknowledgement arrived. */
   readonly longestGapMs: number;
 }
-
-export type Message<K extends keyof Commands = keyof Commands> = {
-  readonly [P in K]: { readonly id: number; readonly kind: P; readonly command: Commands[P] };
-}[K];

@@ -5,7 +5,7 @@ import { etcdClients } from '../../fleet/generator/etcd.ts';
 import { fleetClientOf } from '../../fleet/generator/holdfast.ts';
 import { retried, retryMs } from '../../fleet/generator/waiting.ts';
 import { zookeeperClients } from '../../fleet/generator/zookeeper.ts';
-import { peerPackagesOf } from '../../peers.ts';
+import { peerPackagesOf } from '../../subjects/peers.ts';
 import { lineLogger } from '../line-logger.ts';
 import { type CaseSettings, isHoldfast } from '../settings.ts';
 import { User } from '../user.ts';

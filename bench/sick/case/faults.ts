@@ -49,12 +49,12 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
     return { unit: 's of a full pool', count: lineCounter(sick, /still waits for the pool/) };
   },
   'slow-disks': async (_, { diskMs }, all) => slowDisks(all, diskMs),
-  saturated: async (_, { group, quotaPercent, busyLoops }, all) => {
-    const loops = Array.from({ length: busyLoops }, () => spawn('sh', ['-c', 'read go; while :; do :; done']));
+  saturated: async (_, { group, quota, loops: loopCount }, all) => {
+    const loops = Array.from({ length: loopCount }, () => spawn('sh', ['-c', 'read go; while :; do :; done']));
     const effect = throttle(
       group,
       [...all, ...loops].flatMap(({ pid }) => pid ?? []),
-      quotaPercent,
+      quota,
     );
     for (const { stdin } of loops) stdin.end();
     return effect;

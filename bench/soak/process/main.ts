@@ -1,8 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { HoldfastClient, HoldfastProvider } from 'holdfast';
 import { libraryAt } from '../../adapters/holdfast.ts';
-import { nowMs } from '../../clock.ts';
-import type { Reply } from '../../processes/command-process.ts';
+import { answerCommands, endWithParent } from '../../processes/answer-commands.ts';
 import { Tally } from '../tally.ts';
 import {
   type Activity,
@@ -14,7 +13,7 @@ import {
   untilAborted,
 } from './activities.ts';
 import { measureMemory, writeSnapshots } from './heaps.ts';
-import type { Answers, Commands, Message, ProcessSettings } from './messages.ts';
+import type { Answers, Commands, ProcessSettings } from './messages.ts';
 
 // One process of the soak. It works at its own pace from its start, and answers questions about its memory.
 
@@ -22,11 +21,7 @@ const { root, role, speed }: ProcessSettings = JSON.parse(process.argv[2] ?? '{}
 
 const victimHolds = 400;
 
-const tell = (reply: Reply): void => {
-  if (process.connected) process.send?.(reply);
-};
-
-process.once('disconnect', () => process.exit(1));
+endWithParent();
 
 const { Holdfast } = await libraryAt(root);
 const tally = new Tally();
@@ -82,20 +77,8 @@ if (role.kind === 'node') {
   await holdAndWait(await connect(role.endpoints, 3_000));
 }
 
-const handlers: { readonly [K in keyof Commands]: (command: Commands[K]) => Promise<Answers[K]> } = {
+answerCommands<Commands, Answers>({
   memory: measureMemory,
   counts: async () => tally.take(),
   snapshot: ({ prefix }) => writeSnapshots(prefix).then(() => ({})),
-};
-
-const answer = <K extends keyof Commands>({ kind, command }: Message<K>): Promise<Answers[K]> =>
-  handlers[kind](command);
-
-process.on('message', (message: Message) => {
-  const { id } = message;
-  answer(message).then(
-    (answered) => tell({ kind: 'answer', id, answer: answered }),
-    (error: unknown) => tell({ kind: 'failed', id, text: String(error) }),
-  );
 });
-tell({ kind: 'ready', atMs: nowMs() });

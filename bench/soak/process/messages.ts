@@ -44,9 +44,3 @@ export interface Answers {
   readonly counts: Counts;
   readonly snapshot: Nothing;
 }
-
-export interface Message<K extends keyof Commands = keyof Commands> {
-  readonly id: number;
-  readonly kind: K;
-  readonly command: Commands[K];
-}

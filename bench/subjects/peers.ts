@@ -1,16 +1,17 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { etcdPackage, etcdRecipe } from './subjects/etcd.ts';
-import { postgres } from './subjects/postgres.ts';
-import { redlock } from './subjects/redlock.ts';
-import type { Subject } from './subjects/subject.ts';
-import { zookeeper } from './subjects/zookeeper.ts';
+import { UsageError } from '../options.ts';
+import { etcdPackage, etcdRecipe } from './etcd.ts';
+import { postgres } from './postgres.ts';
+import { redlock } from './redlock.ts';
+import type { Subject } from './subject.ts';
+import { zookeeper } from './zookeeper.ts';
 
 /** The folder in which the clients of other services are installed. Throws if they are not. */
 export function peerPackagesOf(root: string): string {
   const packages = join(root, 'bench/peers');
   if (!existsSync(join(packages, 'node_modules'))) {
-    throw new Error('the clients of the peers are not installed: npm ci --prefix bench/peers');
+    throw new UsageError('the clients of the peers are not installed: npm ci --prefix bench/peers');
   }
   return packages;
 }

@@ -1,7 +1,7 @@
-import type { Place } from './subjects/deployment.ts';
+import type { Place } from '../subjects/deployment.ts';
 
-/** What a run does, from the command line. Times are milliseconds. */
-export interface BenchSettings {
+/** How much the workloads do. Times are milliseconds. */
+export interface LoadSettings {
   readonly rounds: number;
   /** The measured part of each load. */
   readonly windowMs: number;
@@ -19,11 +19,9 @@ export interface BenchSettings {
   readonly kills: number;
   /** Locks held while memory, restart and catching up are measured. */
   readonly locks: number;
-  /** How long the soak lasts. */
-  readonly minutes: number;
 }
 
-export const defaultSettings: BenchSettings = {
+export const defaultSettings: LoadSettings = {
   rounds: 3,
   windowMs: 3_000,
   warmPairs: 5_000,
@@ -33,5 +31,4 @@ export const defaultSettings: BenchSettings = {
   crowds: [16, 64],
   kills: 20,
   locks: 100_000,
-  minutes: 1,
 };

@@ -1,28 +1,18 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Figures } from './figures.ts';
-import { type Journal, load1m, runEnvironment } from './journal.ts';
-import type { BenchSettings } from './settings.ts';
-import type { Deployment } from './subjects/deployment.ts';
-import type { Subject } from './subjects/subject.ts';
-import { warmUp } from './warm-up.ts';
-import type { Workload } from './workloads/round.ts';
+import { load1m } from '../journal.ts';
+import type { Deployment } from '../subjects/deployment.ts';
+import type { Subject } from '../subjects/subject.ts';
+import type { Run } from '../suite.ts';
+import { warmUp } from '../warm-up.ts';
+import type { Workload } from '../workloads/round.ts';
+import type { LoadSettings } from '../workloads/settings.ts';
 
-/** What to run, and where. */
-export interface Run {
+/** What to run in each round. */
+export interface Plan {
   readonly subjects: readonly Subject[];
   readonly workloads: readonly Workload[];
-  readonly settings: BenchSettings;
-  /** Everything that services write goes below it. */
-  readonly folder: string;
-  readonly journal: Journal;
-  readonly say: (line: string) => void;
-}
-
-/** What was measured, also if the run was ended by a failure. */
-export interface RunOutcome {
-  readonly figures: Figures;
-  readonly failure: unknown;
+  readonly settings: LoadSettings;
 }
 
 interface Contender {
@@ -34,25 +24,17 @@ interface Contender {
  * All rounds of all workloads. The subjects take turns within each workload, and another one begins in each round: what
  * drifts meanwhile hits all alike.
  */
-export async function runRounds(run: Run): Promise<RunOutcome> {
-  const { journal, settings, subjects } = run;
-  const figures = new Figures((sample) => journal.write({ line: 'sample', load1m: load1m(), ...sample }));
-  const names = subjects.map(({ name }) => name);
-  journal.write({ line: 'run', ...runEnvironment(names, settings) });
+export async function runRounds(run: Run, plan: Plan): Promise<void> {
   const contenders: Contender[] = [];
   try {
-    for (const subject of subjects) await enter(run, subject, contenders);
-    for (let round = 0; round < settings.rounds; round += 1) await runRound(run, { round, contenders, figures });
-  } catch (failure) {
-    return { figures, failure };
+    for (const subject of plan.subjects) await enter(run, plan, subject, contenders);
+    for (let round = 0; round < plan.settings.rounds; round += 1) await runRound(run, plan, round, contenders);
   } finally {
     for (const { deployment } of contenders) await deployment.close();
-    for (const figure of figures.all(names)) journal.write({ line: 'figure', ...figure });
   }
-  return { figures, failure: undefined };
 }
 
-async function enter(run: Run, subject: Subject, contenders: Contender[]): Promise<void> {
+async function enter(run: Run, { settings }: Plan, subject: Subject, contenders: Contender[]): Promise<void> {
   const place = join(run.folder, subject.name);
   await mkdir(place, { recursive: true });
   await unlessOther(run, subject, async () => {
@@ -62,7 +44,7 @@ async function enter(run: Run, subject: Subject, contenders: Contender[]): Promi
     const deployment = await subject.start(place);
     contenders.push({ subject, deployment });
     run.say(`warming up ${subject.name}`);
-    await warmUp(deployment, run.settings.warmPairs);
+    await warmUp(deployment, settings.warmPairs);
   });
 }
 
@@ -78,11 +60,9 @@ async function unlessOther({ journal, say }: Run, subject: Subject, work: () => 
   }
 }
 
-async function runRound(
-  run: Run,
-  { round, contenders, figures }: { round: number; contenders: readonly Contender[]; figures: Figures },
-): Promise<void> {
-  const { workloads, settings, folder, say } = run;
+async function runRound(run: Run, plan: Plan, round: number, contenders: readonly Contender[]): Promise<void> {
+  const { figures, folder, say } = run;
+  const { workloads, settings } = plan;
   for (const workload of workloads) {
     for (const { subject, deployment } of rotated(contenders, round)) {
       say(`round ${round + 1} of ${settings.rounds}: ${workload.name}, ${subject.name} (load ${load1m()})`);

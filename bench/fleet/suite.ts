@@ -1,0 +1,71 @@
+import { count, someOf, toggle, UsageError } from '../options.ts';
+import { peerPackagesOf } from '../subjects/peers.ts';
+import { attempt, chosenParts, type Run, type Suite } from '../suite.ts';
+import { connect } from './connect.ts';
+import { crowd } from './crowd.ts';
+import { failover } from './failover.ts';
+import { idle } from './idle.ts';
+import { etcdService, holdfastService, type Service, type ServiceName, zookeeperService } from './service.ts';
+import { sessions } from './sessions.ts';
+import { type FaultName, faultNames, fullSizes, quickSizes, type Sizes } from './settings.ts';
+
+interface Settings extends Sizes {
+  readonly peers: boolean;
+  readonly subjects: readonly ServiceName[] | undefined;
+  readonly faults: readonly FaultName[];
+  readonly tls: boolean;
+  readonly quick: boolean;
+}
+
+const parts = [failover, idle, connect, sessions, crowd];
+
+const serviceNames: readonly ServiceName[] = ['holdfast', 'other', 'etcd', 'zookeeper'];
+
+export const fleetSuite: Suite<Settings> = {
+  name: 'fleet',
+  about: 'three served nodes with thousands of clients',
+  parts,
+  takesCompare: true,
+  needsLinux: true,
+  options: {
+    peers: toggle('also etcd and ZooKeeper'),
+    subjects: someOf(serviceNames, 'the subjects'),
+    faults: someOf(faultNames, 'the faults in failover'),
+    tls: toggle('Holdfast uses TLS in failover'),
+    quick: toggle('only shows that the parts work'),
+    clients: count('clients in failover'),
+    activePercent: count('how many in a hundred of them make pairs', 0),
+    idleClients: count('clients in idle'),
+    connectClients: count('clients in each round of connect'),
+    sessions: count('sessions in crowd'),
+    runs: count('runs of each fault'),
+    otherRuns: count('the same for the other subjects'),
+    rounds: count('samples of all other figures'),
+    windowMs: count('the time of a sample'),
+    steadyMs: count('for how long the number of connections must be steady'),
+    pauseMs: count('pause between the restarts of a rolling update', 0),
+    killAfterMs: count('time for each stop of a rolling update'),
+    clientsPerProcess: count('clients in one process, at most'),
+  },
+  defaults: { ...fullSizes, peers: false, subjects: undefined, faults: faultNames, tls: false, quick: false },
+  defaultsFor: ({ quick }) => (quick === true ? quickSizes : {}),
+  measure: async (run, settings) => {
+    const chosen = chosenParts(run, parts);
+    if (settings.tls && chosen.some((part) => part !== failover)) throw new UsageError('--tls needs --only failover');
+    const fleetRun = { ...run, sizes: settings, faults: settings.faults, services: chosenServices(run, settings) };
+    for (const part of chosen) await attempt(run, part.name, () => part.measure(fleetRun));
+  },
+};
+
+function chosenServices(run: Run, { subjects, peers, tls }: Settings): readonly Service[] {
+  const isAskedFor = { holdfast: true, other: run.otherRoot !== undefined, etcd: peers, zookeeper: peers };
+  return (subjects ?? serviceNames.filter((name) => isAskedFor[name])).map((name) => serviceNamed(run, name, tls));
+}
+
+function serviceNamed({ root, otherRoot }: Run, name: ServiceName, hasTls: boolean): Service {
+  if (name === 'etcd') return etcdService(peerPackagesOf(root));
+  if (name === 'zookeeper') return zookeeperService(peerPackagesOf(root));
+  const built = name === 'holdfast' ? root : otherRoot;
+  if (built === undefined) throw new UsageError('the subject "other" needs --compare');
+  return holdfastService(name, built, hasTls);
+}
