@@ -45,9 +45,9 @@ function rangeText(figure: Figure | undefined): string {
   return `${figure.isNoisy ? `${noiseMark} ` : ''}${figureText(figure.min)} to ${figureText(figure.max)}`;
 }
 
-/** One row, or none if no round has a ratio. */
+/** One row, or none if there are no rounds to agree or disagree. */
 function ratioRows(metric: Metric, ratios: readonly number[]): readonly (readonly string[])[] {
-  if (ratios.length === 0) return [];
+  if (ratios.length < 2) return [];
   const { median, min, max } = summaryOf(ratios);
   const above = ratios.filter((ratio) => ratio > 1).length;
   return [[rowName({ ...metric, unit: '' }), ...[median, min, max].map(figureText), `${above} of ${ratios.length}`]];
