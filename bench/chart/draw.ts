@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import type { Figure } from '../figures.ts';
 import type { JournalLine } from '../journal.ts';
 import { UsageError } from '../options.ts';
@@ -9,6 +9,7 @@ import { chart } from './svg.ts';
 export function drawChart(args: readonly string[]): string {
   const [source, target = `${source?.replace(/\.jsonl$/, '')}.svg`] = args;
   if (source === undefined || source.startsWith('-')) throw new UsageError('usage: npm run bench -- chart FILE [SVG]');
+  if (!existsSync(source)) throw new UsageError(`there is no file ${source}`);
   const lines: readonly JournalLine[] = readFileSync(source, 'utf8')
     .trim()
     .split('\n')
