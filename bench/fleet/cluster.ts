@@ -1,9 +1,9 @@
 import { mkdir, mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { freePorts } from '../../test/support/ports.ts';
 import { nowMs, until } from '../clock.ts';
 import { cpuUsOf, openFilesOf, residentMiBOf } from '../processes/cost.ts';
-import { freeLowPorts } from '../processes/free-ports.ts';
 import { Server, type ServerCommand } from '../processes/server.ts';
 import type { Target } from './generator/messages.ts';
 import type { Service } from './service.ts';
@@ -117,7 +117,7 @@ export class Cluster {
       join(folder, `${at}`),
     );
     for (const each of folders) await mkdir(each);
-    const all = await freeLowPorts(folders.length * service.portsEach);
+    const all = await freePorts(folders.length * service.portsEach);
     const ports = folders.map((_, at) => all.slice(at * service.portsEach, (at + 1) * service.portsEach));
     const commands = await service.commands(folders, ports);
     const nodes = commands.map((command, at) => new ClusterNode(service, command, ports[at] ?? []));

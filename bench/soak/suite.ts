@@ -1,12 +1,12 @@
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { freePorts } from '../../test/support/ports.ts';
 import { nowMs, sleepUntil } from '../clock.ts';
 import { positive, word } from '../options.ts';
 import { CommandProcess } from '../processes/command-process.ts';
 import { cpuUsOf, openFilesOf, residentMiBOf } from '../processes/cost.ts';
 import { bytesBelow } from '../processes/disk.ts';
-import { freeLowPorts } from '../processes/free-ports.ts';
 import type { Run, Suite } from '../suite.ts';
 import type { Answers, Commands, ProcessSettings, Role } from './process/messages.ts';
 import { countsTable, growthTable, type Sample, sampleText } from './report.ts';
@@ -103,7 +103,7 @@ async function writeSnapshots(
 async function measure(run: Run, { minutes, sampleSeconds, speed, snapshots }: Settings): Promise<void> {
   const { root, folder } = run;
   const intervalMs = sampleSeconds * 1_000;
-  const members = Object.fromEntries((await freeLowPorts(3)).map((port, at) => ['abc'[at], `127.0.0.1:${port}`]));
+  const members = Object.fromEntries((await freePorts(3)).map((port, at) => ['abc'[at], `127.0.0.1:${port}`]));
   const processes = await startProcesses({ root, speed }, members, folder);
 
   const tally = new Tally();

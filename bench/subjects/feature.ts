@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import { freePorts } from '../../test/support/ports.ts';
 import type { HoldfastClientSettings, HoldfastNodeSettings } from '../adapters/settings.ts';
-import { freePorts } from '../processes/free-ports.ts';
 
 /** Optional parts of Holdfast whose cost can be measured. */
 export const features = ['tls', 'rules', 'scrape', 'thread'] as const;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
+import { freePorts } from '../../test/support/ports.ts';
 import type { HoldfastNodeSettings } from '../adapters/settings.ts';
 import { nowMs, until } from '../clock.ts';
-import { freePorts } from '../processes/free-ports.ts';
 import { LoadProcess } from '../processes/load-process.ts';
 import { type Deployment, holderTtlMs, type Place } from './deployment.ts';
 import { type Feature, type FeatureOptions, featureOptions } from './feature.ts';

@@ -1,8 +1,8 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { freePorts } from '../../test/support/ports.ts';
 import type { AdapterSettings } from '../adapters/settings.ts';
 import { nowMs, until } from '../clock.ts';
-import { freePorts } from '../processes/free-ports.ts';
 import { LoadProcess } from '../processes/load-process.ts';
 import { Server, type ServerCommand } from '../processes/server.ts';
 import { type Deployment, holderTtlMs, type Place } from './deployment.ts';

@@ -1,9 +1,9 @@
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { freePorts } from '../../test/support/ports.ts';
 import { nowMs } from '../clock.ts';
 import { residentMiBOf } from '../processes/cost.ts';
-import { freePorts } from '../processes/free-ports.ts';
 import { LoadProcess } from '../processes/load-process.ts';
 import { type Run, reportFor } from '../suite.ts';
 import { subjectOf, type ThreadPart, type ThreadRun } from './part.ts';

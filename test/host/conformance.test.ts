@@ -1,6 +1,3 @@
-import { temporaryDirectory, type TemporaryDirectory } from '../support/directory.ts';
-import { until } from '../support/waiting.ts';
-import { freePorts } from '../support/ports.ts';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -9,6 +6,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type FleetProvider, Holdfast, type HoldfastClient, type HoldfastNode } from '../../src/index.ts';
 import { quick } from '../api/real-cluster.ts';
 import { parseText } from '../metrics/parse-text.ts';
+import { type TemporaryDirectory, temporaryDirectory } from '../support/directory.ts';
+import { freePorts } from '../support/ports.ts';
+import { until } from '../support/waiting.ts';
 import { metricIn, recordingLogger, withFaults } from './thread/threads.ts';
 
 // What every way to open has in common, with and without a thread.

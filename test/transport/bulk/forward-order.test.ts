@@ -1,4 +1,3 @@
-import { until } from '../../support/waiting.ts';
 import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -6,7 +5,8 @@ import { Forwarder } from '../../../src/node/forwarding/forwarder.ts';
 import { systemClock } from '../../../src/platform/index.ts';
 import { BulkChannel } from '../../../src/transport/bulk/bulk-channel.ts';
 import { idleHandlers } from '../../node/forwarding/forward-handlers.ts';
-import { ConnectionProxy } from '../connection-proxy.ts';
+import { TcpProxy } from '../../support/proxy.ts';
+import { until } from '../../support/waiting.ts';
 import { append, TestNode } from '../node.ts';
 
 /** A connection that is held back must not be given up, because its batches would be lost. */
@@ -29,7 +29,7 @@ it('forwarded commands keep their order while they move to the bulk connection, 
 
   const property = fc.asyncProperty(steps, steps, async (beforeBulk, withBulk) => {
     const [a, b] = [await new TestNode('a', { timing }).start(), await new TestNode('b', { timing }).start()];
-    const proxy = new ConnectionProxy(b.port, (connection) => connection.kind === 'bulk' && connection.hold('up'));
+    const proxy = await TcpProxy.to(b.port, (connection) => connection.kind === 'bulk' && connection.hold('up'));
     const requests = { ...idleHandlers.requests, receipt: () => {} };
     const forwarder = new Forwarder(a.transport, systemClock, { ...idleHandlers, requests });
     /** For each batch, whether it used the bulk connection. The ids of the batches are 1, 2, 3 and so on. */
@@ -80,7 +80,7 @@ it('forwarded commands keep their order while they move to the bulk connection, 
     };
 
     try {
-      a.transport.setPeers([{ nodeId: 'b', address: await proxy.listen() }]);
+      a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
       await a.until(() => a.ups.length > 0);
       await until('the bulk connection is held back', () => connections('bulk').length > 0);
       await take(beforeBulk);
@@ -93,8 +93,7 @@ it('forwarded commands keep their order while they move to the bulk connection, 
 
       expect(arrived()).toEqual(usedBulk.map((_, index) => index + 1));
     } finally {
-      proxy.close();
-      await Promise.all([a.transport.close(), b.transport.close()]);
+      await Promise.all([proxy.close(), a.transport.close(), b.transport.close()]);
     }
   });
   await fc.assert(property, { numRuns: 40 });
