@@ -29,7 +29,11 @@ const compilerOptions = {
 };
 
 it('every example of adapters and scheduled jobs compiles as strict TypeScript against the built package', async () => {
-  const pages = [document('docs/adapters.md'), sectionOf(document('docs/sharing-work.md'), '## A job that runs once')];
+  const pages = [
+    document('docs/adapters.md'),
+    sectionOf(document('docs/sharing-work.md'), '## A job that runs once'),
+    sectionOf(document('docs/locks-in-detail.md'), '### Catching up a missed slot'),
+  ];
   const files = pages.flatMap((page, at) => blocksOf(page).map(({ line, code }) => [`page${at}-line${line}.ts`, code]));
   using project = temporaryDirectory();
   const modules = join(project.path, 'node_modules');
