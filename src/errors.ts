@@ -446,7 +446,7 @@ export class QuarantinedError extends LockError {
 }
 
 /**
- * The data directory does not contain what this node wrote, or it belongs to another node.
+ * The data directory does not contain what this node wrote.
  *
  * @example
  * ```ts
