@@ -18,7 +18,6 @@ import { ClusterSearch } from './cluster-search.ts';
 import { discovererOf } from './discovery.ts';
 import { foundingIsForbidden, JoiningProcess, type JoiningProcessDeps } from './joining-process.ts';
 import type { JoiningSettings } from './joining-settings.ts';
-import type { LocalNode } from './local-node.ts';
 import { StatusProbes } from './status-probes.ts';
 
 /** Founders wait some seconds for members of an existing cluster, so a first start is slow only after this. Milliseconds. */
@@ -195,13 +194,22 @@ const starterOf =
   (how, failed, done) => {
     const founds = how.kind === 'found';
     const members = founds ? settings.founders : { ...settings.founders, ...how.members };
-    const start = async (): Promise<LocalNode> => {
+    // The node runs before its port is bound, and can fail then. The process can stop it only once it has got it.
+    let isHandedOver = false;
+    const failedLater = (failure: Failure): void => {
+      if (isHandedOver) failed(failure);
+    };
+    const start = async (): Promise<NodeHost> => {
       // The health port belongs to the process, and outlives its nodes.
       const forNode = { ...settings.node({ founds, members }), healthListen: undefined };
-      return await NodeHost.start(forNode, await lockFor(forNode), { failed, metrics: () => undefined });
+      return await NodeHost.start(forNode, await lockFor(forNode), { failed: failedLater, metrics: () => undefined });
     };
     start().then(
-      (node) => done({ ok: true, node }),
+      (node) => {
+        done({ ok: true, node });
+        isHandedOver = true;
+        if (node.stoppedBy !== undefined) failed(node.stoppedBy);
+      },
       (error: unknown) => done({ ok: false, failure: failureOf(asError(error)) }),
     );
   };

@@ -79,7 +79,6 @@ export class NodeHost implements Host {
   #isClosing = false;
   #closedPorts: Promise<void> | undefined;
   #listening: Promise<unknown> = Promise.resolve();
-  #hasStarted = false;
   #stoppedBy: Failure | undefined;
 
   /** Where others reach this node. */
@@ -162,7 +161,7 @@ export class NodeHost implements Host {
 
   /**
    * Opens all resources of a node whose directory is locked, and does not wait for a leader. After a failure everything is
-   * closed again, also the lock. The owner is told only of failures after the start.
+   * closed again, also the lock. The owner can be told of a failure before this has resolved.
    */
   static async start(settings: NodeSettings, lock: DirectoryLock, owner: NodeOwner): Promise<NodeHost> {
     const { nodeId, dataDirAsGiven: dataDir, listen, healthListen, journal, logger } = settings;
@@ -186,7 +185,6 @@ export class NodeHost implements Host {
       await host.shutDown(0);
       throw error;
     }
-    host.#hasStarted = true;
     return host;
   }
 
@@ -260,7 +258,7 @@ export class NodeHost implements Host {
 
   #onFailed(failure: Failure): void {
     this.#stoppedBy = failure;
-    if (this.#hasStarted) this.#owner.failed(failure);
+    this.#owner.failed(failure);
   }
 
   /** The next node of this directory needs the same ports, and starts as soon as it gets the lock. */

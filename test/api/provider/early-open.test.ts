@@ -1,9 +1,11 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Holdfast, type HoldfastProvider } from '../../../src/index.ts';
 import { silentLogger } from '../../../src/platform/index.ts';
+import { GrpcTransport } from '../../../src/transport/index.ts';
+import { LevelDbStore } from '../../../storage/index.ts';
 import { type TemporaryDirectory, temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
 import { quick } from '../real-cluster.ts';
@@ -29,14 +31,14 @@ afterEach(async () => {
   directory.remove();
 });
 
-async function open(mode: Mode, nodeId: string) {
+async function open(mode: Mode, nodeId: string, logger = silentLogger) {
   const options = {
     ...quick,
     nodeId,
     dataDir: join(directory.path, nodeId),
     listen: members[nodeId] ?? '',
     healthListen: nodeId === 'a' ? healthListen : undefined,
-    logger: { ...silentLogger },
+    logger: { ...logger },
     waitForLeader: false,
   };
   const provider = await (mode === 'auto'
@@ -93,5 +95,27 @@ describe('with waitForLeader: false', () => {
 
     expect(message).toContain(members['a']);
     expect(await waiting).toMatchObject({ message });
+  });
+
+  it("a process with join: 'auto' starts another node if the first one has failed before its port was bound", async () => {
+    await (await Holdfast.open({ ...quick, nodeId: 'a', dataDir: join(directory.path, 'a') })).close();
+    const errors: string[] = [];
+    const { listen } = GrpcTransport.prototype;
+    using _write = vi.spyOn(LevelDbStore.prototype, 'write').mockImplementationOnce((_, done) => {
+      setImmediate(done, { ok: false, error: new Error('the disk has failed') });
+    });
+    using listens = vi.spyOn(GrpcTransport.prototype, 'listen').mockImplementationOnce(async function (
+      this: GrpcTransport,
+    ) {
+      await vi.waitUntil(() => errors.includes('the disk has failed'), { timeout: 30_000 });
+      return await listen.call(this);
+    });
+
+    await open('auto', 'a', { ...silentLogger, error: (_, text) => void errors.push(text) });
+
+    await expect
+      .poll(() => errors, { timeout: 15_000 })
+      .toContain('this process hosts no node at the moment, and uses others');
+    await expect.poll(() => listens.mock.calls.length, { timeout: 30_000 }).toBe(2);
   });
 });

@@ -274,4 +274,12 @@ export const founderMutants: readonly Mutant[] = [
     plant: 'session.heartbeatAgeMs > fleetTtlMs * 100',
     killer: returning,
   },
+  {
+    id: 'failure-before-binding-ignored',
+    guard: 'a process that joins by itself learns that its node has failed before its port was bound',
+    in: 'starterOf',
+    find: 'if (node.stoppedBy !== undefined) failed(node.stoppedBy);',
+    plant: '',
+    killer: { tests: ['test/api/provider/early-open.test.ts'] },
+  },
 ];
