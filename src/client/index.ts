@@ -12,4 +12,4 @@ export {
   type HostedNode,
 } from './fleet-connection.ts';
 export type { Dial } from './link.ts';
-export { RemoteGateway } from './remote-gateway.ts';
+export { RemoteGateway, type RemoteGatewayOptions } from './remote-gateway.ts';

@@ -31,6 +31,11 @@ import { RemoteAdministration } from './remote-administration.ts';
 import { RemoteQueries } from './remote-queries.ts';
 import { RepeatWatch } from './repeat-watch.ts';
 
+export interface RemoteGatewayOptions extends ConnectionOptions {
+  /** Called when a node begins to serve this client, and when none does any more. `failure` has the reason for the latter. */
+  readonly served?: ((server: ServingNode | undefined, failure: Failure) => void) | undefined;
+}
+
 interface Opening {
   readonly request: OpenRequest;
   readonly listener: SessionListener;
@@ -73,21 +78,21 @@ export class RemoteGateway implements Gateway {
   readonly #repeats: RepeatWatch;
   readonly #leaderInquiry = new LeaderInquiry();
   readonly #delayed = new Set<Timer>();
+  readonly #served: RemoteGatewayOptions['served'];
   #holdUp: { readonly failure: Failure; readonly until: number } | undefined;
   #ids = 0;
   #isClosed = false;
   #whenConnected: (() => void) | undefined;
-  /** Called when a node begins to serve this client, and when none does any more. */
-  whenServed: ((server: ServingNode | undefined) => void) | undefined;
 
-  constructor(options: ConnectionOptions) {
+  constructor(options: RemoteGatewayOptions) {
+    this.#served = options.served;
     this.#clock = options.clock;
     this.#random = options.random;
     this.#repeats = new RepeatWatch(options.clock, options.logger);
     const lost = (): void => {
       this.#repeats.lost(() => [...this.#sessions.values()].flatMap(({ open }) => [...open.values()]));
       options.lost?.();
-      this.whenServed?.(undefined);
+      this.#served?.(undefined, this.failure);
     };
     this.#connection = new Connection(
       { ...options, lost },
@@ -301,7 +306,7 @@ export class RemoteGateway implements Gateway {
     const whenConnected = this.#whenConnected;
     this.#whenConnected = undefined;
     whenConnected?.();
-    this.whenServed?.(this.server);
+    this.#served?.(this.server, this.failure);
   }
 
   #received(message: ServerMessage): void {

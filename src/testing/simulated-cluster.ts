@@ -1,5 +1,5 @@
 import { chainOf, MemoryDisk, MemoryStore, type Store } from '../../storage/index.ts';
-import { type Dial, RemoteGateway } from '../client/index.ts';
+import { type Dial, RemoteGateway, type RemoteGatewayOptions } from '../client/index.ts';
 import { type Founders, knownLevels, type LevelRange } from '../commands/index.ts';
 import type { Failure } from '../gateway/index.ts';
 import { defaultNodeLimits, type NodeLimits, type Observer, Runtime, type Timings } from '../node/index.ts';
@@ -40,8 +40,8 @@ export interface SimulatedClient {
   readonly clock: NodeClock;
 }
 
-/** How a client gets to the nodes. */
-export interface ClientRoute {
+/** How a client gets to the nodes, and who is told which one serves it. */
+export interface ClientRoute extends Pick<RemoteGatewayOptions, 'served'> {
   /** Default: the addresses of all first members. */
   readonly endpoints?: readonly string[] | undefined;
   /** Puts something between the client and the network, such as a balancer. */
@@ -213,6 +213,11 @@ export class SimulatedCluster {
   /** Starts a client on a host called `name`. Its clock runs at `rate`. */
   connect(name: string, rate = 1, route: ClientRoute = {}): SimulatedClient {
     const clock = new NodeClock(this.time, rate);
+    return { gateway: this.connectOn(clock, name, route), clock };
+  }
+
+  /** Like `connect`, for a process that has its clock already. */
+  connectOn(clock: NodeClock, name: string, route: ClientRoute): RemoteGateway {
     const dial = this.dialFrom(name, clock);
     const gateway = new RemoteGateway({
       endpoints: route.endpoints ?? Object.values(this.members),
@@ -225,9 +230,10 @@ export class SimulatedCluster {
       requireLeader: true,
       pingIntervalMs: route.pingIntervalMs ?? 200,
       dial: route.through?.(dial, clock) ?? dial,
+      served: route.served,
     });
     gateway.start(() => {});
-    return { gateway, clock };
+    return gateway;
   }
 
   /** Opens the streams of a client on the host `name`. */

@@ -5,7 +5,7 @@ import { HoldfastNode } from '../holdfast.ts';
 import { type Host, HostInbox, type HostListener } from '../host/contract/index.ts';
 import { ClientHost } from '../host/remote/index.ts';
 import { invariant } from '../platform/index.ts';
-import type { NodeClock } from './node-clock.ts';
+import { NodeClock } from './node-clock.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 import { SimulatedHost } from './simulated-host.ts';
 import { checkHostName, type TestClusterSettings } from './test-cluster-options.ts';
@@ -82,9 +82,9 @@ export class TestHosts {
     const name = asked === undefined ? `client-${this.#clients.size + 1}` : checkHostName(asked, 'client(name): name');
     if (this.names.includes(name)) throw wrongType(`client(name): there is a ${name} already`);
     const [simulation, inbox] = [this.#cluster, new HostInbox()];
-    const { gateway, clock } = simulation.connect(name);
-    const open = (listener: HostListener): Host =>
-      new ClientHost({ gateway, clock, random: simulation.random }, listener);
+    const clock = new NodeClock(simulation.time, 1);
+    const open = ({ served }: HostListener): Host =>
+      new ClientHost({ gateway: simulation.connectOn(clock, name, { served }), clock, random: simulation.random });
     const host = this.#settings.wrappers?.client({ simulation, name, open, listener: inbox }, clock) ?? open(inbox);
     const provider = new HoldfastClient({ host, inbox, label: name, settings: this.#providerSettings });
     this.#clients.set(name, { provider, clock });

@@ -48,12 +48,12 @@ function pairMs(cluster: SimulatedCluster, { pool }: Client): number {
 
 /** A client whose home is a follower. */
 function atFollower(cluster: SimulatedCluster, route?: ClientRoute) {
-  const clients = fleetAt(cluster, 6, route);
+  const visited: (string | undefined)[] = [];
+  const clients = fleetAt(cluster, 6, { ...route, served: (server) => visited.push(server?.nodeId) });
   const client = clients.find(({ node }) => node() !== cluster.leader());
   if (client === undefined) throw new Error('all clients are at the leader');
   for (const other of clients) if (other !== client) other.gateway.close();
-  const visited: (string | undefined)[] = [];
-  client.gateway.whenServed = (server) => visited.push(server?.nodeId);
+  visited.length = 0;
   return { client, home: client.node(), visited };
 }
 

@@ -1,4 +1,4 @@
-import { type FleetRole, RemoteGateway, type ServingNode } from '../../client/index.ts';
+import { type FleetRole, RemoteGateway, type RemoteGatewayOptions, type ServingNode } from '../../client/index.ts';
 import { errorFor, type Failure } from '../../gateway/index.ts';
 import {
   type Clock,
@@ -14,6 +14,7 @@ import { connectClient } from '../../transport/index.ts';
 import type { Host, HostListener } from '../contract/index.ts';
 
 interface ClientHostParts {
+  /** It must have got `served` of the listener. */
   readonly gateway: RemoteGateway;
   readonly clock: Clock;
   readonly random: Random;
@@ -30,28 +31,28 @@ export class ClientHost implements Host {
   readonly node: undefined;
   readonly #release: ClientHostParts['release'];
 
-  constructor({ gateway, clock, random, release }: ClientHostParts, listener: HostListener) {
+  constructor({ gateway, clock, random, release }: ClientHostParts) {
     this.gateway = gateway;
     this.clock = clock;
     this.random = random;
     this.#release = release;
-    gateway.whenServed = (server) => listener.served(server, gateway.failure);
   }
 
   /** Resolves when a node serves the client. After a failure everything is closed again. */
-  static open(settings: ClientSettings, listener: HostListener): Promise<ClientHost> {
+  static open(settings: ClientSettings, { served }: HostListener): Promise<ClientHost> {
     return new Promise((resolve, reject) => {
       invariant(settings.thread === undefined, 'a client connects with settings whose files were read');
       const { readyTimeout, signal, label, logger, tls } = settings;
       const [clock, random] = [systemClock, systemRandom];
-      const gateway = gatewayOf(settings, () => giveUp(reasonOf('this client and the nodes do not trust each other')));
+      const denied = (): void => giveUp(reasonOf('this client and the nodes do not trust each other'));
+      const gateway = gatewayOf(settings, { denied, served });
       const watch = tls?.watch({ clock, logger }, () => undefined);
       const letProcessEnd = keepProcessAlive();
       const release = (): void => {
         watch?.cancel();
         letProcessEnd();
       };
-      const host = new ClientHost({ gateway, clock, random, release }, listener);
+      const host = new ClientHost({ gateway, clock, random, release });
       const reasonOf = (why: string): Error => {
         const { failure } = gateway;
         return errorFor({ ...failure, text: `${why}: ${failure.text}` });
@@ -95,7 +96,10 @@ export class ClientHost implements Host {
   }
 }
 
-function gatewayOf(settings: ClientSettings, denied: () => void): RemoteGateway {
+function gatewayOf(
+  settings: ClientSettings,
+  { denied, served }: Pick<RemoteGatewayOptions, 'denied' | 'served'>,
+): RemoteGateway {
   const { endpoints, sessionTtl, label, insecure, clusterId, requireLeader, logger, tls, token } = settings;
   return new RemoteGateway({
     endpoints,
@@ -109,6 +113,7 @@ function gatewayOf(settings: ClientSettings, denied: () => void): RemoteGateway 
     clock: systemClock,
     random: systemRandom,
     denied,
+    served,
     pingIntervalMs: Math.min(1_000, sessionTtl / 10),
     dial: connectClient,
   });

@@ -29,7 +29,10 @@ class EarlyCluster implements Disposable {
 
   connect(): HoldfastClient {
     const inbox = new HostInbox();
-    const host = new ClientHost({ ...this.nodes.connect('client'), random: this.nodes.random }, inbox);
+    const host = new ClientHost({
+      ...this.nodes.connect('client', 1, { served: inbox.served }),
+      random: this.nodes.random,
+    });
     return new HoldfastClient({ host, inbox, label: 'client', settings });
   }
 

@@ -65,6 +65,8 @@ export class NodeSimulation {
   onChangePoint: (leader: string, configuration: Configuration) => void = () => {};
   /** Called when a remote client opens a connection. */
   onDial: (client: string, endpoint: string) => void = () => {};
+  /** By remote client: called when a node begins to serve it, and when none does any more. */
+  readonly onServed: Map<RemoteGateway, () => void> = new Map();
   readonly oldCopies: OldCopies;
   /** The gateways of the remote clients. */
   readonly gateways: RemoteGateway[] = [];
@@ -337,7 +339,8 @@ export class NodeSimulation {
   /** Starts a remote client with a worker. Its clock runs at `rate`. */
   connect(name: string, rate: number): RemoteGateway {
     const route = this.#routes.draw(name);
-    const { gateway, clock } = this.cluster.connect(name, rate, route);
+    const served = (): void => this.onServed.get(gateway)?.();
+    const { gateway, clock } = this.cluster.connect(name, rate, { ...route, served });
     this.gateways.push(gateway);
     checkClientHeartbeats(this, name, gateway);
     if (route.endpoints === undefined) this.directGateways.push(gateway);

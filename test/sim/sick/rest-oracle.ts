@@ -67,7 +67,7 @@ export function checkRest(
   };
   for (const [at, gateway] of gateways.entries()) {
     let home = gateway.view?.nodeId;
-    gateway.whenServed = () => {
+    simulation.onServed.set(gateway, () => {
       const nodeId = gateway.view?.nodeId;
       const client = `c${at + 1}`;
       const isReturn = nodeId !== home && returns.moved(client, home, nodeId, !mustRest());
@@ -77,7 +77,7 @@ export function checkRest(
         if (client !== unlucky || unluckyMoves > unluckyMovesMax) journal.violate('H5', `${client} leaves ${home}`);
       }
       home = nodeId;
-    };
+    });
   }
 }
 

@@ -99,10 +99,10 @@ export class SickRun {
   #addNewcomer(name: string): void {
     this.#connecting.set(name, this.simulation.cluster.time.now);
     const gateway = this.simulation.connect(name, 1);
-    gateway.whenServed = () => {
+    this.simulation.onServed.set(gateway, () => {
       const worker = this.simulation.workers.get(name);
       if (worker !== undefined && gateway.isConnected && this.#connecting.delete(name)) this.#startProbe(worker);
-    };
+    });
   }
 
   #infect(nodeId: string): void {
