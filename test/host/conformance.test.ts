@@ -231,7 +231,8 @@ describe.each(cases)('$mode, thread: $thread', ({ mode, thread, name }) => {
 
   it('releases its locks at close, refuses later calls, and frees its directory and ports', async () => {
     const { subject, provider } = current();
-    const handle = await provider.acquireLock(name);
+    // The restart of a node would free the lock, too, but with this delay.
+    const handle = await provider.acquireLock(name, { lockDelay: 60_000 });
     const failures: unknown[] = [];
     provider.on('failed', (reason) => failures.push(reason));
 
@@ -241,7 +242,7 @@ describe.each(cases)('$mode, thread: $thread', ({ mode, thread, name }) => {
     await expect(provider.acquireLock(name)).rejects.toMatchObject({ code: 'SHUTTING_DOWN' });
     await expect(subject.get('/livez')).rejects.toThrow();
     current().provider = await subject.open();
-    expect((await current().provider.inspect(name)).holders).toEqual([]);
+    expect(await current().provider.inspect(name)).toMatchObject({ holders: [], lockDelay: null });
   });
 
   if (thread) {
