@@ -73,8 +73,9 @@ export class Replacements {
     const current = configuration.voters.find((voter) => nodeIdOf(voter.id) === nodeId);
     if (current === undefined) {
       const isLearner = configuration.learners.some((learner) => nodeIdOf(learner.id) === nodeId);
-      const hint = isLearner ? `${nodeId} does not vote: run "holdfast members add ${nodeId}"` : undefined;
-      return done(refused(hint ?? `no voter of this cluster is called ${nodeId}`));
+      if (!isLearner) return done(refused(`no voter of this cluster is called ${nodeId}`));
+      const command = `"holdfast members add ${nodeId}", with --standby or --observer to keep that role`;
+      return done(refused(`${nodeId} does not vote: use ${command}`));
     }
     const joinRequest = members.joinRequestOf(nodeId);
     if (joinRequest === undefined || memberId(nodeId, joinRequest.incarnation) === current.id) {

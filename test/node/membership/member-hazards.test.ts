@@ -127,6 +127,15 @@ it('a removed node is notified even if all members have restarted meanwhile', ()
   expect(cluster.failures('d')).toMatchObject([{ code: 'REMOVED' }]);
 });
 
+it('the advice for replacing an observer does not make it a voter', () => {
+  const cluster = clusterWith(three, ['d']);
+  ask(cluster, observe('d'));
+
+  const outcome = ask(cluster, { kind: 'replace', nodeId: 'd' });
+
+  expect(outcome).toMatchObject({ ok: false, failure: { text: expect.stringContaining('--observer') } });
+});
+
 it('an observer that cannot join raises no level', () => {
   const cluster = clusterWith(three);
   cluster.levelsOf.set('d', { min: 1, max: 1 });
