@@ -23,6 +23,12 @@ async function copy(directory: StoppedDirectory, to: string): Promise<string> {
   const { layout } = directory;
   const isFile = (await exists(layout.identity)) && (await directory.inspect(layout.identity)).isFile();
   const nodeId = isFile ? nodeIdIn(await readText(layout.identity)) : undefined;
+  if (isFile && nodeId === undefined) {
+    throw new StorageError(
+      'DATA_DIR_UNSAFE',
+      `${layout.identity} is damaged: use the disk of another node, or a backup`,
+    );
+  }
   // Without this check, the lock would create files in a mistyped directory.
   if (nodeId === undefined) throw (await wasWiped(layout)) ?? noNodeData(layout.root);
   const lock = await lockIfWritable(directory);

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { resetDataDir } from '../../src/host/embedded/index.ts';
@@ -66,6 +66,15 @@ describe('a backup from disk', () => {
 
     await expect(backupOfStoppedNode(dataDir, file)).rejects.toThrow(kept);
     await expect(backupOfStoppedNode(kept, file)).resolves.toHaveProperty('clusterId');
+  });
+
+  it('does not blame the path if the identity is damaged', async () => {
+    using directory = temporaryDirectory();
+    await writeFile(join(directory.path, 'identity.json'), '{"nodeId":');
+
+    const failure = await outcomeOf(backupOfStoppedNode(directory.path, join(directory.path, 'file')));
+
+    expect(failure).toMatchObject({ code: 'BACKEND', message: expect.stringContaining('identity.json is damaged') });
   });
 
   it('needs the data directory of a node', async () => {
