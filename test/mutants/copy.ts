@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -31,17 +31,18 @@ export class Copy implements AsyncDisposable {
   readonly tests: TestRunner;
   readonly #fileOf: ReturnType<typeof mutantFiles>;
 
-  private constructor(path: string) {
+  private constructor(path: string, endsAtMs: number) {
     this.path = path;
-    this.tests = new TestRunner(path);
+    this.tests = new TestRunner(path, endsAtMs);
     this.#fileOf = mutantFiles(path);
   }
 
-  static async of(root: string): Promise<Copy> {
+  /** Its tests are stopped at `endsAtMs`, a time of `performance.now()`. */
+  static async of(root: string, endsAtMs: number): Promise<Copy> {
     const path = await mkdtemp(join(tmpdir(), 'holdfast-mutants-'));
     for (const part of parts) await cp(join(root, part), join(path, part), { recursive: true });
     await symlink(join(root, 'node_modules'), join(path, 'node_modules'));
-    return new Copy(path);
+    return new Copy(path, endsAtMs);
   }
 
   /** Runs `work` on a copy that has this one bug. */
@@ -58,9 +59,17 @@ export class Copy implements AsyncDisposable {
     }
   }
 
-  /** For tests that start processes: they run what was built. */
-  async build(): Promise<void> {
-    await promisify(execFile)('npm', ['run', 'build'], { cwd: this.path });
+  /** Runs `work` with a build of the present sources, for tests that start processes. Then restores the earlier build. */
+  async withBuild<T>(work: () => Promise<T>): Promise<T> {
+    const [dist, saved] = [join(this.path, 'dist'), join(this.path, 'saved-dist')];
+    await cp(dist, saved, { recursive: true, preserveTimestamps: true });
+    try {
+      await promisify(execFile)('npm', ['run', 'build'], { cwd: this.path });
+      return await work();
+    } finally {
+      await rm(dist, { recursive: true, force: true });
+      await rename(saved, dist);
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

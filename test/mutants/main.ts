@@ -1,33 +1,33 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { catalogue } from './catalogue.ts';
+import { changedFirst } from './changes.ts';
 import { Copy } from './copy.ts';
+import { Judge, type Verdict } from './judge.ts';
 import { LastKillers } from './last-killers.ts';
 import type { Mutant } from './mutant.ts';
-import type { FailedTest, TestName } from './runner/messages.ts';
 import { unknownNames } from './unknown-names.ts';
 
-const usage = `npm run mutants -- [--only TEXT] [--jobs N] [--seeds N] [--check]
+const usage = `npm run mutants -- [OPTION...]
 
 Plants the bugs of test/mutants one at a time in a copy of the repository, and shows which test notices each. Exits with 1
-if one of them survives. --only selects those whose id contains TEXT, or one of several comma-separated texts; --jobs runs
-N at once (default 2). --check runs none of them: it only finds those whose code uses unknown names.
---seeds also runs N seeds of the node simulator for each mutant that does not specify its own number.`;
+if one of them survives or cannot be judged.
 
-interface MutantResult {
-  readonly mutant: Mutant;
-  /** The test that failed; undefined if the mutant survived. */
-  readonly killedBy: FailedTest | undefined;
-  /** The first seed of the node simulator that finds it: a number, or why there is none. */
-  readonly seed: string;
-  readonly isKilled: boolean;
-  readonly seconds: number;
-}
+  --only TEXT      only those whose id contains TEXT, or one of several comma-separated texts
+  --since COMMIT   first those in code that has changed since that commit
+  --minutes N      stops after N minutes, and lists those that did not run
+  --record FILE    adds each verdict to this file, and skips the mutants that it lists as dead
+  --jobs N         runs N at once (default 2)
+  --seeds N        also runs N seeds of the node simulator for each mutant that does not specify its own number
+  --check          runs none of them, and only finds those whose code uses unknown names`;
 
 const { values } = parseArgs({
   options: {
     only: { type: 'string', default: '' },
+    since: { type: 'string' },
+    minutes: { type: 'string', default: 'Infinity' },
+    record: { type: 'string' },
     jobs: { type: 'string', default: '2' },
     seeds: { type: 'string', default: '0' },
     check: { type: 'boolean', default: false },
@@ -36,114 +36,81 @@ const { values } = parseArgs({
 });
 
 /** From `.programs/test/mutants`. */
-const root = new URL('../../..', import.meta.url).pathname;
+const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-const lastKillers = new LastKillers(root);
-
-/** Whether a test starts processes or threads, which run the built package or its modules. */
-const runsBuiltFiles = (path: string): boolean =>
-  path.startsWith('test/e2e/') ||
-  (path.endsWith('.ts') && /dist\/unbundled|\.\/threads\.ts/.test(readFileSync(join(root, path), 'utf8')));
-
-const needsBuild = ({ killer }: Mutant): boolean => killer.tests.some(runsBuiltFiles);
-
-function runMutant(mutant: Mutant, copy: Copy): Promise<MutantResult> {
-  const startedAt = performance.now();
-  return copy.with(mutant, async () => {
-    if (needsBuild(mutant)) await copy.build();
-    const killedBy = await firstFailingTest(mutant, copy);
-    if (killedBy !== undefined) lastKillers.set(mutant.id, killedBy);
-    const seed = await firstFailingSeed(mutant.killer.seeds ?? Number(values.seeds), copy);
-    const isKilled = killedBy !== undefined && (mutant.killer.seeds === undefined || seed.startsWith('seed'));
-    return { mutant, killedBy, seed, isKilled, seconds: (performance.now() - startedAt) / 1_000 };
-  });
+function fail(message: string): never {
+  console.error(message);
+  process.exit(1);
 }
 
-const env = { HOLDFAST_TEST_RUNS: '3' };
-
-/** A pattern for exactly these tests. */
-const patternOf = (tests: readonly TestName[]): string =>
-  `^(${tests.map(({ name }) => name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|')})$`;
-
-/** The first test that fails, if any does. */
-async function firstFailingTest({ id, killer }: Mutant, { tests }: Copy): Promise<FailedTest | undefined> {
-  const last = lastKillers.get(id);
-  const isListed = last !== undefined && killer.tests.some((path) => last.path.startsWith(path));
-  const again = isListed ? await tests.run([last.path], { only: patternOf([last]), env }) : undefined;
-  const { failed, broken, passed } = again?.failed === undefined ? await tests.run(killer.tests, { env }) : again;
-  if (failed === undefined && (broken.length > 0 || passed === 0))
-    throw new Error(`no test ran (${broken.join(', ')})`);
-  if (failed === undefined || !failed.message.includes('timed out')) return failed;
-  // A timeout can be due to a busy machine, so it counts only if it happens twice.
-  return (await tests.run(killer.tests, { env })).failed;
+function numberOf(option: 'minutes' | 'jobs' | 'seeds'): number {
+  const number = Number(values[option]);
+  return number >= 0 ? number : fail(`--${option} needs a number of at least 0, not "${values[option]}"`);
 }
 
-/** The first of so many seeds of the node simulator that violates a rule, or why there is none. */
-async function firstFailingSeed(seeds: number, { tests }: Copy): Promise<string> {
-  if (seeds === 0) return '';
-  // The numbers of seeds in the lists of mutants apply to runs without these faults.
-  const env = {
-    HOLDFAST_SWARM_SEEDS: `${seeds}`,
-    HOLDFAST_SWARM_WITHOUT: 'threads,sicknesses,single-flight,small-bounds',
-  };
-  const selection = { only: 'in seeds', env, limitMs: 1_800_000 };
-  const { failed } = await tests.run(['test/sim/nodes/swarm.test.ts'], selection);
-  if (failed === undefined) return `not in ${seeds} seeds`;
-  // Only a seed that violates a rule counts; whatever else went wrong has to be looked at.
-  return /seed (\d+): (\w+)/.exec(failed.message)?.[0] ?? `no seed, but: ${failed.name} ${failed.message}`;
+function selectedMutants(): readonly Mutant[] {
+  const texts = values.only.split(',');
+  const named = catalogue.filter(({ id }) => texts.some((text) => id.includes(text)));
+  if (named.length === 0) fail(`no mutant has "${values.only}" in its id`);
+  return values.since === undefined ? named : changedFirst(root, values.since, named);
 }
 
-const inconclusive = (mutant: Mutant, error: unknown): MutantResult => ({
-  mutant,
-  killedBy: undefined,
-  isKilled: false,
-  seconds: 0,
-  seed: `not judged: ${error instanceof Error ? error.message : String(error)}`,
+/** The ids of the mutants that earlier batches have killed. */
+function recordedDead(): ReadonlySet<string | undefined> {
+  const record = values.record !== undefined && existsSync(values.record) ? readFileSync(values.record, 'utf8') : '';
+  return new Set([...record.matchAll(/^dead +(\S+)/gm)].map(([, id]) => id));
+}
+
+function report({ id }: Mutant, { isDead, details }: Verdict, tookMs: number): void {
+  const seconds = (tookMs / 1_000).toFixed(1).padStart(5);
+  const line = `${isDead ? 'dead ' : 'LIVES'} ${id.padEnd(30)} ${seconds} s  ${details.join(' · ')}`;
+  console.log(line);
+  if (values.record !== undefined) appendFileSync(values.record, `${line}\n`);
+}
+
+const notJudged = (error: unknown): Verdict => ({
+  isDead: false,
+  details: [`not judged: ${error instanceof Error ? error.message : String(error)}`],
 });
 
-function printResult({ mutant, killedBy, seed, isKilled, seconds }: MutantResult): void {
-  const verdict = isKilled ? 'dead ' : 'LIVES';
-  const details = [seed, killedBy?.name ?? mutant.guard].filter((word) => word !== '').join(' · ');
-  console.log(`${verdict} ${mutant.id.padEnd(30)} ${seconds.toFixed(1).padStart(5)} s  ${details}`);
-}
-
-/** The tests and seeds that killed a mutant must pass without it, because one that always fails would kill them all. */
-async function checkKillers(results: readonly MutantResult[]): Promise<void> {
-  await using copy = await Copy.of(root);
-  const killers = results.flatMap(({ killedBy }) => killedBy ?? []);
-  if (killers.length === 0) return;
-  const paths = [...new Set(killers.map(({ path }) => path))];
-  const { failed, broken } = await copy.tests.run(paths, { only: patternOf(killers), env, limitMs: 1_800_000 });
-  const fault = failed?.name ?? broken[0];
-  if (fault !== undefined) throw new Error(`without any mutant, this fails: ${fault}`);
-  const seeds = Math.max(...results.map(({ seed }) => Number(/^seed (\d+)/.exec(seed)?.[1] ?? 0)));
-  const found = await firstFailingSeed(seeds, copy);
-  if (seeds > 0 && found !== `not in ${seeds} seeds`) throw new Error(`without any mutant: ${found}`);
-}
-
-async function run(): Promise<number> {
-  const wanted = values.only.split(',');
-  const mutants = catalogue.filter(({ id }) => wanted.some((text) => id.includes(text)));
-  const unknown = unknownNames(root, mutants);
-  if (unknown.length > 0) throw new Error(`these cannot run: ${unknown.join(' ')}`);
-  if (values.check) return 0;
-  // A build leaves its mutant in `dist` until the next build, so the mutants that need none come first.
-  const waiting = mutants.toSorted((a, b) => Number(needsBuild(a)) - Number(needsBuild(b)));
-  const results: MutantResult[] = [];
+/** Has no verdict for the mutants that the time did not suffice for. */
+async function judgeAll(mutants: readonly Mutant[]): Promise<ReadonlyMap<Mutant, Verdict>> {
+  const endsAtMs = numberOf('minutes') * 60_000;
+  const seeds = numberOf('seeds');
+  const lastKillers = new LastKillers(root);
+  const waiting = [...mutants];
+  const verdicts = new Map<Mutant, Verdict>();
   const work = async (): Promise<void> => {
-    await using copy = await Copy.of(root);
+    await using copy = await Copy.of(root, endsAtMs);
+    const judge = new Judge(copy, lastKillers);
     for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
-      // An inconclusive mutant must not keep the others from running.
-      const result = await runMutant(mutant, copy).catch((error: unknown) => inconclusive(mutant, error));
-      results.push(result);
-      printResult(result);
+      const startedAtMs = performance.now();
+      const verdict = await judge.verdictOn(mutant, seeds).catch(notJudged);
+      if (performance.now() >= endsAtMs) return;
+      verdicts.set(mutant, verdict);
+      report(mutant, verdict, performance.now() - startedAtMs);
     }
   };
-  await Promise.all(Array.from({ length: Math.max(1, Number(values.jobs)) }, work));
-  await checkKillers(results);
-  const survivors = results.filter(({ isKilled }) => !isKilled);
-  console.log(`${results.length - survivors.length} of ${mutants.length} mutants are dead`);
-  return survivors.length > 0 || results.length === 0 ? 1 : 0;
+  await Promise.all(Array.from({ length: Math.max(1, numberOf('jobs')) }, work));
+  return verdicts;
+}
+
+const idsOf = (mutants: readonly Mutant[]): string => mutants.map(({ id }) => id).join(',');
+
+async function run(): Promise<number> {
+  const selected = selectedMutants();
+  const dead = recordedDead();
+  const mutants = selected.filter(({ id }) => !dead.has(id));
+  const unknown = unknownNames(root, mutants);
+  if (unknown.length > 0) fail(`these cannot run:\n${unknown.join('\n')}`);
+  if (values.check) return 0;
+  const verdicts = await judgeAll(mutants);
+  const left = mutants.filter((mutant) => !verdicts.has(mutant));
+  const survivors = mutants.filter((mutant) => verdicts.get(mutant)?.isDead === false);
+  if (left.length > 0) console.log(`${left.length} did not run: ${idsOf(left)}`);
+  if (survivors.length > 0) console.log(`To repeat those that live: npm run mutants -- --only ${idsOf(survivors)}`);
+  console.log(`${selected.length - left.length - survivors.length} of ${selected.length} mutants are dead`);
+  return survivors.length > 0 ? 1 : 0;
 }
 
 if (values.help) console.log(usage);

@@ -9,12 +9,15 @@ export function planted({ id, in: where, find, plant }: Mutation, source: string
   return source.split(find).join(plant);
 }
 
+/** The folders that mutants change. */
+export const sourceFolders: readonly string[] = ['raft', 'storage', 'src'];
+
 const declaration = /^(?:export )?(?:abstract )?(?:async )?(?:class|function\*?|const) (\w+)/gm;
 
 /** Finds the files of mutants below `root`. */
 export function mutantFiles(root: string): (mutant: Pick<Mutation, 'id' | 'in' | 'find'>) => string {
   const files = new Map<string, string[]>();
-  for (const folder of ['raft', 'storage', 'src']) {
+  for (const folder of sourceFolders) {
     for (const entry of readdirSync(join(root, folder), { withFileTypes: true, recursive: true })) {
       if (!entry.isFile() || !entry.name.endsWith('.ts')) continue;
       const path = join(entry.parentPath, entry.name);

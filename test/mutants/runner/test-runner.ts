@@ -12,11 +12,14 @@ export interface Selection {
 /** Runs the tests of one folder again and again, in a process that is replaced if a mutant makes it hang. */
 export class TestRunner implements Disposable {
   readonly #root: string;
+  readonly #endsAtMs: number;
   #changed: string[] = [];
   #child: ChildProcess | undefined;
 
-  constructor(root: string) {
+  /** No run lasts beyond `endsAtMs`, a time of `performance.now()`. */
+  constructor(root: string, endsAtMs: number) {
     this.#root = root;
+    this.#endsAtMs = endsAtMs;
   }
 
   /** The next run reads this source again. */
@@ -30,8 +33,10 @@ export class TestRunner implements Disposable {
     const request: RunRequest = { paths, only, env, changed: this.#changed };
     this.#changed = [];
     child.send(request);
+    // A timer can fire a little early.
+    const leftMs = Math.max(0, Math.ceil(this.#endsAtMs - performance.now()) + 100);
     try {
-      const [result] = await once(child, 'message', { signal: AbortSignal.timeout(limitMs) });
+      const [result] = await once(child, 'message', { signal: AbortSignal.timeout(Math.min(limitMs, leftMs)) });
       return result;
     } catch (cause) {
       this[Symbol.dispose]();

@@ -1,0 +1,124 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Copy } from './copy.ts';
+import type { LastKillers } from './last-killers.ts';
+import type { Mutant } from './mutant.ts';
+import type { FailedTest, TestName } from './runner/messages.ts';
+
+/** What the tests made of one mutant. */
+export interface Verdict {
+  readonly isDead: boolean;
+  /** The seed and the test that found it, or the guard that no test covers. */
+  readonly details: readonly string[];
+}
+
+/** Whether a test of the mutant starts processes or threads, which run the built package or its modules. */
+export const needsBuild = (root: string, { killer }: Mutant): boolean =>
+  killer.tests.some(
+    (path) =>
+      path.startsWith('test/e2e/') ||
+      (path.endsWith('.ts') && /dist\/unbundled|\.\/threads\.ts/.test(readFileSync(join(root, path), 'utf8'))),
+  );
+
+/**
+ * Runs the tests of one mutant after the other. A mutant is dead if a test fails with it and passes without it. A busy
+ * machine can cause a timeout too, so a test that timed out must then fail with the mutant once more.
+ */
+export class Judge {
+  readonly #copy: Copy;
+  readonly #lastKillers: LastKillers;
+  /** The tests that have passed without a mutant. */
+  readonly #soundTests = new Set<string>();
+  /** The simulator's seeds up to this one have passed without a mutant. */
+  #soundSeeds = 0;
+
+  constructor(copy: Copy, lastKillers: LastKillers) {
+    this.#copy = copy;
+    this.#lastKillers = lastKillers;
+  }
+
+  /** Rejects if the runs prove nothing. `seeds` applies to a mutant without a number of its own. */
+  async verdictOn(mutant: Mutant, seeds: number): Promise<Verdict> {
+    const test = await this.#confirmedKiller(mutant);
+    const seedsToRun = mutant.killer.seeds ?? seeds;
+    const details = [test?.name ?? mutant.guard];
+    if (seedsToRun === 0) return { isDead: test !== undefined, details };
+    const violation = await this.#confirmedViolation(mutant, seedsToRun);
+    return {
+      isDead: test !== undefined && (violation !== undefined || mutant.killer.seeds === undefined),
+      details: [violation ?? `not in ${seedsToRun} seeds`, ...details],
+    };
+  }
+
+  async #confirmedKiller(mutant: Mutant): Promise<FailedTest | undefined> {
+    const failed = await this.#with(mutant, () => this.#firstFailingTest(mutant));
+    if (failed === undefined) return undefined;
+    const isTimeout = timeout.test(failed.message);
+    const key = `${failed.path} ${failed.name}`;
+    if (isTimeout || !this.#soundTests.has(key)) {
+      const { passed, failed: fault } = await this.#copy.tests.run([failed.path], only(failed));
+      if (fault !== undefined || passed === 0) throw new Error(`without the mutant, this does not pass: ${key}`);
+      this.#soundTests.add(key);
+    }
+    if (isTimeout) {
+      const again = await this.#with(mutant, () => this.#copy.tests.run([failed.path], only(failed)));
+      if (again.failed === undefined) throw new Error(`this timed out only once: ${key}`);
+    }
+    this.#lastKillers.set(mutant.id, failed);
+    return failed;
+  }
+
+  async #firstFailingTest({ id, killer }: Mutant): Promise<FailedTest | undefined> {
+    const { tests } = this.#copy;
+    const last = this.#lastKillers.get(id);
+    const isListed = last !== undefined && killer.tests.some((path) => last.path.startsWith(path));
+    const again = isListed ? await tests.run([last.path], only(last)) : undefined;
+    if (again?.failed !== undefined) return again.failed;
+    const { failed, broken, passed } = await tests.run(killer.tests, { env });
+    if (failed === undefined && (broken.length > 0 || passed === 0))
+      throw new Error(`no test ran (${broken.join(', ')})`);
+    return failed;
+  }
+
+  async #confirmedViolation(mutant: Mutant, seeds: number): Promise<string | undefined> {
+    const violation = await this.#copy.with(mutant, () => this.#firstViolation(seeds));
+    const seed = Number(/\d+/.exec(violation ?? '0')?.[0]);
+    if (seed > this.#soundSeeds) {
+      const fault = await this.#firstViolation(seed);
+      if (fault !== undefined) throw new Error(`without the mutant: ${fault}`);
+      this.#soundSeeds = seed;
+    }
+    return violation;
+  }
+
+  /** The first of so many seeds of the node simulator that violates a rule, as `seed 3: rule`. */
+  async #firstViolation(seeds: number): Promise<string | undefined> {
+    // The numbers of seeds in the lists of mutants apply to runs without these faults.
+    const env = {
+      HOLDFAST_SWARM_SEEDS: `${seeds}`,
+      HOLDFAST_SWARM_WITHOUT: 'threads,sicknesses,single-flight,small-bounds',
+    };
+    const selection = { only: 'in seeds', env, limitMs: 1_800_000 };
+    const { failed } = await this.#copy.tests.run(['test/sim/nodes/swarm.test.ts'], selection);
+    if (failed === undefined) return undefined;
+    const violation = /seed \d+: \w+/.exec(failed.message)?.[0];
+    if (violation === undefined) throw new Error(`no seed violates a rule, but: ${failed.name} ${failed.message}`);
+    return violation;
+  }
+
+  #with<T>(mutant: Mutant, work: () => Promise<T>): Promise<T> {
+    const copy = this.#copy;
+    return copy.with(mutant, needsBuild(copy.path, mutant) ? () => copy.withBuild(work) : work);
+  }
+}
+
+const env = { HOLDFAST_TEST_RUNS: '3' };
+
+/** The messages of Vitest, of the product and of the tests' own waits. */
+const timeout = /timed? ?out|in time|within|deadline|waited|too long/i;
+
+/** Selects exactly this test. */
+const only = ({ name }: TestName): { only: string; env: typeof env } => ({
+  only: `^${name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`,
+  env,
+});
