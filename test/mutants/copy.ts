@@ -38,7 +38,7 @@ export class Copy implements AsyncDisposable {
   }
 
   /** Its tests are stopped at `endsAtMs`, a time of `performance.now()`. */
-  static async of(root: string, endsAtMs: number): Promise<Copy> {
+  static async of(root: string, endsAtMs: number = Number.POSITIVE_INFINITY): Promise<Copy> {
     const path = await mkdtemp(join(tmpdir(), 'holdfast-mutants-'));
     for (const part of parts) await cp(join(root, part), join(path, part), { recursive: true });
     await symlink(join(root, 'node_modules'), join(path, 'node_modules'));
@@ -59,12 +59,17 @@ export class Copy implements AsyncDisposable {
     }
   }
 
-  /** Runs `work` with a build of the present sources, for tests that start processes. Then restores the earlier build. */
+  /** For tests that start processes: they run what was built. */
+  async build(): Promise<void> {
+    await promisify(execFile)('npm', ['run', 'build'], { cwd: this.path });
+  }
+
+  /** Runs `work` with a build of the present sources, and then restores the earlier build. */
   async withBuild<T>(work: () => Promise<T>): Promise<T> {
     const [dist, saved] = [join(this.path, 'dist'), join(this.path, 'saved-dist')];
     await cp(dist, saved, { recursive: true, preserveTimestamps: true });
     try {
-      await promisify(execFile)('npm', ['run', 'build'], { cwd: this.path });
+      await this.build();
       return await work();
     } finally {
       await rm(dist, { recursive: true, force: true });
