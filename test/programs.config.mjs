@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { defineConfig } from 'rolldown';
 
 /** The programs for developers: `npm run sim`, `combinations`, `mutants`, `chaos`, `fuzz` and `bench`, and the processes that they start. */
@@ -25,9 +25,16 @@ const programs = [
   'bench/soak/process/main',
 ];
 
+/** No file imports these lists: `test/mutants/catalogue.ts` finds them in its folder. */
+const mutantLists = readdirSync(new URL('mutants', import.meta.url), { recursive: true })
+  .filter((path) => path.endsWith('-mutants.ts'))
+  .map((path) => `test/mutants/${path.replaceAll('\\', '/').slice(0, -'.ts'.length)}`);
+
+const remove = (path) => rmSync(new URL(`../.programs/${path}`, import.meta.url), { recursive: true, force: true });
+
 /** Translates them file by file into `.programs/`, without a check of the types, which `tsc -p test` does. */
 export default defineConfig({
-  input: Object.fromEntries(programs.map((program) => [program, `${program}.ts`])),
+  input: Object.fromEntries([...programs, ...mutantLists].map((program) => [program, `${program}.ts`])),
   platform: 'node',
   // All packages, but the helpers for `using` are written into the files. Resolved paths are tested too, such as `C:\a.ts`.
   external: /^(?!@oxc-project\/|[A-Za-z]:)[^./\\\0]/,
@@ -35,7 +42,8 @@ export default defineConfig({
   plugins: [
     {
       name: 'clean',
-      buildStart: () => rmSync(new URL('../.programs/sources', import.meta.url), { force: true }),
+      // The catalogue would still find a list that has been renamed.
+      buildStart: () => ['sources', 'test/mutants'].forEach(remove),
     },
   ],
   output: { dir: '.programs', format: 'esm', preserveModules: true, preserveModulesRoot: '.', sourcemap: true },

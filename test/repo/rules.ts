@@ -151,10 +151,11 @@ const unfinishedWords = (file: Parsed): readonly Violation[] =>
     return word === undefined ? [] : [`${file.path}:${at + 1}: ${word}; finish it, or write a decision record`];
   });
 
-/** Files that are started, not imported, or imported by users, and those that describe a folder. */
+/** Files that are started or found in a folder, not imported, or imported by users, and those that describe a folder. */
 const isEntry = (path: string): boolean =>
   folders.some(({ entries }) => entries.includes(path)) ||
   ['src/adapters/index.ts', 'src/facades/index.ts', 'test/time-limits.ts'].includes(path) ||
+  /^test\/mutants\/.*-mutants\.ts$/.test(path) ||
   /\.(test|spec)\.ts$|\.test-d\.ts$|(^|\/)[\w-]+\.config\.ts$|(^|\/)main\.ts$|^(bench|examples)\//.test(path);
 
 function deadFiles(files: readonly Parsed[]): readonly Violation[] {

@@ -1,7 +1,4 @@
 import type { Mutant } from '../mutant.ts';
-import { segmentMutants } from './segment-mutants.ts';
-import { syncMutants } from './sync-mutants.ts';
-import { watermarkMutants } from './watermark-mutants.ts';
 
 const storage = { tests: ['test/storage'] };
 
@@ -279,7 +276,4 @@ export const storageMutants: readonly Mutant[] = [
     plant: 'this.reachesLeader;',
     killer: { tests: ['test/node/driver/stalls.test.ts'] },
   },
-  ...segmentMutants,
-  ...syncMutants,
-  ...watermarkMutants,
 ];

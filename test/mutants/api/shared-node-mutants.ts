@@ -4,7 +4,7 @@ const sharing = { tests: ['test/host/shared/shared-node.test.ts'] };
 const moving = { tests: ['test/client/moving.test.ts'] };
 
 /** Bugs of nodes that several processes share. */
-export const sharingMutants: readonly Mutant[] = [
+export const sharedNodeMutants: readonly Mutant[] = [
   {
     id: 'sharing-second-lock',
     guard: 'the locked file of a data directory is never replaced, because another process may have it',

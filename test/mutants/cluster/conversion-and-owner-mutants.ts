@@ -4,7 +4,7 @@ import type { Mutant } from '../mutant.ts';
 const byHistory = { tests: ['test/linearizability/scenarios/simulated-mixed.test.ts'] };
 
 /** Bugs of conversions, composites, owners and limits that clients can see, without a look at the table. */
-export const historyMutants: readonly Mutant[] = [
+export const conversionAndOwnerMutants: readonly Mutant[] = [
   {
     id: 'upgrade-tells-old-token',
     guard: 'an upgrade that need not wait is answered with its new token',

@@ -5,7 +5,7 @@ const table = {
 };
 
 /** Bugs of guarded requests and registers. */
-export const guardMutants: readonly Mutant[] = [
+export const guardedRequestMutants: readonly Mutant[] = [
   {
     id: 'guard-not-judged',
     guard: 'a guarded request is executed only while its guard is current',

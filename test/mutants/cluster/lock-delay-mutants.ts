@@ -5,7 +5,7 @@ const ofLeader = { tests: ['test/node/leader/lock-delay-timers.test.ts'] };
 const ofHolder = { tests: ['test/api/locks/lock-delay.test.ts'] };
 
 /** Bugs of lock delays. */
-export const delayMutants: readonly Mutant[] = [
+export const lockDelayMutants: readonly Mutant[] = [
   {
     id: 'delay-ignored',
     guard: 'a lock is not granted during its lock delay',

@@ -5,9 +5,9 @@ const facades = { tests: ['test/facades'] };
 const testing = { tests: ['test/testing/faults.test.ts', 'test/testing/test-cluster.test.ts'] };
 
 /** Bugs of the other package entries: fencing, facades and test clusters. */
-export const sideMutants: readonly Mutant[] = [
+export const packageEntryMutants: readonly Mutant[] = [
   {
-    id: 'side-fence-lower',
+    id: 'fence-lower',
     guard: 'a fence refuses a token below the highest that it has seen',
     in: 'Fence',
     find: 'token < highestSeen',
@@ -15,7 +15,7 @@ export const sideMutants: readonly Mutant[] = [
     killer: fencing,
   },
   {
-    id: 'side-fence-full',
+    id: 'fence-full',
     guard: 'a fence that is full refuses new resources',
     in: 'Fence',
     find: 'this.#seen.size >= this.#resourcesMax',
@@ -23,7 +23,7 @@ export const sideMutants: readonly Mutant[] = [
     killer: fencing,
   },
   {
-    id: 'side-sql-update',
+    id: 'sql-update',
     guard: 'a guarded update changes no row that has seen a higher token',
     in: 'guardedUpdate',
     find: "[...conditions, guard].join(' AND ')",
@@ -31,7 +31,7 @@ export const sideMutants: readonly Mutant[] = [
     killer: fencing,
   },
   {
-    id: 'side-sql-upsert',
+    id: 'sql-upsert',
     guard: 'a guarded upsert changes no row that has seen a higher token',
     in: 'guardedUpsert',
     find: ', 0) <= excluded.',
@@ -39,7 +39,7 @@ export const sideMutants: readonly Mutant[] = [
     killer: fencing,
   },
   {
-    id: 'side-sql-quotes',
+    id: 'sql-quotes',
     guard: 'a quote in a name does not end it',
     in: 'Writer',
     find: 'identifier.replaceAll(quote, quote + quote)',
@@ -47,7 +47,7 @@ export const sideMutants: readonly Mutant[] = [
     killer: fencing,
   },
   {
-    id: 'side-http-strict',
+    id: 'http-strict',
     guard: 'a token in a header is a decimal number and nothing else',
     in: 'readFencingToken',
     find: '/^[1-9][0-9]{0,15}$/',
@@ -55,7 +55,7 @@ export const sideMutants: readonly Mutant[] = [
     killer: fencing,
   },
   {
-    id: 'side-web-reason',
+    id: 'web-reason',
     guard: 'a web lock whose request is aborted rejects with the reason of the signal',
     in: 'WebLocks',
     find: 'if (error instanceof CancelledError && signal?.aborted === true) throw reasonOf(signal);',
@@ -63,7 +63,7 @@ export const sideMutants: readonly Mutant[] = [
     killer: facades,
   },
   {
-    id: 'side-web-lost',
+    id: 'web-lost',
     guard: 'a web lock that is lost rejects at once',
     in: 'holding',
     find: "handle.on('lost', (error) => reject(stolen(afterEffect(error))));",
@@ -71,7 +71,7 @@ export const sideMutants: readonly Mutant[] = [
     killer: facades,
   },
   {
-    id: 'side-mutex-cancel',
+    id: 'mutex-cancel',
     guard: 'a cancelled mutex rejects its waiters',
     in: 'Mutex',
     find: 'this.#waiting.add(controller);',
@@ -79,7 +79,7 @@ export const sideMutants: readonly Mutant[] = [
     killer: facades,
   },
   {
-    id: 'side-time-breath',
+    id: 'time-breath',
     guard: 'virtual time advances only after pending promise reactions have run',
     in: 'VirtualTimeControl',
     find: '      await yieldToEventLoop();\n',
@@ -87,7 +87,7 @@ export const sideMutants: readonly Mutant[] = [
     killer: testing,
   },
   {
-    id: 'side-kill-questions',
+    id: 'kill-questions',
     guard: 'pending calls of a killed node are settled',
     in: 'TestHosts',
     find: '    host.runtime.stop({ deadlineMs: 0 }, () => undefined);\n',
@@ -95,7 +95,7 @@ export const sideMutants: readonly Mutant[] = [
     killer: testing,
   },
   {
-    id: 'side-kill-handles',
+    id: 'kill-handles',
     guard: 'the handles of a node that is killed are lost',
     in: 'TestHosts',
     find: '    host.fail(failure);\n    host',

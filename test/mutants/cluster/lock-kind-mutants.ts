@@ -316,4 +316,4 @@ const owners: readonly Mutant[] = [
 ];
 
 /** Bugs of the locks that are not exclusive. */
-export const familyMutants: readonly Mutant[] = [...readerWriter, ...semaphores, ...composites, ...owners];
+export const lockKindMutants: readonly Mutant[] = [...readerWriter, ...semaphores, ...composites, ...owners];

@@ -4,7 +4,7 @@ const levels = { tests: ['test/node/levels/levels.test.ts'] };
 const abandoning = { tests: ['test/node/requests/abandon.test.ts'] };
 
 /** Bugs of feature levels: something new is written or sent to somebody who does not know it. */
-export const levelMutants: readonly Mutant[] = [
+export const featureLevelMutants: readonly Mutant[] = [
   {
     id: 'abandon-forwarded-early',
     guard: 'a node forwards no abandon below its level',

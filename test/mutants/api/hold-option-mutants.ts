@@ -258,4 +258,4 @@ const bounded: readonly Mutant[] = [
   },
 ];
 
-export const optionMutants: readonly Mutant[] = [...asked, ...bounded];
+export const holdOptionMutants: readonly Mutant[] = [...asked, ...bounded];

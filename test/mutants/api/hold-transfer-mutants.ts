@@ -6,7 +6,7 @@ const protocol = { tests: ['test/server/family-protocol.test.ts'] };
 const provider = { tests: ['test/api/conformance/conformance.test.ts'] };
 
 /** Bugs of holds that outlive their sessions, or change hands. */
-export const handOverMutants: readonly Mutant[] = [
+export const holdTransferMutants: readonly Mutant[] = [
   {
     id: 'sticky-ends-with-session',
     guard: 'a sticky hold outlives its session',

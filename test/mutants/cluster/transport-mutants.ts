@@ -10,7 +10,7 @@ const descriptors = { tests: ['test/transport/listen/descriptors.test.ts'] };
 const windows = { tests: ['test/transport/streams/receive-windows.test.ts'] };
 
 /** Bugs on the way between nodes, and from clients to nodes. */
-export const networkMutants: readonly Mutant[] = [
+export const transportMutants: readonly Mutant[] = [
   {
     ...names,
     id: 'network-many-lookups',

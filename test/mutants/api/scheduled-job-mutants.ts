@@ -4,7 +4,7 @@ const ticks = { tests: ['test/testing/ticks.test.ts'] };
 const simulated = { tests: ['test/sim/fleet/scenarios/shared-jobs.test.ts'] };
 
 /** Bugs of scheduled jobs. */
-export const tickMutants: readonly Mutant[] = [
+export const scheduledJobMutants: readonly Mutant[] = [
   {
     id: 'tick-not-read-again',
     guard: 'a job checks again whether its slot is done once it has the lock',
