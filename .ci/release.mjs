@@ -1,7 +1,6 @@
 // Makes a release in this clone: `npm run release -- 0.3.0`. It gives the section "Unreleased" of the changelog its version
 // and date, sets the version of the package, commits both, and makes a tag with that section as its notes. It pushes and
-// publishes nothing. With `--dry-run` it only prints the notes. If the package lacks `repository`, `homepage` or `bugs`,
-// they are derived from the remote "origin".
+// publishes nothing. With `--dry-run` it only prints the notes.
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 
@@ -22,35 +21,6 @@ const isHigher = (one, other) => {
   return place >= 0 && a[place] > b[place];
 };
 
-/** The web page of the remote "origin", without credentials. Undefined for a path or an alias of SSH. */
-const remotePage = () => {
-  const remote = git('config', '--default', '', '--get', 'remote.origin.url');
-  const url = remote.includes('://') ? remote : remote.replace(/^([^/:]+):\/?/, 'ssh://$1/');
-  if (!URL.canParse(url)) return undefined;
-  const { protocol, origin, hostname, pathname } = new URL(url);
-  if (!hostname.includes('.')) return undefined;
-  return `${protocol.startsWith('http') ? origin : `https://${hostname}`}${pathname.replace(/(\.git)?\/*$/, '')}`;
-};
-
-/** The links that the manifest lacks. Reports them, so that somebody checks them before they are published. */
-const linksFor = (manifest) => {
-  const missing = ['repository', 'homepage', 'bugs'].filter((key) => manifest[key] === undefined);
-  if (missing.length === 0) return {};
-  const page = remotePage();
-  if (page === undefined) {
-    console.error(`package.json lacks ${missing.join(', ')}: add them, or a remote "origin" with a public address`);
-    return {};
-  }
-  const all = {
-    repository: { type: 'git', url: `git+${page}.git` },
-    homepage: `${page}#readme`,
-    bugs: { url: `${page}/issues` },
-  };
-  const links = Object.fromEntries(missing.map((key) => [key, all[key]]));
-  console.error(`package.json gets these links from the remote "origin": ${JSON.stringify(links)}`);
-  return links;
-};
-
 if (!/^\d+\.\d+\.\d+$/.test(version ?? '') || flags.some((flag) => flag !== '--dry-run')) {
   stop('expected: npm run release -- VERSION [--dry-run], with a version such as 0.3.0');
 }
@@ -69,13 +39,14 @@ const [, before, section, after] = /^([\s\S]*?\n)## Unreleased\n([\s\S]*?)(\n## 
 const notes = section?.trim() ?? '';
 if (notes === '') stop('the section "Unreleased" of CHANGELOG.md is missing or empty');
 
-const links = linksFor(manifest);
+const missingLinks = ['repository', 'homepage', 'bugs'].filter((key) => manifest[key] === undefined);
+if (missingLinks.length > 0) console.error(`package.json lacks ${missingLinks.join(', ')}: add them before you publish`);
+
 if (isDry) {
   console.log(notes);
 } else {
   const date = new Date().toISOString().slice(0, 10);
   writeFileSync('CHANGELOG.md', `${before}## Unreleased\n\n## ${version} - ${date}\n\n${notes}\n${after ?? ''}`);
-  writeFileSync('package.json', `${JSON.stringify({ ...manifest, ...links }, undefined, 2)}\n`);
   const npmFlags = ['--no-git-tag-version', '--ignore-scripts', '--allow-same-version'];
   execFileSync('npm', ['version', version, ...npmFlags], { stdio: 'ignore' });
   git('commit', '--all', '--message', `Release ${version}`);

@@ -8,7 +8,7 @@ import { temporaryDirectory } from '../support/directory.ts';
 const script = fileURLToPath(new URL('../../.ci/release.mjs', import.meta.url));
 const changelog = '# Changelog\n\n## Unreleased\n\n### Added\n\n- A lock.\n\n## 0.1.0\n\n- First.\n';
 
-const noLinks = 'package.json lacks repository, homepage, bugs: add them, or a remote "origin" with a public address';
+const noLinks = 'package.json lacks repository, homepage, bugs: add them before you publish';
 
 let folder: string;
 const git = (...args: readonly string[]): string =>
@@ -72,32 +72,4 @@ it('nothing is released twice, with a lower version, without notes, or with unco
   rmSync(join(folder, 'open'));
   release('0.2.0');
   expect(release('0.3.0').stderr).toBe('the section "Unreleased" of CHANGELOG.md is missing or empty');
-});
-
-const committedManifest = (): unknown => JSON.parse(git('show', 'v0.2.0:package.json'));
-
-it('a release takes missing links from the remote, and keeps existing ones', () => {
-  writeFileSync(join(folder, 'package.json'), '{ "name": "x", "version": "0.1.0", "homepage": "https://x.test" }\n');
-  git('commit', '--all', '--message', 'Add a home page');
-  git('remote', 'add', 'origin', 'git@example.org:team/x.git');
-  release('0.2.0');
-
-  expect(committedManifest()).toMatchObject({
-    repository: { type: 'git', url: 'git+https://example.org/team/x.git' },
-    homepage: 'https://x.test',
-    bugs: { url: 'https://example.org/team/x/issues' },
-  });
-});
-
-it.each([
-  ['https://user:secret@example.org:8443/team/x.git/', 'https://example.org:8443/team/x'],
-  ['ssh://git@example.org:2222/team/x', 'https://example.org/team/x'],
-  ['/srv/git/x.git', undefined],
-  ['ssh-alias:team/x.git', undefined],
-])('the links for the remote %s have no credentials and nothing local', (remote, page) => {
-  git('remote', 'add', 'origin', remote);
-  const { stdout, stderr } = release('0.2.0', '--dry-run');
-
-  expect(stderr).toContain(page === undefined ? 'package.json lacks repository' : `"homepage":"${page}#readme"`);
-  expect(stdout + stderr).not.toContain('secret');
 });
