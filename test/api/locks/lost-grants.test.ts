@@ -1,5 +1,8 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { createTestCluster } from '../../../src/testing/public.ts';
+import { abandonLevel, firstLevel, knownLevels } from '../../../src/commands/index.ts';
+import type { SimulatedCluster } from '../../../src/testing/index.ts';
+import { TestCluster } from '../../../src/testing/test-cluster.ts';
+import { checkTestClusterOptions } from '../../../src/testing/test-cluster-options.ts';
 
 const endOf = (call: Promise<unknown>): Promise<string> =>
   call.then(
@@ -7,16 +10,20 @@ const endOf = (call: Promise<unknown>): Promise<string> =>
     (error) => error.code,
   );
 
-/** Two clients. From the highest feature level on, the cluster can be told that a hold is lost. */
-async function setUp(level: 'first' | 'highest' = 'first') {
-  const cluster = await createTestCluster({ networkDelay: 1 });
+/** Two clients. From `abandonLevel` on, the cluster can be told that a hold is lost. */
+async function setUp(level: number = firstLevel) {
+  const prepare = ({ levelsOf }: SimulatedCluster): void => {
+    if (level === firstLevel) return;
+    for (const id of ['a', 'b', 'c']) levelsOf.set(id, { min: firstLevel, max: level });
+  };
+  const cluster = await TestCluster.start({ ...checkTestClusterOptions({ networkDelay: 1 }), prepare });
   onTestFinished(() => cluster.close());
   const [app, other] = [cluster.client('app'), cluster.client('other')];
-  if (level === 'highest') await cluster.settle(other.raiseLevel());
+  if (level > firstLevel) await cluster.settle(other.raiseLevel());
   return { cluster, app, other };
 }
 
-describe.each(['first', 'highest'] as const)('at the %s feature level', (level) => {
+describe.each([firstLevel, abandonLevel, knownLevels.max])('at feature level %i', (level) => {
   const bounded = { owner: 'order', maxHold: 20_000, lockDelay: 3_000 };
 
   it('an owner whose hold is overdue waits for the lock delay, and is not refused as a deadlock', async () => {
@@ -28,7 +35,7 @@ describe.each(['first', 'highest'] as const)('at the %s feature level', (level) 
 
     await cluster.advance(2_900);
     const early = end;
-    await cluster.advance(level === 'first' ? 5_000 : 700);
+    await cluster.advance(level === firstLevel ? 5_000 : 700);
 
     expect([early, end]).toEqual(['open', 'done']);
   });
