@@ -12,6 +12,9 @@ export interface Verdict {
   readonly details: readonly string[];
 }
 
+/** What a judge needs of a copy of the repository. */
+export type TestedCopy = Pick<Copy, 'path' | 'with' | 'withBuild'> & { readonly tests: Pick<Copy['tests'], 'run'> };
+
 /** Whether a test of the mutant starts processes or threads, which run the built package or its modules. */
 export const needsBuild = (root: string, { killer }: Mutant): boolean =>
   killer.tests.some(
@@ -25,14 +28,14 @@ export const needsBuild = (root: string, { killer }: Mutant): boolean =>
  * machine can cause a timeout too, so a test that timed out must then fail with the mutant once more.
  */
 export class Judge {
-  readonly #copy: Copy;
-  readonly #lastKillers: LastKillers;
+  readonly #copy: TestedCopy;
+  readonly #lastKillers: Pick<LastKillers, 'get' | 'set'>;
   /** The tests that have passed without a mutant. */
   readonly #soundTests = new Set<string>();
   /** The simulator's seeds up to this one have passed without a mutant. */
   #soundSeeds = 0;
 
-  constructor(copy: Copy, lastKillers: LastKillers) {
+  constructor(copy: TestedCopy, lastKillers: Pick<LastKillers, 'get' | 'set'>) {
     this.#copy = copy;
     this.#lastKillers = lastKillers;
   }
@@ -50,7 +53,7 @@ export class Judge {
     };
   }
 
-  async #confirmedKiller(mutant: Mutant): Promise<FailedTest | undefined> {
+  async #confirmedKiller(mutant: Mutant, attemptsLeft = 3): Promise<FailedTest | undefined> {
     const failed = await this.#with(mutant, () => this.#firstFailingTest(mutant));
     if (failed === undefined) return undefined;
     const isTimeout = timeout.test(failed.message);
@@ -62,7 +65,8 @@ export class Judge {
     }
     if (isTimeout) {
       const again = await this.#with(mutant, () => this.#copy.tests.run([failed.path], only(failed)));
-      if (again.failed === undefined) throw new Error(`this timed out only once: ${key}`);
+      if (again.failed === undefined && attemptsLeft === 1) throw new Error(`this times out only at times: ${key}`);
+      if (again.failed === undefined) return this.#confirmedKiller(mutant, attemptsLeft - 1);
     }
     this.#lastKillers.set(mutant.id, failed);
     return failed;

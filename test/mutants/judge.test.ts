@@ -1,0 +1,74 @@
+import { fileURLToPath } from 'node:url';
+import { describe, expect, it } from 'vitest';
+import { catalogue } from './catalogue.ts';
+import { Judge, type TestedCopy } from './judge.ts';
+import type { Mutant } from './mutant.ts';
+import { sampleOf, sampleSize } from './sample.ts';
+
+const root = fileURLToPath(new URL('../../', import.meta.url));
+const mutant: Mutant = { id: 'x', guard: 'a guard', in: 'f', find: 'a', plant: 'b', killer: { tests: ['test/raft'] } };
+
+const [passes, fails, timesOut] = [undefined, 'expected 1 to be 2', 'Test timed out in 90000ms.'];
+
+/** The verdict if the runs with and without the mutant end with these messages, in this order. */
+async function verdictAfter(withMutant: (string | undefined)[], without: (string | undefined)[]): Promise<string> {
+  let messages = without;
+  const copy: TestedCopy = {
+    path: root,
+    tests: {
+      run: async () => {
+        if (messages.length === 0) throw new Error('one run too many');
+        const message = messages.shift();
+        const failed = message === undefined ? undefined : { path: 'test/raft/a.test.ts', name: 'a test', message };
+        return { passed: failed === undefined ? 1 : 0, failed, broken: [] };
+      },
+    },
+    with: (_mutant, work) => {
+      messages = withMutant;
+      return work().finally(() => {
+        messages = without;
+      });
+    },
+    withBuild: (work) => work(),
+  };
+  const verdict = await new Judge(copy, new Map()).verdictOn(mutant, 0).then(
+    ({ isDead }) => (isDead ? 'dead' : 'lives'),
+    (error: Error) => error.message,
+  );
+  expect([...withMutant, ...without]).toEqual([]);
+  return verdict;
+}
+
+describe('a mutant', () => {
+  it('lives if its tests pass', async () => {
+    expect(await verdictAfter([passes], [])).toBe('lives');
+  });
+
+  it('is dead if a test fails with it and passes without it', async () => {
+    expect(await verdictAfter([fails], [passes])).toBe('dead');
+  });
+
+  it('is not judged by a test that fails without it too', async () => {
+    expect(await verdictAfter([fails], [fails])).toContain('without the mutant, this does not pass');
+  });
+
+  it('is dead if a test times out twice with it, and passes without it in between', async () => {
+    expect(await verdictAfter([timesOut, timesOut], [passes])).toBe('dead');
+  });
+
+  it('is not killed by a single timeout, after which all its tests run again', async () => {
+    expect(await verdictAfter([timesOut, passes, passes], [passes])).toBe('lives');
+    expect(await verdictAfter([timesOut, passes, fails], [passes])).toBe('dead');
+  });
+});
+
+describe('a sample', () => {
+  const idsOf = (text: string, mutants = catalogue): readonly string[] =>
+    sampleOf(root, text, mutants).map(({ id }) => id);
+
+  it('depends on its text, and not on the order of the lists', () => {
+    expect(idsOf('one')).toHaveLength(sampleSize);
+    expect(idsOf('one', catalogue.toReversed())).toEqual(idsOf('one'));
+    expect(idsOf('other')).not.toEqual(idsOf('one'));
+  });
+});
