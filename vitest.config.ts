@@ -55,7 +55,7 @@ class SlowFilesEarly extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const bySize = await super.sort(files);
     const placeOf = (file: TestSpecification): number => {
-      if (/\/(conformance|stores)\.test\.ts$/.test(file.moduleId)) return 0;
+      if (/(conformance|\/stores)\.test\.ts$/.test(file.moduleId)) return 0;
       return bySize.indexOf(file) * (/\/test\/(e2e|deploy|storage)\//.test(file.moduleId) ? 0.7 : 1);
     };
     return bySize.toSorted((a, b) => placeOf(a) - placeOf(b));

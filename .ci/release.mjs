@@ -40,7 +40,8 @@ const notes = section?.trim() ?? '';
 if (notes === '') stop('the section "Unreleased" of CHANGELOG.md is missing or empty');
 
 const missingLinks = ['repository', 'homepage', 'bugs'].filter((key) => manifest[key] === undefined);
-if (missingLinks.length > 0) console.error(`package.json lacks ${missingLinks.join(', ')}: add them before you publish`);
+if (missingLinks.length > 0)
+  console.error(`package.json lacks ${missingLinks.join(', ')}: add them before you publish`);
 
 if (isDry) {
   console.log(notes);
