@@ -43,7 +43,7 @@ export const lineOf = (tree: ts.SourceFile, node: ts.Node): number =>
   tree.getLineAndCharacterOfPosition(node.getStart(tree)).line + 1;
 
 /** Calls `visitor` for `node` and everything below it. */
-function visit(node: ts.Node, visitor: (node: ts.Node) => void): void {
+export function visit(node: ts.Node, visitor: (node: ts.Node) => void): void {
   visitor(node);
   ts.forEachChild(node, (child) => visit(child, visitor));
 }
