@@ -270,7 +270,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     id: 'hung-disk-serves',
-    guard: 'a node whose disk hangs sends its clients to another',
+    guard: 'a node whose disk hangs is not ready',
     in: 'Fitness',
     find: 'this.reachesLeader && this.stall === undefined;',
     plant: 'this.reachesLeader;',

@@ -47,6 +47,19 @@ describe('a node whose disk hangs', () => {
     expect(cluster.untilReady()).toBe(next);
   });
 
+  it('is not ready until the write ends, although it knows the leader', () => {
+    const { cluster, leader, follower } = ready();
+    const node = cluster.runtime(follower);
+
+    cluster.diskMs.set(follower, 20_000);
+    new Holder(cluster, leader).ask('x');
+    cluster.time.advance(5_000);
+
+    expect([node.isReady, node.status().leader]).toEqual([false, leader]);
+    cluster.diskMs.delete(follower);
+    cluster.time.until(() => node.isReady, 60_000, 'it is ready again');
+  });
+
   it('redirects its remote clients to a serving node, which answers their pending requests', () => {
     const { cluster, leader, follower, other } = ready();
     for (const id of [leader, other]) cluster.cut('client', id);
