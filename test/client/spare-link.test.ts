@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { SimulatedCluster } from '../../src/testing/index.ts';
+import { SimulatedCluster } from '../../src/testing/index.ts';
 import { openOn, readyCluster, three } from '../node/client.ts';
 import { holdsOf, plain, ttlMs } from '../node/pools.ts';
 import { type Client, clientAt, countsAt, dialsOf, fleetAt, holders } from './many-clients.ts';
@@ -155,6 +155,34 @@ describe('a client', () => {
     cluster.time.advance(4_500);
 
     expect([home === leader, client?.node()]).toEqual([false, home]);
+  });
+
+  it('does not leave a node that hangs for a spare one that hangs too', () => {
+    const cluster = new SimulatedCluster([...three, 'd', 'e']);
+    cluster.startAll();
+    const leader = cluster.untilReady();
+    const client = fleetAt(cluster, 8).find(({ node, spare }) => node() !== leader && spare() !== leader);
+    const [home = '', spare = ''] = [client?.node(), client?.spare()];
+    cluster.pause(home);
+    cluster.pause(spare);
+
+    cluster.time.until(() => ![home, ''].includes(client?.node() ?? ''), 9_000, 'another node serves');
+
+    expect(client?.node()).not.toBe(spare);
+    expect(client?.dials.filter(({ sent }) => sent.includes('attach'))).toHaveLength(1);
+  });
+
+  it('repeats on its spare link a query that a hanging node has not answered', () => {
+    const { cluster } = readyCluster();
+    const client = clientOfFollower(cluster);
+    const [spare, outcomes] = [client.spare(), [] as unknown[]];
+    cluster.pause(client.node());
+
+    client.gateway.query({ kind: 'inspect', name: 'x', consistency: 'local' }, (outcome) => outcomes.push(outcome));
+    cluster.time.until(() => client.node() === spare, 9_000, 'the spare link takes over');
+    cluster.time.advance(100);
+
+    expect(outcomes).toMatchObject([{ ok: true }]);
   });
 
   it('leaves a node that knows no leader within two seconds', () => {

@@ -91,6 +91,23 @@ describe('a client behind a balancer', () => {
     expect(wasConnected).toBe(false);
   });
 
+  it('dials it again while its links to two hanging nodes are still open', () => {
+    const cluster = readyCluster(1, [...three, 'd', 'e']);
+    const balancer = new SimulatedBalancer(cluster, blind, new RandomStream(1, 'balancer'));
+    const through = (dial: Dial, clock: NodeClock): Dial => balancer.before(dial, clock);
+    const client = clientOf(cluster, { endpoints: [balancerAddress], through, pingIntervalMs: ttlMax / 10 });
+    client.acquire('job');
+    cluster.time.advance(2_000);
+    // The balancer has taken these in turn.
+    const hanging = ['b', 'c'];
+    expect(hanging).toContain(nodeOf(client));
+
+    for (const nodeId of hanging) cluster.pause(nodeId);
+    cluster.time.until(() => !hanging.includes(nodeOf(client)), ttlMax, 'it leaves them');
+
+    expect(client.remote.gateway.isConnected).toBe(true);
+  });
+
   it('loses its lock in time if it reaches no node any more', () => {
     const { cluster, route } = balanced(checking);
     const hold = clientOf(cluster, route).acquire('job');

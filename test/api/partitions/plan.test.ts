@@ -84,6 +84,16 @@ describe('the plan', () => {
     );
   });
 
+  it('gives a running worker a free partition, and only the new worker one that has an owner', () => {
+    const workers = [{ ...joiner(0), owns: [0, 1, 2] }, { ...joiner(1), owns: [3] }, joiner(2)];
+
+    expect(sharesOf(workers, 6)).toEqual([
+      [0, 1],
+      [3, 4],
+      [2, 5],
+    ]);
+  });
+
   it('stays the same while the workers claim their shares in any order', () => {
     fc.assert(
       fc.property(

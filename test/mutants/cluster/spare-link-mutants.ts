@@ -11,7 +11,7 @@ const overload = { tests: ['test/server/overload.test.ts'] };
 export const spareLinkMutants: readonly Mutant[] = [
   {
     id: 'spare-without-attach',
-    guard: 'a session is attached on the spare link when that takes over',
+    guard: 'what is still open is sent again on the spare link when that takes over',
     in: 'Connection',
     find: '    this.#events.connected(isOtherCluster, move?.sessions);\n',
     plant: '    if (former === undefined) this.#events.connected(isOtherCluster, move?.sessions);\n',
