@@ -131,10 +131,12 @@ async function runOnce({ run, name, cluster, fleet }: Scene, fault: FaultName, r
 
 function reportOutcomes(report: Report, outcomes: readonly Outcome[]): void {
   const of = (key: keyof Outcome): readonly number[] => outcomes.map((outcome) => outcome[key]);
+  // A median would hide a loss in fewer than half of the runs.
+  const sumOf = (key: keyof Losses): number => of(key).reduce((sum, count) => sum + count, 0);
   report('runs', '', outcomes.length);
   report('runs with a loss', '', outcomes.filter(({ lost }) => lost > 0).length);
-  report('lost locks', '', ...of('lost'));
-  report('losses that the holder did not notice', '', ...of('unnoticed'));
+  report('lost locks', '', sumOf('lost'));
+  report('losses that the holder did not notice', '', sumOf('unnoticed'));
   report('longest wait for a grant', 's', ...of('longestWaitS'));
   report('pair p50', 'ms', ...of('pairMs'));
   report('sessions opened and closed', '/s', ...of('sessionsPerSecond'));
