@@ -76,10 +76,12 @@ export class Figures {
     );
   }
 
-  /** By round: `over` divided by `under`, for the rounds that both have and in which `under` is not 0. */
+  /** By round: `over` divided by `under`, for the rounds that both have. 5 / 0 is infinite, and 0 / 0 is left out. */
   ratios(over: string, under: string, metric: Metric): readonly number[] {
     const bySubject = this.#samples.get(keyOf(metric));
     const [top, bottom] = [bySubject?.get(over) ?? [], bySubject?.get(under) ?? []];
-    return top.map(({ value }, at) => value / (bottom[at]?.value ?? Number.NaN)).filter(Number.isFinite);
+    return top
+      .map(({ value }, at) => value / (bottom[at]?.value ?? Number.NaN))
+      .filter((ratio) => !Number.isNaN(ratio));
   }
 }

@@ -27,7 +27,7 @@ export function tablesOf(figures: Figures): readonly string[] {
       ...comparedSubjects.flatMap(([over, under]) =>
         tableOf(
           [`${part}, ${over} / ${under}`, 'median', 'least', 'largest', 'rounds above 1'],
-          metrics.flatMap((metric) => ratioRows(metric, figures.ratios(over, under, metric))),
+          metrics.flatMap((metric) => ratioRows(figures, over, under, metric)),
         ),
       ),
     ];
@@ -46,8 +46,10 @@ function rangeText(figure: Figure | undefined): string {
 }
 
 /** One row, or none if there are no rounds to agree or disagree. */
-function ratioRows(metric: Metric, ratios: readonly number[]): readonly (readonly string[])[] {
-  if (ratios.length < 2) return [];
+function ratioRows(figures: Figures, over: string, under: string, metric: Metric): readonly (readonly string[])[] {
+  const hasRounds = [over, under].every((subject) => (figures.of(subject, metric)?.rounds ?? 0) > 1);
+  const ratios = figures.ratios(over, under, metric);
+  if (!hasRounds || ratios.length === 0) return [];
   const { median, min, max } = summaryOf(ratios);
   const above = ratios.filter((ratio) => ratio > 1).length;
   return [[rowName({ ...metric, unit: '' }), ...[median, min, max].map(figureText), `${above} of ${ratios.length}`]];

@@ -27,6 +27,8 @@ export function percentile(sorted: readonly number[], percent: number): number {
   const at = ((sorted.length - 1) * percent) / 100;
   const below = sorted[Math.floor(at)] ?? Number.NaN;
   const above = sorted[Math.ceil(at)] ?? Number.NaN;
+  // The difference of two infinite values is NaN.
+  if (below === above) return below;
   return below + (above - below) * (at - Math.floor(at));
 }
 

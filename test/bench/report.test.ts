@@ -90,9 +90,15 @@ describe('the tables of a part', () => {
   });
 
   it('divide two checkouts round by round, so that common drift cancels out', () => {
-    expect(cellsOf(figuresOf({ holdfast: [110, 240, 360, 5], other: [100, 200, 400, 0] })).at(-1)).toEqual([
+    expect(cellsOf(figuresOf({ holdfast: [110, 240, 360], other: [100, 200, 400] })).at(-1)).toEqual([
       ['pairs, holdfast / other', 'median', 'least', 'largest', 'rounds above 1'],
       ['leader x 1: pairs/s', '1.10', '0.900', '1.20', '2 of 3'],
     ]);
+  });
+
+  it('keep a round in which only the other checkout has 0, even if both have 0 in all other rounds', () => {
+    const tables = cellsOf(figuresOf({ holdfast: [0, 5, 0], other: [0, 0, 0] }));
+
+    expect(tables.at(-1)?.at(-1)).toEqual(['leader x 1: pairs/s', 'inf', 'inf', 'inf', '1 of 1']);
   });
 });
