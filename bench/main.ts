@@ -90,7 +90,7 @@ async function runSuite(suite: Suite<object>, args: readonly string[]): Promise<
     );
   } finally {
     for (const figure of figures.all()) journal.write({ line: 'figure', ...figure });
-    for (const table of tablesOf(figures)) print(table);
+    for (const table of tablesOf(figures, suite.comparison)) print(table);
   }
   const machine = `Node.js ${environment.node}, ${environment.cores} processors, load ${environment.load1m} at the start`;
   console.log(`${machine}, ${elapsed()}: ${[suite.name, ...args].join(' ')}`);

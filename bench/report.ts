@@ -11,8 +11,17 @@ const comparedSubjects = [
   ['holdfast-thread', 'holdfast'],
 ] as const;
 
+const ratioTables = {
+  rounds: { columns: ['median', 'least', 'largest', 'rounds above 1'], ratioRowsOf: roundRatioRows },
+  medians: { columns: ['ratio of medians'], ratioRowsOf: medianRatioRows },
+} as const;
+
+/** What is divided to compare two subjects. Rounds belong together only if the subjects took turns in each. */
+export type Comparison = 'rounds' | 'medians';
+
 /** For each part: the medians with a column for each subject, the ranges behind them, and ratios. */
-export function tablesOf(figures: Figures): readonly string[] {
+export function tablesOf(figures: Figures, comparison: Comparison = 'rounds'): readonly string[] {
+  const { columns, ratioRowsOf } = ratioTables[comparison];
   const parts = [...new Set(figures.metrics.map(({ part }) => part))];
   return parts.flatMap((part) => {
     const metrics = figures.metrics.filter((metric) => metric.part === part);
@@ -26,8 +35,8 @@ export function tablesOf(figures: Figures): readonly string[] {
       ...tableOf([`${part}, least to largest`, ...subjects], ranges),
       ...comparedSubjects.flatMap(([over, under]) =>
         tableOf(
-          [`${part}, ${over} / ${under}`, 'median', 'least', 'largest', 'rounds above 1'],
-          metrics.flatMap((metric) => ratioRows(figures, over, under, metric)),
+          [`${part}, ${over} / ${under}`, ...columns],
+          metrics.flatMap((metric) => ratioRowsOf(figures, over, under, metric)),
         ),
       ),
     ];
@@ -45,8 +54,20 @@ function rangeText(figure: Figure | undefined): string {
   return `${figure.isNoisy ? `${noiseMark} ` : ''}${figureText(figure.min)} to ${figureText(figure.max)}`;
 }
 
+/** One row, or none if a subject lacks the figure or both have 0. */
+function medianRatioRows(
+  figures: Figures,
+  over: string,
+  under: string,
+  metric: Metric,
+): readonly (readonly string[])[] {
+  const medianOf = (subject: string): number => figures.of(subject, metric)?.median ?? Number.NaN;
+  const ratio = medianOf(over) / medianOf(under);
+  return Number.isNaN(ratio) ? [] : [[rowName({ ...metric, unit: '' }), figureText(ratio)]];
+}
+
 /** One row, or none if there are no rounds to agree or disagree. */
-function ratioRows(figures: Figures, over: string, under: string, metric: Metric): readonly (readonly string[])[] {
+function roundRatioRows(figures: Figures, over: string, under: string, metric: Metric): readonly (readonly string[])[] {
   const hasRounds = [over, under].every((subject) => (figures.of(subject, metric)?.rounds ?? 0) > 1);
   const ratios = figures.ratios(over, under, metric);
   if (!hasRounds || ratios.length === 0) return [];

@@ -1,6 +1,7 @@
 import type { Figures } from './figures.ts';
 import type { Journal } from './journal.ts';
 import type { Options } from './options.ts';
+import type { Comparison } from './report.ts';
 import { figureText } from './text-table.ts';
 
 /** Measurements that share a setup and its settings `S`. The first argument of the program names one. */
@@ -10,6 +11,8 @@ export interface Suite<S extends object> {
   /** What `--only` chooses from. Without parts, the suite lacks that option. */
   readonly parts: readonly Part[];
   readonly takesCompare: boolean;
+  /** Default: `rounds`. */
+  readonly comparison?: Comparison;
   readonly needsLinux: boolean;
   readonly options: Options<S>;
   readonly defaults: S;

@@ -26,6 +26,8 @@ export const fleetSuite: Suite<Settings> = {
   about: 'three served nodes with thousands of clients',
   parts,
   takesCompare: true,
+  // Each subject has all its runs before the next one starts.
+  comparison: 'medians',
   needsLinux: true,
   options: {
     peers: toggle('also etcd and ZooKeeper'),

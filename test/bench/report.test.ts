@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Figures, type Sample } from '../../bench/figures.ts';
-import { tablesOf } from '../../bench/report.ts';
+import { type Comparison, tablesOf } from '../../bench/report.ts';
 import { figureText, textTable } from '../../bench/text-table.ts';
 
 const sample = (subject: string, round: number, value: number): Sample => ({
@@ -51,8 +51,8 @@ describe('a text table', () => {
 });
 
 /** The cells of each table, without the rule below its header. */
-const cellsOf = (figures: Figures): readonly (readonly (readonly string[])[])[] =>
-  tablesOf(figures).map((table) =>
+const cellsOf = (figures: Figures, comparison?: Comparison): readonly (readonly (readonly string[])[])[] =>
+  tablesOf(figures, comparison).map((table) =>
     table
       .split('\n')
       .toSpliced(1, 1)
@@ -93,6 +93,15 @@ describe('the tables of a part', () => {
     expect(cellsOf(figuresOf({ holdfast: [110, 240, 360], other: [100, 200, 400] })).at(-1)).toEqual([
       ['pairs, holdfast / other', 'median', 'least', 'largest', 'rounds above 1'],
       ['leader x 1: pairs/s', '1.10', '0.900', '1.20', '2 of 3'],
+    ]);
+  });
+
+  it('divide the medians of two checkouts that did not take turns', () => {
+    expect(
+      cellsOf(figuresOf({ holdfast: [100, 200, 300, 400, 500], other: [200, 100, 50] }), 'medians').at(-1),
+    ).toEqual([
+      ['pairs, holdfast / other', 'ratio of medians'],
+      ['leader x 1: pairs/s', '3'],
     ]);
   });
 
