@@ -10,6 +10,8 @@ export type JournalLine =
   | ({ readonly line: 'figure' } & Figure)
   /** What a suite with tables of its own has measured. */
   | { readonly line: 'record'; readonly record: object }
+  /** The results lack what this would have measured. */
+  | { readonly line: 'failed'; readonly what: string; readonly reason: string }
   | { readonly line: 'skipped'; readonly subject: string; readonly reason: string };
 
 /** Under which circumstances a run was made. */

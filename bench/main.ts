@@ -13,7 +13,7 @@ import { tablesOf } from './report.ts';
 import { Revision } from './revisions/worktree.ts';
 import { sickSuite } from './sick/suite.ts';
 import { soakSuite } from './soak/suite.ts';
-import type { Run, SharedSettings, Suite } from './suite.ts';
+import { type Run, recordFailure, type SharedSettings, type Suite } from './suite.ts';
 import { threadSuite } from './thread/suite.ts';
 
 // The benchmark: reads the command line, runs one suite, and prints its results.
@@ -84,10 +84,12 @@ async function runSuite(suite: Suite<object>, args: readonly string[]): Promise<
   say(`samples go to ${journal.path}`);
   const figures = new Figures((sample) => journal.write({ line: 'sample', load1m: load1m(), ...sample }));
   const atExit: Run['atExit'] = (tidyUp) => tidyUps.push(tidyUp);
+  const run: Run = { root, otherRoot: undefined, folder, only: given.only, figures, journal, say, print, atExit };
   try {
-    await withOther(given.compare, folder, (otherRoot) =>
-      suite.measure({ root, otherRoot, folder, only: given.only, figures, journal, say, print, atExit }, settings),
-    );
+    await withOther(given.compare, folder, (otherRoot) => suite.measure({ ...run, otherRoot }, settings));
+  } catch (error) {
+    if (!(error instanceof UsageError)) recordFailure(run, suite.name, error);
+    throw error;
   } finally {
     for (const figure of figures.all()) journal.write({ line: 'figure', ...figure });
     for (const table of tablesOf(figures, suite.comparison)) print(table);

@@ -64,14 +64,21 @@ export function chosenParts<P extends Part>({ only }: Run, parts: readonly P[]):
 }
 
 /** If `work` fails, the program goes on, so that other results are not lost, and exits with 1 in the end. */
-export async function attempt({ say }: Run, what: string, work: () => Promise<unknown>): Promise<void> {
+export async function attempt(run: Run, what: string, work: () => Promise<unknown>): Promise<void> {
   try {
     await work();
   } catch (error) {
-    say(`FAILED: ${what}`);
+    recordFailure(run, what, error);
     console.error(error);
     process.exitCode = 1;
   }
+}
+
+/** Also marks the printed results and the journal, which would otherwise look complete. */
+export function recordFailure({ say, print, journal }: Run, what: string, error: unknown): void {
+  say(`FAILED: ${what}`);
+  print(`FAILED: ${what}`);
+  journal.write({ line: 'failed', what, reason: error instanceof Error ? error.message : String(error) });
 }
 
 /** Adds one sample for each of `values`. */
