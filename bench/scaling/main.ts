@@ -17,7 +17,7 @@ const [few, many] = [500, 5_000];
 /** The best one counts, because the others also contain the work of V8's compiler. */
 const attempts = 4;
 
-/** Scalingseconds of processor time for each hold or waiter. Every size has the same number of them in all. */
+/** Microseconds of processor time for each hold or waiter. Every size has the same number of them in all. */
 async function costOf(shape: Shape, size: number): Promise<number> {
   await using cluster = await createTestCluster({ nodes: 1 });
   const before = process.cpuUsage();
