@@ -75,6 +75,7 @@ export default defineConfig({
     execArgv: ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32', '--no-turbo-inlining'],
     // The built package is loaded as its users load it.
     server: { deps: { external: [/\/dist\//] } },
+    setupFiles: ['test/leftover-processes.ts'],
     projects: [
       {
         extends: true,

@@ -154,7 +154,8 @@ const unfinishedWords = (file: Parsed): readonly Violation[] =>
 /** Files that are started or found in a folder, not imported, or imported by users, and those that describe a folder. */
 const isEntry = (path: string): boolean =>
   folders.some(({ entries }) => entries.includes(path)) ||
-  ['src/adapters/index.ts', 'src/facades/index.ts', 'test/time-limits.ts'].includes(path) ||
+  ['src/adapters/index.ts', 'src/facades/index.ts'].includes(path) ||
+  ['test/time-limits.ts', 'test/leftover-processes.ts'].includes(path) ||
   /^test\/mutants\/.*-mutants\.ts$/.test(path) ||
   /\.(test|spec)\.ts$|\.test-d\.ts$|(^|\/)[\w-]+\.config\.ts$|(^|\/)main\.ts$|^(bench|examples)\//.test(path);
 

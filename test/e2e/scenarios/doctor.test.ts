@@ -94,7 +94,8 @@ it('warns of little heap, few descriptors and a clock that is ahead', async () =
   const program = fileURLToPath(new URL('../programs/strained-node.mjs', import.meta.url));
   const options = JSON.stringify({ nodeId: 'a', listen, dataDir: newDataDir() });
   const words = [process.execPath, '--expose-gc', '--max-old-space-size=80', program, options, '80', '170'];
-  await using node = new Subprocess(['-c', 'ulimit -n 256 && exec "$@"', 'sh', ...words], { program: 'sh' });
+  const node = new Subprocess(['-c', 'ulimit -n 256 && exec "$@"', 'sh', ...words], { program: 'sh' });
+  onTestFinished(async () => void (await node.kill()));
   await node.nextLine();
 
   const expected = expect.arrayContaining(['warning clock a', 'warning descriptors a', 'warning heap a']);

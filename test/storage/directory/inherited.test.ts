@@ -19,7 +19,8 @@ const locksOnRequest = `
 it('a child process that was started under the lock gets the directory after its parent, and not before', async () => {
   const layout = layoutOf(await freshDirectory());
   const lock = await lockDirectory(layout);
-  await using child = new Subprocess(['--input-type=module', '--eval', locksOnRequest, layout.root]);
+  const child = new Subprocess(['--input-type=module', '--eval', locksOnRequest, layout.root]);
+  onTestFinished(async () => void (await child.kill()));
   const attempt = async (): Promise<string> => {
     child.write('\n');
     return await child.nextLine();
