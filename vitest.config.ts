@@ -76,6 +76,7 @@ export default defineConfig({
     // The built package is loaded as its users load it.
     server: { deps: { external: [/\/dist\//] } },
     setupFiles: ['test/leftover-processes.ts'],
+    runner: 'test/tidy-runner.ts',
     projects: [
       {
         extends: true,
