@@ -6,6 +6,7 @@ import { CertificateStore, sourcesIn, type TlsSecurity } from '../../../src/tran
 import { Authority } from '../../security/authority.ts';
 import { portOf } from '../../support/ports.ts';
 import { TcpProxy } from '../../support/proxy.ts';
+import { until } from '../../support/waiting.ts';
 import { needsLinux } from '../../systems.ts';
 import { formerHost, NameServer } from '../name-server.ts';
 import { heartbeat, linked, TestNode, type TestNodeOptions } from '../node.ts';
@@ -173,7 +174,7 @@ describe('behind NAT or a proxy, nobody notices that the origin of a peer leads'
     open.push(proxy);
 
     await call(a, b, `b.test:${proxy.port}`);
-    await a.until(() => proxy.made.used > 0);
+    await until('a call of the twin', () => proxy.made.used > 0);
     await attemptsFail(a);
 
     expect(proxy.made.used).toBe(1);

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { type Clock, systemClock, type Timer } from '../../../src/platform/index.ts';
 import { TcpProxy } from '../../support/proxy.ts';
+import { until } from '../../support/waiting.ts';
 import { heartbeat, linked, TestNode, type TestNodeOptions } from '../node.ts';
 
 const open: { close(): unknown }[] = [];
@@ -107,7 +108,7 @@ describe('a link that broke', () => {
     const proxy = await TcpProxy.to(b.port);
     open.push(proxy);
     a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
-    await a.until(() => a.ups.length > 0 && proxy.connections.length === 2);
+    await until('both connections', () => a.ups.length > 0 && proxy.connections.length === 2);
 
     proxy.stopListening();
     proxy.connections[nth]?.close();
