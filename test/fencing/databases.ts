@@ -92,8 +92,8 @@ const owner = (): { readonly uid: number; readonly gid: number } | undefined => 
   return { uid: id('-u'), gid: id('-g') };
 };
 
-async function openPostgres(programs: string): Promise<Database> {
-  const { path: folder, remove } = temporaryDirectory();
+/** Makes a database in `folder`, and starts its server. If that fails, no process is left. */
+async function startPostgres(programs: string, folder: string): Promise<Subprocess> {
   const who = owner();
   if (who !== undefined) chownSync(folder, who.uid, who.gid);
   const initdb = ['-D', join(folder, 'data'), '-U', 'postgres', '-A', 'trust', '--no-sync', '--no-instructions'];
@@ -101,8 +101,23 @@ async function openPostgres(programs: string): Promise<Database> {
   // No address: a socket in the folder is enough, and no port can be taken.
   const args = ['-D', join(folder, 'data'), '-h', '', '-k', folder, '-c', 'fsync=off'];
   const server = new Subprocess(args, { ...who, program: join(programs, 'postgres'), cwd: folder });
-  await until('postgres', () => server.stderr.includes('ready to accept connections') || !server.isRunning, 60_000);
+  try {
+    await until('postgres', () => server.stderr.includes('ready to accept connections') || !server.isRunning, 60_000);
+  } catch (error) {
+    // At SIGQUIT it ends its children at once, and waits for them.
+    await server.kill('SIGQUIT');
+    throw new Error(`postgres was not ready in time: ${server.stderr}`, { cause: error });
+  }
   if (!server.isRunning) throw new Error(`postgres ended before it was ready: ${server.stderr}`);
+  return server;
+}
+
+async function openPostgres(programs: string): Promise<Database> {
+  const { path: folder, remove } = temporaryDirectory();
+  const server = await startPostgres(programs, folder).catch((error: unknown) => {
+    remove();
+    throw error;
+  });
   const psql = ['-X', '-A', '-t', '-v', 'ON_ERROR_STOP=1', '-h', folder, '-U', 'postgres'];
   const program = { path: join(programs, 'psql'), args: psql, cwd: folder };
   return {
