@@ -16,6 +16,7 @@ import { Watchdog } from '../../src/cli/watchdog/watchdog.ts';
 import { treeKillLeadMs } from '../../src/cli/watchdog/windows-tree.ts';
 import { imposeWindowsRules } from '../storage/windows-rules.ts';
 import { temporaryDirectory } from '../support/directory.ts';
+import { Subprocess } from '../support/subprocess.ts';
 import { isLinux } from '../systems.ts';
 
 afterEach(() => {
@@ -125,10 +126,10 @@ describe.runIf(isLinux)('by the rules of macOS', () => {
     );
     syncBuiltinESMExports();
     const script = 'set -m; (trap "" TERM; echo ready; exec sleep 60) & wait';
-    const shell = childProcess.spawn('bash', ['-c', script], { detached: true });
-    const group = new ForeignGroup({ pid: Number(shell.pid), job: '' });
+    const shell = new Subprocess(['-c', script], { program: 'bash', detached: true });
+    const group = new ForeignGroup({ pid: shell.pid, job: '' });
     onTestFinished(() => group.signal('SIGKILL'));
-    await once(shell.stdout, 'data');
+    await shell.nextLine();
     return { shell, group };
   }
 
@@ -201,9 +202,9 @@ describe.runIf(isLinux)('by the rules of macOS', () => {
 
   it('a job is killed although its shell has ended at SIGTERM', async () => {
     const { shell, group } = await startShell();
-    const outputClosed = once(shell, 'close');
+    const outputClosed = shell.end();
     group.signal('SIGTERM');
-    await once(shell, 'exit');
+    await once(shell.child, 'exit');
     expect(group.isAlive).toBe(true);
 
     group.signal('SIGKILL');
@@ -221,7 +222,7 @@ describe.runIf(isLinux)('by the rules of macOS', () => {
 
     group.signal('SIGKILL');
 
-    expect(await once(shell, 'close')).toEqual([null, 'SIGKILL']);
+    expect(await shell.end()).toBe('SIGKILL');
   });
 });
 

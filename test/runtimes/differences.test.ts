@@ -1,4 +1,4 @@
-import { execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,6 +8,7 @@ import { makeClientCertificate, makeNodeCertificate } from '../../src/cli/admin/
 import { Holdfast } from '../../src/index.ts';
 import { temporaryDirectory } from '../support/directory.ts';
 import { freePorts } from '../support/ports.ts';
+import { Subprocess } from '../support/subprocess.ts';
 import { isAlive, until } from '../support/waiting.ts';
 import { project } from './install.ts';
 import { bun, deno, newestLts, offline, programOf } from './runtimes.ts';
@@ -29,20 +30,24 @@ describe.for([newestLts, bun, deno])('on $name', (runtime) => {
     const script = 'trap "" TERM; trap echo INT; all=$(seq 300); echo $$ $PPID; for _ in $all; do sleep 1; done';
     const program = ['sh', '-c', script];
     const args = [...runtime.flags, cli, command, 'job', ...flags, '--', ...program];
-    const parent = spawn(programOf(runtime), args, { ...options, stdio: ['ignore', 'pipe', 'ignore'] });
+    const parent = new Subprocess(args, {
+      ...options,
+      program: programOf(runtime),
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
     onTestFinished(async () => {
-      parent.kill('SIGKILL');
+      parent.signal('SIGKILL');
       await node.close();
       directory.remove();
     });
-    const [pid, watchdog] = String(await once(parent.stdout, 'data')).split(' ');
+    const [pid, watchdog] = (await parent.nextLine()).split(' ');
     return { node, parent, pid: Number(pid), watchdog: Number(watchdog) };
   }
 
   it.for(['lock', 'elect'])('the program of a paused holdfast %s has ended at the next grant', async (command) => {
     const { node, parent, pid } = await supervise(command);
 
-    parent.kill('SIGSTOP');
+    parent.signal('SIGSTOP');
 
     expect(await node.createLock('job').use(() => isAlive(pid))).toBe(false);
   });
@@ -58,12 +63,12 @@ describe.for([newestLts, bun, deno])('on $name', (runtime) => {
   it('a program does not outlive its killed watchdog', async () => {
     const { parent, pid, watchdog } = await supervise('lock');
     // A watchdog that passes on a signal has reported the start.
-    parent.kill('SIGINT');
-    await once(parent.stdout, 'data');
+    parent.signal('SIGINT');
+    await parent.nextLine();
 
     process.kill(watchdog, 'SIGKILL');
 
-    expect(await once(parent, 'exit')).toEqual([70, null]);
+    expect(await once(parent.child, 'exit')).toEqual([70, null]);
     await until('the end of the program', () => !isAlive(pid));
   });
 

@@ -1,4 +1,4 @@
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../support/directory.ts';
+import { Subprocess } from '../support/subprocess.ts';
 import { until } from '../support/waiting.ts';
 import { project } from './install.ts';
 
@@ -67,20 +68,18 @@ it.each([
   const cwd = folderIn(project);
   const save = (text: string): void => writeFileSync(join(cwd, 'app.mjs'), text);
   save(`console.log('first begins'); ${quickStart} console.log('first is done');`);
-  const watcher = spawn(process.execPath, [...args, 'app.mjs'], { cwd, env, stdio: ['pipe', 'pipe', 'inherit'] });
+  const watcher = new Subprocess([...args, 'app.mjs'], { cwd, env, stdio: ['pipe', 'pipe', 'inherit'] });
   onTestFinished(async () => {
-    if (watcher.kill()) await once(watcher, 'exit');
+    // The program that it watches can keep the output open, so `end` could wait for ever.
+    if (watcher.child.kill()) await once(watcher.child, 'exit');
   });
-  let printed = '';
-  watcher.stdout.on('data', (bytes: Buffer) => {
-    printed += bytes;
-  });
+  const printed = (): string => watcher.out.join('\n');
 
-  await until('the first run', () => printed.includes('first is done'));
+  await until('the first run', () => printed().includes('first is done'));
   save(`${quickStart.replace('{ dataDir', '{ thread: true, dataDir')} console.log('second is done');`);
-  await until('the second run', () => printed.includes('second is done'));
+  await until('the second run', () => printed().includes('second is done'));
 
-  expect(printed.match(/first begins/g)).toHaveLength(1);
+  expect(printed().match(/first begins/g)).toHaveLength(1);
 });
 
 it('the files that @vercel/nft finds run a node with a thread, and include the table reader and the dashboard', async () => {

@@ -1,9 +1,10 @@
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast } from '../../../src/index.ts';
 import { freeAddress } from '../../support/ports.ts';
+import { Subprocess } from '../../support/subprocess.ts';
 import { needsPosix } from '../../systems.ts';
 import { blockUntil, closedAfterTest, freshDirectory, openNode, programOf, withFaults } from './threads.ts';
 
@@ -25,8 +26,8 @@ describe('the data directory of a thread that has died', () => {
     const [go, result] = [join(folder, 'go'), join(folder, 'result')];
     const options = { dataDir: join(folder, 'data'), healthListen: await freeAddress(), thread: true };
     // A process that starts later would inherit the descriptor of the lock.
-    const other = spawn(process.execPath, programOf(openAfterItsEnd, { ...options, go, result }), { stdio: 'ignore' });
-    onTestFinished(() => void other.kill('SIGKILL'));
+    const other = new Subprocess(programOf(openAfterItsEnd, { ...options, go, result }), { stdio: 'ignore' });
+    onTestFinished(() => other.signal('SIGKILL'));
     const { provider, inject } = await withFaults(() =>
       closedAfterTest<Awaited<ReturnType<typeof open>>>(open(options)),
     );

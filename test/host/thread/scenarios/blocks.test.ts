@@ -1,8 +1,7 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Holdfast } from '../../../../src/index.ts';
 import { freeAddress } from '../../../support/ports.ts';
+import { Subprocess } from '../../../support/subprocess.ts';
 import {
   blockUntil,
   closedAfterTest,
@@ -73,18 +72,16 @@ describe('a holder that blocks its event loop', () => {
   it('keeps its lock when another process takes over the shared node', async () => {
     const options = { dataDir: await freshDirectory(), shared: true, sessionTtl: 15_000 } as const;
     const startHost = () => {
-      const child = spawn(process.execPath, programOf("await Holdfast.open(given); console.log('open');", options));
-      onTestFinished(async () => {
-        if (child.kill('SIGKILL')) await once(child, 'exit');
-      });
+      const child = new Subprocess(programOf("await Holdfast.open(given); console.log('open');", options));
+      onTestFinished(async () => void (await child.kill()));
       return child;
     };
     const first = startHost();
-    await once(first.stdout, 'data');
+    await first.nextLine();
     const holder = await closedAfterTest(Holdfast.open({ ...options, thread: true, maxEventLoopBlock: 120_000 }));
     const handle = await holder.acquireLock('job');
 
-    first.kill('SIGKILL');
+    first.signal('SIGKILL');
     // No heartbeat that the first host has acknowledged reaches so far.
     const extendedTo = performance.now() + options.sessionTtl;
     startHost();

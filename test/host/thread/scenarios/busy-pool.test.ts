@@ -1,10 +1,9 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { Holdfast } from '../../../../src/index.ts';
 import { freeAddress } from '../../../support/ports.ts';
+import { Subprocess } from '../../../support/subprocess.ts';
 import { until } from '../../../support/waiting.ts';
 import { blockPool, namedPipe } from '../blocked-pool.ts';
 import { closedAfterTest, freshDirectory, programOf } from '../threads.ts';
@@ -34,14 +33,10 @@ it('a fleet with threads grants locks while the thread pool is occupied', async 
 it('a thread finds the next host of a shared node while the thread pool is occupied', async () => {
   const pipe = await namedPipe();
   const options = { dataDir: await freshDirectory(), shared: true } as const;
-  const startProcess = async (): Promise<ChildProcess> => {
-    const child = spawn(process.execPath, programOf("await Holdfast.open(given); console.log('open');", options));
-    const exited = once(child, 'exit');
-    onTestFinished(async () => {
-      child.kill('SIGKILL');
-      await exited;
-    });
-    await once(child.stdout, 'data');
+  const startProcess = async (): Promise<Subprocess> => {
+    const child = new Subprocess(programOf("await Holdfast.open(given); console.log('open');", options));
+    onTestFinished(async () => void (await child.kill()));
+    await child.nextLine();
     return child;
   };
   const host = await startProcess();
@@ -50,8 +45,7 @@ it('a thread finds the next host of a shared node while the thread pool is occup
   const handle = await provider.acquireLock('job');
   const isBlocked = blockPool(pipe);
 
-  host.kill('SIGKILL');
-  await once(host, 'exit');
+  await host.kill();
 
   expect([await provider.verify(handle), isBlocked()]).toEqual([true, true]);
 });

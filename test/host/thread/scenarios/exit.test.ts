@@ -1,9 +1,7 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { connect } from 'node:http2';
-import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 import { freeAddress } from '../../../support/ports.ts';
+import { Subprocess } from '../../../support/subprocess.ts';
 import { freshDirectory, programOf } from '../threads.ts';
 
 const faults = new URL('../faults.mjs', import.meta.url).href;
@@ -44,14 +42,13 @@ it.each([
   ['its thread has thrown', "new BroadcastChannel('faults').postMessage(['throw']); await node.whenFailed();"],
 ])('while streams arrive, a process ends with its own exit code if %s', async (_when, code) => {
   const given = { dataDir: await freshDirectory(), listen: await freeAddress(), thread: true };
-  const child = spawn(process.execPath, programOf(`${opening} ${code} process.exit(3);`, given));
-  onTestFinished(() => void child.kill('SIGKILL'));
-  const ended = Promise.all([once(child, 'close'), text(child.stderr)]);
-  await once(child.stdout, 'data');
+  const subprocess = new Subprocess(programOf(`${opening} ${code} process.exit(3);`, given));
+  onTestFinished(() => subprocess.signal('SIGKILL'));
+  await subprocess.nextLine();
   await Promise.all(Array.from({ length: 40 }, () => openStreams(given.listen)));
 
-  child.stdin.end();
+  subprocess.child.stdin?.end();
 
-  const [[exitCode, signal], stderr] = await ended;
-  expect(exitCode ?? signal, stderr).toBe(3);
+  const ending = await subprocess.end();
+  expect(ending, subprocess.stderr).toBe(3);
 });

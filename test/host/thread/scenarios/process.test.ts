@@ -1,21 +1,15 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { freeAddress } from '../../../support/ports.ts';
+import { Subprocess } from '../../../support/subprocess.ts';
 import { freshDirectory, openNode, programOf } from '../threads.ts';
 
 /** Runs a program to its end. `given` has the options of a node. */
 async function run(code: string) {
   const given = { dataDir: await freshDirectory(), listen: await freeAddress(), thread: true };
-  const child = spawn(process.execPath, programOf(code, given), { stdio: ['ignore', 'pipe', 'pipe'] });
-  onTestFinished(() => void child.kill('SIGKILL'));
-  const [[exitCode, signal], stdout, stderr] = await Promise.all([
-    once(child, 'close'),
-    text(child.stdout),
-    text(child.stderr),
-  ]);
-  return { ending: exitCode ?? signal, stdout: stdout.trim(), stderr, dataDir: given.dataDir };
+  const child = new Subprocess(programOf(code, given), { stdio: ['ignore', 'pipe', 'pipe'] });
+  onTestFinished(() => child.signal('SIGKILL'));
+  const ending = await child.end();
+  return { ending, stdout: child.out.join('\n').trim(), stderr: child.stderr, dataDir: given.dataDir };
 }
 
 const underLoad = `
