@@ -47,12 +47,14 @@ test('a damaged lock database is recreated but keeps its LOCK file, which anothe
   const machine = await make();
   await machine.open();
   await machine.stop();
-  const before = await stat(machine.path('lock/LOCK'));
+  // A new file can get the inode number of a removed one, so only the content tells them apart.
+  await writeFile(machine.path('lock/LOCK'), 'the first file');
   await writeFile(machine.path('lock/CURRENT'), 'damaged');
 
   expect((await machine.open()).found).toMatchObject({ kind: 'blank' });
 
-  expect((await stat(machine.path('lock/LOCK'))).ino).toBe(before.ino);
+  await machine.stop();
+  expect(await readFile(machine.path('lock/LOCK'), 'utf8')).toBe('the first file');
 });
 
 test('a directory that another process uses is refused, and free once that one is killed (S103)', async () => {
