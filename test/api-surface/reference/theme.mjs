@@ -58,7 +58,7 @@ class CompactContext extends MarkdownThemeContext {
     const body = this.partials
       .members(inOrder(module), { headingLevel: 2 })
       .replace(/<a id="[^"]*"><\/a> /g, '')
-      .replace(/\bdocs\/([\w-]+\.md)/g, '[$1](../$1)');
+      .replace(/\bdocs\/([\w-]+\.md)(#[\w-]+)?/g, '[$1](../$1$2)');
     return [`# ${title}`, generated, lead, this.#contents(module), body].join('\n\n');
   }
 
