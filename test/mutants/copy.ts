@@ -7,7 +7,7 @@ import type { Mutation } from './mutant.ts';
 import { mutantFiles, planted } from './plant.ts';
 import { TestRunner } from './runner/test-runner.ts';
 
-/** What tests need: `dist` and `examples` for those that start processes, `bench` for its slow link. */
+/** What tests need: `dist` and `examples` for those that start processes, `bench` for the programs. */
 const parts = [
   'raft',
   'storage',
@@ -59,9 +59,12 @@ export class Copy implements AsyncDisposable {
     }
   }
 
-  /** For tests that start processes: they run what was built. */
+  /** For tests that start processes: they run what was built. Types are not checked, since a mutant can leave a name unused. */
   async build(): Promise<void> {
-    await promisify(execFile)('npm', ['run', 'build'], { cwd: this.path });
+    const run = (...args: readonly string[]) => promisify(execFile)('npm', args, { cwd: this.path });
+    await run('run', 'tsc', '--', '-b', '--noCheck');
+    await run('exec', '--', 'rolldown', '-c');
+    await run('exec', '--', 'rolldown', '-c', 'web/rolldown.config.mjs');
   }
 
   /** Runs `work` with a build of the present sources, and then restores the earlier build. */
