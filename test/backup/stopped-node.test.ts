@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { resetDataDir } from '../../src/host/embedded/index.ts';
 import { backupOfStoppedNode } from '../../src/host/embedded/stopped-node.ts';
@@ -66,6 +66,21 @@ describe('a backup from disk', () => {
 
     await expect(backupOfStoppedNode(dataDir, file)).rejects.toThrow(kept);
     await expect(backupOfStoppedNode(kept, file)).resolves.toHaveProperty('clusterId');
+  });
+
+  it('names a damaged file by its own path, and never by that of the copy', async () => {
+    using directory = temporaryDirectory();
+    const dataDir = join(directory.path, 'data');
+    const node = await Holdfast.open({ ...quick, dataDir });
+    await node.acquireLock('x');
+    await node.close();
+    const [segment = ''] = readdirSync(join(dataDir, 'segments')).filter((name) => name.endsWith('.seg'));
+    await writeFile(join(dataDir, 'segments', segment), Buffer.alloc(8_192, 'damage'));
+
+    const error = await backupOfStoppedNode(dataDir, relative('.', join(directory.path, 'file'))).catch((e) => e);
+
+    expect(error.message).toContain(` ${join(dataDir, 'segments', segment)} `);
+    expect(`${error.message} ${error.cause?.message}`).not.toContain('.holdfast-copy-');
   });
 
   it('does not blame the path if the identity is damaged', async () => {

@@ -1,5 +1,5 @@
 import { mkdtemp } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, resolve as resolvePath } from 'node:path';
 import { copyDataDir, LevelDbStore, removePath, resetDataDir as reset } from '../../../storage/index.ts';
 import { knownLevels } from '../../commands/index.ts';
 import { BackendError, DataDirInUseError } from '../../errors.ts';
@@ -12,7 +12,7 @@ import { codeOf, messageOf } from '../../platform/index.ts';
  * with `BACKEND` if its data is damaged.
  */
 export async function backupOfStoppedNode(dataDir: string, near: string): Promise<StoredBackup> {
-  const copy = await mkdtemp(join(dirname(near), '.holdfast-copy-'));
+  const copy = await mkdtemp(resolvePath(dirname(near), '.holdfast-copy-'));
   try {
     const { nodeId } = await new Promise<{ readonly nodeId: string }>((resolve, reject) =>
       copyDataDir(dataDir, copy, (outcome) => (outcome.ok ? resolve(outcome.value) : reject(outcome.error))),
@@ -22,8 +22,9 @@ export async function backupOfStoppedNode(dataDir: string, near: string): Promis
       readStoredBackup(store, (outcome) => (outcome.ok ? resolve(outcome.value) : reject(outcome.error))),
     );
   } catch (error) {
-    // Messages about the copy must name the directory that was given.
-    throw publicErrorOf(error, messageOf(error).replaceAll(copy, dataDir));
+    const text = messageOf(error);
+    // A message about the copy must name the directory that was given. The copy is removed, so the original message goes.
+    throw text.includes(copy) ? new BackendError(text.replaceAll(copy, dataDir)) : publicErrorOf(error, text);
   } finally {
     await removePath(copy);
   }
