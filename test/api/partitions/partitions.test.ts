@@ -190,15 +190,17 @@ describe('own', () => {
     expect(crew.violations).toEqual([]);
   });
 
-  it.each(['p', 'p/partition/0'])(
-    'waits for the former own of its process after %s was released by force',
-    async (name) => {
+  it.each(['p', 'p/partition/0', 'p and p/partition/0'])(
+    'waits for the former own of its process after a forced release of %s',
+    async (names) => {
       const { cluster, crew } = await setUp(1);
       const { end, work } = lingering();
       void crew.join('first', cluster.node('a'), work);
       await cluster.until(() => crew.isBalanced('first'));
       void crew.join('second', cluster.node('a'), work);
-      await cluster.settle(cluster.node('b').forceRelease(name, { actor: 'test', reason: '' }));
+      for (const name of names.split(' and ')) {
+        await cluster.settle(cluster.node('b').forceRelease(name, { actor: 'test', reason: '' }));
+      }
       await cluster.advance(1_900);
       expect(crew.stints.map(({ stop }) => stop.aborted)).toEqual([true]);
 

@@ -127,13 +127,14 @@ describe('a dead voter', () => {
     cluster.time.advance(minute - 2_000);
     const before = membersOf(cluster);
     cluster.time.advance(15_000);
+    const after = membersOf(cluster);
 
     cluster.kill('c');
     cluster.disks.get('c')?.wipe();
     cluster.join('c');
     cluster.time.advance(10_000);
 
-    expect([before, membersOf(cluster)]).toEqual(['a b c d e', 'a b c e']);
+    expect([before, after, membersOf(cluster)]).toEqual(['a b c d e', 'a b c e', 'a b c e']);
     expect(grantedTo(cluster, openOn(cluster, 'c', 1, { isHome: false, ttlMs: ttlMax }), 'x')).toBeGreaterThan(0);
   });
 
