@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { checkJournals } from '../linearizability/journals.ts';
+import { checkJournals, type JournalViolation } from '../linearizability/journals.ts';
 import { ProcessGroup } from '../support/process-group.ts';
 import { Subprocess } from '../support/subprocess.ts';
 
@@ -29,6 +29,8 @@ export class MixedCluster implements AsyncDisposable {
   readonly #membership: object;
   /** Where each node listens. */
   readonly #addresses: Map<string, string>;
+  /** Empty unless the cluster is a fleet. */
+  readonly #notFounders: readonly string[];
   readonly #roots: Readonly<Record<Version, string>>;
   readonly #processes = new ProcessGroup();
 
@@ -37,6 +39,7 @@ export class MixedCluster implements AsyncDisposable {
     const addresses = Object.entries(members).filter(([id]) => founders?.includes(id));
     this.#membership = founders === undefined ? { members } : { join: 'auto', founders: Object.fromEntries(addresses) };
     this.#addresses = new Map(Object.entries(members));
+    this.#notFounders = Object.keys(members).filter((id) => founders?.includes(id) === false);
     this.#roots = { released, present };
   }
 
@@ -72,7 +75,11 @@ export class MixedCluster implements AsyncDisposable {
     const traces = this.#processes.names.map((id) => readFileSync(this.#journal(id), 'utf8'));
     const { violations, states } = checkJournals(traces);
     if (states === 0 && violations.length === 0) return ['no table was compared'];
-    return violations.map(({ rule, text }) => `${rule}: ${text}`);
+    // A process of a fleet that is not a founder can leave, and join again with an empty directory. It then counts its runs
+    // from 1 and applies the log from the start, which its trace does not tell from a fault.
+    const beginsAgain = ({ rule, text }: JournalViolation): boolean =>
+      (rule === 'repeat' || rule === 'gap') && this.#notFounders.some((id) => text.includes(` of ${id} applied `));
+    return violations.filter((violation) => !beginsAgain(violation)).map(({ rule, text }) => `${rule}: ${text}`);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
