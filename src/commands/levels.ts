@@ -132,6 +132,17 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     answers: answersOf(5),
     queries: ['session-page', 'result'],
   },
+  6: {
+    commands: [],
+    rows: '',
+    raftMessages: [],
+    clientMessages: [],
+    forwardedMessages: [],
+    snapshotMessages: [],
+    adminRequests: [],
+    answers: answersOf(6),
+    queries: [],
+  },
 };
 
 /**
