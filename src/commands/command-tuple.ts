@@ -2,6 +2,7 @@ import type { Command, HoldName, OpenSession, SessionId, SessionRequest, WriteRe
 import * as field from './fields.ts';
 import { FieldError } from './fields.ts';
 import { foundersCells, foundersField } from './founders.ts';
+import { markedPerCommandMax } from './limits.ts';
 import { memberSettingsField } from './member-settings.ts';
 import { exclusiveField } from './modes.ts';
 import { partCells, partField } from './recovery.ts';
@@ -47,6 +48,10 @@ const layout = {
   founders: 56,
   abandonSession: 61,
   resultOver: 71,
+  disconnected: 81,
+  absent: 82,
+  returned: 83,
+  hosted: 84,
 } as const;
 
 /** Encodes a command as a flat tuple. `parseCommand` restores an equal command. */
@@ -62,6 +67,12 @@ export function commandTuple(command: Command): CommandTuple {
       return [layout.abandonSession, command.session];
     case 'expire':
       return [layout.expire, command.session, command.version];
+    case 'disconnected':
+    case 'absent':
+    case 'returned':
+      return [layout[command.kind], ...command.sessions];
+    case 'hosted':
+      return [layout.hosted, command.session, ...homeTuple(command.host)];
     case 'overdue':
       return [layout.overdue, command.name, command.token];
     case 'delay-over':
@@ -138,6 +149,14 @@ function parse(value: unknown): Command {
       return { kind: 'abandon-session', session: parseSession(tuple, 'an abandon-session') };
     case layout.expire:
       return parseExpire(tuple);
+    case layout.disconnected:
+      return { kind: 'disconnected', sessions: parseSessions(tuple) };
+    case layout.absent:
+      return { kind: 'absent', sessions: parseSessions(tuple) };
+    case layout.returned:
+      return { kind: 'returned', sessions: parseSessions(tuple) };
+    case layout.hosted:
+      return parseHosted(tuple);
     case layout.overdue:
       return { kind: 'overdue', ...parseHold(tuple, 'an overdue') };
     case layout.delayOver:
@@ -261,6 +280,19 @@ function parseRelease(tuple: readonly unknown[]): Command {
 function parseSession(tuple: readonly unknown[], what: string): SessionId {
   const [, session] = field.tupleOf(tuple, what, 2);
   return field.positive(session, 'its session');
+}
+
+function parseHosted(tuple: readonly unknown[]): Command {
+  const [, session, ...host] = field.tupleOf(tuple, 'a hosted', 5);
+  return { kind: 'hosted', session: field.positive(session, 'its session'), host: parseHome(host) };
+}
+
+function parseSessions(tuple: readonly unknown[]): readonly SessionId[] {
+  const count = tuple.length - 1;
+  if (count < 1 || count > markedPerCommandMax) {
+    throw new FieldError(`it has ${count} sessions, expected 1 to ${markedPerCommandMax}`);
+  }
+  return Array.from(tuple.slice(1), (session) => field.positive(session, 'one of its sessions'));
 }
 
 /** Reads a command of the leader that refers to a hold only by its token. */

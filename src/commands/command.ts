@@ -77,6 +77,33 @@ export interface ExpireSession {
 }
 
 /**
+ * Whether the process of a session is known to have lost its connection. A `disconnected` one is not granted the lock that
+ * it waits for, but keeps its turn. An `absent` one is passed over. Both are called *marked*.
+ */
+export type Presence = 'present' | 'disconnected' | 'absent';
+
+/**
+ * The leader changes the presence of sessions. `disconnected` affects only present sessions, and `returned` removes either
+ * mark. Unknown sessions are ignored. No hold or request ends. Needs level 6.
+ */
+export interface MarkSessions {
+  readonly kind: 'disconnected' | 'absent' | 'returned';
+  /** 1 to `markedPerCommandMax` sessions. */
+  readonly sessions: readonly SessionId[];
+}
+
+/**
+ * The leader records that a session without a `home` lives in the process of a node, so that later leaders know it after
+ * that process has died. It has no effect on locks. Ignored for an unknown session. Needs level 6.
+ */
+export interface RecordHost {
+  readonly kind: 'hosted';
+  readonly session: SessionId;
+  /** Undefined if the process no longer has a node. */
+  readonly host: OpenSession['home'];
+}
+
+/**
  * Requests an exclusive lock. It is granted at once if it has no holder or waiters; otherwise the request joins the
  * queue.
  */
@@ -334,6 +361,8 @@ export type Command =
   | CloseSession
   | AbandonSession
   | ExpireSession
+  | MarkSessions
+  | RecordHost
   | SessionRequest
   | MaxHoldExpired
   | LockDelayExpired

@@ -133,7 +133,7 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     queries: ['session-page', 'result'],
   },
   6: {
-    commands: [],
+    commands: [81, 82, 83, 84],
     rows: '',
     raftMessages: [],
     clientMessages: [],
@@ -162,6 +162,9 @@ export function abandons(command: Command): boolean {
 
 /** From this level on, the table stores the results of single flights. */
 export const resultsLevel = 5;
+
+/** From this level on, the leader marks disconnected sessions, and their waiters are passed over. */
+export const absenceLevel = 6;
 
 /** The level that a node must know before a command of a session is sent to it. It is cheaper than `levelOfTuple`. */
 export function levelToSend(command: Command): number {

@@ -68,6 +68,9 @@ export const labelBytesMax = 256;
 /** Maximum number of locks in one request. */
 export const partsMax = 64;
 
+/** The most sessions whose presence one command changes. */
+export const markedPerCommandMax = 5_000;
+
 /** Maximum number of steps of a deadlock that are reported. */
 export const cycleStepsMax = 16;
 

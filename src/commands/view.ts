@@ -29,7 +29,7 @@ export interface HolderView {
 
 /** A waiter as shown to users. Times are in milliseconds since 1970, by the clocks of the leaders. */
 export interface WaiterView {
-  /** The next waiter to be granted has position 1. */
+  /** The first waiter has position 1. */
   readonly position: number;
   /** The number of its session. */
   readonly session: SessionId;
@@ -51,6 +51,11 @@ export interface WaiterView {
   readonly sticky: boolean;
   /** Time of the request. */
   readonly since: number;
+  /**
+   * Set while the request is not granted because its process is disconnected. The queue waits for it for about a second
+   * (`keeps-turn`), and then goes on without it until it returns (`passed-over`).
+   */
+  readonly disconnected?: 'keeps-turn' | 'passed-over';
 }
 
 /** A lock without its queue. Contains only values that JSON can represent. */

@@ -139,6 +139,10 @@ const readRequest = (value: Value): SessionRequest => {
     case 'close':
     case 'abandon-session':
     case 'expire':
+    case 'disconnected':
+    case 'absent':
+    case 'returned':
+    case 'hosted':
     case 'overdue':
     case 'delay-over':
     case 'result-over':

@@ -35,7 +35,7 @@ export class Grants {
    */
   #grantFirstOf(lock: Lock, emit: Emit): readonly Lock[] {
     let others: readonly Lock[] = none;
-    for (let { head } = lock.queue; head?.isReady === true; head = lock.queue.head) {
+    for (let head = this.#locks.readyAt(lock); head !== undefined; head = this.#locks.readyAt(lock)) {
       const { upgrades, group } = head.terms ?? plain;
       if (upgrades !== undefined) {
         this.#locks.endWait(head);

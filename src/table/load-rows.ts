@@ -17,6 +17,7 @@ import {
   type TableLimits,
   type WriteBody,
 } from '../commands/index.ts';
+import { readyWaiter } from './absence.ts';
 import {
   Lock,
   LockDelay,
@@ -83,7 +84,7 @@ export class TableRestorer {
       throw new MalformedRowError(undefined, `${totals.waiters} waiters, but ${waiting} queued requests`);
     }
     for (const lock of locks.values()) {
-      if (lock.queue.head?.isReady === true) {
+      if (readyWaiter(lock, this.#state.owners) !== undefined) {
         throw new MalformedRowError(
           undefined,
           `${field.shown(lock.name)} has a queue whose first request could be granted`,
@@ -181,7 +182,8 @@ export class TableRestorer {
   #session(key: string, value: unknown): void {
     const { sessions, sessionsByNonce, counters } = this.#state;
     const [id] = numbersIn(key, 1);
-    const [nonce, ttlMs, label, home, openedAt, version, mark] = field.tupleOf(value, 'it', 7);
+    const width = field.tuple(value, 'it').length === 9 ? 9 : 7;
+    const [nonce, ttlMs, label, home, openedAt, version, mark, ...more] = field.tupleOf(value, 'it', width);
     const session = new Session({
       id,
       nonce: field.nonce(nonce, 'its nonce'),
@@ -193,10 +195,21 @@ export class TableRestorer {
     session.version = field.positive(version, 'its version');
     session.mark = field.nonNegative(mark, 'its mark');
     session.isPersisted = true;
+    if (more.length > 0) this.#presence(session, more);
     notAbove(id, counters.sessions, 'session');
     if (sessionsByNonce.has(session.nonce)) throw new FieldError('its nonce is that of another session');
     sessions.set(id, session);
     sessionsByNonce.set(session.nonce, session);
+  }
+
+  #presence(session: Session, [presence, host]: readonly unknown[]): void {
+    session.host = parseHome(field.tupleOf(host, 'its host', 3));
+    if (presence === 'present' && session.host !== undefined) return;
+    if (presence !== 'disconnected' && presence !== 'absent') {
+      throw new FieldError(`its presence is ${field.shown(presence)}, expected "disconnected" or "absent"`);
+    }
+    session.presence = presence;
+    this.#state.marked.add(session.id);
   }
 
   #limit(key: string, value: unknown): void {

@@ -10,6 +10,7 @@ import {
   queueFull,
   type Sequence,
 } from '../commands/index.ts';
+import { isSinglePlace, nextInTurn, readyWaiter } from './absence.ts';
 import { invariant } from './invariant.ts';
 import { Lock, LockRecord, type LockRecordDetails, type Session } from './records.ts';
 import { Results } from './results.ts';
@@ -25,10 +26,21 @@ export class Locks {
     this.#results = new Results(state);
   }
 
-  /** Whether a part can be granted at once: there are no waiters, and the holders are compatible. */
-  isFree({ name, mode, permits }: Omit<Part, 'limit'>): boolean {
-    const lock = this.#state.locks.get(name);
-    return lock === undefined || (lock.queue.length === 0 && lock.admits(mode, permits));
+  /** Whether a new request need not join the queue of this lock: it is empty, or the request passes all its waiters. */
+  skipsQueue(lock: Lock, session: Session, request: Acquire | AcquireAll): boolean {
+    if (lock.queue.length === 0) return true;
+    const { owners } = this.#state;
+    if (nextInTurn(lock, owners) !== undefined) return false;
+    const owner = request.kind === 'acquire' ? undefined : request.owner;
+    // An owner does not pass its own waiter, which would then wait for its own hold.
+    if (owner !== undefined && owners.get(owner) !== undefined) return owners.onlyWaiterOf(owner)?.lock !== lock;
+    // A request can arrive just before the return of its session. It stays behind the earlier ones of its process.
+    return session.presence === 'present' || !request.waits || !asksForSinglePlace(request);
+  }
+
+  /** The waiter of this lock that can be granted now, if any. */
+  readyAt(lock: Lock): LockRecord | undefined {
+    return readyWaiter(lock, this.#state.owners);
   }
 
   /**
@@ -330,6 +342,10 @@ export class Locks {
     return lock;
   }
 }
+
+const asksForSinglePlace = (request: Acquire | AcquireAll): boolean =>
+  request.kind === 'acquire' ||
+  (request.parts.length === 1 && request.parts.every(({ mode, permits }) => isSinglePlace(mode, permits)));
 
 /** For a record without terms. */
 const plain = { owner: undefined, options: undefined };

@@ -15,6 +15,12 @@ export class OwnerIndex {
     return this.#rows.get(owner);
   }
 
+  /** The waiter of an owner that holds and awaits nothing else. */
+  onlyWaiterOf(owner: string): LockRecord | undefined {
+    const row = this.#rows.get(owner);
+    return row?.holds.size === 0 && row.waits.size === 1 ? row.waits.values().next().value : undefined;
+  }
+
   /** Adds a lock record with an owner. It counts as a hold if it has a token, otherwise as a waiter. */
   add(owner: string, record: LockRecord): void {
     const row = this.#rows.get(owner) ?? { holds: new Set(), waits: new Set() };

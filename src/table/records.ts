@@ -7,6 +7,7 @@ import {
   type Mode,
   type OpenSession,
   type OperatorAction,
+  type Presence,
   type RequestBody,
   type Sequence,
   type SessionId,
@@ -101,6 +102,9 @@ export class Session {
   aheadMs: number = 0;
   /** Number of commands of this session that were applied, including its open. */
   version = 1;
+  presence: Presence = 'present';
+  /** See `RecordHost`. */
+  host: OpenSession['home'] = undefined;
   /** The client knows the answers of all requests up to this sequence. Never falls. */
   mark: Sequence = 0;
   /**
@@ -127,6 +131,14 @@ export class Session {
   }
 }
 
+class WaiterQueue extends LinkedQueue<LockRecord> {
+  /**
+   * This waiter and all before it are passed over, so a grant need not walk past thousands of absent ones again. It only
+   * saves time, and is not stored.
+   */
+  lastPassed: LockRecord | undefined = undefined;
+}
+
 /** The queue of all locks for which nobody has waited. */
 const noWaiters: ReadonlyQueue<LockRecord> = new LinkedQueue<LockRecord>();
 
@@ -146,7 +158,7 @@ export class Lock extends LinkedQueue<LockRecord> {
   delay: LockDelay | undefined = undefined;
   /** See `ChangedRows`. Applies to the row that stores the limit. */
   isPersisted = false;
-  #waiters: LinkedQueue<LockRecord> | undefined = undefined;
+  #waiters: WaiterQueue | undefined = undefined;
   #permitsOut = 0;
   #writers = 0;
   #upgradeables = 0;
@@ -216,14 +228,33 @@ export class Lock extends LinkedQueue<LockRecord> {
 
   /** Adds a waiter at the end of the queue, or an upgrade at its front. */
   enqueue(waiter: LockRecord): void {
-    this.#waiters ??= new LinkedQueue();
+    this.#waiters ??= new WaiterQueue();
     if (waiter.terms?.upgrades === undefined) this.#waiters.push(waiter);
     else this.#waiters.unshift(waiter);
   }
 
   /** The waiter must be in the queue. */
   dequeue(waiter: LockRecord): void {
+    if (this.#waiters?.lastPassed === waiter) this.#waiters.lastPassed = waiter.ahead;
     this.#waiters?.remove(waiter);
+  }
+
+  /** The first waiter that is not yet known to be passed over. */
+  get afterPassed(): LockRecord | undefined {
+    const lastPassed = this.#waiters?.lastPassed;
+    return lastPassed === undefined ? this.#waiters?.head : lastPassed.behind;
+  }
+
+  /** Notes that this waiter and all before it are passed over. */
+  pass(waiter: LockRecord): void {
+    if (this.#waiters !== undefined) this.#waiters.lastPassed = waiter;
+  }
+
+  /** Call it when a waiter may no longer be passed over. */
+  reconsider(waiter: LockRecord): void {
+    const waiters = this.#waiters;
+    if (waiters?.lastPassed === undefined || waiter.arrival > waiters.lastPassed.arrival) return;
+    waiters.lastPassed = waiter.ahead;
   }
 
   /** Changes the mode of a hold. Its position stays the same. */
@@ -317,17 +348,11 @@ export class LockRecord {
     return this.terms?.options?.sticky === true;
   }
 
-  /**
-   * Whether this waiter, which is first in its queue, can be granted. All parts of its request must be first in their
-   * queues and compatible with the holders.
-   */
-  get isReady(): boolean {
+  /** Whether the holders and the delay of its lock allow this waiter. An upgrade needs its own hold to be the only one. */
+  get isAdmitted(): boolean {
     const { lock, terms, mode } = this;
-    if (terms === undefined) return lock.admits(mode, 1);
-    // An upgrade waits until its own hold is the only one.
-    if (terms.upgrades !== undefined) return lock.admitsUpgrade;
-    if (terms.group === undefined) return lock.admits(mode, terms.permits);
-    return terms.group.every((part) => part.lock.queue.head === part && part.lock.admits(part.mode, part.permits));
+    if (terms?.upgrades !== undefined) return lock.admitsUpgrade;
+    return lock.admits(mode, this.permits);
   }
 
   /** The waiting upgrade of this hold. */

@@ -26,6 +26,7 @@ import { Operators } from './operators.ts';
 import type { LockRecord, Session } from './records.ts';
 import { Registers } from './registers.ts';
 import { Results } from './results.ts';
+import { SessionMarks } from './session-marks.ts';
 import { SessionTerminator } from './session-terminator.ts';
 import type { Sessions } from './sessions.ts';
 import { findHold, type TableState } from './state.ts';
@@ -39,6 +40,7 @@ export class Requests {
   /** Ends sessions and lock delays. */
   readonly endings: SessionTerminator;
   readonly results: Results;
+  readonly marks: SessionMarks;
   readonly #waiterRemoval: WaiterRemoval;
   readonly #registers: Registers;
   readonly #operators: Operators;
@@ -54,6 +56,7 @@ export class Requests {
     this.#grants = new Grants(locks, sessions);
     const context: CommandContext = { locks, sessions, delays: this.#delays, grants: this.#grants };
     this.endings = new SessionTerminator(state, context);
+    this.marks = new SessionMarks(state, this.#grants);
     this.#waiterRemoval = new WaiterRemoval(state, context);
     this.#registers = new Registers(state);
     this.results = new Results(state);
@@ -110,7 +113,7 @@ export class Requests {
     const { name, mode } = command;
     const lock = this.#state.locks.get(name);
     if (lock !== undefined && lock.kind !== 'exclusive') return answers.kindMismatch(name, lock.kind);
-    const isFree = lock === undefined || (lock.queue.length === 0 && lock.admits(mode, 1));
+    const isFree = lock === undefined || (lock.admits(mode, 1) && this.#locks.skipsQueue(lock, session, command));
     if (!isFree && !command.waits) return answers.busy;
     const newLocks = lock === undefined ? 1 : 0;
     const refusal = exceededLimit(this.#state, session, { isFree, parts: 1, newLocks, isSticky: false });
@@ -133,7 +136,7 @@ export class Requests {
       if (lock === undefined) newLocks += 1;
       else if (lock.kind !== kindOf(part.mode)) return answers.kindMismatch(part.name, lock.kind);
       else if (lock.limit !== part.limit) return answers.semaphoreLimit(part.name, lock.limit);
-      isFree = isFree && this.#locks.isFree(part);
+      else isFree &&= lock.admits(part.mode, part.permits) && this.#locks.skipsQueue(lock, session, command);
     }
     const entered = command.reenters ? this.#reenter(session, command) : undefined;
     if (entered !== undefined) return entered;

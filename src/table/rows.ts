@@ -47,7 +47,7 @@ export const runForm: RowForm<NodeRun> = {
 
 export const sessionForm: RowForm<Session> = {
   key: ({ id }) => keyOf(rowLetters.session, id),
-  value: ({ nonce, ttlMs, home, label, openedAt, version, mark }) => [
+  value: ({ nonce, ttlMs, home, label, openedAt, version, mark, presence, host }) => [
     nonce,
     ttlMs,
     label,
@@ -55,6 +55,8 @@ export const sessionForm: RowForm<Session> = {
     openedAt,
     version,
     mark,
+    // Only commands of level 6 add these cells.
+    ...(presence === 'present' && host === undefined ? [] : [presence, homeTuple(host)]),
   ],
 };
 

@@ -4,6 +4,7 @@ import {
   manySessionsLevel,
   type OpenSession,
   type OperatorAction,
+  type RecordHost,
   type Sequence,
   type SessionId,
   type SessionRequest,
@@ -58,6 +59,13 @@ export class Sessions {
     return { session };
   }
 
+  recordHost({ session: id, host }: RecordHost): void {
+    const hosted = this.#state.sessions.get(id);
+    if (hosted === undefined) return;
+    hosted.host = host;
+    this.#state.changes.sessions.put(hosted);
+  }
+
   /** Deletes a session with its stored answers. It must have no holds or waiters. */
   drop(session: Session): void {
     const { sessions, sessionsByNonce, changes } = this.#state;
@@ -66,6 +74,7 @@ export class Sessions {
     session.requests.clear();
     for (const loss of session.losses.values()) changes.losses.remove(loss);
     session.losses.clear();
+    this.#state.marked.delete(session.id);
     sessions.delete(session.id);
     sessionsByNonce.delete(session.nonce);
     changes.sessions.remove(session);

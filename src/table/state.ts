@@ -62,6 +62,8 @@ export interface TableState {
   /** In order of their ids. */
   readonly sessions: Map<SessionId, Session>;
   readonly sessionsByNonce: Map<string, Session>;
+  /** The sessions that are disconnected or absent, in no particular order. */
+  readonly marked: Set<SessionId>;
   /** Not a real session. It contains the sticky holds whose sessions have ended, in no particular order. */
   readonly orphanSession: Session;
   readonly runs: Map<string, NodeRun>;
@@ -121,6 +123,7 @@ export const newState = (limits: TableLimits): TableState => ({
   locks: new ChurnMap(),
   sessions: new Map(),
   sessionsByNonce: new Map(),
+  marked: new Set(),
   orphanSession: new Session({ id: noSessionId, nonce: '', ttlMs: 0, home: undefined, label: '', openedAt: 0 }),
   runs: new Map(),
   owners: new OwnerIndex(),

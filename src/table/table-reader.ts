@@ -9,6 +9,7 @@ import {
   levelHold,
   listMax,
   lossesKeptMax,
+  type Presence,
   type QueuedRequest,
   type RegisterView,
   type ResultView,
@@ -19,7 +20,9 @@ import {
   type SessionRequest,
   type SessionView,
   sessionPageMax,
+  type WaiterView,
 } from '../commands/index.ts';
+import { nextInTurn, presenceOf } from './absence.ts';
 import { firstNames, rangeOf } from './name-paging.ts';
 import type { NodeRun } from './node-runs.ts';
 import type { Lock, LockRecord, Session } from './records.ts';
@@ -37,7 +40,7 @@ export class TableReader {
     this.#state = state;
   }
 
-  /** The lock with its queue. Undefined if it has no holders, unless its limit was changed or it has a delay. */
+  /** The lock with its queue. Undefined if it has no holders or waiters, unless its limit was changed or it has a delay. */
   inspect(name: string, present: number = Number.POSITIVE_INFINITY): LockView | undefined {
     const lock = this.#state.locks.get(name);
     if (lock === undefined) return undefined;
@@ -45,6 +48,7 @@ export class TableReader {
       position: at + 1,
       ...whoOf(record, present),
       sequence: record.sequence,
+      ...shownPresence[presenceOf(record, this.#state.owners)],
     }));
     return { ...summaryOf(lock, present), queue };
   }
@@ -55,8 +59,10 @@ export class TableReader {
     return lock?.kind === 'semaphore' ? lock.limit : null;
   }
 
+  /** Whether the lock has a waiter that is not passed over. */
   hasWaiters(name: string): boolean {
-    return this.#state.locks.get(name)?.queue.head !== undefined;
+    const lock = this.#state.locks.get(name);
+    return lock !== undefined && nextInTurn(lock, this.#state.owners) !== undefined;
   }
 
   /** Whether the hold exists, in any session. */
@@ -146,6 +152,27 @@ export class TableReader {
   session(id: SessionId): SessionRecord | undefined {
     const session = this.#state.sessions.get(id);
     return session === undefined ? undefined : recordOf(session);
+  }
+
+  /** Undefined if the session does not exist. */
+  presenceOf(id: SessionId): Presence | undefined {
+    return this.#state.sessions.get(id)?.presence;
+  }
+
+  /** The sessions that are disconnected or absent, in no particular order. Must be read before the next `apply`. */
+  markedSessions(): Iterable<SessionId> {
+    return this.#state.marked;
+  }
+
+  /** The run of the node in whose process the session lives, if that is known. */
+  hostOf(id: SessionId): SessionRecord['home'] {
+    const session = this.#state.sessions.get(id);
+    return session?.home ?? session?.host;
+  }
+
+  /** Whether the session has a waiting request of any kind. */
+  isWaiting(id: SessionId): boolean {
+    return (this.#state.sessions.get(id)?.waiters.size ?? 0) > 0;
   }
 
   /** One of `sessions`; undefined if it does not exist. */
@@ -323,6 +350,12 @@ function unconfirmedRevocations(session: Session | undefined): number {
   }
   return count;
 }
+
+const shownPresence: Readonly<Record<Presence, Pick<WaiterView, 'disconnected'>>> = {
+  present: {},
+  disconnected: { disconnected: 'keeps-turn' },
+  absent: { disconnected: 'passed-over' },
+};
 
 const pageSize = (limit: number): number => (limit >= 1 ? Math.min(Math.floor(limit), listMax) : 1);
 

@@ -226,6 +226,14 @@ export class Table {
       case 'expire':
         this.#expire(command, emit);
         break;
+      case 'disconnected':
+      case 'absent':
+      case 'returned':
+        this.#requests.marks.apply(command, emit);
+        break;
+      case 'hosted':
+        this.#sessions.recordHost(command);
+        break;
       case 'overdue':
         this.#requests.overdue(command, emit);
         break;
@@ -247,14 +255,9 @@ export class Table {
         this.#state.changes.hasNewMemberSettings = true;
         break;
       }
-      case 'founders': {
-        if (this.#state.founders !== undefined) break;
-        const { nodeIds, ttlMax, above } = command;
-        this.#state.founders = { nodeIds, ttlMax, above };
-        this.#state.changes.hasNewFounders = true;
-        this.#restoration.raise(above, above);
+      case 'founders':
+        this.#recordFounders(command);
         break;
-      }
       case 'seal':
         this.#restoration.seal(command.above);
         break;
@@ -273,6 +276,13 @@ export class Table {
     if (level <= this.#state.level) return;
     this.#state.level = level;
     this.#state.changes.hasNewLevel = true;
+  }
+
+  #recordFounders({ nodeIds, ttlMax, above }: RecordedFounders): void {
+    if (this.#state.founders !== undefined) return;
+    this.#state.founders = { nodeIds, ttlMax, above };
+    this.#state.changes.hasNewFounders = true;
+    this.#restoration.raise(above, above);
   }
 
   #started(command: Started, emit: Emit): void {
@@ -310,6 +320,7 @@ export class Table {
     const session = this.#sessions.hear(id);
     const answer = session === undefined ? answers.sessionExpired : this.#answerTo(session, command, emit);
     emit({ kind: 'answered', session: id, sequence, answer });
+    this.#requests.marks.afterRequest(command, emit);
   }
 
   /** Handles every request of a session. Each sequence is executed at most once. */

@@ -1,6 +1,7 @@
 import type {
   AcquireAll,
   Command,
+  MarkSessions,
   OpenSession,
   OperatorRequest,
   Part,
@@ -21,9 +22,11 @@ import {
   changeLimit,
   delayOver,
   downgrade,
+  exclusive,
   guarded,
   nonceOf,
   overdue,
+  permits,
   proclaim,
   release,
   upgrade,
@@ -31,6 +34,13 @@ import {
 } from './table-harness.ts';
 
 const orders = ['force-release', 'steal', 'request-revoke', 'end-session'] as const;
+
+const memberSettingsAt = ([who, when, what]: Plan['picks']) => ({
+  hasAutoVoters: who % 2 === 0,
+  replacesDead: when % 2 === 0,
+  deadAfterMs: 60_000 + what,
+  observers: ['a', 'b'].slice(what % 3),
+});
 
 /** Makes commands from plans. Most are valid, and some are what a faulty or malicious client could send. */
 export class CommandGenerator {
@@ -65,6 +75,12 @@ export class CommandGenerator {
         const version = this.#model.sessions.find(({ id }) => id === session)?.version ?? 1;
         return { kind, session, version: Math.max(0, version - (when % 3)) };
       }
+      case 'disconnected':
+      case 'absent':
+      case 'returned':
+        return this.#marks(kind, picks);
+      case 'hosted':
+        return { kind, session: this.#session(who), host: when % 3 === 0 ? undefined : runOf(when, what) };
       case 'overdue': {
         const begun = this.#model.claims.filter(({ hasBegun }) => hasBegun);
         const meant = when % 5 === 0 ? undefined : pick(begun, who);
@@ -77,16 +93,8 @@ export class CommandGenerator {
       }
       case 'raise-level':
         return { kind, level: 1 + (what % 5) };
-      case 'member-settings': {
-        const observers = ['a', 'b'].slice(what % 3);
-        return {
-          kind,
-          hasAutoVoters: who % 2 === 0,
-          replacesDead: when % 2 === 0,
-          deadAfterMs: 60_000 + what,
-          observers,
-        };
-      }
+      case 'member-settings':
+        return { kind, ...memberSettingsAt(picks) };
       case 'founders':
         return { kind, nodeIds: ['a', 'b'], ttlMax: 2_000 + when, above: 1 + (what % 40) };
       case 'raise-tokens':
@@ -112,7 +120,10 @@ export class CommandGenerator {
     return { kind: 'open', nonce: nonceOf(1 + (who % 12)), ttlMs, home: homes[how % homes.length], label: 'somebody' };
   }
 
-  #request(kind: SessionRequest['kind'] | 'write', [who, when, what, how]: Plan['picks']): SessionRequest {
+  #request(
+    kind: SessionRequest['kind'] | 'write' | 'acquire-one',
+    [who, when, what, how]: Plan['picks'],
+  ): SessionRequest {
     const session = this.#session(who);
     const highest = this.#highest.get(session) ?? 0;
     const sequence = when % 8 === 0 ? 1 + (what % (highest + 1)) : highest + 1 + (when % 3 === 0 ? 1 : 0);
@@ -127,6 +138,8 @@ export class CommandGenerator {
         return acquire(turn, nameOf(what), waits);
       case 'acquire-all':
         return this.#acquire(turn, [what, how], waits);
+      case 'acquire-one':
+        return this.#acquireOne(turn, [what, how], waits);
       case 'upgrade':
         return upgrade(turn, this.#hold(session, when, what, 'U'), waits);
       case 'downgrade':
@@ -167,8 +180,8 @@ export class CommandGenerator {
     [session, sequence, mark]: readonly [number, number, number],
     [when, what, how]: readonly [number, number, number],
   ): SessionRequest {
-    const exclusive = this.#model.claims.filter(({ mode, token }) => mode === 'X' && token !== undefined);
-    const { name, token = 0 } = (when % 5 === 0 ? undefined : pick(exclusive, what)) ?? this.#guard(what, how);
+    const holds = this.#model.claims.filter(({ mode, token }) => mode === 'X' && token !== undefined);
+    const { name, token = 0 } = (when % 5 === 0 ? undefined : pick(holds, what)) ?? this.#guard(what, how);
     const value = ['', '1', '"\u{1f512}"', '"a longer value"', '"a value that is longer than a tight quota"'][how % 5];
     const keepMs = [0, 500, 1_000][what % 3] ?? 0;
     const request = { kind: 'publish', session, sequence, mark, name, token, value: value ?? '', keepMs } as const;
@@ -250,6 +263,29 @@ export class CommandGenerator {
     const value = how % 6 === 0 ? null : ['', 'v', 'v\n\u{1f512}', 'a longer value'][how % 4];
     const version = this.#model.registers.at(name)?.version ?? 0;
     return writing(turn, name, value ?? null, [undefined, undefined, version, version, what % 4][what % 5]);
+  }
+
+  /** In most cases for waiting sessions that the command changes. */
+  #marks(kind: MarkSessions['kind'], [who, when, what, how]: Plan['picks']): Command {
+    const from = { disconnected: 'present', absent: 'disconnected', returned: 'absent' }[kind];
+    const apt = this.#model.sessions.filter(
+      ({ id, presence }) => presence === from && this.#model.requestsWaiting(id) > 0,
+    );
+    const sessionAt = (at: number) => (when % 5 === 0 ? undefined : pick(apt, at)?.id) ?? this.#session(at);
+    return { kind, sessions: (how % 3 === 0 ? [who, what] : [who]).map(sessionAt) };
+  }
+
+  /** One exclusive lock or one permit. There are so many owners that some have nothing else. */
+  #acquireOne(
+    turn: readonly [number, number, number],
+    [what, how]: readonly [number, number],
+    waits: boolean,
+  ): AcquireAll {
+    const owner = ['ann', 'bob', 'cy', 'di', 'ed', 'flo'][how % 9];
+    const part = what % 2 === 0 ? exclusive('a') : permits('t', 1, this.#model.limitOf('t') || 2);
+    const request = acquireFor(owner, turn, part, waits);
+    const options = what % 3 === 0 ? optionsAt(how, what) : undefined;
+    return options === undefined ? request : { ...request, options };
   }
 
   /** For one of three owners, or without an owner. */

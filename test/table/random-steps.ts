@@ -6,7 +6,7 @@ export type Step = Plan | 'checkpoint' | 'restart' | 'install';
 
 /** A command that is completed during the run, because it depends on the existing sessions and holds. */
 export interface Plan {
-  readonly kind: Command['kind'] | 'write' | 'again';
+  readonly kind: Command['kind'] | 'write' | 'again' | 'acquire-one';
   /** Random numbers that select sessions, names and options. */
   readonly picks: readonly [who: number, when: number, what: number, how: number];
   readonly stamp: number;
@@ -28,6 +28,11 @@ const everything = {
   close: 1,
   'abandon-session': 1,
   expire: 2,
+  disconnected: 3,
+  absent: 3,
+  returned: 2,
+  hosted: 2,
+  'acquire-one': 2,
   acquire: 12,
   'acquire-all': 20,
   upgrade: 4,
@@ -95,12 +100,37 @@ const flights: Weights = {
   release: 12,
   abandon: 2,
   publish: 24,
+  disconnected: 3,
+  absent: 3,
+  returned: 2,
   'result-over': 10,
   'delay-over': 2,
   'force-release': 2,
   steal: 3,
   'take-over': 2,
   again: 5,
+};
+
+/** Queues for few locks, whose waiters lose their connections and return. */
+const absences: Weights = {
+  open: 8,
+  expire: 1,
+  disconnected: 12,
+  absent: 10,
+  returned: 4,
+  hosted: 2,
+  acquire: 6,
+  'acquire-one': 30,
+  'acquire-all': 6,
+  limit: 1,
+  cancel: 2,
+  release: 14,
+  guarded: 1,
+  'delay-over': 3,
+  'force-release': 10,
+  steal: 1,
+  'take-over': 1,
+  again: 2,
 };
 
 const restarts = { weight: 3, arbitrary: fc.constantFrom<Step>('checkpoint', 'restart', 'install') };
@@ -122,6 +152,9 @@ export const transferSteps = stepsOf(transfers);
 
 /** Steps with the commands of single flight. */
 export const flightSteps = stepsOf(flights);
+
+/** Steps with waiters that are passed over. */
+export const absenceSteps = stepsOf(absences);
 
 /** Steps that lead to deadlocks. */
 export const deadlockSteps = stepsOf(deadlocks);

@@ -110,7 +110,14 @@ const summary = {
 };
 const lockView = z.object({
   ...summary,
-  queue: z.array(z.object({ ...who, position: z.number(), sequence: z.number() })),
+  queue: z.array(
+    z.object({
+      ...who,
+      position: z.number(),
+      sequence: z.number(),
+      disconnected: z.enum(['keeps-turn', 'passed-over']).exactOptional(),
+    }),
+  ),
 });
 const sessionView = z.object({
   session: z.number(),

@@ -83,6 +83,10 @@ export class EventRecorder {
       case 'overdue':
       case 'delay-over':
       case 'request-revoke':
+      case 'disconnected':
+      case 'absent':
+      case 'returned':
+      case 'hosted':
       case 'raise-level':
       case 'raise-tokens':
       case 'member-settings':

@@ -34,8 +34,8 @@ export const conversionAndOwnerMutants: readonly Mutant[] = [
     id: 'composite-takes-the-first',
     guard: 'several locks are granted at once only if all of them are free',
     in: 'Requests',
-    find: 'isFree = isFree && this.#locks.isFree(part);',
-    plant: 'isFree = this.#locks.isFree(part);',
+    find: 'isFree &&= ',
+    plant: 'isFree = ',
     killer: byHistory,
   },
   {

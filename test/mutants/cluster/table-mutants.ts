@@ -75,8 +75,8 @@ export const tableMutants: readonly Mutant[] = [
     id: 'last-in-first-out',
     guard: 'the queue is served in its order',
     in: 'Grants',
-    find: 'for (let { head } = lock.queue; head?.isReady === true; head = lock.queue.head) {',
-    plant: 'for (let head = [...lock.queue].at(-1); head?.isReady === true; head = [...lock.queue].at(-1)) {',
+    find: 'for (let head = this.#locks.readyAt(lock); head !== undefined; head = this.#locks.readyAt(lock)) {',
+    plant: 'for (let head = [...lock.queue].at(-1); head?.isAdmitted === true; head = [...lock.queue].at(-1)) {',
     killer: { ...table, seeds: 100 },
   },
   {

@@ -7,10 +7,12 @@ import {
   type HoldStarted,
   type LockDelayExpired,
   type LockKind,
+  type MarkSessions,
   type MaxHoldExpired,
   type Mode,
   type OpenSession,
   type Part,
+  type Presence,
   type Proclaim,
   type SessionRequest,
   type TableEvent,
@@ -39,6 +41,8 @@ export interface ModelSession {
   readonly open: OpenSession;
   version: number;
   mark: number;
+  presence: Presence;
+  host?: OpenSession['home'];
 }
 
 export interface ModelAnswer {
@@ -220,7 +224,54 @@ export class ModelClaims {
   }
 
   isReady(head: ModelClaim): boolean {
-    return this.groupOf(head).every((part) => this.queueOf(part.name)[0] === part && this.isOpen(part));
+    if (this.presenceOf(head) !== 'present') return false;
+    return this.groupOf(head).every((part) => this.inTurn(part.name) === part && this.isOpen(part));
+  }
+
+  /** The mark of a session counts only for one exclusive lock or permit, of an owner that has nothing else. */
+  presenceOf(waiter: ModelClaim): Presence {
+    const isSingle = this.groupOf(waiter).length === 1 && 'XS'.includes(waiter.mode) && waiter.permits === 1;
+    const hasMore =
+      waiter.owner !== undefined && this.claims.some((one) => one !== waiter && one.owner === waiter.owner);
+    return (isSingle && !hasMore ? this.session(waiter.session)?.presence : undefined) ?? 'present';
+  }
+
+  inTurn(name: string): ModelClaim | undefined {
+    return this.queueOf(name).find((waiter) => this.presenceOf(waiter) !== 'absent');
+  }
+
+  canGrant(name: string): boolean {
+    const head = this.inTurn(name);
+    return head !== undefined && this.isReady(head);
+  }
+
+  /** Whether a new request cannot be granted at once. The waiters are judged as if it had joined them. */
+  mustWait(request: readonly ModelClaim[], waits: boolean): boolean {
+    const before = this.claims;
+    this.claims = [...before, ...request];
+    const mustWait = request.some((claim) => {
+      const ahead = this.queueOf(claim.name).slice(0, -1);
+      const mayPass = !waits || this.presenceOf(claim) === 'present';
+      return !this.isOpen(claim) || ahead.some((waiter) => !mayPass || this.presenceOf(waiter) !== 'absent');
+    });
+    this.claims = before;
+    return mustWait;
+  }
+
+  markSessions({ kind, sessions }: MarkSessions): void {
+    const names = sessions.flatMap((id) => {
+      const session = this.session(id);
+      const from = {
+        disconnected: ['present'],
+        absent: ['present', 'disconnected'],
+        returned: ['disconnected', 'absent'],
+      }[kind];
+      if (session === undefined || !from.includes(session.presence)) return [];
+      session.presence = kind === 'returned' ? 'present' : kind;
+      const requests = this.claims.filter((claim) => claim.session === id && this.groupOf(claim)[0] === claim);
+      return requests.map(({ name }) => name);
+    });
+    this.grantNext([...new Set(names)]);
   }
 
   /** Removes a request from all its queues. */
@@ -247,7 +298,7 @@ export class ModelClaims {
   grantNext(names: readonly string[]): void {
     const left = [...names];
     for (let name = left.shift(); name !== undefined; name = left.shift()) {
-      for (let [head] = this.queueOf(name); head !== undefined && this.isReady(head); [head] = this.queueOf(name)) {
+      for (let head = this.inTurn(name); head !== undefined && this.isReady(head); head = this.inTurn(name)) {
         const group = this.groupOf(head);
         const hold = this.claims.find((claim) => isHold(claim) && claim.token === head?.upgrades);
         if (hold === undefined) this.settle(head, this.grant(group));

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Command, defaultTableLimits, type HoldOptions, type TableEvent } from '../../../src/commands/index.ts';
-import type { RowTuple } from '../../../src/table/index.ts';
+import type { RowTuple, TableReader } from '../../../src/table/index.ts';
 import { runs } from '../../linearizability/runs.ts';
 import { names, registerNames, secretOf } from '../choices.ts';
 import { CommandGenerator } from '../command-generator.ts';
 import { takeOver } from '../operator-commands.ts';
-import { deadlockSteps, flightSteps, randomSteps, type Step, transferSteps } from '../random-steps.ts';
+import { absenceSteps, deadlockSteps, flightSteps, randomSteps, type Step, transferSteps } from '../random-steps.ts';
 import { acquireWith, nonceOf, read, readUpgradeable, rowsOf, TableHarness, upgrade } from '../table-harness.ts';
 import { Model } from './model.ts';
 import type { ModelClaim } from './model-claims.ts';
@@ -94,6 +94,7 @@ const byNumber = ([one]: readonly unknown[], [other]: readonly unknown[]): numbe
 function expectSame({ table }: TableHarness, model: Model): void {
   const { views } = table;
   expect(table.level).toBe(model.level);
+  expectSamePresence(views, model);
   for (const name of names) {
     const seen = views.inspect(name);
     const shown = (one: Pick<ModelClaim, 'session' | 'mode' | 'permits'> & Shown) => [
@@ -150,6 +151,22 @@ function expectSame({ table }: TableHarness, model: Model): void {
     expect(views.answerOf(session, sequence)).toEqual(answer);
   }
   expect([views.counts().tokens, table.time]).toEqual([model.tokens, model.time]);
+}
+
+function expectSamePresence(views: TableReader, model: Model): void {
+  const shown = { present: undefined, disconnected: 'keeps-turn', absent: 'passed-over' };
+  for (const name of names) {
+    expect(views.inspect(name)?.queue.map(({ disconnected }) => disconnected) ?? []).toEqual(
+      model.queueOf(name).map((waiter) => shown[model.presenceOf(waiter)]),
+    );
+    expect(views.hasWaiters(name)).toBe(model.inTurn(name) !== undefined);
+  }
+  for (const { id, presence, open, host } of model.sessions) {
+    expect(views.hostOf(id)).toEqual(open.home ?? host);
+    expect([views.presenceOf(id), views.isWaiting(id)]).toEqual([presence, model.requestsWaiting(id) > 0]);
+  }
+  const marked = model.sessions.filter(({ presence }) => presence !== 'present');
+  expect(new Set(views.markedSessions())).toEqual(new Set(marked.map(({ id }) => id)));
 }
 
 /** A short description of an event. */
@@ -277,6 +294,41 @@ function fatesOfResults(steps: readonly Step[], limits: Partial<typeof tight>): 
   });
 }
 
+const everyFateOfAbsence = [
+  'keeps its turn at a free lock',
+  'passed by a waiter',
+  'passed by a new request',
+  'passed by a request that does not wait',
+  'granted at its return',
+  'granted because its owner asked for more',
+  'restart at a free lock',
+  'install at a free lock',
+];
+
+/** Describes what each step does to the waiters that are not granted because of their session's mark. */
+function fatesOfAbsence(steps: readonly Step[]): readonly string[] {
+  const model = new Model(defaultTableLimits);
+  const generator = new CommandGenerator(model);
+  return steps.flatMap((step) => {
+    const firsts = names.flatMap((name) => model.queueOf(name).slice(0, 1));
+    const marked = firsts.filter((waiter) => model.presenceOf(waiter) !== 'present');
+    if (typeof step === 'string')
+      return marked.some((waiter) => model.isOpen(waiter)) ? [`${step} at a free lock`] : [];
+    const command = generator.write(step);
+    const events = model.apply(step.stamp, command);
+    return marked.flatMap((waiter) => {
+      if (!model.claims.includes(waiter) || command.kind === 'steal' || command.kind === 'take-over') return [];
+      if (waiter.token !== undefined) {
+        return command.kind === 'returned' ? 'granted at its return' : 'granted because its owner asked for more';
+      }
+      if (model.inTurn(waiter.name) === waiter) return model.isOpen(waiter) ? 'keeps its turn at a free lock' : [];
+      if (!events.some((event) => event.kind === 'granted' && event.name === waiter.name)) return [];
+      if (!('waits' in command)) return 'passed by a waiter';
+      return command.waits ? 'passed by a new request' : 'passed by a request that does not wait';
+    });
+  });
+}
+
 const everyCycle = ['deadlock of 1', 'deadlock of 2', 'deadlock of 3'];
 
 // There is no timeout, because the duration depends only on the machine.
@@ -305,6 +357,15 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
         live(steps, isTight ? tightResults : {});
       }),
       { numRuns: runs(80) },
+    );
+  });
+
+  it('agree on waiters whose processes are disconnected', () => {
+    fc.assert(
+      fc.property(absenceSteps, fc.boolean(), (steps, isTight) => {
+        live(steps, isTight ? tight : {});
+      }),
+      { numRuns: runs(150) },
     );
   });
 
@@ -346,6 +407,12 @@ describe('the table and a naive model of it', { timeout: 600_000 }, () => {
     const sequences = fc.sample(flightSteps, { numRuns: 300, seed: 6 });
 
     expect(missing(everyFateOfResults, 5, sequences, [tightResults], fatesOfResults)).toEqual([]);
+  });
+
+  it('are driven to everything that can happen to a disconnected waiter', () => {
+    const sequences = fc.sample(absenceSteps, { numRuns: 300, seed: 7 });
+
+    expect(missing(everyFateOfAbsence, 5, sequences, [{}], fatesOfAbsence)).toEqual([]);
   });
 
   it('are driven to deadlock cycles of one, two and more steps', () => {

@@ -59,6 +59,8 @@ export class Model extends ModelOperators {
       if (session === undefined || session.version === command.version) this.end([command.session], 'expired');
     } else if (command.kind === 'overdue') this.overdue(command);
     else if (command.kind === 'delay-over') this.delayOver(command);
+    else if (command.kind === 'hosted') Object.assign(this.session(command.session) ?? {}, { host: command.host });
+    else if ('sessions' in command) this.markSessions(command);
     else if (command.kind === 'raise-level') this.level = Math.max(this.level, command.level);
     else if (command.kind === 'raise-tokens') this.tokens = Math.max(this.tokens, command.above);
     else if (command.kind === 'seal') this.seal.seal(command.above, this.#opened > 0, this);
@@ -67,6 +69,8 @@ export class Model extends ModelOperators {
     else if (command.kind === 'founders') this.#found(command);
     else if (command.kind === 'result-over') this.results.expire(command);
     else if (command.kind !== 'member-settings') this.#request(command);
+    // No command leaves a waiter that could be granted, such as an absent one whose owner has asked for more.
+    this.grantNext([...this.known].filter((name) => this.canGrant(name)));
     this.results.removeUnused();
     return this.events;
   }
@@ -114,7 +118,7 @@ export class Model extends ModelOperators {
       return;
     }
     this.#opened += 1;
-    this.sessions.push({ id: this.#opened, open: command, version: 1, mark: 0 });
+    this.sessions.push({ id: this.#opened, open: command, version: 1, mark: 0, presence: 'present' });
     this.events.push({ kind: 'session-opened', session: this.#opened, nonce, ttlMs });
   }
 
@@ -225,7 +229,7 @@ export class Model extends ModelOperators {
       return { kind: 'granted', token: own.token, grantedAt: own.since };
     }
     const claims = this.claimsOf(command);
-    const isTaken = claims.some((claim) => this.queueOf(claim.name).length > 0 || !this.isOpen(claim));
+    const isTaken = this.mustWait(claims, waits);
     if (isTaken && !waits) return { kind: 'busy' };
     const full = isTaken ? this.fullFor(command) : undefined;
     if (full !== undefined) return full;
