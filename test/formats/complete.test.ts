@@ -8,7 +8,7 @@ import { knownBulkFrames, knownFormats } from './known-formats.ts';
  * What no release has a sample of, because a later version brought it: by the name that the test below gives it, with
  * the release that will have a sample. Nothing else may be listed here: a format that is in no sample can change unnoticed.
  */
-const later: Readonly<Record<string, string>> = { 'bulk frame forward': '0.4.0' };
+const later: Readonly<Record<string, string>> = {};
 
 const firstOf = (value: unknown): unknown => (Array.isArray(value) ? value[0] : undefined);
 

@@ -57,6 +57,7 @@ it.each(releases)(
           heard.commands = commands;
           receipt('try-there');
           receipt('slow-down');
+          if (releases.indexOf(release) >= releases.indexOf('0.4.0')) receipt('no-space');
           receipt('accepted');
         },
       },

@@ -1,5 +1,6 @@
 import { Holdfast, type HoldfastClient } from 'holdfast';
 import { expect, it, onTestFinished, type TestContext, vi } from 'vitest';
+import { knownLevels } from '../../../src/commands/index.ts';
 import type { Release } from '../../formats/golden.ts';
 import { freePorts } from '../../support/ports.ts';
 import { until } from '../../support/waiting.ts';
@@ -108,7 +109,7 @@ it('a cluster of 0.1.0 is upgraded, rolled back and upgraded under load; then it
   await expectEqualTables(running);
 });
 
-it('a cluster of 0.2.0 is upgraded, rolled back and upgraded under load; then it is raised to level 5', async (context) => {
+it('a cluster of 0.2.0 is upgraded, rolled back and upgraded under load; then it is raised to the highest level', async (context) => {
   const running = await startRelease(context, { release: '0.2.0', ids: ['a', 'b', 'c'] });
   await running.formerClient.raiseLevel();
 
@@ -117,7 +118,7 @@ it('a cluster of 0.2.0 is upgraded, rolled back and upgraded under load; then it
   expect((await running.client.status()).level).toBe(3);
   await running.client.raiseLevel();
   // Its node may apply the raise a moment later.
-  await expect.poll(async () => (await running.formerClient.status()).level, { timeout: 10_000 }).toBe(5);
+  await expect.poll(async () => (await running.formerClient.status()).level, { timeout: 10_000 }).toBe(knownLevels.max);
   await expectEqualTables(running);
 });
 
@@ -129,6 +130,28 @@ it('a cluster of 0.3.0 is upgraded, rolled back and upgraded under load, and sta
 
   expect((await running.client.status()).level).toBe(5);
   await expectEqualTables(running);
+});
+
+it('a cluster of 0.4.0 is upgraded, rolled back and upgraded under load; only an administrator raises its level', async (context) => {
+  const running = await startRelease(context, { release: '0.4.0', ids: ['a', 'b', 'c'] });
+  const { cluster, client, formerClient } = running;
+  await formerClient.raiseLevel();
+  const useFeatures = async (user: HoldfastClient): Promise<void> => {
+    expect(await user.singleFlight('flight', () => 7, { keepFor: 1_000 })).toBe(7);
+    const handle = await user.acquireLock('limited', { sticky: true, maxHold: 60_000, lockDelay: 1_000 });
+    await user.raiseTokens({ above: handle.fencingToken + 1 });
+    await handle.release();
+  };
+
+  await expectUpgrades(running, () => useFeatures(client));
+  await useFeatures(client);
+
+  expect((await client.status()).level).toBe(5);
+  await client.raiseLevel();
+  await expect.poll(async () => (await formerClient.status()).level, { timeout: 10_000 }).toBe(knownLevels.max);
+  await useFeatures(formerClient);
+  await expectEqualTables(running);
+  await expect(cluster.move('c', 'released')).rejects.toThrow(`feature level ${knownLevels.max}`);
 });
 
 it('a fleet of 0.2.0 is upgraded, rolled back and upgraded under load, and keeps its voters', async (context) => {

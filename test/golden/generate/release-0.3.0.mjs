@@ -5,7 +5,7 @@ import { tellAtLevel5 } from './story.mjs';
 import { bulkFrames } from './values-0.2.0.mjs';
 import { further } from './values-0.3.0.mjs';
 
-export async function releaseIn(root) {
+export async function releaseIn(root, firstPort = 17_430) {
   const api = await exportsOf(join(root, 'dist'), ['src/index']);
   const code = await exportsOf(join(root, 'dist/unbundled'), [
     'raft/index',
@@ -45,7 +45,7 @@ export async function releaseIn(root) {
       encodeMessage: (message) => code.encodeValue(code.messageToValue(message)),
       connectClient: (options) => code.connectClient({ ...options, hello: { ...options.hello, levels: code.knownLevels } }),
     },
-    clusters: clustersOf(api.Holdfast, 17_430, tellAtLevel5),
+    clusters: clustersOf(api.Holdfast, firstPort, tellAtLevel5),
     restore: (node) => restore(node, root, code),
     forwarder: (transport, handlers) => new Forwarder(transport, code.systemClock, withReplace(forwardHandlers(handlers))),
     further,

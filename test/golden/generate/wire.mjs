@@ -41,7 +41,7 @@ const sent = (kind) => ({ send: (_to, packets) => packets.forEach((packet) => ke
 // What nodes forward: the real two halves talk to each other.
 const nothing = () => undefined;
 const handlers = {
-  commands: (_commands, receipt) => ['accepted', 'try-there', 'slow-down'].forEach(receipt),
+  commands: (_commands, receipt) => ['accepted', 'try-there', 'slow-down', ...(further.receipts ?? [])].forEach(receipt),
   beats: (beats, acknowledge) => acknowledge(beats),
   replace: (nodeId, done) => done(nodeId === 'c' ? { ok: true } : { ok: false, failure: { code: 'INVALID_ARGUMENT', text: 'no such node' } }),
   administer: (_request, done) => done({ ok: true }),
