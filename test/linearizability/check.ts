@@ -40,7 +40,8 @@ export function checkHistory(source: string | Iterable<string> | History, option
     of: (name) => settingsOf(history.meta, name),
     isGlobal: history.meta.tokens === 'global',
   };
-  const around = { settings, lifetimes, holdsMayEnd: history.meta.sessions === 'any' };
+  const firstFaultAt = history.nemeses[0]?.at;
+  const around = { settings, lifetimes, firstFaultAt, holdsMayEnd: history.meta.sessions === 'any' };
   for (const { names, operations } of groupsIn(history.operations)) {
     const isBroken = direct.some(({ lock }) => lock !== undefined && names.includes(lock));
     const found = isBroken ? broken : searchGroup(operations, { ...around, budget: options.budget ?? budgetDefault });

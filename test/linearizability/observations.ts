@@ -40,7 +40,7 @@ function isRefused(
   const own = settings.of(want.name);
   const lock = lockIn(state, want.name);
   if (ownHold(own, lock, want) !== undefined) return false;
-  if (!fits(own, lock, want)) return true;
+  if (!fits(own, lock, want) || want.queue === 'disconnected') return true;
   if (want.queue === 'elsewhere') return isAnyHeld(state);
   return want.queue === 'there' && lock.holds.length > 0;
 }

@@ -3,7 +3,7 @@ import type { GroupSettings } from './group.ts';
 import { type Holder, type Operation, only } from './history.ts';
 import type { Lifetimes } from './lifetimes.ts';
 import type { LockRequest } from './model.ts';
-import { type QueueState, queueStateAt, waitersIn } from './queue-states.ts';
+import { type QueueState, type Queues, queueStateAt, waitersIn } from './queue-states.ts';
 import { type Acquire, acquiresIn, ownerOf, partsOf, type Request, reenters, waits } from './requests.ts';
 import { cyclesOf, type WaitCycle } from './wait-cycles.ts';
 
@@ -91,6 +91,7 @@ export interface Plan {
 export interface GroupContext {
   readonly settings: GroupSettings;
   readonly lifetimes: Lifetimes;
+  readonly firstFaultAt: bigint | undefined;
   readonly holdsMayEnd: boolean;
   readonly binding: Binding;
 }
@@ -99,7 +100,7 @@ export function planOf(operations: readonly Operation[], around: GroupContext): 
   const { settings, holdsMayEnd, binding } = around;
   const origin = operations[0]?.invokedAt ?? 0n;
   const frame: Frame = {
-    settings,
+    ...around,
     waiters: waitersIn(operations),
     cycles: cyclesOf(operations),
     ns: (at) => Number(at - origin),
@@ -159,10 +160,7 @@ export function planOf(operations: readonly Operation[], around: GroupContext): 
 const isReentry = (request: Acquire, { of }: GroupSettings): boolean =>
   reenters(request) || partsOf(request).some(({ name }) => of(name).reentrant !== 'no');
 
-interface Frame {
-  readonly settings: GroupSettings;
-  /** Requests that may have been in a queue, by lock. */
-  readonly waiters: ReadonlyMap<string, readonly Request[]>;
+interface Frame extends Queues {
   readonly cycles: (request: Request) => WaitCycle | undefined;
   readonly ns: (at: bigint) => number;
 }

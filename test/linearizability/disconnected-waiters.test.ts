@@ -1,0 +1,72 @@
+import { describe, expect, it } from 'vitest';
+import {
+  acquired,
+  acquiredAll,
+  acquireRefused,
+  type Event,
+  endlessHolds,
+  expired,
+  historyText,
+  releasedLock,
+  rw,
+  three,
+} from './events.ts';
+import { checkHistory, describeVerdict, type MetaToWrite } from './index.ts';
+
+type Case = readonly [claim: string, meta: Partial<MetaToWrite>, events: readonly Event[]];
+
+const faultAt = (at: number): Event => ({ kind: 'line', at, line: { type: 'nemesis', f: 'cut', phase: 'start' } });
+
+const fault = faultAt(2);
+const waiter = acquireRefused('A', [0, 9], 'timeout');
+const refusal = acquireRefused('B', [4, 5]);
+
+/** A request for `l` and `m` that is never granted. */
+const waiterForTwo: Event = {
+  kind: 'call',
+  during: [1, 9],
+  call: { f: 'acquireAll', client: 'C', parts: [{ name: 'l' }, { name: 'm' }] },
+  result: { granted: false, reason: 'timeout' },
+};
+
+describe('the refusal of a free lock', () => {
+  it.each<Case>([
+    ['a waiter may be disconnected', endlessHolds, [waiter, fault, refusal]],
+    ['a waiter for one permit may be disconnected', three, [waiter, fault, refusal]],
+    [
+      'the waiter is passed over afterwards, and returns',
+      endlessHolds,
+      [acquired('A', [0, 20], 2), fault, refusal, acquired('B', [6, 7], 1), releasedLock('B', [8, 9], 1)],
+    ],
+    [
+      'its waiter is behind a disconnected one at another lock',
+      endlessHolds,
+      [acquireRefused('A', [0, 9], 'timeout', { name: 'm' }), waiterForTwo, fault, refusal],
+    ],
+  ])('is accepted if %s', (_, meta, events) => {
+    const verdict = checkHistory(historyText(events, meta));
+
+    expect(verdict.passed, describeVerdict(verdict)).toBe(true);
+  });
+
+  it.each<Case>([
+    ['there was no fault yet', endlessHolds, [waiter, refusal, faultAt(6)]],
+    ['the waiter has given up', endlessHolds, [acquireRefused('A', [0, 3], 'timeout'), fault, refusal]],
+    ['the session of the waiter has ended', {}, [waiter, fault, expired('A', 3), refusal]],
+    ['the waiter wants to write', rw, [waiter, fault, refusal]],
+    ['the waiter wants two permits', three, [acquireRefused('A', [0, 9], 'timeout', { permits: 2 }), fault, refusal]],
+    ['the waiter wants two locks', endlessHolds, [waiterForTwo, fault, refusal]],
+    [
+      'the waiter wants another lock of the group',
+      endlessHolds,
+      [
+        acquireRefused('A', [0, 9], 'timeout', { name: 'm' }),
+        fault,
+        refusal,
+        acquiredAll('C', [10, 11], 1, [{ name: 'l' }, { name: 'm' }]),
+      ],
+    ],
+  ])('is rejected if %s', (_, meta, events) => {
+    expect(checkHistory(historyText(events, meta)).violations.map(({ rule }) => rule)).toEqual(['refusal']);
+  });
+});
