@@ -7,15 +7,18 @@ import type { EtcdSettings } from './settings.ts';
 /** The package's lock does not wait: who did not get it asks again after 5 to 10 ms. */
 const retryMs = 5;
 
-/** One lease for the whole process, or with the package's lock one for each acquire. */
+/** A client of one server, with one of three ways to lock. */
 export async function openEtcd(settings: EtcdSettings): Promise<LockClient> {
   const { Etcd3, EtcdLockFailedError } = packageAt<Etcd3Package>(settings.packages, 'etcd3');
   const client = new Etcd3({ hosts: `http://127.0.0.1:${settings.port}` });
   const ttlS = settings.ttlMs / 1_000;
-  const lock =
-    settings.lock === 'package' ? packageLock(client, ttlS, EtcdLockFailedError) : await recipeLock(client, ttlS);
+  const locks = {
+    recipe: () => recipeLock(client, ttlS),
+    package: () => packageLock(client, ttlS, EtcdLockFailedError),
+    service: () => serviceLock(client, ttlS, settings.port),
+  };
   return {
-    acquire: lock,
+    acquire: await locks[settings.lock](),
     status: async () => {
       const { leader, header } = await client.maintenance.status();
       return { isLeader: leader === header.member_id, leader };
@@ -40,6 +43,33 @@ function packageLock(client: Etcd3, ttlS: number, Taken: Etcd3Package['EtcdLockF
         await pause(retryMs * (1 + Math.random()));
       }
     }
+  };
+}
+
+/**
+ * The server runs the recipe, and removes a waiter whose connection ends. The package has no client for this service, so
+ * calls use the server's JSON gateway. Calls with one lease share their hold, so each open call has a lease of its own.
+ */
+function serviceLock(client: Etcd3, ttlS: number, port: number): Acquire {
+  const idleLeases: string[] = [];
+  const call = async (method: string, body: object): Promise<{ readonly key?: string }> => {
+    const response = await fetch(`http://127.0.0.1:${port}/v3/lock/${method}`, {
+      method: 'POST',
+      body: JSON.stringify(body),
+    });
+    const text = await response.text();
+    if (!response.ok) throw new Error(`etcd refused ${method}: ${text}`);
+    return JSON.parse(text);
+  };
+  return async (name) => {
+    const lease = idleLeases.pop() ?? (await client.lease(ttlS).grant());
+    const { key } = await call('lock', { name: Buffer.from(name).toString('base64'), lease });
+    return {
+      release: async () => {
+        await call('unlock', { key });
+        idleLeases.push(lease);
+      },
+    };
   };
 }
 

@@ -46,11 +46,11 @@ interface PeerSettings {
   readonly ttlMs: number;
 }
 
-/** A client of one etcd server: the recipe in one transaction, or the lock of the `etcd3` package. */
+/** A client of one etcd server: the recipe in one transaction, the lock of the `etcd3` package, or the lock service. */
 export interface EtcdSettings extends PeerSettings {
   readonly kind: 'etcd';
   readonly port: number;
-  readonly lock: 'recipe' | 'package';
+  readonly lock: 'recipe' | 'package' | 'service';
 }
 
 /** A client of one ZooKeeper server. */

@@ -15,6 +15,8 @@ export interface Deployment {
   at(place: Place): Promise<LoadProcess>;
   /** A process that can hold locks and be killed; its session lives two seconds after it is heard last. */
   holder(): Promise<LoadProcess>;
+  /** A client that can be killed, with a session of ten seconds. If it uses one server only, `at` chooses that. */
+  contender(at: number): Promise<LoadProcess>;
   /** SIGKILL of the process that leads; answers when that was. Undefined if it has none that could be spared. */
   killLeader(): Promise<number | undefined>;
   /** Starts what was killed; resolves when it is up to date. */

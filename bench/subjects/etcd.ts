@@ -51,5 +51,8 @@ export const etcd = (name: string, packages: string, lock: EtcdSettings['lock'])
 /** The recipe of etcd's own concurrency package, over the transactions of the `etcd3` package. */
 export const etcdRecipe = (packages: string): Subject => peerSubject(etcd('etcd', packages, 'recipe'));
 
+/** The lock service of the servers. */
+export const etcdService = (packages: string): Subject => peerSubject(etcd('etcd-service', packages, 'service'));
+
 /** `lock()` of the `etcd3` package. */
 export const etcdPackage = (packages: string): Subject => peerSubject(etcd('etcd3-lock', packages, 'package'));

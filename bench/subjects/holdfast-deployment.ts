@@ -107,6 +107,10 @@ export class HoldfastDeployment implements Deployment {
     return holder;
   }
 
+  contender(): Promise<LoadProcess> {
+    return this.clients(1);
+  }
+
   /** A further process with so many remote clients, which take its calls in turn. */
   async clients(count: number): Promise<LoadProcess> {
     const clients = this.#client('clients', { ttlMs: 10_000, sessions: count });

@@ -8,7 +8,7 @@ import { Server, type ServerCommand } from '../processes/server.ts';
 import { type Deployment, holderTtlMs, type Place } from './deployment.ts';
 import type { Subject } from './subject.ts';
 
-/** Of clients that nobody kills: the default of Holdfast. */
+/** Of all clients but `holder`: the default of Holdfast. */
 const ttlMs = 10_000;
 
 const clients = 3;
@@ -108,6 +108,13 @@ class PeerDeployment implements Deployment {
     this.#holders.push(holder);
     await holder.ready();
     return holder;
+  }
+
+  async contender(at: number): Promise<LoadProcess> {
+    const contender = this.#client('contender', at);
+    this.#holders.push(contender);
+    await contender.ready();
+    return contender;
   }
 
   async killLeader(): Promise<number | undefined> {

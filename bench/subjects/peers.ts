@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { UsageError } from '../options.ts';
-import { etcdPackage, etcdRecipe } from './etcd.ts';
+import { etcdPackage, etcdRecipe, etcdService } from './etcd.ts';
 import { postgres } from './postgres.ts';
 import { redlock } from './redlock.ts';
 import type { Subject } from './subject.ts';
@@ -22,6 +22,7 @@ export function peersOf(root: string): readonly Subject[] {
   return [
     etcdRecipe(packages),
     etcdPackage(packages),
+    etcdService(packages),
     zookeeper(packages),
     redlock(packages, 'always'),
     redlock(packages, 'everysec'),

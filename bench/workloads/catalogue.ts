@@ -1,5 +1,6 @@
 import { burst } from './burst.ts';
 import { contended, handOff } from './contended.ts';
+import { crashes } from './crashes.ts';
 import { failover, holder } from './failures.ts';
 import { held } from './held.ts';
 import { pairs } from './pairs.ts';
@@ -7,8 +8,11 @@ import { profiles } from './profile.ts';
 import type { Workload } from './round.ts';
 import { scaling } from './scaling.ts';
 
-/** One needs an option that earlier revisions lack, one overloads the cluster, and the others explain other figures. */
-const onlyByName = [handOff, burst, scaling, ...profiles].map((workload) => ({ ...workload, isOnlyByName: true }));
+/** They need an option that earlier revisions lack, overload the cluster, take minutes, or explain other figures. */
+const onlyByName = [handOff, burst, crashes, scaling, ...profiles].map((workload) => ({
+  ...workload,
+  isOnlyByName: true,
+}));
 
 /** Of those that run by default, the ones that kill come last. */
 export const workloads: readonly Workload[] = [pairs, contended, held, holder, failover, ...onlyByName];
