@@ -137,7 +137,7 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     rows: '',
     raftMessages: [],
     clientMessages: [],
-    forwardedMessages: [],
+    forwardedMessages: ['disconnects', 'disconnect-acks', 'roll-call', 'roll-call-reply'],
     snapshotMessages: [],
     adminRequests: [],
     answers: answersOf(6),

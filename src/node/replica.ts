@@ -27,6 +27,8 @@ import type { NodeLimits, RuntimeOptions } from './options.ts';
 import { AddressReports } from './peers/address-reports.ts';
 import { Departures } from './peers/departures.ts';
 import type { PeerRegistry } from './peers/peer-registry.ts';
+import { Connections } from './presence/connections.ts';
+import { type PresenceMessage, presencePacket } from './presence/messages.ts';
 import type { ContentionWatches } from './requests/contention-watches.ts';
 import type { PendingRequests } from './requests/pending-requests.ts';
 import type { Queries } from './requests/queries.ts';
@@ -91,6 +93,7 @@ export class Replica {
   readonly driver: Driver;
   readonly roles: RoleReports;
   readonly admin: AdminRoutes;
+  readonly connections: Connections;
   /** As of the last change of leader, term or members. */
   #status: CoreStatus;
   #sweptAt = 0;
@@ -135,18 +138,8 @@ export class Replica {
       timings,
       observer,
     });
-    this.#leaderServices = new LeaderServices({
-      options,
-      members,
-      requests: pendingRequests,
-      isFounder: deps.isFounder,
-      core: this.#core,
-      loggedFounders: deps.loggedFounders,
-      driver: this.driver,
-      reads: this.#reads,
-      table: () => this.#applier.table,
-      askMember: (member, request, done) => this.#forwarder.sendAdmin(member, request, done),
-    });
+    this.connections = this.#newConnections();
+    this.#leaderServices = this.#newLeaderServices(deps);
     this.#checkpoints = new Checkpoints(store, limits, {
       written: (head) => this.#compactTo(head.position.index),
       failed: (error) => this.#fail(error),
@@ -222,11 +215,19 @@ export class Replica {
     const { pendingRequests, watches, queries } = this.#deps;
     const leader = this.#leaderServices;
     const copyCheck: TableListener = { onEvent: (event) => this.#refuseCopy(event) };
-    this.#applier.subscribe(leader, copyCheck, this.#revocations, this.#waiting, pendingRequests, watches);
+    this.#applier.subscribe(
+      leader,
+      copyCheck,
+      this.#revocations,
+      this.#waiting,
+      pendingRequests,
+      watches,
+      this.connections,
+    );
     const dueQueries: RequestSource = { flush: (now) => queries.flush(now, this.#reads, this.#applier) };
     // The forwarder is first, because it leaves requests to the others only at the leader. Proposals are last, so that
     // one entry has all commands of a turn.
-    this.driver.start([this.#forwarder, leader, dueQueries, this.admin, leader.proposals]);
+    this.driver.start([this.#forwarder, this.connections, leader, dueQueries, this.admin, leader.proposals]);
   }
 
   /** When another member was last heard. */
@@ -260,12 +261,17 @@ export class Replica {
 
   unreachable(peer: MemberId, refused: boolean): void {
     this.driver.feed({ kind: 'unreachable', peer, refused });
+    if (refused && !this.connections.isRefusedBy(peer)) {
+      this.connections.peerRefused(peer);
+      this.#leaderServices.absences?.peerRefused();
+    }
     this.#forwarder.unreachable(peer);
     this.#snapshots.linkChanged(peer);
   }
 
   /** A new connection to the peer is ready. Messages on the former one may be lost. */
   reached(peer: MemberId): void {
+    this.connections.peerReached(peer);
     this.#snapshots.linkChanged(peer);
     if (peer !== this.#core.leader) return;
     this.#deps.pendingRequests.resendBeats();
@@ -303,6 +309,57 @@ export class Replica {
     this.#levelRecord.require(this.#applier.table.level, () => this.driver.wake());
   }
 
+  #newLeaderServices(deps: ReplicaDeps): LeaderServices {
+    const { options, members, pendingRequests } = deps;
+    return new LeaderServices({
+      options,
+      members,
+      requests: pendingRequests,
+      isFounder: deps.isFounder,
+      core: this.#core,
+      loggedFounders: deps.loggedFounders,
+      driver: this.driver,
+      reads: this.#reads,
+      table: () => this.#applier.table,
+      connections: this.connections,
+      sendPresence: (to, message) => this.#sendPresence(to, message),
+      askMember: (member, request, done) => this.#forwarder.sendAdmin(member, request, done),
+    });
+  }
+
+  #newConnections(): Connections {
+    return new Connections({
+      core: this.#core,
+      members: this.#deps.members,
+      requests: this.#deps.pendingRequests,
+      table: () => this.#applier.table,
+      send: (to, message) => this.#sendPresence(to, message),
+      wake: () => this.driver.wake(),
+    });
+  }
+
+  #sendPresence(to: MemberId, message: PresenceMessage): void {
+    const { members, transport, options } = this.#deps;
+    const packet = presencePacket(message);
+    if (to === members.self) options.clock.soon(() => this.receive(to, packet));
+    else transport.send(to, [packet]);
+  }
+
+  #presenceReceived(from: MemberId, message: PresenceMessage): void {
+    switch (message.kind) {
+      case 'disconnects':
+        return this.#leaderServices.absences?.reported(from, message.disconnects);
+      case 'disconnect-acks':
+        return this.connections.acknowledged(message.disconnects);
+      case 'roll-call':
+        return this.connections.answer(from, message);
+      case 'roll-call-reply':
+        return this.#leaderServices.absences?.replied(from, message);
+      default:
+        message satisfies never;
+    }
+  }
+
   #adminRoutes(): AdminRoutes {
     return new AdminRoutes({
       options: this.#deps.options,
@@ -327,6 +384,7 @@ export class Replica {
       wake: () => this.driver.wake(),
       administer: (request, done) => this.#leaderServices.administer(request, done),
       address: (process) => members.reported(process) && changed(),
+      presence: (from, message) => this.#presenceReceived(from, message),
       malformed: (from, reason) => options.logger.warn({ from, reason }, 'a forwarded message is malformed'),
     };
   }
@@ -364,6 +422,7 @@ export class Replica {
     this.#leaderServices.sweep(now);
     this.#reportAddresses(this.#core.status, now);
     this.#forwarder.sendReceipts();
+    this.connections.sweep();
     this.#diskWatch.check();
     this.#deps.statusWatchers.notify();
     this.#deps.pendingRequests.retry(now);
@@ -382,6 +441,7 @@ export class Replica {
     this.#waiting.forget();
     if (status.leader !== undefined) {
       this.#deps.pendingRequests.resendAll();
+      this.connections.sweep();
       this.driver.wake();
     }
     this.#deps.changed();

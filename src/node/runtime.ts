@@ -350,6 +350,16 @@ export class Runtime implements Gateway {
     return this.#replica?.views.takenFrom(session) ?? [];
   }
 
+  /** See `Connections.connected`. */
+  connected(session: SessionId, isOwn: boolean): void {
+    this.#replica?.connections.connected(session, isOwn);
+  }
+
+  /** Tells the leader that the client may have died, unless another listener was attached since. Call it before `detach`. */
+  disconnected(session: SessionId, listener: SessionListener): void {
+    if (this.#pendingRequests.listenerOf(session) === listener) this.#replica?.connections.disconnected(session);
+  }
+
   /** Has no effect if another listener was attached since. */
   detach(session: SessionId, listener: SessionListener): void {
     if (this.#pendingRequests.listenerOf(session) === listener) this.#watches.dropAll(session);

@@ -48,6 +48,8 @@ export type ServingNode = Omit<Gateway, 'submit'> &
     | 'submit'
     | 'takenFrom'
     | 'detach'
+    | 'connected'
+    | 'disconnected'
     | 'forgetOpening'
     | 'hasRoom'
     | 'holdUp'
@@ -121,6 +123,8 @@ export class ClientStream {
   readonly #queries: ClientQueries;
   #isClosed = false;
   #isDisconnected = false;
+  /** This node has sent the client away, so the end of the stream says nothing about the client. */
+  #isDismissed = false;
 
   constructor(deps: ClientStreamDeps) {
     this.#deps = deps;
@@ -160,7 +164,10 @@ export class ClientStream {
     const { node } = this.#deps;
     for (const timer of this.#timers) timer.cancel();
     for (const { nonce, listener } of this.#openings.values()) node.forgetOpening(nonce, listener);
-    for (const [session, member] of this.#sessions) node.detach(session, member.listener);
+    for (const [session, member] of this.#sessions) {
+      if (!this.#isDismissed) node.disconnected(session, member.listener);
+      node.detach(session, member.listener);
+    }
     this.#sessions.clear();
   }
 
@@ -190,6 +197,7 @@ export class ClientStream {
    * the node stops gradually: within that time the client should replace this connection.
    */
   dismiss(spreadMs?: number): void {
+    this.#isDismissed = true;
     this.sendView();
     const view = this.#sentView;
     if (view !== undefined && this.#hint(spreadMs) !== undefined) {
@@ -457,6 +465,7 @@ export class ClientStream {
   #admit(session: SessionId, member: AttachedSession): void {
     member.session = session;
     this.#sessions.set(session, member);
+    this.#deps.node.connected(session, this.#deps.channel.isInProcess === true);
   }
 
   #fail(id: number, failure: Failure): void {

@@ -21,6 +21,7 @@ import type { PeerTransport, Value } from '../../transport/index.ts';
 import type { ProposalBatcher } from '../leader/proposal-batcher.ts';
 import type { SessionDeadlines } from '../leader/session-deadlines.ts';
 import type { ProcessAddress } from '../peers/peer-addresses.ts';
+import { type PresenceMessage, parsePresence } from '../presence/messages.ts';
 import type { PendingRequest, PendingRequests, Receipt } from '../requests/pending-requests.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 import type { WaitingFollowers } from '../requests/waiting-followers.ts';
@@ -42,6 +43,7 @@ export interface ForwardHandlers {
   administer(request: AdminRequest, done: (outcome: AdminOutcome) => void): void;
   /** A follower has met a member at another address than that in the configuration. */
   address(process: ProcessAddress): void;
+  presence(from: MemberId, message: PresenceMessage): void;
   /** A peer sent a message that no version of Holdfast sends. */
   malformed(from: MemberId, reason: string): void;
 }
@@ -196,6 +198,11 @@ export class Forwarder {
         return this.#receiveAddress(second, third, fourth);
       case 'replaced':
         return this.#receiveAnswer(second, third, [fourth, fifth]);
+      case 'disconnects':
+      case 'disconnect-acks':
+      case 'roll-call':
+      case 'roll-call-reply':
+        return this.#receivePresence(from, parsePresence(tuple));
       default:
         return `its kind is ${String(kind).slice(0, 32)}`;
     }
@@ -265,6 +272,12 @@ export class Forwarder {
   #answer(to: MemberId, id: number, outcome: AdminOutcome): void {
     const { text, code } = outcome.ok ? { text: '', code: null } : outcome.failure;
     this.#send(to, true, ['replaced', id, outcome.ok, text, code]);
+  }
+
+  #receivePresence(from: MemberId, message: PresenceMessage | undefined): string | undefined {
+    if (message === undefined) return 'its sessions or members are invalid';
+    this.#handlers.presence(from, message);
+    return undefined;
   }
 
   #receiveAddress(member: unknown, run: unknown, address: unknown): string | undefined {

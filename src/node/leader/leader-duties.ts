@@ -20,6 +20,7 @@ import { PeerSilence } from '../membership/peer-silence.ts';
 import type { Replacements } from '../membership/replacements.ts';
 import { VoterKeeper } from '../membership/voter-keeper.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
+import { Absences, type AbsencesDeps } from '../presence/absences.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 import { ExpiryLog } from './expiry-log.ts';
 import { LockDelayTimers, MaxHoldTimers } from './hold-timers.ts';
@@ -28,7 +29,10 @@ import { ResultTimers } from './result-timers.ts';
 import { SessionDeadlines } from './session-deadlines.ts';
 
 /** All of this outlives a term. */
-export interface LeaderDutiesDeps extends DutyDeps, Pick<LeaderTransfersDeps, 'handTo'> {
+export interface LeaderDutiesDeps
+  extends DutyDeps,
+    Pick<LeaderTransfersDeps, 'handTo'>,
+    Pick<AbsencesDeps, 'connections' | 'sendPresence'> {
   readonly fitness: Fitness;
   readonly core: Pick<Core, 'term' | 'leads'>;
   readonly reads: ReadBarriers;
@@ -46,6 +50,7 @@ export type DutyRequest = Exclude<GeneralAdminRequest, LeadQuestion> | LevelledR
 export class LeaderDuties {
   readonly term: Term;
   readonly transfers: LeaderTransfers;
+  readonly absences: Absences;
   readonly #deps: LeaderDutiesDeps;
   readonly #deadlines: SessionDeadlines;
   readonly #levelled: LevelledChanges;
@@ -71,6 +76,7 @@ export class LeaderDuties {
     this.term = deps.core.term;
     this.transfers = new LeaderTransfers({ ...deps, silence });
     this.#deadlines = new SessionDeadlines({ ...deps, serves: (session) => bootstrap.serves(session) });
+    this.absences = new Absences({ ...deps, silence });
     this.#levelled = new LevelledChanges(deps);
     this.#leaves = new LeaveRequests(membership);
     this.#keeper = new VoterKeeper(membership);
@@ -85,6 +91,7 @@ export class LeaderDuties {
       new ResultTimers(deps),
       // Before the duties that ask it.
       silence,
+      this.absences,
       this.#leaves,
       this.#keeper,
       this.#automatic,
@@ -142,7 +149,10 @@ export class LeaderDuties {
 
   /** While this leader catches up, heartbeats wait: their round begins in `flush`. */
   beat(beats: readonly SessionHeartbeat[], handler: BeatHandler): void {
-    this.#deadlines.beat(beats, handler);
+    this.#deadlines.beat(beats, (acknowledged) => {
+      this.absences.beatsAcknowledged(acknowledged);
+      handler(acknowledged);
+    });
   }
 
   flush(now: number): void {

@@ -10,6 +10,7 @@ import { AddressPauses } from '../membership/address-writer.ts';
 import type { ProposeChange } from '../membership/member-proposals.ts';
 import { Replacements } from '../membership/replacements.ts';
 import type { PeerRegistry } from '../peers/peer-registry.ts';
+import type { Absences } from '../presence/absences.ts';
 import type { PendingRequests } from '../requests/pending-requests.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 import { isDiskLow, makesTableGrow } from '../status/disk-watch.ts';
@@ -19,7 +20,9 @@ import { ProposalBatcher } from './proposal-batcher.ts';
 import { SuccessorSearch } from './successor-search.ts';
 import { TakeoverRequests } from './takeover-requests.ts';
 
-export interface LeaderServicesDeps extends Pick<DutyDeps, 'options' | 'table' | 'askMember'> {
+export interface LeaderServicesDeps
+  extends Pick<DutyDeps, 'options' | 'table' | 'askMember'>,
+    Pick<LeaderDutiesDeps, 'connections' | 'sendPresence'> {
   readonly core: Core;
   readonly driver: Driver;
   readonly reads: ReadBarriers;
@@ -75,6 +78,8 @@ export class LeaderServices {
       members,
       proposeChange,
       reads: deps.reads,
+      connections: deps.connections,
+      sendPresence: deps.sendPresence,
       bootstrap: this.#bootstrap,
       replacements: this.#replacements,
       addressPauses: new AddressPauses(),
@@ -85,6 +90,11 @@ export class LeaderServices {
   /** See `Bootstrap.awaitsSeal`. */
   get awaitsSeal(): boolean {
     return this.#bootstrap.awaitsSeal;
+  }
+
+  /** Undefined unless this node leads. */
+  get absences(): Absences | undefined {
+    return this.#duties?.absences;
   }
 
   /** Answers the questions of other members in every role. Changes the cluster only if this node leads. */

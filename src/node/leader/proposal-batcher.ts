@@ -191,6 +191,10 @@ const harmless: ReadonlySet<UnguardedCommand['kind']> = new Set([
   'proclaim',
   'write',
   'publish',
+  'hosted',
+  'disconnected',
+  'absent',
+  'returned',
   'result-over',
 ]);
 

@@ -201,11 +201,17 @@ export class PendingRequests {
     attachment.lane.add(pending);
   }
 
+  /** Sends a command in the next turn. It may be lost, and is not repeated. */
+  sendOnce(command: Command): void {
+    this.#issue(command);
+  }
+
   /** Heartbeats are sent in the next turn, and again only when a leader is found or reconnected. */
   beat(beat: SessionHeartbeat): void {
-    this.#beats.push(beat);
     const attachment = this.#attached.get(beat.session);
+    // Its connection has ended meanwhile, and the leader would take the heartbeat for a return.
     if (attachment === undefined) return;
+    this.#beats.push(beat);
     attachment.beat = beat.counter;
     attachment.beatAt = this.#clock.now();
   }

@@ -10,6 +10,7 @@ export const idleHandlers: ForwardHandlers = {
   deadlines: { beat: () => {} },
   administer: () => {},
   address: () => {},
+  presence: () => {},
   malformed: () => {},
   wake: () => {},
 };
