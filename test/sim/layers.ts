@@ -25,9 +25,9 @@ export interface SeedOptions extends SickOverrides {
 export interface Layer {
   readonly faults: readonly string[];
   readonly coverage: Coverage;
-  run(seed: number, options: SeedOptions): SeedResult;
+  run(seed: number, options: SeedOptions): SeedResult | Promise<SeedResult>;
   /** Finds the shortest run with the same failure, and returns its command. */
-  shrink(seed: number, rule: string, options: SeedOptions): string;
+  shrink(seed: number, rule: string, options: SeedOptions): string | Promise<string>;
 }
 
 const isCoreFault = (name: string): name is CoreFault => coreFaults.some((fault) => fault === name);

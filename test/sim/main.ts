@@ -93,8 +93,8 @@ function seedOptionsOf(layer: LayerName): SeedOptions {
 }
 
 /** Runs one seed in this thread and prints its report. */
-function runOne(layer: LayerName, seed: number): number {
-  const { failure, steps, hash, virtualMs } = layers[layer].run(seed, seedOptionsOf(layer));
+async function runOne(layer: LayerName, seed: number): Promise<number> {
+  const { failure, steps, hash, virtualMs } = await layers[layer].run(seed, seedOptionsOf(layer));
   if (failure !== undefined) console.log(failure.report);
   else console.log(`seed ${seed} passed: ${steps} events, ${(virtualMs / 1_000).toFixed(1)} virtual s, hash ${hash}`);
   return failure === undefined ? 0 : 1;
@@ -130,7 +130,7 @@ async function runMany(layer: LayerName): Promise<number> {
   const [first] = found.failures;
   if (first?.failure !== undefined && !values.keep) {
     console.log(first.failure.report);
-    console.log(`shorter: ${layers[layer].shrink(first.seed, first.failure.rule, seedOptionsOf(layer))}`);
+    console.log(`shorter: ${await layers[layer].shrink(first.seed, first.failure.rule, seedOptionsOf(layer))}`);
   }
   for (const seed of found.unstable) console.log(`seed ${seed} is not deterministic: its second run had another hash`);
   const verdict = verdictOn(layer, found);
@@ -159,7 +159,7 @@ async function run(): Promise<number> {
   if (!isLayer(layer)) throw new RangeError(`--layer takes nodes, core, fleet, sick or losses, not ${layer}`);
   const seed = numberOf('seed', values.seed);
   if (values.mutant !== undefined) return runMutant(values.mutant);
-  return seed === undefined ? await runMany(layer) : runOne(layer, seed);
+  return seed === undefined ? await runMany(layer) : await runOne(layer, seed);
 }
 
 if (values.help) console.log(usage);

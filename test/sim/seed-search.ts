@@ -38,10 +38,10 @@ export interface CheckedSeed {
   readonly isStable: boolean;
 }
 
-export function checkSeed(layer: LayerName, seed: number, seedOptions: SeedOptions): CheckedSeed {
-  const result = layers[layer].run(seed, seedOptions);
+export async function checkSeed(layer: LayerName, seed: number, seedOptions: SeedOptions): Promise<CheckedSeed> {
+  const result = await layers[layer].run(seed, seedOptions);
   const isTwice = result.failure !== undefined || seed % twiceEvery === 0;
-  return { result, isStable: !isTwice || layers[layer].run(seed, seedOptions).hash === result.hash };
+  return { result, isStable: !isTwice || (await layers[layer].run(seed, seedOptions)).hash === result.hash };
 }
 
 /** Runs seeds in worker threads. */

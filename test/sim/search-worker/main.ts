@@ -5,4 +5,4 @@ import { checkSeed } from '../seed-search.ts';
 // A worker thread of the seed search. It runs each seed that it receives, and sends the result.
 const [layer, seedOptions]: readonly [LayerName, SeedOptions] = workerData;
 
-parentPort?.on('message', (seed: number) => parentPort?.postMessage(checkSeed(layer, seed, seedOptions)));
+parentPort?.on('message', async (seed: number) => parentPort?.postMessage(await checkSeed(layer, seed, seedOptions)));
