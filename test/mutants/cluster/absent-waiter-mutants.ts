@@ -1,0 +1,103 @@
+import type { Mutant } from '../mutant.ts';
+
+const killer = { tests: ['test/table/absence.test.ts'] };
+
+/** Bugs of the lock table with waiters whose processes are disconnected. */
+export const absentWaiterMutants: readonly Mutant[] = [
+  {
+    id: 'absent-waiter-granted',
+    guard: 'a disconnected waiter is not granted',
+    in: 'readyWaiter',
+    find: " || presenceOf(waiter, owners) === 'disconnected'",
+    plant: '',
+    killer,
+  },
+  {
+    id: 'absent-waiter-loses-turn',
+    guard: 'a disconnected waiter keeps its turn',
+    in: 'nextInTurn',
+    find: "owners) === 'absent'",
+    plant: "owners) !== 'present'",
+    killer,
+  },
+  {
+    id: 'absent-waiter-any-mode',
+    guard: 'readers, writers and requests for several permits are not passed over',
+    in: 'isSinglePlace',
+    find: "mode === 'X' || (mode === 'S' && permits === 1)",
+    plant: 'true',
+    killer,
+  },
+  {
+    id: 'absent-waiter-in-group',
+    guard: 'a request for several locks is not passed over',
+    in: 'presenceOf',
+    find: 'terms.group !== undefined || ',
+    plant: '',
+    killer,
+  },
+  {
+    id: 'absent-waiter-of-holding-owner',
+    guard: 'a waiter whose owner holds a lock is not passed over',
+    in: 'OwnerIndex',
+    find: 'row?.holds.size === 0 && row.waits.size === 1',
+    plant: 'row?.waits.size === 1',
+    killer,
+  },
+  {
+    id: 'absent-waiter-passed-by-own-owner',
+    guard: 'an owner does not pass its own waiter',
+    in: 'Locks',
+    find: 'owners.onlyWaiterOf(owner)?.lock !== lock',
+    plant: 'true',
+    killer,
+  },
+  {
+    id: 'absent-waiter-passed-by-own-process',
+    guard: 'the requests of a returning process keep their order',
+    in: 'Locks',
+    find: "session.presence === 'present' ||",
+    plant: 'true ||',
+    killer,
+  },
+  {
+    id: 'absent-waiter-starves',
+    guard: 'a waiter that returns is no longer passed over',
+    in: 'SessionMarks',
+    find: "if (presence === 'present') waiter.lock.reconsider(waiter);",
+    plant: '',
+    killer,
+  },
+  {
+    id: 'absent-waiter-mark-grants-nothing',
+    guard: 'a change of presence grants what is free',
+    in: 'SessionMarks',
+    find: 'this.#grants.next([...affected], emit);',
+    plant: '',
+    killer,
+  },
+  {
+    id: 'absent-waiter-owner-asks-for-more',
+    guard: 'a second request of its owner makes an absent waiter an ordinary one',
+    in: 'SessionMarks',
+    find: 'oldest.lock.reconsider(oldest);',
+    plant: '',
+    killer,
+  },
+  {
+    id: 'absent-waiter-mark-not-stored',
+    guard: 'a mark survives a restart',
+    in: 'SessionMarks',
+    find: 'changes.sessions.put(session);',
+    plant: '',
+    killer,
+  },
+  {
+    id: 'absent-waiter-hides-queue',
+    guard: 'the queue is still found when a waiter that was passed over leaves it',
+    in: 'Lock',
+    find: 'if (this.#waiters?.lastPassed === waiter) this.#waiters.lastPassed = waiter.ahead;',
+    plant: '',
+    killer,
+  },
+];
