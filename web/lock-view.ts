@@ -4,7 +4,7 @@ import { kindText } from './locks-view.ts';
 import { lossesView } from './losses-view.ts';
 import { nameText, partyName, sentence } from './names.ts';
 import { operationButton } from './operation-dialog.ts';
-import { lifeOf } from './overview-view.ts';
+import { disconnectedMark, lifeOf } from './overview-view.ts';
 import { poll } from './poll.ts';
 import { ask } from './server.ts';
 import { quiet, section, table } from './tables.ts';
@@ -113,10 +113,10 @@ const deadlineOf = ({ ttlMs, sticky }: Holder): string => {
 function operationsOn(holder: Holder, { name, queue }: LockDetails): HTMLElement {
   const { token, label, session } = holder;
   const who = label === '' ? `session ${session}` : label;
-  const [next] = queue;
+  const next = queue.find(({ disconnected }) => disconnected !== 'passed-over');
   const successor =
     next === undefined
-      ? [' Nobody waits for it.']
+      ? [queue.length === 0 ? ' Nobody waits for it.' : ' Its waiters are disconnected.']
       : [' Next in the queue is ', { name: next.label === '' ? `session ${next.session}` : next.label }, '.'];
   const body = { name, token };
   return element(
@@ -149,7 +149,11 @@ function queueView({ queue, waiting, asOf: { now } }: LockDetails): HTMLElement 
 
 const waiterCells = (waiter: Waiter, now: number): readonly Child[] => [
   String(waiter.position),
-  [partyName(waiter), waiter.owner === null ? undefined : [' (', nameText(waiter.owner), ')']],
+  [
+    partyName(waiter),
+    waiter.owner === null ? undefined : [' (', nameText(waiter.owner), ')'],
+    disconnectedMark(waiter),
+  ],
   waiter.mode,
   duration(now - waiter.since),
 ];

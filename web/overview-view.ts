@@ -68,7 +68,15 @@ const waitItem = (wait: LongWait, asOf: AsOf): HTMLElement =>
       'div',
       {},
       element('p', { class: 'subject' }, lockLink(wait.name, 'wait')),
-      element('p', {}, element('b', {}, partyName(wait.waiter)), ownerOf(wait.waiter.owner), ' waits', others(wait)),
+      element(
+        'p',
+        {},
+        element('b', {}, partyName(wait.waiter)),
+        ownerOf(wait.waiter.owner),
+        ' waits',
+        disconnectedMark(wait.waiter),
+        others(wait),
+      ),
       holdersOf(wait, asOf),
       wait.chain.length === 0 ? undefined : chainOf(wait, wait.chain),
     ),
@@ -106,6 +114,13 @@ function holdersOf({ name, holders, holding, lockDelay, together }: LongWait, as
     ` for ${duration(now - first.since)}, since ${clockTime(first.since, now)}; `,
     lifeOf(first, asOf),
   );
+}
+
+/** Follows the name of a waiter whose process has lost its connection. */
+export function disconnectedMark({ disconnected }: LongWait['waiter']): Child {
+  if (disconnected === null) return undefined;
+  const effect = disconnected === 'passed-over' ? 'passed over' : 'keeps its turn';
+  return [' ', element('span', { class: 'mark warning' }, `disconnected, ${effect}`)];
 }
 
 /** Whether the session of a holder exists. If its process is dead, the session ends within its TTL. */

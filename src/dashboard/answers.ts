@@ -39,6 +39,8 @@ export interface Holder extends Party {
 
 export interface Waiter extends Party {
   readonly position: number;
+  /** Null unless the request is not granted because its process is disconnected. */
+  readonly disconnected: 'keeps-turn' | 'passed-over' | null;
 }
 
 /** One step of a chain: the owner, who holds a lock that is waited for, waits for `lock` itself. */

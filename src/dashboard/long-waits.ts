@@ -72,7 +72,8 @@ export class LongWaitSearch {
   }
 
   /** A request for several locks waits in all queues, and blocks those of free locks until it gets all of them. */
-  #togetherWith({ name, queue: [head] }: LockInspection): readonly string[] {
+  #togetherWith({ name, queue }: LockInspection): readonly string[] {
+    const head = queue.find(({ disconnected }) => disconnected !== 'passed-over');
     if (head === undefined) return [];
     return this.#waits.namesOf(head, togetherMax).filter((other) => other !== name);
   }

@@ -41,4 +41,5 @@ export const holderOf = (view: HolderView, limit: number | null, ttls: SessionTt
 export const waiterOf = (view: WaiterView, limit: number | null): Waiter => ({
   ...partyOf(view, limit),
   position: view.position,
+  disconnected: view.disconnected ?? null,
 });

@@ -72,8 +72,13 @@ const lockHead = ['LOCK', 'MODE', 'HOLDER', 'NODE', 'TOKEN', 'SINCE', 'WAITING']
 const isFree = ({ holders, waiting, lockDelay }: Omit<LockView, 'kind'>): boolean =>
   holders.length + waiting === 0 && lockDelay === null;
 
-const rowsOf = (lock: Omit<LockSummary, 'kind'>): readonly (readonly string[])[] =>
-  lock.lockDelay === null ? holderRows(lock) : [...holderRows(lock), delayRow(lock)];
+function rowsOf(lock: Omit<LockSummary, 'kind'>): readonly (readonly string[])[] {
+  const { name, holders, waiting, lockDelay } = lock;
+  if (lockDelay !== null) return [...holderRows(lock), delayRow(lock)];
+  return holders.length === 0 && waiting > 0
+    ? [[name, 'free', 'nobody', '', '', '', String(waiting)]]
+    : holderRows(lock);
+}
 
 /** The row for a name whose lock delay has not passed yet. */
 const delayRow = ({ name, lockDelay, waiting }: Omit<LockSummary, 'kind'>): readonly string[] => [
@@ -100,15 +105,23 @@ const holderRows = ({ name, limit, holders, waiting }: Omit<LockSummary, 'kind'>
 function lockText(lock: Omit<LockView, 'kind'>): string {
   const held = columns(lockHead, rowsOf(lock));
   if (lock.queue.length === 0) return held;
-  const waiters = lock.queue.map(({ position, label, session, node, since, ...how }) => [
+  const hasRemarks = lock.queue.some(({ disconnected }) => disconnected !== undefined);
+  const waiters = lock.queue.map(({ position, label, session, node, since, disconnected, ...how }) => [
     String(position),
     modeText(how, lock.limit),
     holderText({ label, session }),
     node ?? '',
     ago(since),
+    ...(disconnected === undefined ? [] : [disconnectedWords[disconnected]]),
   ]);
-  return `${held}\n\n${columns(['POSITION', 'MODE', 'WAITER', 'NODE', 'SINCE'], waiters)}`;
+  const head = ['POSITION', 'MODE', 'WAITER', 'NODE', 'SINCE', ...(hasRemarks ? ['REMARK'] : [])];
+  return `${held}\n\n${columns(head, waiters)}`;
 }
+
+const disconnectedWords = {
+  'keeps-turn': 'disconnected, keeps its turn',
+  'passed-over': 'disconnected, passed over',
+} as const;
 
 /** Describes the mode or the permits of a hold or waiter. */
 function modeText({ mode, permits }: Pick<HolderView, 'mode' | 'permits'>, limit: number | null): string {
@@ -151,16 +164,18 @@ async function showWaits(client: HoldfastClient, flags: LocksFlags): Promise<voi
   );
   const waits = looked
     .flatMap(({ name, holders, waiting, queue: [first] }) =>
-      first === undefined ? [] : [{ name, waiting, since: first.since, waiter: first.label, holders }],
+      first === undefined
+        ? []
+        : [{ name, waiting, since: first.since, waiter: first.label, disconnected: first.disconnected, holders }],
     )
     .sort((one, other) => one.since - other.since)
     .slice(0, flags.limit);
   if (flags.json === true) return printJson({ waits });
-  const rows = waits.map(({ name, waiting, since, holders }) => {
+  const rows = waits.map(({ name, waiting, since, disconnected, holders }) => {
     const [holder] = holders;
     const others = holders.length > 1 ? ` and ${holders.length - 1} more` : '';
     const held = holder === undefined ? ['nobody', ''] : [`${holderText(holder)}${others}`, ago(holder.since)];
-    return [name, ago(since), String(waiting), ...held];
+    return [name, `${ago(since)}${disconnected === undefined ? '' : ', disconnected'}`, String(waiting), ...held];
   });
   const table = columns(['LOCK', 'FIRST WAITS SINCE', 'WAITING', 'HOLDER', 'HOLDS SINCE'], rows);
   printTable(table, { isEmpty: rows.length === 0, empty: 'nobody waits for a lock' });
