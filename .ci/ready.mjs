@@ -1,3 +1,4 @@
+// Installs the packages of a fresh clone.
 // Builds the package and the programs for developers, each only if its sources have changed since this script did it.
 // `npm run build` and `npm run programs` always do it. With the argument `build`, it builds the package only.
 import { spawnSync } from 'node:child_process';
@@ -47,9 +48,11 @@ function run(command) {
   process.exit(status ?? 1);
 }
 
-if (!existsSync(join(root, 'node_modules'))) {
-  console.error(`This clone of holdfast has no packages yet: run "npm ci" in ${root}, and then repeat this.`);
-  process.exit(1);
+if (!existsSync(join(root, 'node_modules/rolldown/package.json'))) {
+  console.error('npm ci');
+  // The script `prepare` would start this file again. The other flags override what npm inherits from its caller, such
+  // as NODE_ENV=production or `npm install --global`.
+  run('npm ci --ignore-scripts --include=dev --no-global --no-dry-run --no-audit --no-fund --loglevel=error');
 }
 
 const [, , only] = process.argv;

@@ -1,4 +1,4 @@
-# The commands of the README on each system. `.ci/run` checks much more, on Linux only.
+# The commands of the README on each system. ci.yml checks much more, on Linux only.
 name: systems
 
 on:
@@ -38,7 +38,6 @@ jobs:
         run: |
           brew install openssl@3
           echo "$(brew --prefix openssl@3)/bin" >> "$GITHUB_PATH"
-      - run: npm ci
       - run: npm run demo
       - run: node test/platforms/first-steps.mjs
       - run: npm test
