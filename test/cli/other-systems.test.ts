@@ -86,7 +86,8 @@ describe.runIf(isLinux)('by the rules of Windows', () => {
 
       expect(await lastReportOf('sleep', '60')).toMatchObject({ signal: 'SIGKILL', cause });
       expect(run.mock.calls.map((call) => call[2]?.timeout)).toEqual([timeout]);
-      expect(write).toHaveBeenCalledWith(2, expect.stringContaining('taskkill failed (ENOENT)'));
+      // The search for a missing program ends with EACCES if the PATH has a folder that this user cannot read.
+      expect(write).toHaveBeenCalledWith(2, expect.stringMatching(/taskkill failed \((ENOENT|EACCES)\)/));
     },
   );
 
