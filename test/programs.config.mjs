@@ -1,9 +1,12 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { defineConfig } from 'rolldown';
 
-/** The programs for developers: `npm run sim`, `combinations`, `mutants`, `chaos`, `fuzz` and `bench`, and the processes that they start. */
+/** The programs for developers: `npm run search`, `sim`, `combinations`, `mutants`, `chaos`, `fuzz` and `bench`, and the processes that they start. */
 const programs = [
   'test/support/ports',
+  'test/search/main',
+  'test/search/seed-worker/main',
+  'test/search/test-worker/main',
   'test/sim/main',
   'test/sim/search-worker/main',
   'test/combinations/main',

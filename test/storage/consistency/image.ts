@@ -8,7 +8,8 @@ import { codeOf } from '../../../storage/translate-error.ts';
 export type Image = ReadonlyMap<string, Buffer>;
 
 /** Thousands of copies are opened and removed, which is faster in memory than on a disk. */
-export const copiesRoot: string = process.platform === 'linux' && existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
+export const copiesRoot: string =
+  process.platform === 'linux' && existsSync('/dev/shm') && !tmpdir().startsWith('/dev/shm/') ? '/dev/shm' : tmpdir();
 
 export function imageOf(directory: string): Image {
   const files = readdirSync(directory, { recursive: true, withFileTypes: true })

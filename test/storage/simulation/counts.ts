@@ -59,6 +59,10 @@ export class Counts {
     this.#counts.set(feature, (this.#counts.get(feature) ?? 0) + 1);
   }
 
+  get entries(): readonly (readonly [Feature, number])[] {
+    return [...this.#counts];
+  }
+
   get missed(): readonly Feature[] {
     return features.filter((feature) => this.#counts.get(feature) === 0);
   }

@@ -1,0 +1,72 @@
+import { addAbortListener } from 'node:events';
+import { fileURLToPath } from 'node:url';
+import type { EventCount, SearchCounts } from '../sim/coverage.ts';
+import { Subprocess } from '../support/subprocess.ts';
+import type { SeedOutcome, Simulator } from './simulators.ts';
+import type { Turn } from './turn.ts';
+
+export interface SeedsTurn extends Turn {
+  readonly seedsMax: number;
+  /** The arguments of Node.js that start a worker. */
+  readonly workerArgs?: readonly string[];
+}
+
+/** A seed takes seconds. One that takes this long hangs. */
+const seedMsMax = 300_000;
+
+/** The flags are explained in vitest.config.ts. */
+const seedWorker = [
+  '--single-threaded-gc',
+  '--min-semi-space-size=16',
+  '--max-semi-space-size=32',
+  fileURLToPath(new URL('seed-worker/main.js', import.meta.url)),
+];
+
+/** Runs consecutive seeds in child processes, and sums their counts. Goes on after a failure, a crash or a hang. */
+export async function runSeeds(
+  { name, commandFor }: Pick<Simulator, 'name' | 'commandFor'>,
+  { firstSeed, seedsMax, jobs, signal, onFailure, workerArgs = seedWorker }: SeedsTurn,
+): Promise<SearchCounts> {
+  const counts = new Map<string, EventCount>();
+  let [started, finished] = [0, 0];
+  const goesOn = (): boolean => started < seedsMax && !signal.aborted;
+  const add = (seed: number, outcome: SeedOutcome): void => {
+    finished += 1;
+    for (const [event, count] of outcome.counts) {
+      const { times, seeds } = counts.get(event) ?? { times: 0, seeds: 0 };
+      if (count > 0) counts.set(event, { times: times + count, seeds: seeds + 1 });
+    }
+    for (const text of outcome.failures)
+      onFailure({ text: `${name}: seed ${seed} ${text}`, command: commandFor(seed) });
+  };
+  const work = async (): Promise<void> => {
+    while (goesOn()) {
+      await using worker = new Subprocess([...workerArgs, name], { stdio: ['ignore', 'ignore', 'pipe', 'ipc'] });
+      using _listener = addAbortListener(signal, () => worker.signal('SIGKILL'));
+      do {
+        const seed = firstSeed + started;
+        started += 1;
+        const outcome = await outcomeOf(worker, seed);
+        if (!signal.aborted) add(seed, outcome);
+      } while (goesOn() && worker.isRunning);
+    }
+  };
+  await Promise.all(Array.from({ length: jobs }, work));
+  return { seeds: finished, counts };
+}
+
+const outcomeOf = (worker: Subprocess, seed: number): Promise<SeedOutcome> =>
+  new Promise((resolve) => {
+    const timer = setTimeout(() => worker.signal('SIGKILL'), seedMsMax);
+    const finish = (outcome: SeedOutcome): void => {
+      clearTimeout(timer);
+      worker.child.off('message', finish).off('close', onClose);
+      resolve(outcome);
+    };
+    const onClose = (): void => {
+      const crash = `ends its process with ${worker.ending}:\n${worker.stderr}`;
+      finish({ counts: [], failures: [worker.child.killed ? `does not end in ${seedMsMax / 1_000} s` : crash] });
+    };
+    worker.child.on('message', finish).on('close', onClose);
+    worker.send(seed);
+  });

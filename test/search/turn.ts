@@ -1,0 +1,14 @@
+/** Something that went wrong, and the command that repeats it. */
+export interface Failure {
+  readonly text: string;
+  readonly command: string;
+}
+
+/** The conditions of one part of a search. */
+export interface Turn {
+  readonly firstSeed: number;
+  readonly jobs: number;
+  /** Ends the turn, and abandons what is running. */
+  readonly signal: AbortSignal;
+  onFailure(failure: Failure): void;
+}
