@@ -1,31 +1,100 @@
-import { defineConfig, type Plugin } from 'vitest/config';
+import { availableParallelism } from 'node:os';
+import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** The examples, deployment files and terminal sessions of the documentation, each in processes of its own. */
-const examples = ['api/examples', 'adapters/nestjs-example', 'docs/code', 'deploy/kubernetes', 'e2e/terminal-sessions'];
+/** Patterns for the test files with these names below `test/`. */
+const tests = (...names: readonly string[]): string[] => names.map((name) => `test/${name}.test.ts`);
 
-/** Long runs of what other tests cover in short ones. `.ci/run` and `npm run test:all` run them. */
-const scenarios = ['test/**/scenarios/**/*.test.ts', ...examples.map((name) => `test/${name}.test.ts`)];
+/**
+ * The tests in these folders compute without pause, and depend on no real clock. They fill the processors, so they never run
+ * beside tests in real time.
+ */
+const deterministicFolders = [
+  'raft',
+  'table',
+  'node',
+  'session',
+  'client',
+  'server',
+  'thread',
+  'diagnosis',
+  'config',
+  'api/election',
+  'api/partitions',
+  'api/single-flight',
+  'storage/simulation',
+  'sim',
+  'linearizability',
+  'combinations',
+  'models',
+  'fuzz',
+];
+
+/** Also single files in folders that have tests in real time. */
+const shortDeterministic = tests(
+  `{${deterministicFolders}}/**/*`,
+  'api/accepted-arguments',
+  'backup/{clients,format,lines,nodes,waiting}',
+  'docs/*',
+  'security/{denied-requests,message-permissions}',
+  'storage/consistency/{large-sectors,oracle,pairs,segments}',
+  'storage/{damage,leveldb/table-damage}',
+  'testing/!(conformance|hazards|test-cluster)',
+  'transport/{codec/codec,bulk/compact-frames}',
+);
+
+const longDeterministic = tests(
+  `{${deterministicFolders}}/**/scenarios/**/*`,
+  'host/auto-join/scenarios/platform',
+  'linearizability/long*',
+  'storage/scenarios/!(other-users|second-open)',
+);
+
+const longRealTime = tests(
+  '**/scenarios/**/*',
+  // The examples, deployment files and terminal sessions of the documentation, each in processes of its own.
+  '{api/examples,adapters/nestjs-example,docs/code,deploy/kubernetes,e2e/terminal-sessions}',
+);
 
 /** Scenarios with so many processes that they starve beside other tests, and then lose sessions. */
-const fleets = ['platform', 'joining', 'upgrade'].map((name) => `test/e2e/scenarios/${name}.test.ts`);
+const fleets = tests('e2e/scenarios/{platform,joining,upgrade}');
+
+/** Tests of the sources and the package. */
+const repository = tests('{repo,package,api-surface,mutants}/**/*');
+
+/** Tests of our tools, and of the recorded output of commands. They start processes. */
+const tools = tests('{bench,chaos,search,support}/**/*', 'e2e/json-output');
+
+/** The packed package on other runtimes and under Jest, which these tests download. */
+const runtimes = tests('runtimes/*');
+
+const processors = Math.min(availableParallelism(), 4);
+
+/** For the projects of `npm test`. */
+const short = { testTimeout: 90_000, setupFiles: ['test/time-limits.ts'] };
 
 /** With this variable set, Node.js parses all its certificates at each start, which takes a tenth of a second. */
 const env = { NODE_EXTRA_CA_CERTS: '' };
 
-/** Many tests wait for clocks and other processes, so more of them run than there are processors. */
-const maxWorkers = 4;
-
-/** Tests of the sources, the package and the tools of this repository. `npm run verify` runs them. */
-const repository = [
-  ...['repo', 'package', 'api-surface', 'mutants', 'bench', 'chaos'].map((folder) => `test/${folder}/**/*.test.ts`),
-  'test/support/*.test.ts',
-  'test/e2e/json-output.test.ts',
-  'test/linearizability/long*.test.ts',
-];
-
-/** The packed package on other runtimes and under Jest, which these tests download. `npm run test:runtimes` runs them. */
-const runtimes = ['test/runtimes/*.test.ts'];
+/**
+ * A file belongs to the first project that includes it. Projects run by their `order`, and together if it is the same.
+ * Tests in real time mostly wait, so more of them can run than there are processors.
+ */
+const projects = [
+  { name: 'long-deterministic', order: 3, include: longDeterministic, maxWorkers: processors, env },
+  { name: 'long-alone', order: 6, include: fleets, maxWorkers: 1, env },
+  { name: 'long-real-time', order: 5, include: longRealTime, maxWorkers: 3, env },
+  { name: 'tools', order: 5, include: tools, maxWorkers: 3, env },
+  { name: 'repository', order: 1, include: repository, maxWorkers: processors },
+  { name: 'runtimes', order: 7, include: runtimes, maxWorkers: 2, env, globalSetup: ['test/runtimes/install.ts'] },
+  { name: 'short-deterministic', order: 2, include: shortDeterministic, maxWorkers: processors, env, ...short },
+  { name: 'short-real-time', order: 4, include: tests('**/*'), maxWorkers: 4, env, ...short },
+].map(
+  ({ order, ...project }, at, all): TestProjectInlineConfiguration => ({
+    extends: true,
+    test: { ...project, exclude: all.slice(0, at).flatMap(({ include }) => include), sequence: { groupOrder: order } },
+  }),
+);
 
 /**
  * Vitest calls a getter at each use of an import, and one more for each `index.ts` on the way. Reading the imports once
@@ -75,73 +144,11 @@ export default defineConfig({
     execArgv: ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32', '--no-turbo-inlining'],
     // The built package is loaded as its users load it.
     server: { deps: { external: [/\/dist\//] } },
-    setupFiles: ['test/leftover-processes.ts'],
+    setupFiles: ['test/leftover-processes.ts', 'test/seed.ts'],
     runner: 'test/tidy-runner.ts',
-    projects: [
-      {
-        extends: true,
-        test: {
-          // Unit and end-to-end tests are one project, because each project compiles and loads the sources anew.
-          name: 'product',
-          env,
-          maxWorkers,
-          include: ['test/**/*.test.ts'],
-          exclude: [...scenarios, ...repository, ...runtimes],
-          // These limits only end tests that hang. A busy machine can be several times slower than an idle one.
-          testTimeout: 90_000,
-          hookTimeout: 60_000,
-          setupFiles: ['test/time-limits.ts'],
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'scenarios',
-          env,
-          maxWorkers: 2,
-          include: scenarios,
-          exclude: fleets,
-          testTimeout: 180_000,
-          hookTimeout: 60_000,
-          sequence: { groupOrder: 2 },
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'scenarios-alone',
-          env,
-          maxWorkers: 1,
-          include: fleets,
-          testTimeout: 180_000,
-          hookTimeout: 60_000,
-          sequence: { groupOrder: 3 },
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'repository',
-          maxWorkers: 3,
-          include: repository,
-          exclude: scenarios,
-          testTimeout: 180_000,
-          hookTimeout: 60_000,
-          sequence: { groupOrder: 1 },
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'runtimes',
-          env,
-          maxWorkers: 2,
-          include: runtimes,
-          globalSetup: ['test/runtimes/install.ts'],
-          testTimeout: 180_000,
-          sequence: { groupOrder: 4 },
-        },
-      },
-    ],
+    // These limits only end tests that hang. A busy machine can be several times slower than an idle one.
+    testTimeout: 180_000,
+    hookTimeout: 60_000,
+    projects,
   },
 });

@@ -44,4 +44,5 @@ if (exitCode !== '0' && failed === 0) failed = 1;
 
 for (const failure of failures) console.log(failure.trimEnd());
 console.log(`${passed} passed, ${failed} failed, ${skipped} skipped`);
-process.exitCode = passed > 0 && failed === 0 ? 0 : 1;
+// Some stages have no report.
+process.exitCode = failed === 0 && (passed > 0 || reports.length === 0) ? 0 : 1;

@@ -150,7 +150,7 @@ export class Fleet implements AsyncDisposable {
   }
 
   #spawn(name: string, options: object, work: Work): void {
-    const args = [program, JSON.stringify(options), JSON.stringify(work)];
+    const args = [program, JSON.stringify(options), JSON.stringify(work), name];
     const onLine = (text: string): void => this.record.add(name, JSON.parse(text));
     const subprocess = this.#processes.add(name, new Subprocess(args, { stdio: ['pipe', 'pipe', 'inherit'], onLine }));
     this.#running.add(name);

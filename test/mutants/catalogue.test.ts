@@ -2,18 +2,26 @@ import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { catalogue } from './catalogue.ts';
+import type { Mutant } from './mutant.ts';
 import { mutantFiles, planted } from './plant.ts';
 
 const at = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 const fileOf = mutantFiles(at(''));
 
-describe('the catalogue of mutants', () => {
-  it.each(catalogue)('$id applies to the current sources', (mutant) => {
+function problemsOf(mutant: Mutant): readonly string[] {
+  try {
     const source = readFileSync(fileOf(mutant), 'utf8');
+    if (planted(mutant, source) === source) return ['changes nothing'];
+  } catch (error) {
+    return [String(error)];
+  }
+  return mutant.killer.tests.filter((path) => !existsSync(at(path))).map((path) => `${path} does not exist`);
+}
 
-    // `npm run mutants -- --check` finds code that cannot run.
-    expect(planted(mutant, source)).not.toBe(source);
-    for (const path of mutant.killer.tests) expect(existsSync(at(path))).toBe(true);
+describe('the catalogue of mutants', () => {
+  // `npm run mutants -- --check` finds code that cannot run.
+  it('has only mutants that apply to the current sources, and whose tests exist', () => {
+    expect(catalogue.flatMap((mutant) => problemsOf(mutant).map((problem) => `${mutant.id}: ${problem}`))).toEqual([]);
   });
 
   it('names each of them once, and has at least 25', () => {

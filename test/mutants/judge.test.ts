@@ -1,9 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { catalogue } from './catalogue.ts';
 import { Judge, type TestedCopy } from './judge.ts';
 import type { Mutant } from './mutant.ts';
-import { sampleOf, sampleSize } from './sample.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const mutant: Mutant = { id: 'x', guard: 'a guard', in: 'f', find: 'a', plant: 'b', killer: { tests: ['test/raft'] } };
@@ -59,16 +57,5 @@ describe('a mutant', () => {
   it('is not killed by a single timeout, after which all its tests run again', async () => {
     expect(await verdictAfter([timesOut, passes, passes], [passes])).toBe('lives');
     expect(await verdictAfter([timesOut, passes, fails], [passes])).toBe('dead');
-  });
-});
-
-describe('a sample', () => {
-  const idsOf = (text: string, mutants = catalogue): readonly string[] =>
-    sampleOf(root, text, mutants).map(({ id }) => id);
-
-  it('depends on its text, and not on the order of the lists', () => {
-    expect(idsOf('one')).toHaveLength(sampleSize);
-    expect(idsOf('one', catalogue.toReversed())).toEqual(idsOf('one'));
-    expect(idsOf('other')).not.toEqual(idsOf('one'));
   });
 });

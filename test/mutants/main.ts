@@ -7,7 +7,6 @@ import { Copy } from './copy.ts';
 import { Judge, type Verdict } from './judge.ts';
 import { LastKillers } from './last-killers.ts';
 import type { Mutant } from './mutant.ts';
-import { sampleOf, sampleSize } from './sample.ts';
 
 const usage = `npm run mutants -- [OPTION...]
 
@@ -15,7 +14,6 @@ Plants the bugs of test/mutants one at a time in a copy of the repository, and s
 if one of them survives or cannot be judged.
 
   --only TEXT      only those whose id contains TEXT, or one of several comma-separated texts
-  --sample TEXT    only ${sampleSize} quick ones, which TEXT selects; CI gives the hash of its commit
   --since COMMIT   first those in code that has changed since that commit
   --minutes N      stops after N minutes, and lists those that did not run
   --record FILE    adds each verdict to this file, and skips the mutants that it lists as dead
@@ -26,7 +24,6 @@ if one of them survives or cannot be judged.
 const { values } = parseArgs({
   options: {
     only: { type: 'string', default: '' },
-    sample: { type: 'string' },
     since: { type: 'string' },
     minutes: { type: 'string', default: 'Infinity' },
     record: { type: 'string' },
@@ -54,8 +51,7 @@ function selectedMutants(): readonly Mutant[] {
   const texts = values.only.split(',');
   const named = catalogue.filter(({ id }) => texts.some((text) => id.includes(text)));
   if (named.length === 0) fail(`no mutant has "${values.only}" in its id`);
-  const chosen = values.sample === undefined ? named : sampleOf(root, values.sample, named);
-  return values.since === undefined ? chosen : changedFirst(root, values.since, chosen);
+  return values.since === undefined ? named : changedFirst(root, values.since, named);
 }
 
 /** The ids of the mutants that earlier batches have killed. */
@@ -110,10 +106,8 @@ async function run(): Promise<number> {
   const selected = selectedMutants();
   const dead = recordedDead();
   const mutants = selected.filter(({ id }) => !dead.has(id));
-  // CI checks the names of all mutants, so its sample spends no time on that.
-  if (values.sample === undefined || values.check) await checkNames(mutants);
+  await checkNames(mutants);
   if (values.check) return 0;
-  if (values.sample !== undefined) console.log(`To repeat this sample: npm run mutants -- --sample ${values.sample}`);
   const verdicts = await judgeAll(mutants);
   const left = mutants.filter((mutant) => !verdicts.has(mutant));
   const survivors = mutants.filter((mutant) => verdicts.get(mutant)?.isDead === false);

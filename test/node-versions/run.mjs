@@ -20,7 +20,7 @@ const reports = majors.map((major) => {
   const node = binaryOf(major);
   const version = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim();
   const parts = [
-    ['unit tests', ['--project', 'product', ...unitTestFolders]],
+    ['unit tests', ['--project', 'short-*', ...unitTestFolders]],
     ['interface', ['test/api-surface']],
     ['cluster', ['test/e2e/cluster.test.ts']],
   ];

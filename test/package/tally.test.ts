@@ -22,6 +22,8 @@ it.for([
   ['counts a failed test once', 1, [['passed'], ['failed']], '1 passed, 1 failed, 0 skipped', 1],
   ['counts a failure outside the tests', 1, [['passed']], '1 passed, 1 failed, 0 skipped', 1],
   ['counts a missing report as a failure', 0, [['passed'], null], '1 passed, 1 failed, 0 skipped', 1],
+  ['passes stages that have no tests', 0, [], '0 passed, 0 failed, 0 skipped', 0],
+  ['fails if all tests were skipped', 0, [['skipped']], '0 passed, 0 failed, 1 skipped', 1],
 ] as const)('the last line of CI %s', async ([, exitCode, reports, line, status]) => {
   using directory = temporaryDirectory();
   const paths = reports.map((results, at) => {

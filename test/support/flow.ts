@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { RandomStream } from '../../src/testing/random-stream.ts';
 
 /** Faults in one direction of a connection. */
 export interface FlowConditions {
@@ -27,6 +28,7 @@ export class Flow {
   readonly #traffic: Traffic;
   #queue: Item[] = [];
   #queuedBytes = 0;
+  readonly #jitter = new RandomStream(1, 'jitter');
   #lastDueAt = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -73,7 +75,7 @@ export class Flow {
 
   #take(what: Item['what']): void {
     const { isHeld, delayMs, jitterMs, bytesPerSecond } = this.#conditions();
-    const delay = delayMs + (Math.random() * 2 - 1) * jitterMs;
+    const delay = delayMs + this.#jitter.between(-jitterMs, jitterMs);
     if (bytesPerSecond !== undefined) this.#lastDueAt += (what.length / bytesPerSecond) * 1_000;
     this.#lastDueAt = Math.max(this.#lastDueAt, performance.now() + Math.max(0, delay));
     this.#queue.push({ dueAt: this.#lastDueAt, what });

@@ -3,6 +3,7 @@ import { type Command, defaultTableLimits, type Part } from '../../src/commands/
 import { OwnerIndex } from '../../src/table/owner-index.ts';
 import { RandomStream } from '../../src/testing/index.ts';
 import { runs } from '../linearizability/runs.ts';
+import { testSeed } from '../seed.ts';
 import { Model } from './model/model.ts';
 import {
   acquireFor,
@@ -43,7 +44,7 @@ function randomPart(stream: RandomStream, lock: number): Part {
 describe('the search for deadlocks', { timeout: 600_000 }, () => {
   it('has the answers of the model, which always searches forwards to the end', () => {
     const cycleLengths = new Set<number>();
-    for (let seed = 1; seed <= runs(120); seed += 1) {
+    for (let seed = testSeed; seed < testSeed + runs(120); seed += 1) {
       const stream = new RandomStream(seed, 'requests');
       const [harness, model] = [new TableHarness(), new Model(defaultTableLimits)];
       const open: Command = { kind: 'open', nonce: nonceOf(1), ttlMs: 1_000, home: undefined, label: '' };

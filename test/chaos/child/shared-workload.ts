@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { HoldfastClient, HoldfastNode, LockHandle, Partition } from 'holdfast';
+import { RandomStream } from '../../../src/testing/random-stream.ts';
 import { appendEvent, flightKeys, machineNow, partitions, type WorkEvent } from '../shared-work-log.ts';
 
 /** The time between two writes to the fenced resource, in milliseconds. */
@@ -10,19 +11,19 @@ const callersOfFlights = 2;
 /** Of single flights, in milliseconds. Some work takes longer. */
 const maxHold = 1_500;
 
-const between = (low: number, high: number): number => low + Math.random() * (high - low);
-
 /** One worker of the partitions and some callers of single flights. They log what they do, and judge nothing. */
 export class SharedWorkload {
   readonly #provider: HoldfastNode | HoldfastClient;
   readonly #host: string;
   readonly #logPath: string;
   readonly #ending = new AbortController();
+  readonly #random: RandomStream;
   #runs = 0;
 
   constructor(provider: HoldfastNode | HoldfastClient, { host, logPath }: { host: string; logPath: string }) {
     this.#provider = provider;
     this.#host = host;
+    this.#random = new RandomStream(1, host);
     this.#logPath = logPath;
   }
 
@@ -40,17 +41,19 @@ export class SharedWorkload {
   async #repeat(call: () => Promise<void>): Promise<void> {
     while (!this.#ending.signal.aborted) {
       await call().catch(() => undefined);
-      await pause(between(20, 300));
+      await pause(this.#random.between(20, 300));
     }
   }
 
   #serve(): Promise<void> {
     const own = async (partition: Partition, stop: AbortSignal): Promise<void> => {
       const run = this.#begin(partition);
-      const failsAt = Math.random() < 0.1 ? machineNow() + between(0, 2_000) : Number.POSITIVE_INFINITY;
+      const failsAt = this.#random.chance(0.1)
+        ? machineNow() + this.#random.between(0, 2_000)
+        : Number.POSITIVE_INFINITY;
       await this.#writeWhile(run, partition, () => !stop.aborted && machineNow() < failsAt);
       // The last batch goes on after `stop`, while the next owner already waits.
-      await this.#writeFor(run, partition, between(0, 200));
+      await this.#writeFor(run, partition, this.#random.between(0, 200));
       await this.#finish(run, partition, { fails: !stop.aborted });
     };
     const { signal } = this.#ending;
@@ -59,21 +62,21 @@ export class SharedWorkload {
 
   async #callFlight(): Promise<void> {
     const keys = Object.keys(flightKeys);
-    const name = keys[Math.floor(between(0, keys.length))] ?? '';
+    const name = keys[Math.floor(this.#random.between(0, keys.length))] ?? '';
     let ownRun: string | undefined;
     const work = async (handle: LockHandle): Promise<string> => {
       const run = this.#begin(handle);
       ownRun = run;
-      await this.#writeFor(run, handle, Math.random() < 0.03 ? 1.5 * maxHold : between(0, 300));
-      await this.#finish(run, handle, { fails: Math.random() < 0.15 });
+      await this.#writeFor(run, handle, this.#random.chance(0.03) ? 1.5 * maxHold : this.#random.between(0, 300));
+      await this.#finish(run, handle, { fails: this.#random.chance(0.15) });
       return run;
     };
-    const timeout = Math.random() < 0.2 ? Math.ceil(between(1, 300)) : undefined;
+    const timeout = this.#random.chance(0.2) ? Math.ceil(this.#random.between(1, 300)) : undefined;
     const options = {
       keepFor: flightKeys[name],
       timeout,
       maxHold,
-      shareErrors: Math.random() < 0.5,
+      shareErrors: this.#random.chance(0.5),
       signal: this.#ending.signal,
     };
     const calledAt = machineNow();

@@ -1,10 +1,12 @@
 // A process of a fleet with `join: 'auto'`, or a client of it, whose callers take locks again and again. Prints each
-// `FleetLine` as JSON. Arguments, both as JSON: its options, which have `endpoints` for a client, and its `Work`.
+// `FleetLine` as JSON. Arguments: its options (with `endpoints` for a client) and its `Work` as JSON, and its name.
 import { setTimeout as pause } from 'node:timers/promises';
 import { Holdfast } from 'holdfast';
+import { RandomStream } from '../../../dist/unbundled/src/testing/random-stream.js';
 
 const options = JSON.parse(process.argv[2]);
 const { callers, locks, holdMs, restMsMax, probeRestMs } = JSON.parse(process.argv[3]);
+const random = new RandomStream(1, process.argv[4]);
 
 const now = () => Number(process.hrtime.bigint()) / 1e6;
 const say = (line) => console.log(JSON.stringify(line));
@@ -91,6 +93,6 @@ void repeat(watch, () => probeRestMs);
 for (let caller = 0; caller < callers; caller += 1) {
   void repeat(
     () => useLock(caller),
-    () => Math.random() * restMsMax,
+    () => random.between(0, restMsMax),
   );
 }

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { testSeed } from '../../seed.ts';
 import { mixedScenarios } from '../commands.ts';
 import { checkHistory, describeVerdict } from '../index.ts';
 import { noBug, type PlantedBug } from '../planted-bugs.ts';
@@ -8,11 +9,8 @@ import { runs } from '../runs.ts';
 
 const usualRuns = 40;
 
-/**
- * The rarest outcomes occur only a few times, so one of them may be missing by chance. Then more runs follow. That takes
- * long, so only CI, which asks for more runs anyway, demands all outcomes.
- */
-const roundsMax = runs(1) === 1 ? 1 : 8;
+/** The rarest outcomes occur only a few times, so one of them may be missing by chance. Then more rounds follow. */
+const roundsMax = Math.ceil(640 / runs(usualRuns));
 
 /** Outcomes that must occur in the runs. */
 const classes: readonly string[] = [
@@ -96,13 +94,13 @@ describe('conversions, several locks, owners and limits of whole nodes under ran
       expect(verdict.passed, describeVerdict(verdict)).toBe(true);
     });
     const missing = (): readonly string[] => classes.filter((each) => !outcomes.has(each));
-    for (let round = 1; round <= roundsMax && missing().length > 0; round += 1) {
-      fc.assert(plays, { numRuns: runs(usualRuns) });
+    for (let round = 0; round < roundsMax && missing().length > 0; round += 1) {
+      fc.assert(plays, { numRuns: runs(usualRuns), seed: testSeed + round });
     }
 
     const table = [...outcomes].sort(([a], [b]) => (a < b ? -1 : 1)).map(([words, times]) => `${times} ${words}`);
     if (process.env['HOLDFAST_TEST_COUNTS'] !== undefined) console.log(table.join('\n'));
-    if (roundsMax > 1) expect(missing(), table.join('\n')).toEqual([]);
+    expect(missing(), table.join('\n')).toEqual([]);
   });
 
   it.each(Object.entries(plantedBugs))('are rejected when %s', { timeout: 120_000 }, (_, bug) => {

@@ -6,7 +6,7 @@ import { onClasses, onPlaces, type PlannedDamage } from './plan.ts';
 import { makeSampleDirectories, type SampleDirectory } from './sample-directories.ts';
 import { checkDirectory, type ExpectedDirectory, type Verdict } from './verdict.ts';
 
-/** `HOLDFAST_TEST_PAIRS=20000` tests that many pairs. The seed is fixed, so that failures can be repeated. */
+/** `HOLDFAST_TEST_PAIRS=20000` tests that many pairs. */
 const pairs = Number(process.env['HOLDFAST_TEST_PAIRS'] ?? 60);
 
 interface Subject {
@@ -66,7 +66,7 @@ test('two faults at once are detected, or lose no acknowledged data (S96, S97)',
       const [what, verdict] = await checkPair(chosen, [first, second]);
       if (verdict.kind === 'violation') found.push(`${what}: ${verdict.what}`);
     }),
-    { numRuns: pairs, seed: 95 },
+    { numRuns: pairs },
   );
   expect(found.join('\n')).toBe('');
 });

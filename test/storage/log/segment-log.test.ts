@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { RandomStream } from '../../../src/testing/index.ts';
 import { copyDataDir, resetDataDir } from '../../../storage/index.ts';
+import { testSeed } from '../../seed.ts';
 import { needsLinux } from '../../systems.ts';
 import { imageOf } from '../consistency/image.ts';
 import { replaceWrite, systemError, watchFileCalls } from '../file-calls.ts';
@@ -118,25 +119,32 @@ describe('a log in segments', () => {
     expect(await member.verdictOn(await member.crash())).toBe('whole');
   });
 
-  it.each([1, 2, 3])('agrees with a model after random writes and restarts: seed %i', async (seed) => {
-    const member = await RecordedMember.with('segments');
-    const random = new RandomStream(seed, 'segments');
-    for (let term = 2; term < 80; term += 1) {
-      const { recorder } = member;
-      const { base, entries } = recorder.log;
-      const kept = random.chance(0.3) ? random.pick([base, ...entries]) : recorder.last;
-      const added = entriesAfter(kept, random.int(0, 4), { term, bytes: random.int(0, 9_000) });
-      await recorder.write({ hardState: { term, votedFor: undefined }, truncateFrom: kept.index + 1, entries: added });
-      if (random.chance(0.15)) {
-        await recorder.checkpoint(kept, {});
-        await recorder.write({ base: kept });
+  it.each([testSeed, testSeed + 1, testSeed + 2])(
+    'agrees with a model after random writes and restarts: seed %i',
+    async (seed) => {
+      const member = await RecordedMember.with('segments');
+      const random = new RandomStream(seed, 'segments');
+      for (let term = 2; term < 80; term += 1) {
+        const { recorder } = member;
+        const { base, entries } = recorder.log;
+        const kept = random.chance(0.3) ? random.pick([base, ...entries]) : recorder.last;
+        const added = entriesAfter(kept, random.int(0, 4), { term, bytes: random.int(0, 9_000) });
+        await recorder.write({
+          hardState: { term, votedFor: undefined },
+          truncateFrom: kept.index + 1,
+          entries: added,
+        });
+        if (random.chance(0.15)) {
+          await recorder.checkpoint(kept, {});
+          await recorder.write({ base: kept });
+        }
+        if (random.chance(0.1)) await member.restart();
       }
-      if (random.chance(0.1)) await member.restart();
-    }
 
-    expect(await member.verdictOn(await member.crash())).toBe('whole');
-    expect(segmentsOf(member)).not.toContain(1);
-  });
+      expect(await member.verdictOn(await member.crash())).toBe('whole');
+      expect(segmentsOf(member)).not.toContain(1);
+    },
+  );
 
   it.each([
     ['ENOSPC', 1, 'written'],

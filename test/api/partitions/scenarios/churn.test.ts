@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { RandomStream } from '../../../../src/testing/index.ts';
 import type { TestCluster } from '../../../../src/testing/public.ts';
+import { testSeed } from '../../../seed.ts';
 import { start } from '../../../testing/start.ts';
 import { Crew } from '../crew.ts';
 
@@ -61,7 +62,7 @@ class Group {
 it(`${size} workers balance ${count} partitions after joins, leaves, crashes, pauses and cuts, with few moves`, async () => {
   const group = await Group.start(1);
   const { cluster, crew, live } = group;
-  const stream = new RandomStream(1, 'churn');
+  const stream = new RandomStream(testSeed, 'churn');
   const kinds = ['join', 'leave', 'join', 'crash', 'pause', 'cut'] as const;
   const measured: (readonly [number, number])[] = [];
 

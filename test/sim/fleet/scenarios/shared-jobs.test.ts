@@ -2,10 +2,11 @@ import { expect, it, onTestFinished } from 'vitest';
 import { LockError, type LockHandle } from '../../../../src/index.ts';
 import { RandomStream, SimulatedCluster } from '../../../../src/testing/index.ts';
 import { VirtualTimeControl } from '../../../../src/testing/stepped-time.ts';
+import { testSeed } from '../../../seed.ts';
 import { type JobEvent, violationsOfJobs } from '../job-oracle.ts';
 import { SharedMachine, type SharingProcess } from '../shared-machine.ts';
 
-const seeds = Array.from({ length: Number(process.env['HOLDFAST_SWARM_SEEDS'] ?? 3) }, (_, at) => at + 1);
+const seeds = Array.from({ length: Number(process.env['HOLDFAST_SWARM_SEEDS'] ?? 3) }, (_, at) => testSeed + at);
 const midnight = Date.UTC(2026, 10, 14);
 const everyMs = 2_000;
 const faultyTicks = 15;
