@@ -8,6 +8,9 @@ import { failureOfMalformed } from './malformed.ts';
 import { ReaderPositions } from './reader-positions.ts';
 import { SendWindow } from './send-window.ts';
 
+/** The query for losses travels as a `list`, so no level names it. It is sent to nodes that know this one. */
+const lossesLevel = 5;
+
 type Done = (outcome: QueryOutcome) => void;
 
 interface PendingQuery {
@@ -170,7 +173,7 @@ export class RemoteQueries {
   /** An older node would end the connection because of a query that it does not know. */
   #refusalOf({ kind }: Query): Failure | undefined {
     const { isConnected, levels } = this.#deps.connection;
-    const level = levelOfMessage('queries', kind);
+    const level = kind === 'losses' ? lossesLevel : levelOfMessage('queries', kind);
     if (!isConnected || level <= (levels?.max ?? firstLevel)) return undefined;
     const text = `this needs feature level ${level}, but the node that serves this client runs an earlier version`;
     return { code: 'UPGRADE_PENDING', text: `${text}: upgrade it, or name another one` };
