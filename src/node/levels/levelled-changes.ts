@@ -46,6 +46,9 @@ interface OpenChange {
 /** How long a new or restarted member may take to be connected, in milliseconds. */
 const connectMsMax = 2_000;
 
+/** The level of a new fleet whose members all know it. It is the highest that release 0.3.0 knows. */
+const newFleetLevel = 5;
+
 /** The most requests that are under way. */
 const openMax = 64;
 
@@ -159,9 +162,20 @@ export class LevelledChanges implements Duty {
     if (command === undefined || isFailure(command)) return command;
     const raise = this.#levelCommand(levelOfTuple(commandTuple(command)));
     if (raise === undefined) return command;
-    // A new cluster has no earlier version to return to, so it begins at the highest level that all members know.
-    const isNew = request.kind === 'tokens' && this.#firstToken() > 0 && !this.#deps.table().hasHadSessions;
-    return (isNew ? this.#levelCommand(this.#commonLevel()) : undefined) ?? raise;
+    const isFounding = request.kind === 'founders' || (request.kind === 'tokens' && this.#firstToken() > 0);
+    const isNew = isFounding && !this.#deps.table().hasHadSessions;
+    return (isNew ? this.#levelCommand(this.#initialLevel()) : undefined) ?? raise;
+  }
+
+  /**
+   * A new cluster has no earlier version to return to, so it begins at the highest level that all members know. A fleet
+   * may have one, because it is founded again whenever it has lost its disks, even in the middle of an upgrade.
+   */
+  #initialLevel(): number {
+    const common = this.#commonLevel();
+    if (this.#deps.options.founders === undefined) return common;
+    // The record of the founders then raises the level as far as it needs.
+    return common >= newFleetLevel ? newFleetLevel : firstLevel;
   }
 
   /** The highest level that all members are known to support. */

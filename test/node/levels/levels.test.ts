@@ -190,7 +190,7 @@ describe('a level that is pinned', () => {
     const forced = raised(cluster, cluster.leader() ?? '', { kind: 'level' });
 
     expect([held, forced]).toMatchObject([pending('holds the level'), { ok: true }]);
-    expect(levels(cluster)).toEqual([5, 5, 5]);
+    expect(levels(cluster)).toEqual(ids.map(() => knownLevels.max));
   });
 });
 
