@@ -50,6 +50,11 @@ export interface TestClusterSettings {
    * @internal
    */
   readonly wrappers?: HostWrappers;
+  /**
+   * With it, tests of this repository begin below the highest feature level.
+   * @internal
+   */
+  readonly level?: number;
 }
 
 /**

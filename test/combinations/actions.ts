@@ -161,7 +161,10 @@ function closeSession(world: World, process: Process, victim: Process): void {
 
 function raiseLevel(world: World, process: Process): void {
   // A client makes one request of an administrator at a time.
-  if (world.scenario.level > 1 || world.calls.some(({ kind, isPending }) => kind === 'raise level' && isPending))
+  if (
+    ![1, 5].includes(world.scenario.level) ||
+    world.calls.some(({ kind, isPending }) => kind === 'raise level' && isPending)
+  )
     return;
   makeCall(world, process, {
     kind: 'raise level',

@@ -29,8 +29,8 @@ function withClosingLeader(scenario: Scenario): Scenario {
   return { ...scenario, steps: [...steps, ...closing] };
 }
 
-/** A new cluster, the last level at which a hold cannot be given up as lost, and the highest one. */
-export const levels: readonly number[] = [...new Set([1, 3, knownLevels.max])];
+/** The highest level of each release. */
+export const levels: readonly number[] = [...new Set([1, 3, 5, knownLevels.max])];
 
 const scenarios: fc.Arbitrary<Omit<Scenario, 'seed'>> = fc
   .tuple(mixedThemes, oneOf(2_000, 2_000, 2_000, 4_000))
@@ -38,7 +38,7 @@ const scenarios: fc.Arbitrary<Omit<Scenario, 'seed'>> = fc
     fc.record({
       sessionTtl: fc.constant(sessionTtl),
       networkDelay: oneOf(0, 1, 1, 1),
-      level: oneOf(...levels, knownLevels.max),
+      level: oneOf(...levels, ...levels.map(() => knownLevels.max)),
       places: fc.tuple(
         oneOf<Place>('client', 'client', 'client', 'follower', 'follower', 'leader'),
         oneOf<Place>('client', 'follower', 'leader'),

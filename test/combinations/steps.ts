@@ -8,7 +8,7 @@ export interface Scenario {
   readonly seed: number;
   readonly sessionTtl: number;
   readonly networkDelay: number;
-  /** The nodes know no higher level than this one, except that those at level 1 know all and can be raised by a step. */
+  /** The level at the start. A step can raise it, except that nodes at level 3 know no higher one. */
   readonly level: number;
   readonly places: readonly [Place, Place, Place];
   /** Whether `isHeld` is read after each wait. Reading it can end a hold, which hides what happens otherwise. */

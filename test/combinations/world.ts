@@ -73,17 +73,18 @@ export class World {
     const cluster = await TestCluster.start({
       ...checkTestClusterOptions({ seed, sessionTtl, networkDelay }),
       wrappers: probe,
+      level,
       prepare: (simulation) => {
         failIfStuck(simulation.time);
         simulation.observerOf = () => probe.observer;
         if (isCrowded === true) makeCrowded(simulation, (event) => world?.journal.count(event));
         if (hasSmallBounds === true) lowerBounds(simulation, (event) => world?.journal.count(event));
         simulation.arriving = (from, to, packet, deliver) => messages.arrive({ from, to, packet, deliver });
-        if (level > 1)
+        // The other seeds can raise the level between their steps.
+        if (level === 3)
           for (const id of Object.keys(simulation.members)) simulation.levelsOf.set(id, { min: 1, max: level });
       },
     });
-    if (level > 1) await cluster.settle(cluster.node('a').raiseLevel());
     world = new World(scenario, cluster, { messages, threads, probe });
     return world;
   }

@@ -1,6 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { abandonLevel, firstLevel, knownLevels } from '../../../src/commands/index.ts';
-import type { SimulatedCluster } from '../../../src/testing/index.ts';
 import { TestCluster } from '../../../src/testing/test-cluster.ts';
 import { checkTestClusterOptions } from '../../../src/testing/test-cluster-options.ts';
 
@@ -12,14 +11,9 @@ const endOf = (call: Promise<unknown>): Promise<string> =>
 
 /** Two clients. From `abandonLevel` on, the cluster can be told that a hold is lost. */
 async function setUp(level: number = firstLevel) {
-  const prepare = ({ levelsOf }: SimulatedCluster): void => {
-    if (level === firstLevel) return;
-    for (const id of ['a', 'b', 'c']) levelsOf.set(id, { min: firstLevel, max: level });
-  };
-  const cluster = await TestCluster.start({ ...checkTestClusterOptions({ networkDelay: 1 }), prepare });
+  const cluster = await TestCluster.start({ ...checkTestClusterOptions({ networkDelay: 1 }), level });
   onTestFinished(() => cluster.close());
   const [app, other] = [cluster.client('app'), cluster.client('other')];
-  if (level > firstLevel) await cluster.settle(other.raiseLevel());
   return { cluster, app, other };
 }
 

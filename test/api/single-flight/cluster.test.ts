@@ -11,7 +11,7 @@ import { codeOf } from '../../testing/start.ts';
 const keys = process.env['HOLDFAST_TEST_SIZE'] === 'full' ? 200_000 : 1_000;
 
 async function start(prepare: (simulation: SimulatedCluster) => void, options: TestClusterOptions = {}) {
-  const cluster = await TestCluster.start({ ...checkTestClusterOptions(options), prepare });
+  const cluster = await TestCluster.start({ ...checkTestClusterOptions(options), prepare, level: 1 });
   onTestFinished(() => cluster.close());
   return cluster;
 }
