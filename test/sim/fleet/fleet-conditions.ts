@@ -40,7 +40,7 @@ export type Fault = keyof typeof faultShares | 'sicknesses' | 'machines';
 
 const faults = Object.keys(faultShares).filter((name): name is keyof typeof faultShares => name in faultShares);
 
-/** These have random numbers of their own. Mutants and regression seeds rely on the runs without them. */
+/** These have random numbers of their own. Mutants rely on the runs without them. */
 export const independentFaults: readonly string[] = [
   'sicknesses',
   'threads',

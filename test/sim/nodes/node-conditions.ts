@@ -7,7 +7,7 @@ import { isCrowdedSeed } from '../crowd.ts';
 import { type Administration, drawAdministration, longTimeouts } from './member-conditions.ts';
 
 /** Faults around changes of members and of the leader, and lasting faults. The first five need `administration`. */
-export const memberFaults = [
+const memberFaults = [
   'administration',
   'long-timeouts',
   'single-contacts',
@@ -165,14 +165,6 @@ export interface NodeOverrides {
   readonly clients?: number;
   /** All locks are exclusive, and there is no election. */
   readonly exclusiveOnly?: boolean;
-  /** No holder subscribes to contention. */
-  readonly ignoresContention?: boolean;
-  /** There are no transfers and no sticky holds. */
-  readonly withoutTransfers?: boolean;
-  /** No locks are handed on within a process. */
-  readonly withoutHandOff?: boolean;
-  /** The maximum number of registers. */
-  readonly registers?: number;
 }
 
 /** Draws the conditions of `seed`. Faults in `without` are off, and everything else stays the same. */
@@ -229,10 +221,7 @@ function drawWithFirstMembers(seed: number, overrides: NodeOverrides): NodeCondi
   // Otherwise all holders of a lost cluster have given up before its successor has a leader.
   const isLongTtl = faults.includes('disasters') && new RandomStream(seed, 'long sessions').chance(0.6);
   const locks = stream.int(1, 4);
-  const sharesHolds =
-    overrides.exclusiveOnly !== true &&
-    overrides.withoutHandOff !== true &&
-    new RandomStream(seed, 'local hand-off').chance(0.35);
+  const sharesHolds = overrides.exclusiveOnly !== true && new RandomStream(seed, 'local hand-off').chance(0.35);
   const concurrency = stream.pick([1, 1, 2, 3]);
   // A backlog needs several callers in one process, and should often meet remote clients and revocations.
   const hasBacklogs = faults.includes('small-bounds');
@@ -251,10 +240,7 @@ function drawWithFirstMembers(seed: number, overrides: NodeOverrides): NodeCondi
     registers: drawRegisters(seed, overrides),
     hasOperators,
     transfersHolds: drawTransfers(seed, overrides),
-    watchesContention:
-      overrides.exclusiveOnly !== true &&
-      overrides.ignoresContention !== true &&
-      new RandomStream(seed, 'listens').chance(0.35),
+    watchesContention: overrides.exclusiveOnly !== true && new RandomStream(seed, 'listens').chance(0.35),
     sharesHolds,
     concurrency: sharesHolds || hasBacklogs ? concurrency + 3 : concurrency,
     ttl: Math.max(stream.pick([1_000, 1_500, 3_000, 6_000]), isLongTtl ? 6_000 : 0),
@@ -291,11 +277,8 @@ const drawOpenRequestsMax = (seed: number): number => new RandomStream(seed, 'ro
 /**
  * Transfers need enough room for requests, because an operator must be able to release holds that nobody can take over.
  */
-const drawTransfers = (seed: number, { exclusiveOnly, withoutTransfers }: NodeOverrides): boolean =>
-  exclusiveOnly !== true &&
-  withoutTransfers !== true &&
-  drawOpenRequestsMax(seed) > 1_000 &&
-  new RandomStream(seed, 'hands on').chance(0.45);
+const drawTransfers = (seed: number, { exclusiveOnly }: NodeOverrides): boolean =>
+  exclusiveOnly !== true && drawOpenRequestsMax(seed) > 1_000 && new RandomStream(seed, 'hands on').chance(0.45);
 
 function drawKinds(seed: number, locks: number, { exclusiveOnly }: NodeOverrides): readonly LockKind[] {
   const stream = new RandomStream(seed, 'kinds');
@@ -305,10 +288,10 @@ function drawKinds(seed: number, locks: number, { exclusiveOnly }: NodeOverrides
   return Array.from({ length: locks }, () => (exclusiveOnly === true ? 'exclusive' : stream.pick(drawn)));
 }
 
-function drawRegisters(seed: number, { exclusiveOnly, registers = 2 }: NodeOverrides): number {
+function drawRegisters(seed: number, { exclusiveOnly }: NodeOverrides): number {
   const stream = new RandomStream(seed, 'registers');
   const drawn = stream.chance(0.4) ? stream.int(1, 2) : 0;
-  return exclusiveOnly === true ? 0 : Math.min(drawn, registers);
+  return exclusiveOnly === true ? 0 : drawn;
 }
 
 function drawLimits(stream: RandomStream, isCompacted: boolean): NodeLimits {
