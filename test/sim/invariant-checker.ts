@@ -2,6 +2,7 @@ import type { Chain, Configuration, CoreStatus, Entry, LogIndex, MemberId, Term 
 import type { BacklogEvent } from './backlogs.ts';
 import type { BalancerEvent } from './balancer.ts';
 import type { StreamEvent } from './crowd.ts';
+import type { LevelEvent } from './level-plan.ts';
 import type { LogImage } from './log-image.ts';
 import type { SicknessKind } from './sickness.ts';
 import { assertRule } from './violation.ts';
@@ -109,6 +110,7 @@ export type CountedEvent =
   | 'crashes with a backlog'
   | 'heartbeats of clients after revocations'
   | 'raised levels'
+  | LevelEvent
   | 'removed members'
   | 'added voters'
   | 'added standbys'

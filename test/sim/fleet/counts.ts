@@ -35,6 +35,8 @@ export const expectedFleetEvents = [
   'false discoveries',
   'wrong founders',
   'policies',
+  'runs that reach the highest level',
+  'raises to the highest level during a run',
   'fleets with founded',
   'lost disks',
   'disks lost during a replacement',

@@ -1,6 +1,7 @@
 import { RandomStream } from '../../../src/testing/index.ts';
 import { crowdedSpreadMsPerClient } from '../crowd.ts';
 import type { SeedOptions } from '../layers.ts';
+import { followLevelPlan } from '../level-plan.ts';
 import type { SeedResult } from '../seed-result.ts';
 import { assertRule, Violation } from '../violation.ts';
 import { serveWithBareMajority } from './bare-majority.ts';
@@ -52,6 +53,11 @@ function runPhases(fleet: FleetSimulation, clients: RemoteClients, conditions: F
     const isFounded = fleet.run(foundingMs, () => fleet.oracle.grants > 0);
     assertRule(isFounded, 'F7', () => 'a new fleet grants no lock');
   }
+  const endRaises = followLevelPlan(fleet.cluster, {
+    seed: fleet.options.seed,
+    withinMs: conditions.faultsMs,
+    count: (event) => fleet.journal.count(event),
+  });
   if (conditions.operations.length > 0) {
     const platform = new Platform(fleet, conditions);
     for (const operation of conditions.operations) platform.perform(operation);
@@ -63,6 +69,7 @@ function runPhases(fleet: FleetSimulation, clients: RemoteClients, conditions: F
   const endPauses = clients.pauseSides();
   fleet.run(conditions.faultsMs, undefined, 1_000);
   endPauses();
+  endRaises();
   faults.end();
   if (conditions.faults.includes('bare-majority')) serveWithBareMajority(fleet);
   recover(fleet, clients);

@@ -1,5 +1,6 @@
 import { RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
 import type { Coverage } from '../coverage.ts';
+import { followLevelPlan, levelPlanOf } from '../level-plan.ts';
 import type { SeedResult } from '../seed-result.ts';
 import { type Fault, faults, type Injected, type Scene } from './faults.ts';
 import { HoldingProcess, modes } from './holding-process.ts';
@@ -78,8 +79,10 @@ function prepare(seed: number, stream: RandomStream, chosen: readonly Fault[]): 
   const cluster = new SimulatedCluster(nodeIds, { seed, timings, redialMs: electionTimeoutMs / 2 });
   const delayMs = electionTimeoutMs * stream.logUniform(0.001, 0.04);
   cluster.linkMs = () => delayMs * stream.between(0.8, 1.2);
+  cluster.hasTimedTokens = levelPlanOf(seed) === 'at the start';
   cluster.startAll();
   cluster.untilReady();
+  followLevelPlan(cluster, { seed, withinMs: 2 * ttlMs });
   // A leader with a slow network would be replaced.
   const nodeId = stream.pick(chosen.includes('late') ? cluster.followers() : nodeIds);
   const blockMsMax = stream.chance(0.4) ? undefined : stream.pick([0, Math.round(ttlMs * stream.logUniform(0.1, 4))]);

@@ -27,6 +27,8 @@ export const expectedEvents: readonly CountedEvent[] = [
     'blocked connections',
   ] as const),
   ...(['stalls', 'disk errors', 'damaged disks', 'replacements', 'moves', 'raised levels', 'removed members'] as const),
+  'runs that reach the highest level',
+  'raises to the highest level during a run',
   ...(['moves of clients', 'disasters', 'restores'] as const),
   ...(['terms', 'proclamations', 'observations'] as const),
   ...([

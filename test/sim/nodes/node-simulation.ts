@@ -5,6 +5,7 @@ import { RandomStream, SimulatedCluster } from '../../../src/testing/index.ts';
 import type { Hello, Packet } from '../../../src/transport/index.ts';
 import { countBacklogEvents } from '../backlogs.ts';
 import { type CountedEvent, InvariantChecker } from '../invariant-checker.ts';
+import { levelPlanOf } from '../level-plan.ts';
 import { Trace } from '../trace.ts';
 import { AddressChanges } from './address-changes.ts';
 import { checkClientHeartbeats } from './client-heartbeats.ts';
@@ -102,7 +103,7 @@ export class NodeSimulation {
     this.nodeIds = Array.from({ length: nodes + (conditions.administration?.spares ?? 0) }, (_, at) => `n${at + 1}`);
     this.cluster = new SimulatedCluster(this.nodeIds.slice(0, nodes), { seed, limits, timings });
     for (const id of this.nodeIds) this.cluster.addresses.set(id, `${id}:7400`);
-    this.cluster.hasTimedTokens = new RandomStream(seed, 'timed tokens').chance(0.3);
+    this.cluster.hasTimedTokens = levelPlanOf(seed) === 'at the start';
     this.#firstTokens = new FirstTokenChecker(this.checker, this.cluster);
     this.memberChecker = this.#newMemberChecker();
     this.machines = new Machines(this);
@@ -143,6 +144,7 @@ export class NodeSimulation {
       seed,
       areOn: conditions.faults.includes('versions'),
       everyMs: timings.electionTimeoutMs * 2,
+      faultsMs: conditions.safetyMs,
     });
     this.#routes = new ClientRoutes(this);
     this.leadership = new Leadership(this);

@@ -2,6 +2,7 @@ import { type CoreStatus, type Effects, membersOf, nodeIdOf } from '../../../raf
 import { decodeBatch } from '../../../src/node/state/batch-codec.ts';
 import { RandomStream, type SimulatedCluster } from '../../../src/testing/index.ts';
 import type { InvariantChecker } from '../invariant-checker.ts';
+import { followLevelPlan } from '../level-plan.ts';
 
 interface VersionChangesOptions {
   readonly seed: number;
@@ -9,10 +10,9 @@ interface VersionChangesOptions {
   readonly areOn: boolean;
   /** Mean time between two requests that need the new level, in milliseconds. */
   readonly everyMs: number;
+  /** How long the faults last. */
+  readonly faultsMs: number;
 }
-
-/** An earlier version, which knows only the first feature level. */
-const earlier = { min: 1, max: 1 };
 
 /**
  * Starts some nodes with an earlier version, which changes at each restart, and asks for a feature that needs a new
@@ -23,6 +23,9 @@ export class VersionChanges {
   readonly #checker: InvariantChecker;
   readonly #options: VersionChangesOptions;
   readonly #stream: RandomStream;
+  /** The highest level that the earlier version knows. */
+  readonly #earlierMax: number;
+  readonly #endRaises: () => void;
   #isOver = false;
 
   constructor(cluster: SimulatedCluster, checker: InvariantChecker, options: VersionChangesOptions) {
@@ -30,6 +33,9 @@ export class VersionChanges {
     this.#checker = checker;
     this.#options = options;
     this.#stream = new RandomStream(options.seed, 'versions');
+    const { seed, faultsMs: withinMs } = options;
+    this.#earlierMax = this.#stream.pick([1, 5]);
+    this.#endRaises = followLevelPlan(cluster, { seed, withinMs, count: (event) => checker.count(event) });
     if (options.areOn) this.#requestLater();
   }
 
@@ -37,9 +43,9 @@ export class VersionChanges {
   starts(nodeId: string): void {
     if (!this.#options.areOn) return;
     // The earlier version would refuse the data, and its operator would start the newer one.
-    const isRaised = this.#cluster.disks.get(nodeId)?.image.identity?.level !== undefined;
+    const isRaised = (this.#cluster.disks.get(nodeId)?.image.identity?.level ?? 1) > this.#earlierMax;
     const isEarlier = this.#stream.chance(0.25) && !this.#isOver && !isRaised;
-    if (isEarlier) this.#cluster.levelsOf.set(nodeId, earlier);
+    if (isEarlier) this.#cluster.levelsOf.set(nodeId, { min: 1, max: this.#earlierMax });
     else this.#cluster.levelsOf.delete(nodeId);
   }
 
@@ -50,6 +56,7 @@ export class VersionChanges {
   /** From here on, all nodes start with the newer version. */
   end(): void {
     this.#isOver = true;
+    this.#endRaises();
   }
 
   /** Called with everything that the core of a node asks for. */
@@ -57,12 +64,13 @@ export class VersionChanges {
     if (!this.#options.areOn || role !== 'leader') return;
     const entries = persist?.write.entries.filter(({ kind }) => kind === 'commands') ?? [];
     const commands = entries.flatMap(({ payload }) => decodeBatch(payload).commands);
-    if (!commands.some(({ kind }) => kind === 'raise-level')) return;
+    const levels = commands.flatMap((command) => (command.kind === 'raise-level' ? [command.level] : []));
+    if (levels.length === 0) return;
     this.#checker.count('raised levels');
     for (const { id } of membersOf(configuration)) {
       const member = nodeIdOf(id);
       this.#checker.assert(
-        member === nodeId || this.#mayKnow(nodeId, member),
+        member === nodeId || this.#mayKnow(nodeId, member, Math.max(...levels)),
         'N3',
         () => `${nodeId} raises the level, but ${member} is not connected or does not know it`,
       );
@@ -70,13 +78,13 @@ export class VersionChanges {
   }
 
   /** The leader does not know yet that a connection has just broken, or it connects to the new address of a member. */
-  #mayKnow(leader: string, member: string): boolean {
+  #mayKnow(leader: string, member: string, level: number): boolean {
     const process = this.#cluster.processes.get(leader);
     const other = this.#cluster.processes.get(member);
     const hasMoved = other?.isAlive === true && other.address !== `${member}:7400`;
     const levels = (process?.links.get(member) ?? (hasMoved ? other : undefined))?.runtime.status().levels;
     const isLate = process?.breaking.has(member) === true || process?.redialled.has(member) === true;
-    return isLate || (levels !== undefined && levels.max > earlier.max);
+    return isLate || (levels !== undefined && levels.max >= level);
   }
 
   #requestLater(): void {
