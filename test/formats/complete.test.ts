@@ -1,14 +1,26 @@
 import { describe, expect, it } from 'vitest';
 import { commandTuple } from '../../src/commands/index.ts';
 import { decodeBatch } from '../../src/node/state/batch-codec.ts';
-import { fleetDirectories, loggedEntries, logs, plainDirectories, recorded, releases, wireSamples } from './golden.ts';
+import { levelsOf } from './format-levels.ts';
+import {
+  fleetDirectories,
+  levelOf,
+  loggedEntries,
+  logs,
+  plainDirectories,
+  recorded,
+  releases,
+  wireSamples,
+} from './golden.ts';
 import { knownBulkFrames, knownFormats } from './known-formats.ts';
 
-/**
- * What no release has a sample of, because a later version brought it: by the name that the test below gives it, with
- * the release that will have a sample. Nothing else may be listed here: a format that is in no sample can change unnoticed.
- */
-const later: Readonly<Record<string, string>> = {};
+type Kind = keyof typeof knownFormats | 'bulk frame';
+
+const releasedLevel = Math.max(...Object.values(levelOf));
+
+/** Only the formats of a level that no release knows may lack a sample, because without one they can change unnoticed. */
+const isUnreleased = (kind: Kind, format: string): boolean =>
+  kind !== 'bulk frame' && levelsOf(kind, format).some((level) => Number(level) > releasedLevel);
 
 const firstOf = (value: unknown): unknown => (Array.isArray(value) ? value[0] : undefined);
 
@@ -59,7 +71,7 @@ describe('the samples of the releases have', () => {
   if (kindsOfSamples('bulk-compact').size > 0) frames.add('compact');
   const log = layoutsInLog();
 
-  it.each<[string, readonly string[], ReadonlySet<unknown>]>([
+  it.each<[Kind, readonly string[], ReadonlySet<unknown>]>([
     ['command', knownFormats.command, log],
     ['request', knownFormats.request, log],
     ['row', knownFormats.row, rows],
@@ -72,8 +84,8 @@ describe('the samples of the releases have', () => {
     ['request of an administrator', knownFormats['request of an administrator'], adminRequests],
     ['answer', knownFormats.answer, answers],
     ['query', knownFormats.query, queries],
-  ])('each %s that this version knows', (what, known, sampled) => {
-    const missing = known.filter((kind) => !sampled.has(kind) && !(`${what} ${kind}` in later));
+  ])('each %s of a released level', (what, known, sampled) => {
+    const missing = known.filter((kind) => !sampled.has(kind) && !isUnreleased(what, kind));
 
     expect(missing).toEqual([]);
   });

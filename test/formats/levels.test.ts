@@ -1,30 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { formatsByLevel, knownLevels } from '../../src/commands/levels.ts';
+import { levelsOf, places } from './format-levels.ts';
 import { knownFormats } from './known-formats.ts';
 
-type Formats = (typeof formatsByLevel)[number];
-
-/** Where the table of levels has the formats that the sources use. */
-const places: Readonly<Record<keyof typeof knownFormats, keyof Formats>> = {
-  command: 'commands',
-  request: 'commands',
-  row: 'rows',
-  'message of Raft': 'raftMessages',
-  'message of a client or node': 'clientMessages',
-  'forwarded body': 'forwardedMessages',
-  'snapshot body': 'snapshotMessages',
-  'snapshot reply': 'snapshotMessages',
-  'request of an administrator': 'adminRequests',
-  answer: 'answers',
-  query: 'queries',
-};
-
 const kinds = Object.keys(places) as readonly (keyof typeof knownFormats)[];
-
-const levelsOf = (kind: keyof typeof knownFormats, format: string): readonly string[] =>
-  Object.entries(formatsByLevel).flatMap(([level, formats]) =>
-    [...formats[places[kind]]].some((known) => String(known) === format) ? [level] : [],
-  );
 
 describe('the table of levels', () => {
   it.each(kinds)('has each %s at exactly one level', (kind) => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { commandTuple, levelHold } from '../../../src/commands/index.ts';
+import { commandTuple, knownLevels, levelHold } from '../../../src/commands/index.ts';
 import type { AdminOutcome, RaiseRequest } from '../../../src/gateway/index.ts';
 import { SimulatedCluster, type SimulatedClusterOptions } from '../../../src/testing/index.ts';
 import type { Packet } from '../../../src/transport/index.ts';
