@@ -190,8 +190,10 @@ export class Worker {
     this.#published = value;
     this.#isAnswerDue = false;
     this.#membership.proclaim({ value, limitMs: this.#context.pool.ttlMs }, (error) => {
-      // After a timeout, the request goes on.
-      if (error !== undefined && !(error instanceof TimeoutError)) this.leave(error);
+      if (error === undefined) return;
+      if (!(error instanceof TimeoutError)) return this.leave(error);
+      // After a timeout, a value that was sent goes on. One that still waited is withdrawn, but the next step needs it.
+      if (error.outcome === 'not-applied' && value === this.#published) this.#proclaim(value);
     });
   }
 }

@@ -213,6 +213,34 @@ it('workers follow the plan of release 0.3.0 while it takes part, and keep a cra
   expect([crew.servedBy(...healthy), crew.violations]).toEqual([14, []]);
 });
 
+it('a worker goes on after its claims have changed twice while nothing was committed for over a TTL', async () => {
+  let writeMs = (_nodeId: string): number => 0;
+  const cluster = await TestCluster.start({
+    ...checkTestClusterOptions({ sessionTtl: ttlMs, networkDelay: 1, logger }),
+    prepare: (simulation) => {
+      simulation.writeMs = (nodeId) => writeMs(nodeId);
+    },
+  });
+  onTestFinished(() => cluster.close());
+  const [client, crew] = [cluster.client(), new Crew('p', 2)];
+  const sameSession = await cluster.settle(client.acquireLock('x'));
+  const failures: (() => void)[] = [];
+  void crew.join('w', client, () => new Promise<void>((resolve) => failures.push(resolve)).then(failing));
+  const failBoth = async (): Promise<void> => {
+    for (const fail of failures.splice(0)) await cluster.advance(50).then(fail);
+  };
+  await cluster.advance(500);
+  await failBoth();
+  await cluster.advance(2_000);
+
+  const [leader, stallEndsAt] = [cluster.leader, cluster.now + 1.5 * ttlMs];
+  writeMs = (nodeId) => (nodeId === leader ? 0 : stallEndsAt - cluster.now);
+  await failBoth();
+  await cluster.advance(2 * ttlMs);
+
+  expect([sameSession.isHeld, crew.stints.length, crew.servedBy('w')]).toEqual([true, 6, 2]);
+});
+
 it('runs of partitions and elections outlast a full disk', async () => {
   let simulation: SimulatedCluster | undefined;
   const prepare = (given: SimulatedCluster): void => {
