@@ -122,7 +122,7 @@ export class RemoteQueries {
     const forgetSignal = signal && whenAborted(signal, () => this.#withdraw(id));
     const window = this.#windowFor(query);
     this.#open.set(id, { query, done, window, timer, signal, forgetSignal });
-    window.add(id, query);
+    window.add(id, query, query.kind === 'result' && query.isUrgent === true);
     this.#sendFrom(window);
   }
 

@@ -1,7 +1,9 @@
-/** Sends items in order, with a limit on how many are unanswered. The others wait. */
+/** Sends items in order, with a limit on how many are unanswered. The others wait, the urgent ones in front. */
 export class SendWindow<T> {
   readonly #underWayMax: number;
   readonly #waiting = new Map<number, T>();
+  /** Those of the waiting items that go first. */
+  readonly #urgent = new Map<number, T>();
   readonly #underWay = new Map<number, T>();
 
   constructor(underWayMax: number) {
@@ -13,8 +15,9 @@ export class SendWindow<T> {
     return this.#underWay.size + this.#waiting.size < this.#underWayMax;
   }
 
-  add(id: number, item: T): void {
+  add(id: number, item: T, isUrgent = false): void {
     this.#waiting.set(id, item);
+    if (isUrgent) this.#urgent.set(id, item);
   }
 
   isUnsent(id: number): boolean {
@@ -24,10 +27,11 @@ export class SendWindow<T> {
   /** The item was answered or is not needed any more. */
   delete(id: number): void {
     this.#waiting.delete(id);
+    this.#urgent.delete(id);
     this.#underWay.delete(id);
   }
 
-  /** The unanswered items were lost. They are sent again, before those that waited. */
+  /** The unanswered items were lost. They are sent again, before those that waited and are not urgent. */
   restart(): void {
     const all = [...this.#underWay, ...this.#waiting];
     this.#underWay.clear();
@@ -38,7 +42,8 @@ export class SendWindow<T> {
   /** The next item to send, which then counts as unanswered. Undefined if there is none, or if the limit is reached. */
   next(): { readonly id: number; readonly item: T } | undefined {
     if (this.#underWay.size >= this.#underWayMax) return undefined;
-    for (const [id, item] of this.#waiting) {
+    for (const [id, item] of this.#urgent.size > 0 ? this.#urgent : this.#waiting) {
+      this.#urgent.delete(id);
       this.#waiting.delete(id);
       this.#underWay.set(id, item);
       return { id, item };

@@ -61,8 +61,9 @@ export class Flight {
   /** The newest read, and the same while it has not been sent yet. */
   #lastRead: Promise<unknown> = Promise.resolve();
   #unsentRead: Promise<void> | undefined;
-  /** Withdraws a read that is unanswered when the flight ends. */
-  readonly #over = new AbortController();
+  /** Withdraws the read that is under way, if there is one. */
+  #withdrawal: AbortController | undefined;
+  #isNextReadUrgent = false;
   #attempt: Attempt | undefined;
   /** Whether the request is in the queue of the lock, or work runs here. */
   #isBusy = false;
@@ -117,7 +118,7 @@ export class Flight {
     polling.cancel();
     for (const each of forget) each();
     this.#ended();
-    this.#over.abort();
+    this.#withdrawal?.abort();
   }
 
   async #tryOnce(attempt: Attempt): Promise<void> {
@@ -129,7 +130,7 @@ export class Flight {
     const handle = await this.#acquire(first.call, attempt);
     this.#isBusy = false;
     try {
-      await unlessAborted(signal, this.#read());
+      await unlessAborted(signal, this.#readUnderLock());
       // Only under the lock, so that a caller who may not use the key does not end the chance to roll back.
       if (!signal.aborted) await unlessAborted(signal, this.#context.reachLevel());
       // First, because it can run listeners, and one of them can end the wait of a caller.
@@ -226,10 +227,28 @@ export class Flight {
     return this.#unsentRead;
   }
 
+  /**
+   * This read counts towards `maxHold`. Behind the polls of many flights, every hold would end before its work begins. So it
+   * goes ahead of the other reads of a client, and replaces a poll of this flight that is still unanswered.
+   */
+  #readUnderLock(): Promise<void> {
+    this.#withdrawal?.abort();
+    this.#isNextReadUrgent = true;
+    return this.#read();
+  }
+
   async #sendRead(callers: readonly Caller[]): Promise<void> {
+    const isUrgent = this.#isNextReadUrgent;
+    this.#isNextReadUrgent = false;
     if (callers.length === 0) return;
-    const query = { kind: 'result', name: this.#key, consistency: 'linearizable' } as const;
-    const result = decodeResult((await this.#context.ask(query, this.#over.signal)).value);
+    const query = { kind: 'result', name: this.#key, consistency: 'linearizable', isUrgent } as const;
+    this.#withdrawal = new AbortController();
+    const { signal } = this.#withdrawal;
+    const [answer] = await Promise.allSettled([this.#context.ask(query, signal)]);
+    this.#withdrawal = undefined;
+    if (signal.aborted) return;
+    if (answer.status === 'rejected') throw answer.reason;
+    const result = decodeResult(answer.value.value);
     for (const caller of callers) caller.seen ??= result?.token ?? 0;
     if (result !== null) {
       const served = callers.filter((caller) => result.isKept || result.token > (caller.seen ?? 0));
