@@ -66,6 +66,9 @@ const againMs = 250;
  * Events only trigger a new query. Every reported state is the answer to a linearizable query that was sent after the
  * previous answer, so the state never goes backwards. States between two queries are skipped. If events are no longer
  * stored, the watch simply queries the state again.
+ *
+ * A cluster that replaces a lost one has a shorter log. The watch recognises it by lost events or by a higher token, and
+ * goes on at the position of that log.
  */
 export class LeaderWatch {
   readonly #name: string;
@@ -77,6 +80,7 @@ export class LeaderWatch {
   #done: ((result: WatchResult) => void) | undefined;
   #timer: Timer | undefined;
   #shouldRetry = true;
+  #highestToken = 0;
 
   constructor(name: string, ask: QueryCluster, clock: Clock) {
     this.#name = name;
@@ -113,20 +117,26 @@ export class LeaderWatch {
     this.#sendQuery(query, read, (view) => {
       const before = this.#seen;
       // Ignore an answer that is older than the state reported before.
-      if (before !== undefined && view.index < before.index) return this.#later(() => this.#readState());
+      const isOlder = view.index < this.#after.index && (view.token ?? 0) <= this.#highestToken;
+      if (isOlder) return this.#later(() => this.#readState());
+      this.#highestToken = Math.max(this.#highestToken, view.token ?? 0);
       this.#after = { index: view.index, place: wholeEntry };
-      this.#seen = view;
+      this.#seen = { ...view, index: Math.max(view.index, before?.index ?? 0) };
       if (before !== undefined && isSame(before, view)) return this.#listen();
-      this.#settle({ ok: true, view });
+      this.#settle({ ok: true, view: this.#seen });
     });
   }
 
   /** Waits for an event that may have changed the state. */
   #listen(): void {
     const query = { kind: 'events', prefix: this.#name, after: this.#after } as const;
-    const read = ({ value }: Answered): EventsAnswer => decodeEvents(value);
-    this.#sendQuery(query, read, (answer) => {
+    const read = ({ value, appliedIndex }: Answered): [EventsAnswer, number] => [decodeEvents(value), appliedIndex];
+    this.#sendQuery(query, read, ([answer, appliedIndex]) => {
+      if ('firstIndex' in answer)
+        this.#after = { index: Math.min(answer.firstIndex, this.#after.index), place: wholeEntry };
       if ('firstIndex' in answer || answer.events.some((event) => this.#concerns(event))) return this.#readState();
+      // The node lags behind, or its log is that of another cluster, which may take very long to reach this position.
+      if (appliedIndex < this.#after.index) return this.#readState();
       this.#after = answer.next;
       this.#listen();
     });

@@ -118,6 +118,32 @@ it('ignores the answer of a node that is behind the last seen index', () => {
   expect(tokensOf(results)).toEqual([3, 4]);
 });
 
+it('goes on in a restored cluster, whose log is shorter, and shows no lower index', () => {
+  const { queries, results, next, answer } = asked();
+  next();
+  answer(led(900, 3));
+  next();
+  answer({ ok: true, appliedIndex: Number.MAX_SAFE_INTEGER, value: { firstIndex: 1 } });
+  answer(vacant(5));
+  next();
+  expect(queries.at(-1)?.query).toMatchObject({ kind: 'events', after: { index: 5 } });
+  answer(happened(6));
+  answer(led(6, 40));
+
+  expect(results).toMatchObject([3, null, 40].map((token) => ({ view: { token, index: 900 } })));
+});
+
+it('finds the leader of a cluster that has replaced its own between two steps', () => {
+  const { results, next, answer } = asked();
+  next();
+  answer(led(900, 3));
+  next();
+  answer({ ok: true, appliedIndex: 6, value: { events: [], next: { index: 900, place: wholeEntry } } });
+  answer(led(6, 40));
+
+  expect(tokensOf(results)).toEqual([3, 40]);
+});
+
 it('repeats the query after retryable errors', () => {
   const { clock, queries, results, next, answer } = asked();
   next();

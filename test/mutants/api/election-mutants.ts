@@ -156,7 +156,7 @@ const observing: readonly Mutant[] = [
     id: 'observer-goes-back',
     guard: 'an observer ignores an answer that is older than its last state',
     in: 'LeaderWatch',
-    find: 'if (before !== undefined && view.index < before.index) return this.#later(() => this.#readState());',
+    find: 'if (isOlder) return this.#later(() => this.#readState());',
     plant: '',
     killer: watch,
   },
