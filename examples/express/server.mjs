@@ -36,9 +36,11 @@ const server = app.listen(process.env.PORT ?? 3000);
 
 async function stop() {
   const gracePeriod = 20_000;
-  server.close(); // no new connections
-  setTimeout(() => server.closeAllConnections(), gracePeriod).unref();
-  await holdfast.close({ gracePeriod }); // work under a lock may finish, then the node hands over
-  server.closeIdleConnections();
+  const signal = AbortSignal.timeout(gracePeriod);
+  signal.addEventListener('abort', () => server.closeAllConnections());
+  server.maxRequestsPerSocket = 1; // keeps no connection alive
+  setInterval(() => server.closeIdleConnections(), 100).unref();
+  await new Promise((resolve) => server.close(resolve)); // the requests finish first
+  await holdfast.close({ gracePeriod, signal }); // then other work under a lock, and the node hands over
 }
 process.once('SIGTERM', stop).once('SIGINT', stop);

@@ -12,13 +12,13 @@ const readyShare = 0.9;
 const defaultReadyTimeoutMs = 30_000;
 
 /**
- * Opens a node or client within the time that Fastify gives a plugin, and closes it with the application. `graceMs` is asked
- * at that moment. A node that opens after the plugin has failed is closed at once.
+ * Opens a node or client within the time that Fastify gives a plugin, and closes it with the application, after
+ * `beforeClose`. A node that opens after the plugin has failed is closed at once.
  */
 export async function startProvider(
   app: FastifyInstance,
   options: ProviderOptions,
-  graceMs: () => number,
+  beforeClose: () => Promise<void>,
 ): Promise<HoldfastProvider> {
   const { pluginTimeout = 0 } = app.initialConfig;
   const lastMs = Math.max(pluginTimeout / 2, pluginTimeout - marginMs);
@@ -30,7 +30,7 @@ export async function startProvider(
   const opening = openProvider(all);
   const close = (): Promise<void> =>
     opening.then(
-      (provider) => provider.close({ gracePeriod: graceMs() }),
+      (provider) => beforeClose().then(() => provider.close()),
       () => undefined,
     );
   app.addHook('onClose', close);

@@ -8,7 +8,7 @@ import type { HoldfastNode } from '../holdfast.ts';
 import type { ConnectOptions, HoldfastOptions, JoiningOptions, SharedNodeOptions } from '../options.ts';
 import { runHandler } from './fastify-handler.ts';
 import { startProvider } from './fastify-start.ts';
-import { closingWaitMs, closingWorkMs, LockWaits } from './lock-waits.ts';
+import { closingWaitMs, finishWork, keptIn, LockWaits } from './lock-waits.ts';
 import { fieldOf, NameTemplate } from './name-template.ts';
 import { neutralError, statusOf } from './neutral-error.ts';
 
@@ -59,19 +59,20 @@ const locking = Symbol('holdfast.locking');
 interface RouteLocks {
   readonly provider: HoldfastProvider;
   readonly waits: LockWaits;
-  readonly held: Set<LockHandle>;
+  /** The handlers that have their lock. */
+  readonly running: Set<Promise<unknown>>;
 }
 
 const setUp = async (app: FastifyInstance, options: HoldfastPluginOptions): Promise<void> => {
-  const held = new Set<LockHandle>();
+  const running = new Set<Promise<unknown>>();
   // Fastify waits only for handlers whose client is connected.
-  const graceMs = (): number => (held.size > 0 ? closingWorkMs : 0);
-  const provider = 'provider' in options ? options.provider : await startProvider(app, options, graceMs);
+  const beforeClose = (): Promise<void> => finishWork(running);
+  const provider = 'provider' in options ? options.provider : await startProvider(app, options, beforeClose);
   const waits = new LockWaits(closingWaitMs);
   // The declared type lacks `FleetProvider`, because adding it would break programs that rely on the two others.
   app.decorate<HoldfastProvider, string>('holdfast', { getter: () => provider });
   app.decorateRequest('lock', null);
-  app.addHook('onRoute', (route) => lockRoute({ provider, waits, held }, route));
+  app.addHook('onRoute', (route) => lockRoute({ provider, waits, running }, route));
   app.addHook('onRequest', (request, _reply, done) => done(missedRouteError(request)));
   app.addHook('preClose', async () => waits.close());
 };
@@ -121,14 +122,10 @@ function lockRoute(locks: RouteLocks, route: RouteOptions): void {
   route.handler = async function (request, reply) {
     const handle = await acquire(locks, () => nameOf(request), options, reply);
     request.lock = handle;
-    locks.held.add(handle);
-    try {
-      // A time limit of the application may have answered during the wait.
-      if (reply.sent) return await handle[Symbol.asyncDispose]();
-      return await runHandler(() => Reflect.apply(handler, this, [request, reply]), handle, reply);
-    } finally {
-      locks.held.delete(handle);
-    }
+    // A time limit of the application may have answered during the wait.
+    if (reply.sent) return await handle[Symbol.asyncDispose]();
+    const handled = runHandler(() => Reflect.apply(handler, this, [request, reply]), handle, reply);
+    return await keptIn(locks.running, handled);
   };
 }
 

@@ -10,6 +10,29 @@ export const closingWaitMs = 2_000;
 /** How long work may keep its lock after the server has closed, in milliseconds. */
 export const closingWorkMs = 10_000;
 
+/** Keeps a promise in the set until it has settled. */
+export async function keptIn<T>(set: Set<Promise<unknown>>, running: Promise<T>): Promise<T> {
+  set.add(running);
+  try {
+    return await running;
+  } finally {
+    set.delete(running);
+  }
+}
+
+/**
+ * Resolves when the set is empty, or after `closingWorkMs`. A grace period would not do, because it refuses further locks
+ * to work without an owner.
+ */
+export async function finishWork(work: ReadonlySet<Promise<unknown>>): Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<'late'>((resolve) => {
+    timer = setTimeout(resolve, closingWorkMs, 'late');
+  });
+  while (work.size > 0) if ((await Promise.race([Promise.allSettled(work), late])) === 'late') break;
+  clearTimeout(timer);
+}
+
 /** The calls of an application that wait for locks. A server closes only after its requests, so these waits must end. */
 export class LockWaits {
   readonly #limitMs: number;

@@ -36,6 +36,7 @@ export interface SessionPoolOptions extends Pick<SessionDeps, 'gateway' | 'clock
 
 /** A request that waits for a session. Exactly one of its methods is called, unless it has been given up. */
 interface SessionWaiter {
+  readonly continuesWork?: boolean;
   begin(session: Session): void;
   /** The outcome is unknown if the request was sent in a session that has lapsed. */
   refuse(errorOf: (outcome: LockOutcome) => LockError | RangeError): void;
@@ -53,7 +54,7 @@ const spanMax = 8_192;
 
 const replacedCluster = 'the session ended: a new cluster has taken the place of the former one';
 
-const retiring = 'this node or client is closing: it grants no more locks';
+const retiring = 'this node or client is closing: it grants locks only to an owner that holds one';
 
 /**
  * The sessions of a process. Usually there is one, opened by the first acquire, and opened again after a loss. It uses
@@ -111,7 +112,8 @@ export class SessionPool implements OutageSource {
       this.#askedIn.set(acquisition, clusterId);
       this.#admit(acquisition);
     };
-    this.#acquiring = { clock, gateway, changes, metrics, left: this.#left, again };
+    const isHolder = (owner: string): boolean => [...this.#known].some(({ grants }) => grants.isAnyHeldBy(owner));
+    this.#acquiring = { clock, gateway, changes, metrics, isHolder, left: this.#left, again };
     const unmeasured = { ...this.#acquiring, metrics: undefined };
     this.#local = new LocalQueues({
       clock,
@@ -199,10 +201,9 @@ export class SessionPool implements OutageSource {
   ): PendingCall {
     const acquisition = new Acquisition(params, deps, startedAt, done);
     deps.changes.make(() => {
-      const entered = this.#enteredBy(params);
-      const isRefused = this.#isRetiring && this.#refusal === undefined && entered === undefined;
+      const isRefused = this.#isRetiring && this.#refusal === undefined && !acquisition.continuesWork;
       if (isRefused) acquisition.refuse((outcome) => new ShuttingDownError(retiring, { outcome }));
-      else this.#admit(acquisition, entered);
+      else this.#admit(acquisition, this.#enteredBy(params));
     });
     return acquisition;
   }
@@ -230,15 +231,15 @@ export class SessionPool implements OutageSource {
     return () => this.#onStop.delete(listener);
   }
 
-  /** Calls `listener` when no more locks will be granted. The returned function removes the callback. */
+  /** Calls `listener` when a grace period begins. The returned function removes the callback. */
   whenRetiring(listener: () => void): () => void {
     this.#onRetire.add(listener);
     return () => this.#onRetire.delete(listener);
   }
 
   /**
-   * Refuses acquires from now on, also those that wait. What is held stays held, and other requests go on. `done` is called
-   * when nothing is held and no request is open, also after a failure.
+   * Refuses acquires from now on, also those that wait, unless their owner holds a lock. What is held stays held, and
+   * other requests go on. `done` is called when nothing is held and no request is open, also after a failure.
    */
   retire(done: () => void): void {
     const { changes } = this.#deps;
@@ -247,7 +248,10 @@ export class SessionPool implements OutageSource {
     for (const listener of [...this.#onRetire]) listener();
     changes.make(() => {
       this.#whenIdle = done;
-      for (const each of this.#takeAsleep()) each.refuse((outcome) => new ShuttingDownError(retiring, { outcome }));
+      for (const each of this.#takeAsleep()) {
+        if (each.continuesWork === true) this.#waiting.add(each);
+        else each.refuse((outcome) => new ShuttingDownError(retiring, { outcome }));
+      }
       for (const session of [...this.#known]) session.retire(true);
       changes.tell(() => this.#local.close());
       this.#notifyIfIdle();
@@ -389,6 +393,7 @@ export class SessionPool implements OutageSource {
     this.#current = undefined;
     this.#known.delete(session);
     for (const each of this.#takeAsleep()) each.refuse((outcome) => errorFor(failure, { outcome }));
+    this.#notifyIfIdle();
     this.#notifyIfGone();
   }
 

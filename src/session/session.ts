@@ -149,7 +149,7 @@ export class Session implements AcquiringSession {
     this.#armDeadline();
   }
 
-  /** Stops using the session for new requests. It ends when nothing is held or awaited in it. `isClosing`: no more locks. */
+  /** Stops using the session for new requests. It ends when nothing is held or awaited in it. `isClosing`: no new work. */
   retire(isClosing = false): void {
     this.#isRetired = true;
     this.#isClosing ||= isClosing;

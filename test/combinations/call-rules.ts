@@ -59,13 +59,31 @@ export function abortCall(world: World, call: Call): void {
   call.abort();
 }
 
-/** The process of this call is closing. It still grants further entries of the locks that it holds. */
+/** The process of this call is closing. It still serves the owners that hold locks. */
 export function expectRefusal(world: World, call: Call): void {
-  if (!call.isRequest || call.hasWorked || call.terms.reentrant) return;
+  call.continuesWork ||= mayOwnerHold(world, call);
+  if (!call.isRequest || call.hasWorked || call.continuesWork) return;
   // A flight reads first, which a client gives up after 10 s.
   if (call.kind === 'flight') return call.dueIn(10_000 + slackMs, 'late-close');
   // A tick may have its lock already.
   call.dueIn(call.kind === 'tick' ? 2 * world.ttlMs : graceOf(world, call), 'late-close');
+}
+
+function mayOwnerHold({ holds, calls }: World, call: Call): boolean {
+  const { process, terms } = call;
+  if (terms.owner === undefined) return false;
+  // A ticket brings its owner along.
+  const isOwn = (other: Call): boolean =>
+    other !== call && other.process === process && (other.terms.owner === terms.owner || other.kind === 'attach');
+  // A grant can be on its way to the caller, and a tick has its lock before its work begins.
+  if (calls.some((other) => isOwn(other) && other.isPending && !other.hasWorked)) return true;
+  return holds.some((hold) => isOwn(hold.call) && !hold.isReleased && !hold.signal.aborted);
+}
+
+/** Whether the owner of the call has held a lock since before the call, and still does. */
+function isOwnerAtWork({ holds }: World, { process, terms: { owner }, began }: Call): boolean {
+  const own = holds.filter((hold) => hold.process === process && hold.call.terms.owner === owner);
+  return owner !== undefined && own.some((hold) => hold.isInUse && hold.granted < began);
 }
 
 /**
@@ -90,8 +108,11 @@ export function checkFailure(world: World, call: Call, failure: Failure, isTimeU
   if (!hasReason(world, call, code, isTimeUp) && !world.calls.some(isShared)) {
     journal.violate('wrong-error', `${call.name} (${call.kind}) has no reason to fail with ${code}`);
   }
-  if (outcome === 'not-applied' && call.hasWorked && (call.kind === 'tick' || call.kind === 'flight')) {
+  if (outcome === 'not-applied' && call.hasWorked && ['use', 'tick', 'flight'].includes(call.kind)) {
     journal.violate('wrong-outcome', `the work of ${call.name} has run, but its ${code} says not-applied`);
+  }
+  if (code === 'SHUTTING_DOWN' && ['acquire', 'try', 'use'].includes(call.kind) && isOwnerAtWork(world, call)) {
+    journal.violate('work-broken-off', `${call.name} is refused, although its owner holds a lock`);
   }
   if (code === 'DEADLOCK' && call.isRequest && !mayWaitForItself(world, call)) {
     journal.violate('false-deadlock', `the owner of ${call.name} holds and awaits nothing else`);

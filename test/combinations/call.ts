@@ -55,6 +55,8 @@ export class Call {
   hasWorked = false;
   /** Whether a release or downgrade has withdrawn this upgrade. */
   isWithdrawn = false;
+  /** Whether its owner may have held a lock when it met a grace period. */
+  continuesWork = false;
   /** The hold that it upgrades or downgrades. */
   converted: { readonly isEnding: boolean } | undefined;
   readonly #journal: Journal;

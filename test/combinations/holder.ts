@@ -121,9 +121,10 @@ function receive(world: World, call: Call, given: Given, onLost: LossReaction | 
   const { journal, cluster } = world;
   const { closingSince, runMs } = call.process;
   // The work of a tick begins some time after its grant.
-  if (runMs > (closingSince ?? runMs) && !call.terms.reentrant && call.kind !== 'tick') {
+  if (runMs > (closingSince ?? runMs) && !call.continuesWork && call.kind !== 'tick') {
     journal.violate('grant-while-closing', `${call.name} is granted after the call of close`);
   }
+  if (call.continuesWork && !call.terms.reentrant) journal.count('further lock in a grace period');
   journal.count('grant');
   if (call.process.thread !== undefined) journal.count('grant through a thread');
   journal.count(`grant: ${call.kind}`);

@@ -73,6 +73,43 @@ describe.each([
     expect(await codeOf(locks.acquireLock('x'))).toBe('SHUTTING_DOWN');
   });
 
+  it.each(['before', 'after'])('grants an owner a second lock, for which it asks %s the call', async (when) => {
+    const cluster = await start();
+    const locks = openIn(cluster);
+    const rival = await cluster.node('b').acquireLock('ledger');
+    const stock = await locks.createReaderWriterLock('stock').acquireRead({ owner: 'order' });
+    const ask = () => locks.withOwner('order', () => locks.createLock('ledger').use(() => 'booked'));
+    const early = when === 'before' ? ask() : undefined;
+    await cluster.advance(100);
+
+    const closed = locks.close({ gracePeriod });
+    const booked = early ?? ask();
+    await cluster.advance(5_000);
+    await rival.release();
+
+    expect(await cluster.settle(booked)).toBe('booked');
+    const since = cluster.now;
+    await stock.release();
+    await cluster.settle(closed);
+    expect(cluster.now - since).toBeLessThan(gracePeriod / 4);
+  });
+
+  it('refuses an owner whose locks are released, lost, or held by another process', async () => {
+    const cluster = await start();
+    const locks = openIn(cluster);
+    await workOf(cluster, locks);
+    await (await locks.acquireLock('x', { owner: 'released' })).release();
+    await locks.acquireLock('y', { owner: 'lost', maxHold: 2_000 });
+    await cluster.node('b').acquireLock('z', { owner: 'elsewhere' });
+    await cluster.advance(2_000);
+
+    void locks.close({ gracePeriod });
+
+    for (const owner of ['released', 'lost', 'elsewhere']) {
+      expect(await codeOf(locks.acquireLock('free', { owner }))).toBe('SHUTTING_DOWN');
+    }
+  });
+
   it('resigns an election when its work has ended', async () => {
     const cluster = await start();
     const locks = openIn(cluster);

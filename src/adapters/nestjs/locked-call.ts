@@ -4,7 +4,7 @@ import { LockError, LockLostError } from '../../errors.ts';
 import { whenAborted } from '../../platform/index.ts';
 import type { LazyResult } from '../lazy-result.ts';
 import { neutralError, neutralized, statusOf } from '../neutral-error.ts';
-import { runUnder } from './current-lock.ts';
+import { currentLock, runUnder } from './current-lock.ts';
 import { followNestResult, type NestResult } from './nest-results.ts';
 import type { HoldfastRuntime } from './runtime.ts';
 
@@ -24,6 +24,8 @@ const unreadMs = 5_000;
  */
 export function callUnderLock(call: LockedCall, method: () => unknown): Promise<unknown> {
   const { runtime, nameOf, options } = call;
+  const isNested = currentLock()?.isHeld === true;
+  const waits = isNested ? runtime.nestedWaits : runtime.waits;
   const settled = new Promise<unknown>((resolve, reject) => {
     let hasBegun = false;
     let handedOut: NestResult | undefined;
@@ -39,10 +41,11 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
       if (!handle.isHeld && handle.signal.aborted) return lazy.stop();
       handedOut = lazy;
       resolve(lazy.value);
-      isLossTold = await runtime.lazyResult(holdFor(lazy, handle, runtime));
+      void runtime.lazyResult(used.catch(() => undefined));
+      isLossTold = await holdFor(lazy, handle, runtime);
       return undefined;
     };
-    const used = runtime.waits.run(options?.signal, async (signal) =>
+    const used: Promise<unknown> = waits.run(options?.signal, async (signal) =>
       runtime.provider
         .createLock(nameOf())
         .use({ ...options, signal }, (handle) => runUnder(handle, () => work(handle))),
@@ -52,7 +55,7 @@ export function callUnderLock(call: LockedCall, method: () => unknown): Promise<
       handedOut?.conclude?.(undefined);
     };
     used.then(succeed, (error: unknown) => {
-      if (handedOut === undefined) return reject(hasBegun ? error : withStatus(error));
+      if (handedOut === undefined) return reject(hasBegun || isNested ? error : withStatus(error));
       if (isLossTold || handedOut.conclude?.(neutralized(error)) === true) return;
       runtime.logger.error(error, 'a lock was lost before the result of its method had ended');
     });

@@ -8,7 +8,7 @@ import type { DiscoveryService, MetadataScanner } from '@nestjs/core';
 import type { Leadership } from '../../api/election/index.ts';
 import type { HoldfastProvider } from '../../api/provider/index.ts';
 import { wrongType } from '../../errors.ts';
-import { closingWaitMs, closingWorkMs, LockWaits } from '../lock-waits.ts';
+import { closingWaitMs, closingWorkMs, finishWork, keptIn, LockWaits } from '../lock-waits.ts';
 import { isJobRegistry, type JobRegistry, scheduledTimeOf } from './cron-slot.ts';
 
 /** Metadata of a method with `@OnLeader`. */
@@ -38,6 +38,8 @@ export class HoldfastRuntime implements OnApplicationBootstrap, BeforeApplicatio
   readonly startedAt: number = Date.now();
   /** Of methods with `@WithLock`. */
   readonly waits: LockWaits = new LockWaits(closingWaitMs);
+  /** Of such methods that are called under another lock. Their end breaks off work that has begun. */
+  readonly nestedWaits: LockWaits = new LockWaits(closingWorkMs);
   /** Of scheduled jobs. They end at once, because another process can take the tick. */
   readonly tickWaits: LockWaits = new LockWaits(0);
   readonly #discovery: DiscoveryService;
@@ -66,6 +68,7 @@ export class HoldfastRuntime implements OnApplicationBootstrap, BeforeApplicatio
     clearTimeout(this.#hooksTimer);
     this.#shutdown.abort();
     this.waits.close();
+    this.nestedWaits.close();
     this.tickWaits.close();
     await Promise.allSettled(this.#jobs);
   }
@@ -73,7 +76,8 @@ export class HoldfastRuntime implements OnApplicationBootstrap, BeforeApplicatio
   async onApplicationShutdown(): Promise<void> {
     while (this.#calls.size > 0) await Promise.allSettled(this.#calls);
     // A stream or an Observable may never end.
-    await this.provider.close({ gracePeriod: this.#lazyResults.size > 0 ? closingWorkMs : 0 });
+    await finishWork(this.#lazyResults);
+    await this.provider.close();
   }
 
   /** Lets the shutdown of the other modules wait for a job. */
@@ -168,14 +172,5 @@ export class RuntimeWithoutModule extends HoldfastRuntime {
   /** Without a scheduler, each call is a tick of its own, so that a test can call a job. */
   override async scheduledTimeOf(method: object): Promise<number> {
     return this.registry === undefined ? Date.now() : super.scheduledTimeOf(method);
-  }
-}
-
-async function keptIn<T>(set: Set<Promise<unknown>>, running: Promise<T>): Promise<T> {
-  set.add(running);
-  try {
-    return await running;
-  } finally {
-    set.delete(running);
   }
 }

@@ -290,7 +290,8 @@ export interface LockProvider extends LockOperations, AsyncDisposable {
 export interface GraceOptions {
   /**
    * Milliseconds for work that holds locks. Meanwhile the locks stay held, new acquires and those that wait reject with
-   * `SHUTTING_DOWN`, and each `election.run` resigns. The rest happens as soon as all locks are released. Default 0.
+   * `SHUTTING_DOWN` unless their `owner` holds a lock of this provider, and each `election.run` resigns. The rest
+   * happens as soon as all locks are released. Default 0.
    */
   readonly gracePeriod?: number | undefined;
   /** Aborting it ends the grace period early. The provider closes in any case, and `close` does not reject. */

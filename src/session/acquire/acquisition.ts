@@ -36,6 +36,8 @@ export interface AcquiringSession extends RequestSession {
 export interface AcquisitionDeps extends Pick<SessionDeps, 'clock' | 'gateway' | 'changes'> {
   /** Absent if the request stands for callers that are measured themselves. */
   readonly metrics: LockMetrics | undefined;
+  /** Whether this owner holds a lock in this process. */
+  readonly isHolder: (owner: string) => boolean;
   /** The request waits for a session no longer. */
   readonly left: (acquisition: Acquisition) => void;
   /** The request needs another session. It was sent in this cluster. */
@@ -82,6 +84,11 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
     return this.request.kind === 'take-over';
   }
 
+  override get continuesWork(): boolean {
+    const { request } = this;
+    return request.kind === 'acquire-all' && request.owner !== undefined && this.#deps.isHolder(request.owner);
+  }
+
   override queued(): void {
     const { sent } = this;
     const { onQueued } = this.#params;
@@ -92,7 +99,7 @@ export class Acquisition extends GrantRequest<Granted<HoldView>, AcquiringSessio
   }
 
   closing(): void {
-    this.giveUp({ kind: 'closing' });
+    if (!this.continuesWork) this.giveUp({ kind: 'closing' });
   }
 
   override over(over: SessionTermination): void {

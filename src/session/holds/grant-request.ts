@@ -81,6 +81,11 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
     return refusal.kind === 'deadlock' ? refusal.cycle.map(({ lock }) => lock) : [];
   }
 
+  /** Whether it belongs to work that holds a lock, and so may go on during a grace period. */
+  get continuesWork(): boolean {
+    return false;
+  }
+
   /** Sends the request, unless it was given up. Returns whether it did. */
   begin(session: Session): boolean {
     if (this.#stage.kind !== 'unsent') return false;
@@ -227,7 +232,7 @@ export abstract class GrantRequest<Granted, Session extends RequestSession>
   }
 
   #retry(session: Session): void {
-    if (session.isClosing)
+    if (session.isClosing && !this.continuesWork)
       return this.#settle({ kind: 'given-up', why: { kind: 'closing' }, outcome: this.#ungranted });
     this.#stage = { kind: 'retrying', session };
     session.park(this);

@@ -17,6 +17,7 @@ export interface GrantWatcher {
 
 /** One holder of a grant: a handle, a reentrant acquire or a local turn. */
 export interface GrantView extends GrantWatcher {
+  readonly owner: string | undefined;
   readonly options: HoldOptions | undefined;
   lose(cause: TerminationCause, by: EndedBy): void;
   jeopardy(): void;
@@ -27,7 +28,7 @@ export interface GrantView extends GrantWatcher {
 /** Finds the grants of a session. */
 export interface GrantRegistry {
   /** A view is held (1), or not held any more (-1). */
-  count(grant: Grant, change: 1 | -1): void;
+  count(grant: Grant, view: GrantView, change: 1 | -1): void;
   /** Returns the grant that stood for a revocation of the new token, if one came first. */
   moved(grant: Grant, from: number): Grant | undefined;
   /** The cluster has no reentry of this grant that this process knows of. */
@@ -124,7 +125,7 @@ export class Grant implements ConvertedGrant {
   /** Lets a view use a reentry. It is lost at once if the grant is. */
   add(view: GrantView): void {
     this.#held.add(view);
-    this.#registry.count(this, 1);
+    this.#registry.count(this, view, 1);
     const holdMsMax = view.options?.holdMsMax;
     if (holdMsMax !== undefined) this.#bounded += 1;
     if (this.#cause !== undefined) return this.end(this.#cause, 'cluster');
@@ -142,7 +143,7 @@ export class Grant implements ConvertedGrant {
   /** The view is not held any more. Its reentry is not released: another view has it now, or the caller sees to it. */
   remove(view: GrantView): void {
     this.#held.delete(view);
-    this.#registry.count(this, -1);
+    this.#registry.count(this, view, -1);
     if (view.options?.holdMsMax !== undefined) this.#bounded -= 1;
     this.unwatch(view);
     this.#trimDeadline();

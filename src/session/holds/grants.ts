@@ -3,7 +3,7 @@ import { type AcquireRequest, partsOf } from '../requests/acquire-request.ts';
 import type { RequestSession } from '../requests/request-session.ts';
 import type { SequenceTracker } from '../requests/sequence-tracker.ts';
 import { revocationCause } from '../requests/termination-cause.ts';
-import { Grant, type GrantRegistry } from './grant.ts';
+import { Grant, type GrantRegistry, type GrantView } from './grant.ts';
 
 /** A request that was sent, and has no final answer yet. */
 export interface OpenRequest {
@@ -28,6 +28,8 @@ export class Grants implements GrantRegistry {
   readonly #remembered = new Map<Grant, Sequence>();
   /** The open requests that can give a hold a limit or a delay, by `keyOf`. */
   readonly #open = new Map<string, Set<OpenRequest>>();
+  /** How many views each owner holds. */
+  readonly #heldByOwner = new ChurnMap<string, number>();
   #held = 0;
 
   constructor(session: RequestSession, sequences: Pick<SequenceTracker, 'mark' | 'last'>) {
@@ -50,6 +52,10 @@ export class Grants implements GrantRegistry {
 
   isHeldBy(owner: string, name: string): boolean {
     return this.#enterable.get(name)?.owner === owner;
+  }
+
+  isAnyHeldBy(owner: string): boolean {
+    return this.#heldByOwner.has(owner);
   }
 
   /** Whether a take-over is open. Only its answer tells the terms of the hold, which its owner may have entered again already. */
@@ -102,8 +108,13 @@ export class Grants implements GrantRegistry {
     }
   }
 
-  count(grant: Grant, change: 1 | -1): void {
+  count(grant: Grant, { owner }: GrantView, change: 1 | -1): void {
     this.#held += change;
+    if (owner !== undefined) {
+      const held = (this.#heldByOwner.get(owner) ?? 0) + change;
+      if (held === 0) this.#heldByOwner.delete(owner);
+      else this.#heldByOwner.set(owner, held);
+    }
     if (grant.owner === undefined) return;
     if (change === 1 && grant.cause === undefined) this.#enterable.set(grant.name, grant);
     else if (grant.views.size === 0 && this.#enterable.get(grant.name) === grant) this.#enterable.delete(grant.name);

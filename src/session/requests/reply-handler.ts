@@ -27,7 +27,7 @@ export interface SessionWait {
   readonly names?: readonly string[];
   /** The session has ended. This is the last call. */
   over(over: SessionTermination): void;
-  /** No more locks are granted to this process. Only requests for locks withdraw then. */
+  /** A grace period has begun. Only requests that would begin new work withdraw then. */
   closing?(): void;
 }
 

@@ -32,7 +32,7 @@ export interface RequestSession {
   readonly deps: SessionDeps;
   readonly id: SessionId;
   readonly isOpen: boolean;
-  /** Whether its process is granted no more locks. */
+  /** Whether its process is in a grace period. */
   readonly isClosing: boolean;
   /** Whether it was certainly alive at the last `check`, so that its holds count as held. */
   readonly isSure: boolean;
