@@ -14,12 +14,14 @@ import {
 } from '../locks/index.ts';
 import { decodeResult } from '../queries/index.ts';
 import { type Call, Caller, type Ending } from './caller.ts';
+import type { ReadQueue } from './read-queue.ts';
 import { textOf, valueIn } from './result-text.ts';
 
 /** The components that a flight uses. Its `scope` has no owner, because its request serves several callers. */
 export interface FlightContext extends LockContext {
   readonly clock: Clock;
   readonly ask: (query: Query, signal: AbortSignal) => Promise<{ readonly value: unknown }>;
+  readonly reads: ReadQueue;
   /** Resolves when the cluster has the feature level for results. */
   readonly reachLevel: () => Promise<void>;
   /** The quota of results is used up. */
@@ -244,7 +246,9 @@ export class Flight {
     const query = { kind: 'result', name: this.#key, consistency: 'linearizable', isUrgent } as const;
     this.#withdrawal = new AbortController();
     const { signal } = this.#withdrawal;
-    const [answer] = await Promise.allSettled([this.#context.ask(query, signal)]);
+    const { ask, reads } = this.#context;
+    const asked = isUrgent ? ask(query, signal) : reads.run(() => ask(query, signal), signal);
+    const [answer] = await Promise.allSettled([asked]);
     this.#withdrawal = undefined;
     if (signal.aborted) return;
     if (answer.status === 'rejected') throw answer.reason;

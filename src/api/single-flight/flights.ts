@@ -5,6 +5,7 @@ import { cancelledError, checkKeys, checkSignal, checkWhole, type SignalOptions 
 import { checkHoldMs, checkMaxHold, checkTimeout, type LockHandle, OwnerScope } from '../locks/index.ts';
 import type { Call, SingleFlightResult } from './caller.ts';
 import { Flight, type FlightContext } from './flight.ts';
+import { ReadQueue } from './read-queue.ts';
 import { SelfWaits } from './self-waits.ts';
 
 /** Options of `singleFlight`. Neither `timeout` nor `signal` ends a call whose own `work` has begun. */
@@ -33,7 +34,7 @@ export interface SingleFlightOptions extends SignalOptions {
 }
 
 /** The components that the flights of a node or client use. */
-export interface FlightsDeps extends Omit<FlightContext, 'reachLevel' | 'notKept'> {
+export interface FlightsDeps extends Omit<FlightContext, 'reachLevel' | 'notKept' | 'reads'> {
   /** The feature level that the cluster is known to have. */
   readonly level: () => number;
   readonly needLevel: (level: number, signal: AbortSignal) => Promise<void>;
@@ -56,6 +57,7 @@ export class Flights {
     this.#deps = deps;
     this.#context = {
       ...deps,
+      reads: new ReadQueue(),
       scope: new OwnerScope(),
       reachLevel: () => this.#reachLevel(),
       notKept: (key) => this.#warn(key),

@@ -32,3 +32,12 @@ describe('flights with maxHold at a distant client', () => {
     expect(await cluster.settle(call, 1_000)).toEqual({ ran: true, value: 1 });
   });
 });
+
+it('flights settle even if a client cannot send all their reads within the time limit of a read', async () => {
+  const cluster = await start({ nodes: 1, networkDelay: 100 });
+  const client = cluster.client();
+
+  const calls = Array.from({ length: 3_000 }, (_, key) => client.singleFlight(`k${key}`, () => key));
+
+  expect((await cluster.settle(Promise.all(calls))).filter(({ ran }) => ran)).toHaveLength(3_000);
+}, 60_000);
