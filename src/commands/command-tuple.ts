@@ -48,6 +48,7 @@ const layout = {
   founders: 56,
   abandonSession: 61,
   resultOver: 71,
+  timePassed: 80,
   disconnected: 81,
   absent: 82,
   returned: 83,
@@ -79,6 +80,8 @@ export function commandTuple(command: Command): CommandTuple {
       return [layout.delayOver, command.name, command.token];
     case 'result-over':
       return [layout.resultOver, command.name, command.token];
+    case 'time-passed':
+      return [layout.timePassed, command.fromMs, command.ms];
     case 'raise-level':
       return [layout.raiseLevel, command.level];
     case 'raise-tokens':
@@ -163,6 +166,8 @@ function parse(value: unknown): Command {
       return { kind: 'delay-over', ...parseHold(tuple, 'a delay over') };
     case layout.resultOver:
       return { kind: 'result-over', ...parseHold(tuple, 'a result over') };
+    case layout.timePassed:
+      return parseTimePassed(tuple);
     case layout.raiseLevel: {
       const [, level] = field.tupleOf(tuple, 'a raise of the level', 2);
       return { kind: 'raise-level', level: field.positive(level, 'its level') };
@@ -299,6 +304,14 @@ function parseSessions(tuple: readonly unknown[]): readonly SessionId[] {
 function parseHold(tuple: readonly unknown[], what: string): HoldName {
   const [, name, token] = field.tupleOf(tuple, what, 3);
   return { name: field.lockName(name, 'its name'), token: field.positive(token, 'its token') };
+}
+
+function parseTimePassed(tuple: readonly unknown[]): Command {
+  const cells = field.tupleOf(tuple, 'a time passed', 3);
+  const fromMs = field.nonNegative(cells[1], 'its start');
+  const ms = field.positive(cells[2], 'its time');
+  field.positive(fromMs + ms, 'its end');
+  return { kind: 'time-passed', fromMs, ms };
 }
 
 function parseUnseal(tuple: readonly unknown[]): Command {

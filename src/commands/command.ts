@@ -178,7 +178,7 @@ export interface Downgrade extends SessionCommand {
 }
 
 /**
- * The holder of a bounded hold confirms that it knows of the grant. The leader measures the time from here on, so its
+ * The holder of a bounded hold confirms that it knows of the grant. The nodes measure the time from here on, so their
  * limit ends later than the holder's own.
  */
 export interface HoldStarted extends SessionCommand {
@@ -290,6 +290,17 @@ export interface ResultExpired {
   readonly token: number;
 }
 
+/**
+ * A checkpoint of all time limits: the leader has measured `ms` since it applied the checkpoint that brought the logged time
+ * to `fromMs`. Ignored unless the logged time is still that. Needs level 6.
+ */
+export interface TimePassed {
+  readonly kind: 'time-passed';
+  readonly fromMs: number;
+  /** At least 1. */
+  readonly ms: number;
+}
+
 /** A request of a session without a guard. */
 export type PlainRequest =
   | Acquire
@@ -367,6 +378,7 @@ export type Command =
   | MaxHoldExpired
   | LockDelayExpired
   | ResultExpired
+  | TimePassed
   | RaiseLevel
   | RaiseTokens
   | SetMemberSettings

@@ -56,6 +56,7 @@ export type {
   Started,
   Steal,
   TakeOver,
+  TimePassed,
   Upgrade,
   WriteRegister,
 } from './command.ts';
@@ -99,6 +100,7 @@ export {
   levelToSend,
   manySessionsLevel,
   resultsLevel,
+  timeLimitsLevel,
 } from './levels.ts';
 export {
   actorBytesMax,

@@ -133,7 +133,7 @@ export const formatsByLevel: Readonly<Record<number, Formats>> = {
     queries: ['session-page', 'result'],
   },
   6: {
-    commands: [81, 82, 83, 84],
+    commands: [80, 81, 82, 83, 84],
     rows: '',
     raftMessages: [],
     clientMessages: [],
@@ -162,6 +162,12 @@ export function abandons(command: Command): boolean {
 
 /** From this level on, the table stores the results of single flights. */
 export const resultsLevel = 5;
+
+/**
+ * From this level on, the leader logs checkpoints of time limits, and the `maxHold` of a sticky hold begins at the latest
+ * when its session ends.
+ */
+export const timeLimitsLevel = 6;
 
 /** From this level on, the leader marks disconnected sessions, and their waiters are passed over. */
 export const absenceLevel = 6;

@@ -11,6 +11,7 @@ import { losses } from './rules/losses.ts';
 import { members } from './rules/members.ts';
 import { releases } from './rules/releases.ts';
 import { resources } from './rules/resources.ts';
+import { stuckHolds } from './rules/stuck-holds.ts';
 
 const rules: readonly ((state: ClusterState) => readonly Finding[])[] = [
   endpoints,
@@ -22,6 +23,7 @@ const rules: readonly ((state: ClusterState) => readonly Finding[])[] = [
   clocks,
   releases,
   configuration,
+  stuckHolds,
   losses,
   hiddenChecks,
 ];

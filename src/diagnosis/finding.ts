@@ -19,6 +19,7 @@ export const checks = [
   'plaintext',
   'permissions',
   'second-cluster',
+  'stuck-holds',
   'losses',
 ] as const;
 

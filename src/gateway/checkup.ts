@@ -11,6 +11,11 @@ export interface Checkup {
   readonly disk?: { readonly freeBytes: number; readonly reserveBytes: number } | undefined;
   /** The members to which this leader keeps failing to send its snapshot. */
   readonly failedSnapshots: readonly FailedSnapshots[];
+  /**
+   * How many locks have a sticky hold whose `maxHold` does not run, and the first of them. A client without the permission
+   * `admin` gets no names. Absent before 0.5.0.
+   */
+  readonly stuckHolds?: { readonly count: number; readonly names: readonly string[] } | undefined;
   /** Absent for a simulated node. */
   readonly process?: ProcessCheckup | undefined;
   /** Absent for a simulated node, and for a client without the permission `admin`. */
@@ -58,7 +63,9 @@ export const checkupIn = (answer: unknown): Checkup | undefined => answerSchema.
 /** The answer to the query `status`, for a client without the permission `admin`. */
 export function withoutConfiguration(answer: unknown): unknown {
   if (!isObject(answer) || !('checkup' in answer) || !isObject(answer.checkup)) return answer;
-  return { ...answer, checkup: { ...answer.checkup, configuration: undefined } };
+  const stuck = checkupIn(answer)?.stuckHolds;
+  const stuckHolds = stuck && { count: stuck.count, names: [] };
+  return { ...answer, checkup: { ...answer.checkup, stuckHolds, configuration: undefined } };
 }
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
@@ -68,6 +75,7 @@ const answerSchema = z.object({
     electionTimeoutMs: z.number(),
     disk: z.object({ freeBytes: z.number(), reserveBytes: z.number() }).optional(),
     failedSnapshots: z.array(z.object({ nodeId: z.string(), count: z.number(), reason: z.string() })),
+    stuckHolds: z.object({ count: z.number(), names: z.array(z.string()) }).optional(),
     process: z
       .object({
         lowMemory: z

@@ -42,6 +42,7 @@ import { Checkpoints } from './state/checkpoints.ts';
 import { DiskWatch } from './status/disk-watch.ts';
 import { RoleReports } from './status/role-reports.ts';
 import type { StatusWatchers } from './status/status-watchers.ts';
+import { LimitClock } from './time-limits/limit-clock.ts';
 
 export interface ReplicaDeps {
   readonly options: RuntimeOptions;
@@ -96,6 +97,7 @@ export class Replica {
   readonly connections: Connections;
   /** As of the last change of leader, term or members. */
   #status: CoreStatus;
+  #limitClock: LimitClock;
   #sweptAt = 0;
   #heardAt: number | undefined;
   /** A snapshot was received, and the core has not yet decided whether to install it. */
@@ -108,6 +110,7 @@ export class Replica {
     this.roles = new RoleReports(options);
     this.#core = coreOf(members.self, options, restored);
     this.#status = this.#core.status;
+    this.#limitClock = new LimitClock(table.timeLimits, clock);
     this.#applier = new Applier(
       { head: restored.checkpoint, table },
       {
@@ -151,15 +154,7 @@ export class Replica {
       failed: (error) => this.#fail(error),
     });
     this.#diskWatch = new DiskWatch(options);
-    this.#snapshots = new SnapshotTransfers({
-      options,
-      store,
-      transport,
-      term: () => this.#core.term,
-      level: () => this.#applier.table.level,
-      sent: (to, delivered) => this.driver.feed({ kind: 'snapshot-sent', to, delivered }),
-      received: (from, term, snapshot) => this.#snapshotReceived(from, term, snapshot),
-    });
+    this.#snapshots = this.#snapshotTransfers();
   }
 
   get status(): CoreStatus {
@@ -321,6 +316,7 @@ export class Replica {
       driver: this.driver,
       reads: this.#reads,
       table: () => this.#applier.table,
+      limitClock: () => this.#limitClock,
       connections: this.connections,
       sendPresence: (to, message) => this.#sendPresence(to, message),
       askMember: (member, request, done) => this.#forwarder.sendAdmin(member, request, done),
@@ -358,6 +354,19 @@ export class Replica {
       default:
         message satisfies never;
     }
+  }
+
+  #snapshotTransfers(): SnapshotTransfers {
+    const { options, store, transport } = this.#deps;
+    return new SnapshotTransfers({
+      options,
+      store,
+      transport,
+      term: () => this.#core.term,
+      level: () => this.#applier.table.level,
+      sent: (to, delivered) => this.driver.feed({ kind: 'snapshot-sent', to, delivered }),
+      received: (from, term, snapshot) => this.#snapshotReceived(from, term, snapshot),
+    });
   }
 
   #adminRoutes(): AdminRoutes {
@@ -472,6 +481,7 @@ export class Replica {
     this.#snapshots.installed();
     this.#checkpoints.forget();
     this.#applier.replaceBy({ head, table });
+    this.#limitClock = new LimitClock(table.timeLimits, options.clock);
     this.#revocations.loaded();
     pendingRequests.settleBy(this.#applier.table, members.identity.nodeId);
     watches.checkAll();

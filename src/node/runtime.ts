@@ -305,7 +305,11 @@ export class Runtime implements Gateway {
 
   query(query: Query, done: (outcome: QueryOutcome) => void): void {
     if (query.kind === 'status') {
-      const checkup = checkupOf(this.#options, this.#replica?.failedSnapshots);
+      const checkup = checkupOf(
+        this.#options,
+        this.#replica?.failedSnapshots,
+        this.#replica?.views.locksWithStuckHolds(),
+      );
       const status = { ...this.status(), time: this.#options.clock.wall(), fleetTtlMs: this.fleetTtlMs, checkup };
       return this.#soon(() => done({ ok: true, value: status, appliedIndex: status.appliedIndex }));
     }

@@ -146,6 +146,7 @@ const readRequest = (value: Value): SessionRequest => {
     case 'overdue':
     case 'delay-over':
     case 'result-over':
+    case 'time-passed':
     case 'raise-level':
     case 'raise-tokens':
     case 'member-settings':

@@ -1,8 +1,8 @@
 import { firstLevel, foundersCells, type MemberSettings, type RecordedFounders } from '../commands/index.ts';
-import type { RowForm, RowTuple } from './changed-rows.ts';
 import type { RequestRecord } from './records.ts';
 import { registerRows } from './register-rows.ts';
 import { resultForm } from './result-rows.ts';
+import type { RowForm, RowTuple } from './row-format/changed-rows.ts';
 import {
   claimForms,
   delayForm,
@@ -15,12 +15,14 @@ import {
   sessionForm,
 } from './rows.ts';
 import { sealRow } from './seal.ts';
-import type { Counters, TableState } from './state.ts';
+import type { TableState } from './state.ts';
 
-export const countersRow = ({ index, time, tokens, arrivals, sessions }: Counters): RowTuple => ({
-  key: rowLetters.counters,
-  value: [rowsVersion, index, time, tokens, arrivals, sessions],
-});
+/** It has the logged time only after the first checkpoint, and so never below level 6. */
+export function countersRow({ counters, timeLimits: { loggedMs } }: TableState): RowTuple {
+  const { index, time, tokens, arrivals, sessions } = counters;
+  const cells = [rowsVersion, index, time, tokens, arrivals, sessions];
+  return { key: rowLetters.counters, value: loggedMs === 0 ? cells : [...cells, loggedMs] };
+}
 
 /**
  * Written only above level 1, so that the rows of a cluster at level 1 are those of release 0.1.0. It is the first row,
@@ -44,7 +46,7 @@ export const foundersRow = (founders: RecordedFounders): RowTuple => ({
  */
 export function* canonicalRows(state: TableState): Generator<RowTuple, void> {
   if (state.level > firstLevel) yield levelRow(state.level);
-  if (state.counters.index > 0) yield countersRow(state.counters);
+  if (state.counters.index > 0) yield countersRow(state);
   const sessions = [...state.sessions.values()];
   const bySequence = (a: RequestRecord, b: RequestRecord) => a.sequence - b.sequence;
   const holds = [...sessions, state.orphanSession]

@@ -32,7 +32,8 @@ export function factsOf(state: TableState): TableFacts {
     sessionTtlMax = Math.max(sessionTtlMax, ttlMs);
     for (const { lock, token, mode, permits, terms, isSticky } of held.values()) {
       if (!isSticky || terms?.options === undefined) continue;
-      const { limit, owner = null, options, hasBegun } = terms;
+      const { limit, owner = null, options, timeLimit } = terms;
+      const hasBegun = timeLimit !== undefined;
       holds.push({ kind: 'hold', name: lock.name, token, mode, permits, limit, owner, options, hasBegun });
     }
   }

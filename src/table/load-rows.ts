@@ -31,10 +31,11 @@ import {
 } from './records.ts';
 import { restoreRegister } from './register-rows.ts';
 import { restoreResult } from './result-rows.ts';
-import { nameInKey, numbersIn } from './row-keys.ts';
+import { nameInKey, numbersIn } from './row-format/row-keys.ts';
 import { claimWidths, delayField, fingerprintField, rowLetters, rowsVersion } from './rows.ts';
 import { restoreSeal } from './seal.ts';
 import { newState, type TableState } from './state.ts';
+import { startDelay, startKeeping, startMaxHold } from './time-limit-starts.ts';
 
 /** A stored row is invalid, or the rows do not match each other. The data read so far must not be used. */
 export class MalformedRowError extends Error {
@@ -154,7 +155,7 @@ export class TableRestorer {
   }
 
   #counters(value: unknown): void {
-    const [version, index, time, tokens, arrivals, sessions] = field.tupleOf(value, 'it', 6);
+    const [[version, index, time, tokens, arrivals, sessions], loggedMs] = withOptionalCell(value, 6);
     if (version !== rowsVersion) {
       throw new FieldError(`its version is ${field.shown(version)}, expected ${rowsVersion}`);
     }
@@ -164,6 +165,7 @@ export class TableRestorer {
     counters.tokens = field.nonNegative(tokens, 'its token counter');
     counters.arrivals = field.nonNegative(arrivals, 'its counter of arrivals');
     counters.sessions = field.nonNegative(sessions, 'its counter of sessions');
+    if (loggedMs !== undefined) this.#state.timeLimits.load(field.positive(loggedMs, 'its logged time'));
   }
 
   #run(key: string, value: unknown): void {
@@ -232,7 +234,7 @@ export class TableRestorer {
       throw new FieldError('it conflicts with another hold of its lock');
     }
     if (record.terms?.owner !== undefined) this.#state.owners.add(record.terms.owner, record);
-    if (record.terms?.hasBegun === true) this.#begun(record);
+    if (hasBegun(value)) this.#begun(record, value);
     if (session === this.#state.orphanSession && !record.isSticky)
       throw new FieldError('it has no session, but is not sticky');
     if (record.isSticky) this.#state.totals.sticky += 1;
@@ -241,9 +243,10 @@ export class TableRestorer {
     this.#state.totals.holds += 1;
   }
 
-  #begun(record: LockRecord): void {
+  #begun(record: LockRecord, value: unknown): void {
     if (record.terms?.options?.holdMsMax === undefined) throw new FieldError('it has begun, but is not bounded');
-    this.#state.begun.add(record);
+    const [, loggedFrom] = withOptionalCell(value, claimWidths.begun);
+    startMaxHold(this.#state, record, this.#state.timeLimits.loggedFromField(loggedFrom));
   }
 
   #loss(key: string, value: unknown): void {
@@ -256,18 +259,20 @@ export class TableRestorer {
   }
 
   #delay(key: string, value: unknown): void {
-    const { name, mode, limit, token, ms } = delayField(key, value, modeField);
+    const [cells, loggedFrom] = withOptionalCell(value, 4);
+    const { name, mode, limit, token, ms } = delayField(key, cells, modeField);
     notAbove(token, this.#state.counters.tokens, 'token');
     const lock = this.#lockAt(name, mode, limit);
     lock.delay = new LockDelay(lock, token, ms);
     lock.delay.isPersisted = true;
     this.#state.delayed.add(lock.delay);
+    startDelay(this.#state, lock.delay, this.#state.timeLimits.loggedFromField(loggedFrom));
   }
 
   #waiter(key: string, value: unknown): void {
     const [arrival] = numbersIn(key, 1);
     const record = this.#record(value, arrival);
-    if (record.terms?.hasBegun === true) throw new FieldError('it waits, but has begun');
+    if (hasBegun(value)) throw new FieldError('it waits, but has begun');
     const { lock, session, terms } = record;
     notAbove(arrival, this.#state.counters.arrivals, 'arrival');
     const first = session.waiters.get(record.sequence);
@@ -325,10 +330,14 @@ export class TableRestorer {
   }
 
   #result(key: string, value: unknown): void {
-    const { results, counters, locks } = this.#state;
-    const { name, token, keepMs } = restoreResult(results, key, value);
+    const { results, counters, locks, timeLimits } = this.#state;
+    const [cells, loggedFrom] = withOptionalCell(value, 3);
+    const result = restoreResult(results, key, cells);
+    const { name, token, keepMs } = result;
     notAbove(token, counters.tokens, 'token');
     if (keepMs === 0 && locks.get(name)?.kind !== 'exclusive') throw new FieldError('it is neither kept nor awaited');
+    if (keepMs > 0) startKeeping(this.#state, result, timeLimits.loggedFromField(loggedFrom));
+    else if (loggedFrom !== undefined) throw new FieldError('it is not kept, but its time runs');
   }
 
   #sessionAt(id: number): Session {
@@ -350,7 +359,21 @@ export class TableRestorer {
   }
 }
 
-const termsWidths: readonly number[] = [claimWidths.withOwner, claimWidths.withOptions, claimWidths.begun];
+const termsWidths: readonly number[] = [
+  claimWidths.withOwner,
+  claimWidths.withOptions,
+  claimWidths.begun,
+  claimWidths.logged,
+];
+
+const hasBegun = (claim: unknown): boolean => field.tuple(claim, 'it').length >= claimWidths.begun;
+
+/** Splits a row into its first `width` cells, and the one more that it may have. */
+function withOptionalCell(value: unknown, width: number): readonly [readonly unknown[], unknown] {
+  const cells = field.tuple(value, 'it');
+  if (cells.length === width + 1) return [cells.slice(0, width), cells[width]];
+  return [field.tupleOf(cells, 'it', width), undefined];
+}
 
 /** The parts of one request are consecutive and in the order of the request. */
 function joinGroup(first: LockRecord, record: LockRecord): void {
@@ -376,7 +399,7 @@ function termsField(cells: readonly unknown[], session: Session): LockRecordDeta
       owner === undefined || (owner === null && options !== undefined) ? undefined : field.owner(owner, 'its owner'),
     reentries: cells.length > 3 ? field.nonNegative(reentries, 'its reentries') : 1,
     options: options === undefined ? undefined : optionsField(options, 'its options'),
-    hasBegun: begun === true,
+    timeLimit: undefined,
     group: undefined,
   };
 }

@@ -1,6 +1,7 @@
 import type { Emit } from '../commands/index.ts';
 import { LockDelay, type LockRecord } from './records.ts';
 import type { TableState } from './state.ts';
+import { startDelay } from './time-limit-starts.ts';
 
 /** Starts and ends lock delays. */
 export class LockDelays {
@@ -12,7 +13,7 @@ export class LockDelays {
 
   /**
    * Starts the delay after a hold was lost. Other holds of the lock may still exist. If the lock already has a delay,
-   * it restarts with the longer of the two durations, because the table does not know how much of it has passed.
+   * it restarts with the longer of the two durations, because the table does not know exactly how much has passed.
    */
   begin({ lock, token, terms }: LockRecord, emit: Emit): void {
     const ms = terms?.options?.delayMs;
@@ -23,6 +24,7 @@ export class LockDelays {
     delay.ms = Math.max(delay.ms, ms);
     lock.delay = delay;
     delayed.add(delay);
+    startDelay(this.#state, delay);
     changes.delays.put(delay);
     emit({ kind: 'delayed', name: lock.name, token, delayMs: delay.ms });
   }
@@ -31,6 +33,7 @@ export class LockDelays {
   end(delay: LockDelay): void {
     delay.lock.delay = undefined;
     this.#state.delayed.delete(delay);
+    this.#state.timeLimits.end(delay.timeLimit);
     this.#state.changes.delays.remove(delay);
   }
 }

@@ -9,12 +9,14 @@ import {
   type Part,
   queueFull,
   type Sequence,
+  timeLimitsLevel,
 } from '../commands/index.ts';
 import { isSinglePlace, nextInTurn, readyWaiter } from './absence.ts';
 import { invariant } from './invariant.ts';
 import { Lock, LockRecord, type LockRecordDetails, type Session } from './records.ts';
 import { Results } from './results.ts';
 import type { TableState } from './state.ts';
+import { startMaxHold } from './time-limit-starts.ts';
 
 /** Adds and removes holds and waiters. It emits no events; the callers do that. */
 export class Locks {
@@ -126,7 +128,7 @@ export class Locks {
       owner,
       reentries: 0,
       options,
-      hasBegun: false,
+      timeLimit: undefined,
       group: undefined,
     };
     const record = this.#waiter({ lock, session, sequence, mode: 'W', terms });
@@ -137,10 +139,14 @@ export class Locks {
 
   /** Removes a hold. The caller must then grant the lock to waiters. */
   endHold(record: LockRecord): void {
+    this.#removeHold(record);
+    this.#state.timeLimits.end(record.terms?.timeLimit);
+  }
+
+  #removeHold(record: LockRecord): void {
     const { changes, totals } = this.#state;
     invariant(record.token > 0 && record.session.holds.delete(record.token), 'only a granted record can end as a hold');
     if (record.terms?.owner !== undefined) this.#state.owners.remove(record.terms.owner, record);
-    if (record.terms?.hasBegun === true) this.#state.begun.delete(record);
     record.lock.leave(record);
     totals.holds -= 1;
     if (record.isSticky) totals.sticky -= 1;
@@ -149,9 +155,9 @@ export class Locks {
 
   /** Adds a sticky hold of a backup, with its former token. Its lock must admit it. */
   reinstate({ name, token, mode, permits, limit, owner, options, hasBegun }: HoldFact): void {
-    const { orphanSession, owners, begun, totals, changes, counters } = this.#state;
+    const { orphanSession, owners, totals, changes, counters } = this.#state;
     const lock = this.#at({ name, mode, limit });
-    const terms = { ...termsOf({ permits, limit }, owner ?? undefined, options), hasBegun };
+    const terms = termsOf({ permits, limit }, owner ?? undefined, options);
     const record = new LockRecord({
       lock,
       session: orphanSession,
@@ -164,7 +170,8 @@ export class Locks {
     record.token = token;
     record.aheadMs = this.#state.aheadMs;
     if (owner !== null) owners.add(owner, record);
-    if (hasBegun) begun.add(record);
+    if (hasBegun) this.begin(record);
+    else this.beginOrphan(record);
     lock.enter(record);
     orphanSession.holds.set(token, record);
     totals.holds += 1;
@@ -179,6 +186,15 @@ export class Locks {
     hold.session = orphanSession;
     orphanSession.holds.set(hold.token, hold);
     changes.holds.put(hold);
+    this.beginOrphan(hold);
+  }
+
+  /**
+   * Starts the maximum hold time of a hold without a session, unless it runs already: no holder is left to report its start.
+   * It must not start at the grant, because a holder counts from when it receives that, which can be much later.
+   */
+  beginOrphan(hold: LockRecord): void {
+    if (hold.awaitsStart && this.#state.level >= timeLimitsLevel) this.begin(hold);
   }
 
   /**
@@ -186,12 +202,12 @@ export class Locks {
    * holders are not affected.
    */
   move(hold: LockRecord, session: Session, sequence: Sequence): void {
-    const { counters, changes, begun } = this.#state;
+    const { counters, changes, timeLimits } = this.#state;
     const { lock, terms } = hold;
     invariant(hold.session.holds.delete(hold.token) && terms !== undefined, 'only a hold with a secret is taken over');
     invariant(Number.isSafeInteger(counters.tokens + 1), 'there is a next token');
     changes.holds.remove(hold);
-    begun.delete(hold);
+    timeLimits.end(terms.timeLimit);
     lock.leave(hold);
     counters.tokens += 1;
     hold.token = counters.tokens;
@@ -200,7 +216,7 @@ export class Locks {
     hold.since = counters.time;
     hold.aheadMs = this.#state.aheadMs;
     terms.reentries = 1;
-    terms.hasBegun = false;
+    terms.timeLimit = undefined;
     lock.enter(hold);
     session.holds.set(hold.token, hold);
     changes.holds.put(hold);
@@ -232,21 +248,18 @@ export class Locks {
   /** Converts the only hold of a lock to a write. It gets a new token, so that writes with the old token are fenced. */
   upgrade(hold: LockRecord, sequence: Sequence): void {
     const { session, lock } = hold;
-    this.endHold(hold);
+    this.#removeHold(hold);
     hold.mode = 'W';
     hold.sequence = sequence;
     hold.since = this.#state.counters.time;
     invariant(lock.holders.length === 0 && hold.session === session, 'an upgraded hold is the only hold of its lock');
     this.#grant(hold);
-    if (hold.terms?.hasBegun === true) this.#state.begun.add(hold);
+    if (hold.terms?.timeLimit !== undefined) this.#state.timeLimits.rename(hold.terms.timeLimit, hold.token);
   }
 
   /** Starts the time limit of a bounded hold. */
   begin(hold: LockRecord): void {
-    const { terms } = hold;
-    invariant(terms?.options?.holdMsMax !== undefined, 'only a bounded hold has a time to count');
-    terms.hasBegun = true;
-    this.#state.begun.add(hold);
+    startMaxHold(this.#state, hold);
     this.#state.changes.holds.put(hold);
   }
 
@@ -361,6 +374,6 @@ const termsOf = (
   owner,
   reentries: 1,
   options,
-  hasBegun: false,
+  timeLimit: undefined,
   group: undefined,
 });

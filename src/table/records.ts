@@ -14,6 +14,7 @@ import {
   type SessionRequest,
 } from '../commands/index.ts';
 import { LinkedQueue, type ReadonlyQueue } from './linked-queue.ts';
+import type { TimeLimit } from './time-limits.ts';
 
 /** The content of a request, which is compared when the same sequence arrives again. */
 export type RequestFingerprint =
@@ -286,8 +287,8 @@ export interface LockRecordDetails {
   /** How many acquires of this hold are not yet released; more than 1 only for a reentrant lock. */
   reentries: number;
   options: HoldOptions | undefined;
-  /** The holder has reported the start of its bounded time. */
-  hasBegun: boolean;
+  /** The maximum hold time, once it has begun. */
+  timeLimit: TimeLimit | undefined;
   /** All waiters of a request for several locks, in the order of its parts. Undefined for holds. */
   group: readonly LockRecord[] | undefined;
 }
@@ -344,6 +345,11 @@ export class LockRecord {
     return this.terms?.permits ?? 1;
   }
 
+  /** Whether it has a maximum hold time that has not begun. */
+  get awaitsStart(): boolean {
+    return this.terms?.options?.holdMsMax !== undefined && this.terms.timeLimit === undefined;
+  }
+
   get isSticky(): boolean {
     return this.terms?.options?.sticky === true;
   }
@@ -367,8 +373,9 @@ export class LockDelay {
   readonly lock: Lock;
   /** The token of the lost hold. It identifies the delay, because a hold ends only once. */
   token: number;
-  /** The duration in milliseconds. The leader measures it; the table does not. */
+  /** The duration in milliseconds. */
   ms: number;
+  timeLimit: TimeLimit | undefined = undefined;
   /** See `ChangedRows`. */
   isPersisted = false;
 

@@ -1,6 +1,6 @@
 import { FieldError, field, utf8Length } from '../commands/index.ts';
-import type { RowForm, RowTuple } from './changed-rows.ts';
-import { nameInKey, nameKey } from './row-keys.ts';
+import type { RowForm, RowTuple } from './row-format/changed-rows.ts';
+import { nameInKey, nameKey } from './row-format/row-keys.ts';
 
 /**
  * Like the letters in `rowLetters`. The key of the version floor is this letter alone, so it sorts before all

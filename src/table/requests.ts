@@ -229,14 +229,14 @@ export class Requests {
   #begin(session: Session, { name, token }: HoldStarted): Answer {
     const hold = session.holds.get(token);
     if (hold?.lock.name !== name || hold.terms?.options?.holdMsMax === undefined) return answers.notHeld;
-    if (!hold.terms.hasBegun) this.#locks.begin(hold);
+    if (hold.awaitsStart) this.#locks.begin(hold);
     return answers.begun;
   }
 
   /** The maximum duration of a bounded hold has passed. */
   overdue({ name, token }: MaxHoldExpired, emit: Emit): void {
     const hold = findHold(this.#state, { name, token });
-    if (hold?.terms?.hasBegun !== true) return;
+    if (hold?.terms?.timeLimit === undefined) return;
     this.#leave(hold, { kind: 'lost', name, session: hold.session.id, token, reason: 'overdue' }, emit);
   }
 

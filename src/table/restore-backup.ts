@@ -40,6 +40,10 @@ export class Restoration {
     if (seal.phase !== 'sealed' && seal.phase !== 'restored') return;
     seal.phase = 'open';
     seal.isChanged = true;
+    // Nobody could attach to the restored holds so far, so they get their full time from here.
+    for (const hold of this.#state.orphanSession.holds.values()) {
+      if (hold.terms?.timeLimit !== undefined) this.#locks.begin(hold);
+    }
   }
 
   /** If a fact contradicts the others, the whole restore is refused, and nothing of it remains. */

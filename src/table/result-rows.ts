@@ -1,8 +1,9 @@
 import { field } from '../commands/index.ts';
-import type { RowForm } from './changed-rows.ts';
 import { bytesOf } from './register-rows.ts';
-import { nameInKey, nameKey } from './row-keys.ts';
+import type { RowForm } from './row-format/changed-rows.ts';
+import { nameInKey, nameKey } from './row-format/row-keys.ts';
 import { rowLetters } from './rows.ts';
+import { loggedFromCells, type TimeLimit } from './time-limits.ts';
 
 /** The result of a single flight. See `Publish`. */
 export interface Result {
@@ -11,6 +12,8 @@ export interface Result {
   readonly token: number;
   /** 0 if it is not kept any more. */
   keepMs: number;
+  /** Undefined unless it is kept. */
+  timeLimit: TimeLimit | undefined;
   /** See `ChangedRows`. */
   isPersisted: boolean;
 }
@@ -23,10 +26,10 @@ export interface ResultRows {
 
 export const resultForm: RowForm<Result> = {
   key: ({ name }) => nameKey(rowLetters.result, name),
-  value: ({ value, token, keepMs }) => [value, token, keepMs],
+  value: ({ value, token, keepMs, timeLimit }) => [value, token, keepMs, ...loggedFromCells(timeLimit)],
 };
 
-/** Restores one row, and returns its result. Throws a `FieldError` if it is invalid. */
+/** Restores one row without its time limit, and returns its result. Throws a `FieldError` if it is invalid. */
 export function restoreResult(results: ResultRows, key: string, cells: unknown): Result {
   const [value, token, keepMs] = field.tupleOf(cells, 'it', 3);
   const result: Result = {
@@ -34,6 +37,7 @@ export function restoreResult(results: ResultRows, key: string, cells: unknown):
     value: field.registerValue(value, 'its value'),
     token: field.positive(token, 'its token'),
     keepMs: field.keepMs(keepMs, 'its time'),
+    timeLimit: undefined,
     isPersisted: true,
   };
   results.byName.set(result.name, result);

@@ -2,6 +2,7 @@ import { type Answer, answers, type Publish, type ResultExpired } from '../comma
 import { bytesOf } from './register-rows.ts';
 import type { Result } from './result-rows.ts';
 import { findHold, type TableState } from './state.ts';
+import { startKeeping } from './time-limit-starts.ts';
 
 /** Stores and removes the results of single flights. */
 export class Results {
@@ -24,18 +25,28 @@ export class Results {
     if (count > 2 * limits.resultsMax) return answers.exceeded('results', 2 * limits.resultsMax);
     if (bytes > 2 * limits.resultBytesMax) return answers.exceeded('bytes of results', 2 * limits.resultBytesMax);
     const hasRoom = count <= limits.resultsMax && bytes <= limits.resultBytesMax;
-    const result: Result = { name, value, token, keepMs: hasRoom ? keepMs : 0, isPersisted: false };
+    const result: Result = {
+      name,
+      value,
+      token,
+      keepMs: hasRoom ? keepMs : 0,
+      timeLimit: undefined,
+      isPersisted: false,
+    };
     if (former !== undefined) changes.results.remove(former);
     results.byName.set(name, result);
     results.bytes = bytes;
     changes.results.put(result);
+    if (result.keepMs > 0) startKeeping(this.#state, result);
     return answers.published(result.keepMs);
   }
 
   expire({ name, token }: ResultExpired): void {
-    const { results, changes, locks } = this.#state;
+    const { results, changes, locks, timeLimits } = this.#state;
     const result = results.byName.get(name);
     if (result?.token !== token) return;
+    timeLimits.end(result.timeLimit);
+    result.timeLimit = undefined;
     result.keepMs = 0;
     changes.results.put(result);
     if (locks.get(name)?.kind !== 'exclusive') this.removeUnlessKept(name);

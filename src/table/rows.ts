@@ -9,10 +9,11 @@ import {
   parseBody,
   type RowCell,
 } from '../commands/index.ts';
-import type { RowForm, RowValue } from './changed-rows.ts';
 import type { NodeRun } from './node-runs.ts';
 import type { Lock, LockDelay, LockRecord, RequestFingerprint, RequestRecord, Revocation, Session } from './records.ts';
-import { keyOf, nameInKey, nameKey } from './row-keys.ts';
+import type { RowForm, RowValue } from './row-format/changed-rows.ts';
+import { keyOf, nameInKey, nameKey } from './row-format/row-keys.ts';
+import { loggedFromCells } from './time-limits.ts';
 
 /**
  * The first letters of the keys of stored rows. Each hold, waiter and answer is a separate row, so one change in a
@@ -67,9 +68,10 @@ export const limitForm: RowForm<Lock> = {
 
 /**
  * The number of cells in the row of a lock record, which identifies its format. `plain` is a plain exclusive acquire.
- * The owner may be null only in a row with options. `begun` is a bounded hold whose time has started.
+ * The owner may be null only in a row with options. `begun` is a bounded hold whose time has started, and `logged`
+ * one that has also had a checkpoint.
  */
-export const claimWidths = { plain: 5, withTerms: 8, withOwner: 10, withOptions: 11, begun: 12 } as const;
+export const claimWidths = { plain: 5, withTerms: 8, withOwner: 10, withOptions: 11, begun: 12, logged: 13 } as const;
 
 function claimValue({ lock, session, sequence, mode, since, terms }: LockRecord): RowValue {
   const cells: (RowCell | readonly RowCell[])[] = [lock.name, session.id, sequence, mode, since];
@@ -77,7 +79,7 @@ function claimValue({ lock, session, sequence, mode, since, terms }: LockRecord)
   cells.push(terms.permits, terms.limit, terms.upgrades?.token ?? 0);
   const { owner, reentries, options } = terms;
   if (options !== undefined) cells.push(owner ?? null, reentries, optionCells(options));
-  if (terms.hasBegun) cells.push(true);
+  if (terms.timeLimit !== undefined) cells.push(true, ...loggedFromCells(terms.timeLimit));
   if (options === undefined && owner !== undefined) cells.push(owner, reentries);
   return cells;
 }
@@ -124,7 +126,7 @@ const modeOf: Readonly<Record<LockKind, Mode>> = { exclusive: 'X', 'reader-write
 
 export const delayForm: RowForm<LockDelay> = {
   key: ({ lock }) => nameKey(rowLetters.delay, lock.name),
-  value: ({ lock, token, ms }) => [modeOf[lock.kind], lock.limit, token, ms],
+  value: ({ lock, token, ms, timeLimit }) => [modeOf[lock.kind], lock.limit, token, ms, ...loggedFromCells(timeLimit)],
 };
 
 interface DelayRow {

@@ -7,7 +7,6 @@ import {
   type SessionId,
   type TableLimits,
 } from '../commands/index.ts';
-import { ChangedRows } from './changed-rows.ts';
 import type { NodeRun } from './node-runs.ts';
 import { OwnerIndex } from './owner-index.ts';
 import {
@@ -28,8 +27,10 @@ import {
   type VersionFloor,
 } from './register-rows.ts';
 import { type Result, type ResultRows, resultForm } from './result-rows.ts';
+import { ChangedRows } from './row-format/changed-rows.ts';
 import { claimForms, delayForm, limitForm, lossForm, requestForm, runForm, sessionForm } from './rows.ts';
 import { noSeal, type Seal } from './seal.ts';
+import { TimeLimits } from './time-limits.ts';
 
 /** Counters. All but the time never fall. */
 export interface Counters {
@@ -70,8 +71,7 @@ export interface TableState {
   readonly owners: OwnerIndex;
   readonly registers: RegisterRows;
   readonly results: ResultRows;
-  /** Bounded holds whose time has started. */
-  readonly begun: Set<LockRecord>;
+  readonly timeLimits: TimeLimits;
   /** The delays of all locks that have one. */
   readonly delayed: Set<LockDelay>;
   readonly totals: Totals;
@@ -129,7 +129,7 @@ export const newState = (limits: TableLimits): TableState => ({
   owners: new OwnerIndex(),
   registers: noRegisters(),
   results: { byName: new Map(), bytes: 0 },
-  begun: new Set(),
+  timeLimits: new TimeLimits(),
   delayed: new Set(),
   totals: { holds: 0, waiters: 0, sticky: 0 },
   changes: {
@@ -162,11 +162,11 @@ export function findHold(
   if (lock === undefined) return undefined;
   // A semaphore may have millions of holders. In that case a search by session is faster.
   if (lock.holders.length > sessions.size) {
+    let hold = orphanSession.holds.get(token);
     for (const { holds } of sessions.values()) {
-      const hold = holds.get(token);
-      if (hold !== undefined) return hold.lock === lock ? hold : undefined;
+      if (hold !== undefined) break;
+      hold = holds.get(token);
     }
-    const hold = orphanSession.holds.get(token);
     return hold?.lock === lock ? hold : undefined;
   }
   for (const hold of lock.holders) if (hold.token === token) return hold;

@@ -99,11 +99,6 @@ export class TableReader {
     return result && { value: result.value, token: result.token, isKept: result.keepMs > 0 };
   }
 
-  /** The results that are kept. Must be read before the next `apply`. */
-  *keptResults(): Generator<HoldName & { readonly keepMs: number }, void> {
-    for (const result of this.#state.results.byName.values()) if (result.keepMs > 0) yield result;
-  }
-
   /** The number of results, kept or not. */
   get results(): number {
     return this.#state.results.byName.size;
@@ -187,27 +182,11 @@ export class TableReader {
     return session === undefined ? undefined : recordOf(session);
   }
 
-  /** The maximum duration of the hold in milliseconds. Undefined unless it is bounded and its time has started. */
-  boundOf(name: string, token: number): number | undefined {
-    const terms = findHold(this.#state, { name, token })?.terms;
-    return terms?.hasBegun === true ? terms.options?.holdMsMax : undefined;
-  }
-
-  /** All bounded holds whose time has started. Must be read before the next `apply`. */
-  *bounds(): Generator<{ readonly name: string; readonly token: number; readonly holdMsMax: number }, void> {
-    for (const { lock, token, terms } of this.#state.begun) {
-      yield { name: lock.name, token, holdMsMax: terms?.options?.holdMsMax ?? 0 };
-    }
-  }
-
-  /** The token of the hold that caused the current delay of the lock; undefined if there is none. */
-  delayAt(name: string): number | undefined {
-    return this.#state.locks.get(name)?.delay?.token;
-  }
-
-  /** All lock delays. Must be read before the next `apply`. */
-  *delays(): Generator<{ readonly name: string; readonly token: number; readonly delayMs: number }, void> {
-    for (const { lock, token, ms } of this.#state.delayed) yield { name: lock.name, token, delayMs: ms };
+  /** The locks with a hold whose maximum hold time will never begin, because its session has ended. None from level 6 on. */
+  locksWithStuckHolds(): readonly string[] {
+    const names = new Set<string>();
+    for (const hold of this.#state.orphanSession.holds.values()) if (hold.awaitsStart) names.add(hold.lock.name);
+    return [...names].sort();
   }
 
   /** Whether the session may not know of a revocation. */

@@ -16,7 +16,6 @@ import {
   type TableLimits,
 } from '../commands/index.ts';
 import { canonicalRows, countersRow, foundersRow, levelRow, memberSettingsRow } from './canonical.ts';
-import type { RowTuple } from './changed-rows.ts';
 import { factsOf, type TableFacts } from './facts.ts';
 import { invariant } from './invariant.ts';
 import { TableRestorer } from './load-rows.ts';
@@ -25,11 +24,13 @@ import type { Session } from './records.ts';
 import { Registers } from './registers.ts';
 import { Requests } from './requests.ts';
 import { Restoration } from './restore-backup.ts';
+import type { RowTuple } from './row-format/changed-rows.ts';
 import { type Seal, sealRow } from './seal.ts';
 import type { Ending } from './session-terminator.ts';
 import { Sessions } from './sessions.ts';
 import { newState, type TableState } from './state.ts';
 import { TableReader } from './table-reader.ts';
+import type { RunningLimits } from './time-limits.ts';
 
 /**
  * From this level on, a record has the timestamp of its own entry. At level 1, all records after a clock that was ahead
@@ -54,6 +55,7 @@ export class Table {
   readonly views: TableReader;
   readonly #state: TableState;
   readonly #sessions: Sessions;
+  readonly #locks: Locks;
   readonly #requests: Requests;
   readonly #restoration: Restoration;
   #isApplying = false;
@@ -64,6 +66,7 @@ export class Table {
     this.views = new TableReader(state);
     this.#sessions = new Sessions(state);
     const locks = new Locks(state);
+    this.#locks = locks;
     this.#requests = new Requests(state, locks, this.#sessions);
     this.#restoration = new Restoration(state, locks, new Registers(state));
   }
@@ -136,6 +139,11 @@ export class Table {
     return phase !== 'none' && phase !== 'open';
   }
 
+  /** The maximum hold times, lock delays and times of results that are running. */
+  get timeLimits(): RunningLimits {
+    return this.#state.timeLimits;
+  }
+
   /** What a backup contains. It reads the whole table. */
   facts(): TableFacts {
     return factsOf(this.#state);
@@ -175,11 +183,11 @@ export class Table {
    * fails, the table must not be used any more.
    */
   takeChanges(): RowTuple[] {
-    const { changes, counters, level, memberSettings, founders, seal } = this.#state;
+    const { changes, level, memberSettings, founders, seal } = this.#state;
     const rows: RowTuple[] = [];
     if (changes.hasNewLevel) rows.push(levelRow(level));
     changes.hasNewLevel = false;
-    if (changes.hasNewCounters) rows.push(countersRow(counters));
+    if (changes.hasNewCounters) rows.push(countersRow(this.#state));
     changes.hasNewCounters = false;
     changes.runs.takeInto(rows);
     changes.limits.takeInto(rows);
@@ -243,18 +251,18 @@ export class Table {
       case 'result-over':
         this.#requests.results.expire(command);
         break;
+      case 'time-passed':
+        this.#state.timeLimits.log(command);
+        break;
       case 'raise-level':
         this.#raiseLevel(command);
         break;
       case 'raise-tokens':
         this.#state.counters.tokens = Math.max(this.#state.counters.tokens, command.above);
         break;
-      case 'member-settings': {
-        const { kind: _, ...settings } = command;
-        this.#state.memberSettings = settings;
-        this.#state.changes.hasNewMemberSettings = true;
+      case 'member-settings':
+        this.#setMemberSettings(command);
         break;
-      }
       case 'founders':
         this.#recordFounders(command);
         break;
@@ -272,10 +280,16 @@ export class Table {
     }
   }
 
+  #setMemberSettings({ kind: _, ...settings }: Extract<Command, { kind: 'member-settings' }>): void {
+    this.#state.memberSettings = settings;
+    this.#state.changes.hasNewMemberSettings = true;
+  }
+
   #raiseLevel({ level }: RaiseLevel): void {
     if (level <= this.#state.level) return;
     this.#state.level = level;
     this.#state.changes.hasNewLevel = true;
+    for (const hold of this.#state.orphanSession.holds.values()) this.#locks.beginOrphan(hold);
   }
 
   #recordFounders({ nodeIds, ttlMax, above }: RecordedFounders): void {

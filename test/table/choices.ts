@@ -31,6 +31,7 @@ export const optionsAt = (what: number, how: number): HoldOptions | undefined =>
     { secret: secretOf(how), sticky: true },
     { secret: secretOf(how), holdMsMax: 1_000, metadata: 'handed on' },
     { secret: secretOf(how), sticky: true, delayMs: 1_000 },
+    { secret: secretOf(how), sticky: true, holdMsMax: 2_000 },
   ];
   return options[(what + 3 * how) % 15];
 };

@@ -92,7 +92,7 @@ export class CommandGenerator {
         return delayOver(meant?.name ?? nameOf(who), (meant?.token ?? 1 + (what % 9)) + (when % 5 === 1 ? 1 : 0));
       }
       case 'raise-level':
-        return { kind, level: 1 + (what % 5) };
+        return { kind, level: 1 + (what % 6) };
       case 'member-settings':
         return { kind, ...memberSettingsAt(picks) };
       case 'founders':
@@ -106,6 +106,8 @@ export class CommandGenerator {
         const facts = [{ kind: 'counters', tokens: what, versions: who, succeeds: [] }] as const;
         return { kind, restore: nonceOf(who), part: 0, parts: 1, facts };
       }
+      case 'time-passed':
+        return { kind, fromMs: when % 5 === 0 ? who : this.#model.logged.loggedMs, ms: 1 + what };
       case 'result-over':
         return this.#resultOver(picks);
       default:

@@ -4,6 +4,7 @@ import {
   acquireAll,
   acquireWith,
   begun,
+  boundsOf,
   cancel,
   exclusive,
   harnessWith,
@@ -126,12 +127,12 @@ describe('a hold with a maximum hold time', () => {
     const { harness, token } = bounded();
     if (row === 'stored') harness.checkpoint();
     harness.ask(begun([1, 2], { name: 'x', token }));
-    const before = [...harness.table.views.bounds()];
+    const before = boundsOf(harness.table);
 
     harness.restart();
 
     expect(before).toHaveLength(1);
-    expect([...harness.table.views.bounds()]).toEqual(before);
+    expect(boundsOf(harness.table)).toEqual(before);
   });
 
   it('ignores an overdue command before its start, or with another token or lock name', () => {
@@ -151,7 +152,7 @@ describe('a hold with a maximum hold time', () => {
     expect(harness.ask(begun([2, 3], { name: 'x', token }))).toEqual({ kind: 'not-held' });
     expect(harness.ask(begun([2, 4], { name: 'y', token: plain }))).toEqual({ kind: 'not-held' });
     expect(harness.ask(begun([1, 2], { name: 'y', token }))).toEqual({ kind: 'not-held' });
-    expect([...harness.table.views.bounds()]).toEqual([]);
+    expect(boundsOf(harness.table)).toEqual([]);
   });
 
   it('keeps its maximum hold time after an upgrade, under the new token', () => {
@@ -162,7 +163,7 @@ describe('a hold with a maximum hold time', () => {
     const reader = tokenOf(harness.ask(acquireAll([2, 1], read('r'))));
     harness.ask(upgrade([1, 3], { name: 'r', token }));
     harness.ask(release([2, 2], 'r', reader));
-    const [after] = [...harness.table.views.bounds()];
+    const [after] = boundsOf(harness.table);
     expect(after).toMatchObject({ name: 'r', token: reader + 1, holdMsMax: 1_000 });
 
     expect(harness.apply(overdue('r', token))).toEqual([]);

@@ -10,6 +10,7 @@ import {
   cancel,
   changeLimit,
   delayOver,
+  delaysOf,
   exclusive,
   overdue,
   permits,
@@ -144,7 +145,7 @@ describe('a lock in its lock delay', () => {
     expect(harness.table.views.inspect('r')?.lockDelay).toBe(9_000);
     harness.apply(delayOver('r', 2));
     harness.apply(delayOver('q', 3));
-    expect([...harness.table.views.delays()]).toEqual([{ name: 'r', token: 3, delayMs: 9_000 }]);
+    expect(delaysOf(harness.table)).toEqual([{ name: 'r', token: 3, delayMs: 9_000 }]);
     harness.apply(delayOver('r', 3));
     expect(harness.table.views.inspect('r')).toBeUndefined();
   });
@@ -186,9 +187,9 @@ describe('a lock in its lock delay', () => {
     harness.ask(forceRelease([2, 1], 'r', first));
 
     expect(harness.ask(forceRelease([2, 2], 'r'))).toMatchObject({ kind: 'force-released', tokens: [second] });
-    expect([...harness.table.views.delays()]).toEqual([{ name: 'r', token: second, delayMs: 2_000 }]);
+    expect(delaysOf(harness.table)).toEqual([{ name: 'r', token: second, delayMs: 2_000 }]);
     expect(harness.ask(forceRelease([2, 3], 'r', first))).toEqual({ kind: 'not-held' });
-    expect([...harness.table.views.delays()]).toHaveLength(1);
+    expect(delaysOf(harness.table)).toHaveLength(1);
     expect(harness.ask(forceRelease([2, 4], 'r', second))).toEqual({ kind: 'not-held' });
     expect(harness.table.views.inspect('r')).toBeUndefined();
   });

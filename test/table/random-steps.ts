@@ -23,7 +23,7 @@ const plans = (kind: Plan['kind']) =>
 type Weights = Readonly<Partial<Record<Plan['kind'], number>>>;
 
 const everything = {
-  started: 3,
+  started: 4,
   open: 6,
   close: 1,
   'abandon-session': 1,
@@ -44,6 +44,7 @@ const everything = {
   proclaim: 4,
   publish: 5,
   'result-over': 2,
+  'time-passed': 3,
   guarded: 5,
   write: 16,
   begun: 5,
@@ -155,6 +156,17 @@ export const flightSteps = stepsOf(flights);
 
 /** Steps with waiters that are passed over. */
 export const absenceSteps = stepsOf(absences);
+
+/** Steps with all time limits, and checkpoints of their time. */
+export const limitSteps = stepsOf({
+  ...transfers,
+  close: 6,
+  begun: 10,
+  publish: 6,
+  'result-over': 1,
+  'time-passed': 12,
+  'raise-level': 8,
+});
 
 /** Steps that lead to deadlocks. */
 export const deadlockSteps = stepsOf(deadlocks);

@@ -27,8 +27,8 @@ import {
   type Upgrade,
   type WriteRegister,
 } from '../../src/commands/index.ts';
-import type { RowValue } from '../../src/table/changed-rows.ts';
 import { type RowTuple, Table } from '../../src/table/index.ts';
+import type { RowValue } from '../../src/table/row-format/changed-rows.ts';
 
 export const incarnationOf = (life: number): string => life.toString(16).padStart(32, 'a');
 
@@ -286,3 +286,21 @@ export const harnessWith = (sessions: number, limits: Partial<TableLimits> = {})
   for (let number = 1; number <= sessions; number += 1) harness.open(number);
   return harness;
 };
+
+/** The time limits that run in a table, each with what remained of it at the latest checkpoint. */
+export const limitsOf = ({ timeLimits }: Pick<Table, 'timeLimits'>) =>
+  Array.from(timeLimits.running, (limit) => {
+    const { endedBy, name, token, ms } = limit;
+    return { endedBy, name, token, ms, remainingMs: timeLimits.remainingMsOf(limit) };
+  });
+
+/** The holds whose maximum hold time has begun. */
+export const boundsOf = (table: Pick<Table, 'timeLimits'>) =>
+  limitsOf(table).flatMap(({ endedBy, name, token, ms }) =>
+    endedBy === 'overdue' ? [{ name, token, holdMsMax: ms }] : [],
+  );
+
+export const delaysOf = (table: Pick<Table, 'timeLimits'>) =>
+  limitsOf(table).flatMap(({ endedBy, name, token, ms }) =>
+    endedBy === 'delay-over' ? [{ name, token, delayMs: ms }] : [],
+  );

@@ -5,6 +5,7 @@ import {
   acquire,
   acquireWith,
   begun,
+  boundsOf,
   cancel,
   exclusive,
   nonceOf,
@@ -193,11 +194,11 @@ describe('a take-over', () => {
     harness.ask(begun([1, 2], { name: 'x', token: had }));
     const token = tokenOf(harness.ask(takeOver([2, 1], { name: 'x', secret })));
 
-    expect([...harness.table.views.bounds()]).toEqual([]);
+    expect(boundsOf(harness.table)).toEqual([]);
     harness.apply(overdue('x', had));
     expect(holdersOf(harness)).toEqual([[2, token]]);
     expect(harness.ask(begun([2, 2], { name: 'x', token }))).toEqual({ kind: 'begun' });
-    expect([...harness.table.views.bounds()]).toMatchObject([{ name: 'x', token }]);
+    expect(boundsOf(harness.table)).toMatchObject([{ name: 'x', token }]);
   });
 
   it('is refused in a session whose TTL is too long for the maximum hold time', () => {

@@ -11,8 +11,8 @@ import { SelfWaits } from './self-waits.ts';
 /** Options of `singleFlight`. Neither `timeout` nor `signal` ends a call whose own `work` has begun. */
 export interface SingleFlightOptions extends SignalOptions {
   /**
-   * For how many milliseconds later callers get the result too, if this caller runs the work: 0 to 86,400,000. The leader
-   * counts them, and a new leader starts again, so the time can be longer. Default 0: only concurrent callers get it.
+   * For how many milliseconds later callers get the result too, if this caller runs the work: 0 to 86,400,000. The cluster
+   * counts them, so an outage can make the time longer. Default 0: only concurrent callers get it.
    */
   readonly keepFor?: number | undefined;
   /**

@@ -79,6 +79,7 @@ export class EventRecorder {
       case 'write':
       case 'publish':
       case 'result-over':
+      case 'time-passed':
       case 'begun':
       case 'overdue':
       case 'delay-over':

@@ -23,14 +23,14 @@ import type { PeerRegistry } from '../peers/peer-registry.ts';
 import { Absences, type AbsencesDeps } from '../presence/absences.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 import { ExpiryLog } from './expiry-log.ts';
-import { LockDelayTimers, MaxHoldTimers } from './hold-timers.ts';
 import { LeaderTransfers, type LeaderTransfersDeps } from './leader-transfers.ts';
-import { ResultTimers } from './result-timers.ts';
+import { LimitDeadlines, type LimitDeadlinesDeps } from './limit-deadlines.ts';
 import { SessionDeadlines } from './session-deadlines.ts';
 
 /** All of this outlives a term. */
 export interface LeaderDutiesDeps
   extends DutyDeps,
+    LimitDeadlinesDeps,
     Pick<LeaderTransfersDeps, 'handTo'>,
     Pick<AbsencesDeps, 'connections' | 'sendPresence'> {
   readonly fitness: Fitness;
@@ -75,7 +75,11 @@ export class LeaderDuties {
     this.#deps = deps;
     this.term = deps.core.term;
     this.transfers = new LeaderTransfers({ ...deps, silence });
-    this.#deadlines = new SessionDeadlines({ ...deps, serves: (session) => bootstrap.serves(session) });
+    this.#deadlines = new SessionDeadlines({
+      sweepIntervalMs: deps.options.timings.heartbeatIntervalMs,
+      ...deps,
+      serves: (session) => bootstrap.serves(session),
+    });
     this.absences = new Absences({ ...deps, silence });
     this.#levelled = new LevelledChanges(deps);
     this.#leaves = new LeaveRequests(membership);
@@ -86,9 +90,7 @@ export class LeaderDuties {
     this.#duties = [
       this.#deadlines,
       new ExpiryLog({ ...deps, silentMsOf: (session) => this.#deadlines.silentMsOf(session) }),
-      new MaxHoldTimers(deps),
-      new LockDelayTimers(deps),
-      new ResultTimers(deps),
+      new LimitDeadlines(deps),
       // Before the duties that ask it.
       silence,
       this.absences,

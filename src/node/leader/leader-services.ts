@@ -22,7 +22,7 @@ import { TakeoverRequests } from './takeover-requests.ts';
 
 export interface LeaderServicesDeps
   extends Pick<DutyDeps, 'options' | 'table' | 'askMember'>,
-    Pick<LeaderDutiesDeps, 'connections' | 'sendPresence'> {
+    Pick<LeaderDutiesDeps, 'limitClock' | 'connections' | 'sendPresence'> {
   readonly core: Core;
   readonly driver: Driver;
   readonly reads: ReadBarriers;
@@ -78,6 +78,7 @@ export class LeaderServices {
       members,
       proposeChange,
       reads: deps.reads,
+      limitClock: deps.limitClock,
       connections: deps.connections,
       sendPresence: deps.sendPresence,
       bootstrap: this.#bootstrap,

@@ -196,6 +196,7 @@ const harmless: ReadonlySet<UnguardedCommand['kind']> = new Set([
   'absent',
   'returned',
   'result-over',
+  'time-passed',
 ]);
 
 /**

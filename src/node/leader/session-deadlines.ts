@@ -4,6 +4,7 @@ import type { Duty, DutyDeps } from '../duty.ts';
 import type { ReadBarriers } from '../requests/read-barriers.ts';
 
 interface SessionDeadlinesDeps extends Pick<DutyDeps, 'table' | 'clock' | 'electionTimeoutMs' | 'propose' | 'wake'> {
+  readonly sweepIntervalMs: number;
   readonly reads: Pick<ReadBarriers, 'confirm'>;
   /** Whether the heartbeats of this session may be acknowledged; see `ReturnWait`. */
   readonly serves: (session: SessionId) => boolean;
@@ -31,6 +32,9 @@ const refusedTimeouts = 2;
  *
  * A heartbeat is acknowledged only after a quorum has answered a round that was started after the heartbeat arrived. So
  * a leader that was replaced acknowledges nothing, however long it was paused.
+ *
+ * A paused leader hears no heartbeats, so deadlines are in *running time*, which leaves out its pauses. If a session has
+ * 4 s left when the event loop is blocked, it has about 4 s left afterwards. Running time is never faster than the clock.
  */
 export class SessionDeadlines implements Duty {
   readonly #deps: SessionDeadlinesDeps;
@@ -45,6 +49,8 @@ export class SessionDeadlines implements Duty {
   #isRetryDue = false;
   #waitingSince: number | undefined;
   #sweptAt = 0;
+  /** The running time at the last sweep. */
+  #sweptAtRunning = 0;
   /** No deadline is earlier, so that most sweeps need not look at them. */
   #earliest = Number.POSITIVE_INFINITY;
 
@@ -67,7 +73,7 @@ export class SessionDeadlines implements Duty {
   }
 
   onEvent(event: TableEvent): void {
-    if (event.kind === 'session-opened') this.#set(event.session, this.#deps.clock.now() + event.ttlMs);
+    if (event.kind === 'session-opened') this.#renew(event.session, this.#deps.clock.now());
     else if (event.kind === 'session-ended') {
       this.#deadlines.delete(event.session);
       this.#expiring.delete(event.session);
@@ -80,9 +86,9 @@ export class SessionDeadlines implements Duty {
     this.#renew(command.session, this.#deps.clock.now());
   }
 
-  /** For how long no heartbeat of the session has counted, in milliseconds. At most since this leader has caught up. */
+  /** For how long no heartbeat of the session has counted, in milliseconds of running time. */
   silentMsOf(session: SessionId): number {
-    const now = this.#deps.clock.now();
+    const now = this.#runningTime(this.#deps.clock.now());
     const ttlMs = this.#deps.table().views.session(session)?.ttlMs ?? 0;
     return now - (this.#deadlines.get(session) ?? now) + ttlMs;
   }
@@ -97,7 +103,12 @@ export class SessionDeadlines implements Duty {
     // Unknown sessions are left out after the round, because a follower can open one before this node knows of it.
     const mine = beats.filter((beat) => !this.#expiring.has(beat.session));
     if (mine.length === 0) return;
-    for (const beat of mine) this.#gathering.beats.push(beat);
+    const now = this.#deps.clock.now();
+    for (const beat of mine) {
+      this.#gathering.beats.push(beat);
+      // So that the session does not expire while its heartbeat waits for the round.
+      if (this.#deadlines.has(beat.session) && this.#deps.serves(beat.session)) this.#renew(beat.session, now);
+    }
     this.#gathering.handlers.push({ handler, beats: mine });
   }
 
@@ -138,23 +149,38 @@ export class SessionDeadlines implements Duty {
   }
 
   /** Proposes the expiry of sessions that were silent for their TTL. */
-  sweep(now: number): void {
+  sweep(): void {
+    // Not the time of the turn, because a pause can come within a turn.
+    const now = this.#deps.clock.now();
     this.#isRetryDue = this.#refused.length > 0;
     if (this.#isRetryDue) this.#deps.wake();
-    const stoodStillMs = now - this.#sweptAt;
+    const wasPaused = now - this.#sweptAt > this.#sweepGapMsMax;
+    const former = this.#sweptAtRunning;
+    this.#sweptAtRunning = this.#runningTime(now);
     this.#sweptAt = now;
-    // This process was paused. Heartbeats that arrived meanwhile may not have been read yet, so all sessions get their
-    // full TTL again.
-    if (stoodStillMs > this.#deps.electionTimeoutMs / 2) return this.#extendAll(now);
-    if (now < this.#earliest) return;
+    // Heartbeats that arrived during a pause may not have been read yet. Those from before the former sweep have.
+    this.#expireUntil(wasPaused ? former : this.#sweptAtRunning);
+  }
+
+  /** A sweep waits for the next turn, which can take another interval. Any time beyond that is a pause. */
+  get #sweepGapMsMax(): number {
+    return 2 * this.#deps.sweepIntervalMs;
+  }
+
+  #runningTime(now: number): number {
+    return this.#sweptAtRunning + Math.min(now - this.#sweptAt, this.#sweepGapMsMax);
+  }
+
+  #expireUntil(runningTime: number): void {
+    if (runningTime < this.#earliest) return;
     let room = expiriesPerSweepMax - this.#expiring.size;
     let earliest = Number.POSITIVE_INFINITY;
     for (const [session, deadline] of this.#deadlines) {
       if (room <= 0) return;
       earliest = Math.min(earliest, deadline);
-      if (deadline > now || this.#expiring.has(session)) continue;
+      if (deadline > runningTime || this.#expiring.has(session)) continue;
       room -= 1;
-      this.#expire(session, now);
+      this.#expire(session);
     }
     this.#earliest = earliest;
   }
@@ -164,22 +190,20 @@ export class SessionDeadlines implements Duty {
     this.#earliest = Math.min(this.#earliest, deadline);
   }
 
-  #expire(session: SessionId, now: number): void {
+  #expire(session: SessionId): void {
     const known = this.#deps.table().views.session(session);
     if (known === undefined) return;
     this.#expiring.add(session);
-    this.#deps.propose({ kind: 'expire', session, version: known.version }, () => {
-      // The leader may have lost its quorum, so the session's heartbeats may have been lost as well.
-      if (this.#expiring.delete(session)) this.#renew(session, now);
-    });
+    this.#deps.propose({ kind: 'expire', session, version: known.version }, () => this.#expiring.delete(session));
   }
 
   #renew(session: SessionId, now: number): void {
     const known = this.#deps.table().views.session(session);
-    if (known !== undefined) this.#set(session, now + known.ttlMs);
+    if (known !== undefined) this.#set(session, this.#runningTime(now) + known.ttlMs);
   }
 
   #extendAll(now: number): void {
-    for (const { session, ttlMs } of this.#deps.table().views.sessions()) this.#set(session, now + ttlMs);
+    for (const { session, ttlMs } of this.#deps.table().views.sessions())
+      this.#set(session, this.#runningTime(now) + ttlMs);
   }
 }

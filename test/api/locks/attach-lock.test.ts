@@ -4,6 +4,7 @@ import type { ReleaseOutcome } from '../../../src/session/requests/reply-handler
 import type { AcquireSpec } from '../../acquire-params.ts';
 import type { InstantCluster } from '../../session/instant-cluster.ts';
 import { PendingAcquire, type Process, simulatedProcesses, ttlMs } from '../../session/process.ts';
+import { boundsOf } from '../../table/table-harness.ts';
 
 const secret = 'f'.repeat(32);
 
@@ -109,7 +110,7 @@ describe('a hold that is taken over', () => {
     clock.pass(200);
 
     expect(sessionOf(cluster, 'x')).toBe(2);
-    expect([...cluster.table.views.bounds()]).toMatchObject([{ name: 'x', holdMsMax: 4_000 }]);
+    expect(boundsOf(cluster.table)).toMatchObject([{ name: 'x', holdMsMax: 4_000 }]);
   });
 
   it('too late, repeatedly by one process, leaves no revocation records in the cluster', () => {

@@ -5,6 +5,7 @@ import { DistributedLock } from '../../../src/api/locks/lock.ts';
 import { OwnerScope } from '../../../src/api/locks/owner-scope.ts';
 import { silentLogger } from '../../../src/platform/logger.ts';
 import { Process, simulatedProcesses, ttlMs } from '../../session/process.ts';
+import { boundsOf } from '../../table/table-harness.ts';
 
 /** 10 % of the bound, or of the TTL if that is more. */
 const marginMs = 2_000;
@@ -45,7 +46,7 @@ describe('a handle with a maximum hold', () => {
 
   it('registers its maximum hold time in the cluster, unlike a handle without one', async () => {
     const { cluster, acquired } = setUp();
-    const bounds = () => [...cluster.table.views.bounds()].map(({ holdMsMax }) => holdMsMax);
+    const bounds = () => boundsOf(cluster.table).map(({ holdMsMax }) => holdMsMax);
     const plain = await acquired({ metadata: 'm' });
     expect(bounds()).toEqual([]);
     const releasing = plain.release();

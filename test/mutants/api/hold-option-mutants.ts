@@ -107,7 +107,6 @@ const asked: readonly Mutant[] = [
 const ofTable = {
   tests: ['test/table/hold-options.test.ts', 'test/table/rows.test.ts', 'test/table/model/model.test.ts'],
 };
-const ofLeader = { tests: ['test/node/leader/max-hold-timers.test.ts'] };
 const ofHolder = { tests: ['test/api/locks/max-hold.test.ts'] };
 
 /** Bugs of the maximum hold time. */
@@ -177,50 +176,10 @@ const bounded: readonly Mutant[] = [
     killer: ofHolder,
   },
   {
-    id: 'bound-counted-on-from-before',
-    guard: 'a new leader restarts the timer: it does not know when the hold began',
-    in: 'MaxHoldTimers',
-    find: '{\n      this.#count(token, name, now + holdMsMax);',
-    plant: '{\n      this.#count(token, name, now + 0 * holdMsMax);',
-    killer: ofLeader,
-  },
-  {
-    id: 'bound-forgotten-by-a-new-leader',
-    guard: 'a new leader counts the holds that had begun before',
-    in: 'MaxHoldTimers',
-    find: '    this.#countAll(now);\n',
-    plant: '    if (now < 0) this.#countAll(now);\n',
-    killer: ofLeader,
-  },
-  {
-    id: 'bound-begins-anew',
-    guard: 'a repeated start of a hold does not extend its time',
-    in: 'MaxHoldTimers',
-    find: '    if (this.#bounds.get(token) !== undefined) return;\n',
-    plant: '',
-    killer: ofLeader,
-  },
-  {
-    id: 'bound-lost-by-upgrade',
-    guard: 'an upgrade is the same hold',
-    in: 'MaxHoldTimers',
-    find: '    this.#count(token, bound.value.name, bound.deadline);\n',
-    plant: '',
-    killer: ofLeader,
-  },
-  {
-    id: 'bound-refused-for-good',
-    guard: 'what did not enter the log is proposed again',
-    in: 'Countdowns',
-    find: 'countdown.isProposed = false;',
-    plant: '',
-    killer: ofLeader,
-  },
-  {
     id: 'bound-ends-before-it-has-begun',
     guard: 'a hold whose holder has not started its timer is not overdue',
     in: 'Requests',
-    find: 'if (hold?.terms?.hasBegun !== true) return;',
+    find: 'if (hold?.terms?.timeLimit === undefined) return;',
     plant: 'if (hold === undefined) return;',
     killer: ofTable,
   },
@@ -236,7 +195,7 @@ const bounded: readonly Mutant[] = [
     id: 'bound-not-restored',
     guard: 'a restored table knows which holds had begun',
     in: 'TableRestorer',
-    find: '    this.#state.begun.add(record);\n',
+    find: '    startMaxHold(this.#state, record, this.#state.timeLimits.loggedFromField(loggedFrom));\n',
     plant: '',
     killer: ofTable,
   },
@@ -244,8 +203,8 @@ const bounded: readonly Mutant[] = [
     id: 'bound-not-written-again',
     guard: 'the start of a hold is stored, even if its row was written before',
     in: 'Locks',
-    find: '    this.#state.begun.add(hold);\n    this.#state.changes.holds.put(hold);\n',
-    plant: '    this.#state.begun.add(hold);\n',
+    find: '    startMaxHold(this.#state, hold);\n    this.#state.changes.holds.put(hold);\n',
+    plant: '    startMaxHold(this.#state, hold);\n',
     killer: ofTable,
   },
   {

@@ -99,7 +99,7 @@ export const holdTransferMutants: readonly Mutant[] = [
     id: 'hand-over-keeps-bound',
     guard: 'a transfer discards the deadline of the former holder',
     in: 'Locks',
-    find: '    terms.hasBegun = false;\n',
+    find: '    terms.timeLimit = undefined;\n',
     plant: '',
     killer: table,
   },

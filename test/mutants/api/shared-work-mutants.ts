@@ -73,14 +73,6 @@ export const sharedWorkMutants: readonly Mutant[] = [
     killer: flight,
   },
   {
-    id: 'flight-not-counted-by-a-new-leader',
-    guard: 'a new leader ends the results of earlier terms',
-    in: 'ResultTimers',
-    find: 'this.#count({ name, token }, now + keepMs);',
-    plant: 'void [name, token, keepMs];',
-    killer: flight,
-  },
-  {
     id: 'partition-released-before-own-ends',
     guard: 'a planned move waits for own',
     in: 'Ownership',

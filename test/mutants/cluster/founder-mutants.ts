@@ -150,8 +150,8 @@ export const founderMutants: readonly Mutant[] = [
     id: 'return-revives-session',
     guard: 'a cluster that comes back acknowledges no heartbeat of a session that does not lapse',
     in: 'SessionDeadlines',
-    find: ' && this.#deps.serves(beat.session)',
-    plant: '',
+    find: ' && this.#deps.serves(beat.session);',
+    plant: ';',
     killer: returning,
   },
   {

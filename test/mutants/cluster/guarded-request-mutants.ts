@@ -18,7 +18,7 @@ export const guardedRequestMutants: readonly Mutant[] = [
     id: 'guard-of-another-lock',
     guard: 'a token is current only for the lock that it was issued for',
     in: 'findHold',
-    find: 'return hold.lock === lock ? hold : undefined;',
+    find: 'return hold?.lock === lock ? hold : undefined;',
     plant: 'return hold;',
     killer: table,
   },

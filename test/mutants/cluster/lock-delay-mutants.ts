@@ -1,7 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 
 const ofTable = { tests: ['test/table/lock-delays.test.ts'] };
-const ofLeader = { tests: ['test/node/leader/lock-delay-timers.test.ts'] };
 const ofHolder = { tests: ['test/api/locks/lock-delay.test.ts'] };
 
 /** Bugs of lock delays. */
@@ -93,38 +92,6 @@ export const lockDelayMutants: readonly Mutant[] = [
     find: '  if (delayMs !== undefined) cells.push(numberOf.delayMs, delayMs);\n',
     plant: '',
     killer: ofTable,
-  },
-  {
-    id: 'delay-counted-on-from-before',
-    guard: 'a new leader counts the whole delay: it does not know when it began',
-    in: 'LockDelayTimers',
-    find: 'now + delayMs',
-    plant: 'now',
-    killer: ofLeader,
-  },
-  {
-    id: 'delay-too-short',
-    guard: 'no request is granted before the delay has passed in real time',
-    in: 'LockDelayTimers',
-    find: 'now() + event.delayMs',
-    plant: 'now() + event.delayMs * 0.7',
-    killer: { ...ofLeader, seeds: 30 },
-  },
-  {
-    id: 'delay-refused-for-good',
-    guard: 'what did not enter the log is proposed again',
-    in: 'Countdowns',
-    find: 'countdown.isProposed = false;',
-    plant: '',
-    killer: ofLeader,
-  },
-  {
-    id: 'delay-proposed-in-vain',
-    guard: 'the end of a delay that has already ended is not proposed',
-    in: 'LockDelayTimers',
-    find: 'table().views.delayAt(name) !== token',
-    plant: 'false',
-    killer: ofLeader,
   },
   {
     id: 'delay-waived-by-the-dead',

@@ -102,10 +102,10 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'stall-expires',
-    guard: 'a leader that was paused gives every session a full TTL (S110)',
+    guard: 'a pause of the leader does not count towards a TTL (S110)',
     in: 'SessionDeadlines',
-    find: 'stoodStillMs > this.#deps.electionTimeoutMs / 2',
-    plant: 'stoodStillMs < 0',
+    find: 'Math.min(now - this.#sweptAt, this.#sweepGapMsMax)',
+    plant: 'now - this.#sweptAt',
     killer: nodes,
   },
   {
@@ -113,7 +113,7 @@ export const nodeMutants: readonly Mutant[] = [
     guard: 'a new leader gives every session its full TTL (S86)',
     in: 'SessionDeadlines',
     find: '    this.#extendAll(now);\n',
-    plant: '    for (const { session } of this.#deps.table().views.sessions()) this.#deadlines.set(session, now);\n',
+    plant: '    for (const { session } of this.#deps.table().views.sessions()) this.#set(session, 0);\n',
     killer: { ...nodes, seeds: 100 },
   },
   {

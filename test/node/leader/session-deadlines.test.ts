@@ -7,7 +7,7 @@ const ttlMs = 5_000;
 const beat = { session: 1, counter: 7 };
 
 /** The deadlines of a leader whose table knows session 1. */
-function leading(hasCaughtUp = true) {
+function leading(hasCaughtUp = true, sweepIntervalMs = 1_000_000) {
   const table = new Table(defaultTableLimits);
   table.apply(1, 1, { kind: 'open', nonce: 'a'.repeat(32), ttlMs, home: undefined, label: 'x' }, () => {});
   const expiries: (() => void)[] = [];
@@ -17,6 +17,7 @@ function leading(hasCaughtUp = true) {
     table: () => table,
     clock: { now: () => time },
     reads: { confirm: (_now, done) => rounds.push(done) },
+    sweepIntervalMs,
     electionTimeoutMs: 2_000_000,
     serves: () => true,
     wake: () => undefined,
@@ -25,6 +26,7 @@ function leading(hasCaughtUp = true) {
   if (hasCaughtUp) deadlines.caughtUp(0);
   const acknowledged: unknown[] = [];
   const heard = (now: number): void => {
+    time = now;
     deadlines.beat([beat], (beats) => acknowledged.push(...beats));
     deadlines.flush(now);
   };
@@ -36,7 +38,11 @@ function leading(hasCaughtUp = true) {
     const command = { kind: 'open', nonce: 'b'.repeat(32), ttlMs, home: undefined, label: 'x' } as const;
     table.apply(session, 1, command, (event) => deadlines.onEvent(event));
   };
-  return { deadlines, open, expiries, rounds, acknowledged, heard, confirm };
+  const sweep = (now: number): void => {
+    time = now;
+    deadlines.sweep();
+  };
+  return { deadlines, sweep, open, expiries, rounds, acknowledged, heard, confirm };
 }
 
 describe('a heartbeat', () => {
@@ -67,12 +73,21 @@ describe('a heartbeat', () => {
     expect(acknowledged).toEqual([beat]);
   });
 
-  it('is not acknowledged when the expiry of its session was proposed while the round was under way (S85)', () => {
-    const { deadlines, confirm, expiries, acknowledged, heard } = leading();
+  it('keeps its session from expiring while it waits for the round', () => {
+    const { sweep, expiries, heard } = leading();
 
     heard(ttlMs - 1);
-    deadlines.sweep(ttlMs);
-    confirm(ttlMs + 1);
+    sweep(ttlMs);
+
+    expect(expiries).toEqual([]);
+  });
+
+  it('is not acknowledged when the expiry of its session was proposed while the round was under way (S85)', () => {
+    const { sweep, confirm, expiries, acknowledged, heard } = leading();
+
+    heard(ttlMs - 1);
+    sweep(2 * ttlMs);
+    confirm(2 * ttlMs + 1);
 
     expect(expiries).toHaveLength(1);
     expect(acknowledged).toEqual([]);
@@ -102,8 +117,8 @@ describe('a heartbeat', () => {
   });
 
   it('starts no round while the expiry of its session is proposed, and does again once that was refused', () => {
-    const { deadlines, rounds, expiries, heard } = leading();
-    deadlines.sweep(ttlMs);
+    const { sweep, rounds, expiries, heard } = leading();
+    sweep(ttlMs);
 
     heard(ttlMs + 1);
     const meanwhile = rounds.length;
@@ -112,6 +127,42 @@ describe('a heartbeat', () => {
 
     expect(meanwhile).toBe(0);
     expect(rounds).toHaveLength(1);
+  });
+});
+
+describe('a silent session', () => {
+  /** Sweeps with these gaps in turn. Returns when the expiry was proposed. */
+  function expiryWith(gapsMs: readonly number[]): number {
+    const { sweep, expiries } = leading(true, 100);
+    let now = 0;
+    for (let at = 0; expiries.length === 0 && at < 1_000; at += 1) {
+      now += gapsMs[at % gapsMs.length] ?? 0;
+      sweep(now);
+    }
+    return now;
+  }
+  const sweeps = (count: number): readonly number[] => Array.from({ length: count }, () => 100);
+
+  it('expires later by the length of recurring pauses of the leader, and no more', () => {
+    expect(expiryWith([...sweeps(20), 200 + 600])).toBe(ttlMs + 2 * 600);
+  });
+
+  it('does not expire right after a pause, when its heartbeat may be unread', () => {
+    expect(expiryWith([...sweeps(49), 400])).toBe(4_900 + 400 + 100);
+  });
+
+  it('expires even if a pause precedes every sweep', () => {
+    expect(expiryWith([600])).toBe((ttlMs / 200 + 1) * 600);
+  });
+
+  it('gets no new TTL from a refused expiry', () => {
+    const { sweep, expiries } = leading();
+    sweep(ttlMs);
+
+    expiries[0]?.();
+    sweep(ttlMs + 100);
+
+    expect(expiries).toHaveLength(2);
   });
 });
 
@@ -124,24 +175,30 @@ describe('many silent sessions (S86)', () => {
       table.apply(number, 1, { kind: 'open', nonce, ttlMs, home: undefined, label: 'x' }, () => {});
     }
     const proposed: Command[] = [];
+    let time = 0;
     const deadlines = new SessionDeadlines({
       table: () => table,
-      clock: { now: () => 0 },
+      clock: { now: () => time },
       reads: { confirm: () => {} },
+      sweepIntervalMs: 1_000_000,
       electionTimeoutMs: 2_000_000,
       serves: () => true,
       wake: () => undefined,
       propose: (command) => proposed.push(command),
     });
     deadlines.caughtUp(0);
+    const sweep = (now: number): void => {
+      time = now;
+      deadlines.sweep();
+    };
 
-    deadlines.sweep(ttlMs - 1);
+    sweep(ttlMs - 1);
     const early = proposed.length;
-    deadlines.sweep(ttlMs);
-    deadlines.sweep(ttlMs + 100);
+    sweep(ttlMs);
+    sweep(ttlMs + 100);
     const first = [...proposed];
     for (const command of first) table.apply(table.appliedIndex + 1, 1, command, (event) => deadlines.onEvent(event));
-    deadlines.sweep(ttlMs + 200);
+    sweep(ttlMs + 200);
 
     expect(early).toBe(0);
     expect(first.length).toBeLessThan(count / 10);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { knownLetters, knownVersion } from '../../../src/node/levels/newer-rows.ts';
 import { rowChangeOf } from '../../../src/node/state/row-codec.ts';
-import type { RowValue } from '../../../src/table/changed-rows.ts';
+import type { RowValue } from '../../../src/table/row-format/changed-rows.ts';
 import { rowLetters, rowsVersion } from '../../../src/table/rows.ts';
 import { SimulatedCluster } from '../../../src/testing/index.ts';
 import type { Callback, Opened, RowConsumer, Store } from '../../../storage/index.ts';

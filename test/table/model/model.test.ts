@@ -6,8 +6,25 @@ import { runs } from '../../linearizability/runs.ts';
 import { names, registerNames, secretOf } from '../choices.ts';
 import { CommandGenerator } from '../command-generator.ts';
 import { takeOver } from '../operator-commands.ts';
-import { absenceSteps, deadlockSteps, flightSteps, randomSteps, type Step, transferSteps } from '../random-steps.ts';
-import { acquireWith, nonceOf, read, readUpgradeable, rowsOf, TableHarness, upgrade } from '../table-harness.ts';
+import {
+  absenceSteps,
+  deadlockSteps,
+  flightSteps,
+  limitSteps,
+  randomSteps,
+  type Step,
+  transferSteps,
+} from '../random-steps.ts';
+import {
+  acquireWith,
+  limitsOf,
+  nonceOf,
+  read,
+  readUpgradeable,
+  rowsOf,
+  TableHarness,
+  upgrade,
+} from '../table-harness.ts';
 import { Model } from './model.ts';
 import type { ModelClaim } from './model-claims.ts';
 
@@ -56,10 +73,16 @@ function runSteps(
       const command = generator.write(step);
       compare(harness.apply(command, step.stamp), model.apply(step.stamp, command));
       compare(resultsOf(harness), expectedResultsOf(model));
+      compare(limitTexts(limitsOf(harness.table)), limitTexts(model.timeLimits));
     }
   }
   return { harness, model };
 }
+
+const limitTexts = (limits: readonly Omit<Model['timeLimits'][number], 'of'>[]): readonly string[] =>
+  limits
+    .map(({ endedBy, name, token, ms, remainingMs }) => `${endedBy} ${name} ${token}: ${remainingMs} of ${ms}`)
+    .sort();
 
 /** No event shows that a result has ended, so the results are compared after each command. */
 const resultsOf = ({ table: { views } }: TableHarness): unknown =>
@@ -88,8 +111,6 @@ interface Shown {
   readonly sticky?: boolean;
   readonly options?: HoldOptions | undefined;
 }
-
-const byNumber = ([one]: readonly unknown[], [other]: readonly unknown[]): number => Number(one) - Number(other);
 
 function expectSame({ table }: TableHarness, model: Model): void {
   const { views } = table;
@@ -126,21 +147,6 @@ function expectSame({ table }: TableHarness, model: Model): void {
     const { value, version, token } = model.registers.at(name) ?? {};
     expect(views.register(name)).toEqual(value === undefined ? undefined : { value, version, token });
   }
-  expect([...views.bounds()].map(({ name, token, holdMsMax }) => [token, name, holdMsMax]).sort(byNumber)).toEqual(
-    model.claims
-      .filter(({ hasBegun }) => hasBegun)
-      .map(({ name, token, options }) => [token, name, options?.holdMsMax])
-      .sort(byNumber),
-  );
-  expect([...views.keptResults()].map(({ name, token, keepMs }) => [token, name, keepMs]).sort(byNumber)).toEqual(
-    model.results.all
-      .filter(({ keepMs }) => keepMs > 0)
-      .map(({ name, token, keepMs }) => [token, name, keepMs])
-      .sort(byNumber),
-  );
-  expect([...views.delays()].map(({ name, token, delayMs }) => [token, name, delayMs]).sort(byNumber)).toEqual(
-    [...model.delays.byName].map(([name, { token, ms }]) => [token, name, ms]).sort(byNumber),
-  );
   expect([...views.sessionIds()].map((id) => [id, views.session(id)?.version, views.session(id)?.mark])).toEqual(
     model.sessions.map(({ id, version, mark }) => [id, version, mark]),
   );
@@ -442,3 +448,31 @@ function missing(
   }
   return [...left.keys()];
 }
+
+describe('time limits', () => {
+  it('are those of the model, through checkpoints of their time, restarts and a raise of the level', () => {
+    fc.assert(
+      fc.property(limitSteps, (steps) => live(steps, {})),
+      { numRuns: runs(300) },
+    );
+  });
+
+  it('of each kind are counted down by random commands, and orphans begin in both ways', () => {
+    const reached = new Set<string>();
+    for (const steps of fc.sample(limitSteps, 600)) {
+      const model = new Model(defaultTableLimits);
+      const generator = new CommandGenerator(model);
+      for (const step of steps.filter((each) => typeof each !== 'string')) {
+        const command = generator.write(step);
+        const unbegun = model.claims.filter(({ hasBegun }) => !hasBegun);
+        model.apply(step.stamp, command);
+        if (unbegun.some(({ hasBegun }) => hasBegun)) reached.add(`begun by ${command.kind}`);
+        for (const { endedBy, ms, remainingMs = ms } of model.timeLimits) if (remainingMs < ms) reached.add(endedBy);
+      }
+    }
+
+    expect([...reached]).toEqual(
+      expect.arrayContaining(['overdue', 'delay-over', 'result-over', 'begun by close', 'begun by raise-level']),
+    );
+  });
+});

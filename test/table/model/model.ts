@@ -23,6 +23,7 @@ import { isSame, mayWait } from './model-requests.ts';
 import { ModelResults } from './model-results.ts';
 import { ModelRuns } from './model-runs.ts';
 import { ModelSeal, raise } from './model-seal.ts';
+import { ModelTime } from './model-time.ts';
 
 /**
  * A simple model of the lock table, which uses lists. It is written from the documented rules, not from the
@@ -32,6 +33,7 @@ export class Model extends ModelOperators {
   readonly runs: ModelRuns;
   readonly registers: ModelRegisters;
   readonly results: ModelResults;
+  readonly logged = new ModelTime();
   readonly seal = new ModelSeal();
   level = 1;
   readonly #limits: TableLimits;
@@ -68,11 +70,41 @@ export class Model extends ModelOperators {
     else if (command.kind === 'restore') this.seal.restore(command, this);
     else if (command.kind === 'founders') this.#found(command);
     else if (command.kind === 'result-over') this.results.expire(command);
+    else if (command.kind === 'time-passed') this.logged.log(command, this.#limited());
     else if (command.kind !== 'member-settings') this.#request(command);
     // No command leaves a waiter that could be granted, such as an absent one whose owner has asked for more.
     this.grantNext([...this.known].filter((name) => this.canGrant(name)));
     this.results.removeUnused();
+    this.#beginOrphans();
+    this.logged.keepOnly(this.#limited());
     return this.events;
+  }
+
+  /** The time limits that run, each with its hold, delay or result. */
+  get timeLimits() {
+    const limit = (
+      of: object,
+      endedBy: string,
+      { name, token = 0, ms = 0 }: Partial<Record<'token' | 'ms', number | undefined>> & { name: string },
+    ) => ({ of, endedBy, name, token, ms, remainingMs: this.logged.remainingMs(of, ms) });
+    return [
+      ...this.claims
+        .filter((hold) => hold.hasBegun)
+        .map((hold) => limit(hold, 'overdue', { ...hold, ms: hold.options?.holdMsMax })),
+      ...[...this.delays.byName].map(([name, delay]) => limit(delay, 'delay-over', { ...delay, name })),
+      ...this.results.all
+        .filter((kept) => kept.keepMs > 0)
+        .map((kept) => limit(kept, 'result-over', { ...kept, ms: kept.keepMs })),
+    ];
+  }
+
+  #limited(): readonly object[] {
+    return this.timeLimits.map(({ of }) => of);
+  }
+
+  #beginOrphans(): void {
+    if (this.level < 6) return;
+    for (const claim of this.claims) claim.hasBegun ||= claim.session === 0 && claim.options?.holdMsMax !== undefined;
   }
 
   #found({ ttlMax, above }: RecordFounders): void {

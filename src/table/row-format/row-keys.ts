@@ -1,4 +1,4 @@
-import { FieldError, positive } from '../commands/index.ts';
+import { FieldError, positive } from '../../commands/index.ts';
 
 /** Builds an ASCII key that sorts like the name: each code unit becomes four hex digits. */
 export function nameKey(letter: string, name: string): string {

@@ -1,5 +1,5 @@
-import type { RowCell } from '../commands/index.ts';
-import { ChurnSet } from '../commands/index.ts';
+import type { RowCell } from '../../commands/index.ts';
+import { ChurnSet } from '../../commands/index.ts';
 
 /**
  * One stored row; a value of `undefined` deletes it. Keys are ASCII, so the order of code units is the order of bytes.

@@ -1,0 +1,85 @@
+import { ChurnMap } from '../../commands/index.ts';
+import { type Clock, invariant } from '../../platform/index.ts';
+import type { RunningLimits, TimeLimit, TimeLimitWatcher } from '../../table/index.ts';
+
+/**
+ * Counts the time limits of one table by the clock of this node, in every role. So a new leader goes on counting.
+ *
+ * A node can tell in two ways that a limit has passed, and takes the earlier one:
+ *
+ *   - The whole limit has passed since this node applied its start.
+ *   - What remained at the latest checkpoint has passed since this node applied that checkpoint. This is the earlier one
+ *     after a restart or a snapshot.
+ *
+ * Neither is early. An entry is applied only after it was proposed, so each way adds up periods that lie after the start
+ * and do not overlap. Each period is measured by one clock, and the clocks of two nodes are never compared.
+ */
+export class LimitClock implements TimeLimitWatcher {
+  /** When this node loaded the table. Whatever the table had then counts as applied at this time. */
+  readonly loadedAt: number;
+  readonly #limits: RunningLimits;
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #startedAt = new ChurnMap<Readonly<TimeLimit>, number>();
+  #checkpointAt: number;
+  #leader: TimeLimitWatcher | undefined;
+
+  constructor(limits: RunningLimits, clock: Pick<Clock, 'now'>) {
+    this.#limits = limits;
+    this.#clock = clock;
+    this.loadedAt = clock.now();
+    this.#checkpointAt = this.loadedAt;
+    for (const limit of limits.running) this.#startedAt.set(limit, this.loadedAt);
+    limits.watch(this);
+  }
+
+  /** When this node applied the latest checkpoint. */
+  get checkpointAt(): number {
+    return this.#checkpointAt;
+  }
+
+  isRunning(limit: Readonly<TimeLimit>): boolean {
+    return this.#startedAt.has(limit);
+  }
+
+  /** When this node applied the start of a running limit. */
+  startOf(limit: Readonly<TimeLimit>): number {
+    const startedAt = this.#startedAt.get(limit);
+    invariant(startedAt !== undefined, 'only a running time limit is counted');
+    return startedAt;
+  }
+
+  /** When a running limit will certainly have passed. */
+  deadlineOf(limit: Readonly<TimeLimit>): number {
+    const remainingMs = this.#limits.remainingMsOf(limit) ?? Number.POSITIVE_INFINITY;
+    return Math.min(this.startOf(limit) + limit.ms, this.#checkpointAt + remainingMs);
+  }
+
+  /** Tells `leader` of the running limits, the oldest first, and then of each change until `unwatch`. */
+  watch(leader: TimeLimitWatcher): void {
+    this.#leader = leader;
+    for (const limit of this.#startedAt.keys()) leader.started(limit);
+  }
+
+  unwatch(): void {
+    this.#leader = undefined;
+  }
+
+  started(limit: Readonly<TimeLimit>): void {
+    this.#startedAt.set(limit, this.#clock.now());
+    this.#leader?.started(limit);
+  }
+
+  renamed(limit: Readonly<TimeLimit>): void {
+    this.#leader?.renamed(limit);
+  }
+
+  ended(limit: Readonly<TimeLimit>): void {
+    this.#startedAt.delete(limit);
+    this.#leader?.ended(limit);
+  }
+
+  timeLogged(): void {
+    this.#checkpointAt = this.#clock.now();
+    this.#leader?.timeLogged();
+  }
+}

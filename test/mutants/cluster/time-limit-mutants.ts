@@ -1,0 +1,103 @@
+import type { Mutant } from '../mutant.ts';
+
+const killer = { tests: ['test/node/leader/limit-deadlines.test.ts', 'test/table/model/model.test.ts'] };
+
+/** Bugs in counting `maxHold`, lock delays and `keepFor`. */
+export const timeLimitMutants: readonly Mutant[] = [
+  {
+    id: 'time-limit-too-short',
+    guard: 'no limit ends before its time',
+    in: 'LimitClock',
+    find: 'this.startOf(limit) + limit.ms',
+    plant: 'this.startOf(limit) + limit.ms * 0.7',
+    killer: { ...killer, seeds: 30 },
+  },
+  {
+    id: 'time-limit-forgotten-by-a-new-leader',
+    guard: 'a new leader ends the limits of earlier terms',
+    in: 'LimitClock',
+    find: 'for (const limit of this.#startedAt.keys()) leader.started(limit);',
+    plant: '',
+    killer,
+  },
+  {
+    id: 'time-limit-measured-from-an-old-checkpoint',
+    guard: 'the periods of checkpoints do not overlap',
+    in: 'LimitClock',
+    find: 'this.#checkpointAt = this.#clock.now();',
+    plant: '',
+    killer,
+  },
+  {
+    id: 'time-limit-counted-twice',
+    guard: 'of two checkpoints of one period, one counts',
+    in: 'TimeLimits',
+    find: 'if (fromMs !== this.#loggedMs) return;',
+    plant: '',
+    killer,
+  },
+  {
+    id: 'time-limit-counted-before-its-start',
+    guard: 'the first checkpoint of a limit counts nothing for it',
+    in: 'TimeLimits',
+    find: 'limit.loggedFromMs = this.#loggedMs;',
+    plant: 'limit.loggedFromMs = Math.max(1, fromMs);',
+    killer,
+  },
+  {
+    id: 'time-limit-not-stored',
+    guard: 'the row of a limit is written after its first checkpoint',
+    in: 'TimeLimits',
+    find: '      rowChanged();\n',
+    plant: '',
+    killer,
+  },
+  {
+    id: 'time-limit-begins-anew',
+    guard: 'a repeated start of a hold does not extend its time',
+    in: 'Requests',
+    find: 'if (hold.awaitsStart) ',
+    plant: '',
+    killer,
+  },
+  {
+    id: 'time-limit-lost-by-upgrade',
+    guard: 'an end that an upgrade has overtaken is proposed again',
+    in: 'LimitClock',
+    find: 'this.#leader?.renamed(limit);',
+    plant: '',
+    killer,
+  },
+  {
+    id: 'time-limit-refused-for-good',
+    guard: 'what did not enter the log is proposed again',
+    in: 'LimitDeadlines',
+    find: '() => this.#enqueue(limit)',
+    plant: '() => undefined',
+    killer,
+  },
+  {
+    id: 'time-limit-proposed-in-vain',
+    guard: 'the end of a limit that has ended is not proposed',
+    in: 'LimitDeadlines',
+    find: 'this.#deadlines.delete(limit);',
+    plant: '',
+    killer,
+  },
+  {
+    id: 'time-limit-ends-while-sealed',
+    guard: 'restored holds wait for the unsealing',
+    in: 'LimitDeadlines',
+    find: 'if (table().isSealed) return;',
+    plant: '',
+    killer,
+  },
+  {
+    id: 'time-limit-of-an-orphan-below-its-level',
+    guard: 'nodes of earlier releases compute the same table',
+    in: 'Locks',
+    find: ' && this.#state.level >= timeLimitsLevel',
+    plant: '',
+    killer,
+  },
+];

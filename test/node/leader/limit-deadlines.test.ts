@@ -1,0 +1,268 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { type Command, timeLimitsLevel } from '../../../src/commands/index.ts';
+import { LimitDeadlines } from '../../../src/node/leader/limit-deadlines.ts';
+import { LimitClock } from '../../../src/node/time-limits/limit-clock.ts';
+import { secretOf } from '../../table/choices.ts';
+import {
+  abandon,
+  acquireWith,
+  begun,
+  nonceOf,
+  permits,
+  release,
+  TableHarness,
+  upgrade,
+} from '../../table/table-harness.ts';
+import { type LimitKind, limitCommands, limitKinds } from '../time-limits/limit-commands.ts';
+
+const hour = 3_600_000;
+
+/** A table with its clock, and a leader whose proposals are applied when the test says so. */
+class Leader {
+  readonly harness = new TableHarness();
+  readonly proposed: { readonly command: Command; readonly refused: () => void }[] = [];
+  readonly checkpointsAt: number[] = [];
+  now = 0;
+  #clock = new LimitClock(this.harness.table.timeLimits, { now: () => this.now });
+  #duty: LimitDeadlines | undefined;
+
+  constructor(level = timeLimitsLevel) {
+    this.harness.apply({ kind: 'raise-level', level });
+    this.elect();
+  }
+
+  get running(): number {
+    return [...this.harness.table.timeLimits.running].length;
+  }
+
+  start(kind: LimitKind, ms: number): void {
+    this.harness.open(1);
+    for (const command of limitCommands(kind, ms, this.harness.table.lastToken + 1)) this.harness.apply(command);
+  }
+
+  stepDown(): void {
+    this.#duty?.close();
+  }
+
+  elect(): void {
+    this.#duty = new LimitDeadlines({
+      table: () => this.harness.table,
+      limitClock: () => this.#clock,
+      propose: (command, refused) => this.proposed.push({ command, refused }),
+    });
+    this.#duty.caughtUp();
+  }
+
+  restart(): void {
+    this.harness.restart();
+    this.#clock = new LimitClock(this.harness.table.timeLimits, { now: () => this.now });
+    this.elect();
+  }
+
+  sweepAt(now: number): void {
+    this.now = now;
+    this.#duty?.sweep(now);
+  }
+
+  commit(): void {
+    for (const { command } of this.proposed.splice(0)) {
+      if (command.kind === 'time-passed') this.checkpointsAt.push(this.now);
+      this.harness.apply(command);
+    }
+  }
+
+  /** Runs until no limit is left, but at most for `ms`. Returns the time. */
+  run(ms = hour): number {
+    for (const end = this.now + ms; this.now < end && this.running > 0; this.commit()) this.sweepAt(this.now + 100);
+    return this.now;
+  }
+}
+
+describe.each(limitKinds)('%s', (kind) => {
+  it('gets one proposal of its end, not early, and another after a refusal', () => {
+    const leader = new Leader(5);
+    leader.now = 1_000;
+    leader.start(kind, 5_000);
+
+    leader.sweepAt(5_999);
+    expect(leader.proposed).toHaveLength(0);
+    leader.sweepAt(6_000);
+    leader.sweepAt(6_001);
+    expect(leader.proposed).toHaveLength(1);
+    leader.proposed.pop()?.refused();
+
+    expect(leader.run()).toBe(6_101);
+  });
+
+  it('is counted by a follower, which goes on as a leader, also below the level of checkpoints', () => {
+    const leader = new Leader(5);
+    leader.stepDown();
+    leader.start(kind, 5_000);
+    leader.now = 4_000;
+    leader.elect();
+
+    expect(leader.run()).toBe(5_000);
+    expect(leader.checkpointsAt).toEqual([]);
+  });
+
+  it('keeps the time between its first and last checkpoint through a restart, and none from before its start', () => {
+    const leader = new Leader();
+    leader.now = hour;
+    leader.start(kind, 100_000);
+    leader.run(51_000);
+    leader.restart();
+
+    // The checkpoints were at 2 to 50 s.
+    expect(leader.run() - hour).toBe(103_000);
+  });
+
+  it('ends although its node restarts more often than its interval of checkpoints', () => {
+    const leader = new Leader();
+    leader.start(kind, 600_000);
+
+    while (leader.run(7_000) < hour && leader.running > 0) leader.restart();
+
+    expect(leader.now).toBeLessThan(2 * 600_000);
+  });
+
+  it('is never early, however late checkpoints are applied and whenever the node restarts', () => {
+    const step = fc.oneof(fc.nat(3_000), fc.constantFrom('commit', 'restart', 'elect'));
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 80 }), fc.nat(20), (steps, first) => {
+        const leader = new Leader();
+        leader.start('keepFor', 90_000);
+        let dueAt = 0;
+        for (const [index, each] of steps.entries()) {
+          if (index === first) {
+            leader.start(kind, 20_000);
+            dueAt = leader.now + 20_000;
+          }
+          if (typeof each === 'number') leader.sweepAt(leader.now + each);
+          else leader[each]();
+          const isEnding = leader.proposed.some(({ command }) => 'token' in command && command.token === 2);
+          if (isEnding) expect(leader.now).toBeGreaterThanOrEqual(dueAt);
+        }
+      }),
+    );
+  });
+});
+
+describe('maxHold', () => {
+  const hold = { name: 'maxHold 1', token: 1 };
+
+  it('does not restart when its start is reported again, nor at an upgrade', () => {
+    const leader = new Leader();
+    leader.start('maxHold', 5_000);
+    leader.run(4_000);
+
+    leader.harness.apply(begun([1, 3], hold));
+    leader.harness.apply(upgrade([1, 4], hold));
+
+    expect(leader.run()).toBe(5_000);
+  });
+
+  it('gets another proposal of its end if an upgrade has overtaken the first', () => {
+    const leader = new Leader();
+    leader.start('maxHold', 5_000);
+    leader.sweepAt(5_000);
+
+    leader.harness.apply(upgrade([1, 3], hold));
+    leader.commit();
+
+    expect(leader.run()).toBe(5_100);
+  });
+
+  it('causes no entry if its hold is released within the interval of checkpoints', () => {
+    const leader = new Leader();
+    leader.now = hour;
+    leader.start('maxHold', 600_000);
+    leader.sweepAt(hour + 11_000);
+
+    leader.harness.apply(release([1, 3], hold.name, 1));
+    leader.sweepAt(2 * hour);
+
+    expect(leader.proposed).toEqual([]);
+  });
+
+  it.each([
+    [timeLimitsLevel, 25_000],
+    [5, 65_000],
+  ])('that was never reported begins when its session has ended and the level is raised: level %i', (level, endAt) => {
+    const leader = new Leader(level);
+    leader.harness.open(1);
+    for (const command of limitCommands('maxHold', 5_000).slice(0, 1)) leader.harness.apply(command);
+    leader.now = 20_000;
+    leader.harness.apply({ kind: 'close', session: 1 });
+    expect(leader.harness.table.views.locksWithStuckHolds()).toEqual(level === 5 ? [hold.name] : []);
+
+    if (level === 5) leader.now = 60_000;
+    leader.harness.apply({ kind: 'raise-level', level: timeLimitsLevel });
+
+    expect(leader.run()).toBe(endAt);
+    expect(leader.harness.table.views.inspect(hold.name)).toBeUndefined();
+  });
+
+  it.each([true, false])('of a backup gets its full time when the cluster is unsealed: begun %s', (hasBegun) => {
+    const leader = new Leader();
+    const options = { holdMsMax: 5_000, sticky: true, secret: secretOf(0) } as const;
+    const fact = { kind: 'hold', ...hold, mode: 'X', permits: 1, limit: 0, owner: null, options, hasBegun } as const;
+    const facts = [{ kind: 'counters', tokens: 1, versions: 0, succeeds: [] }, fact] as const;
+    leader.harness.apply({ kind: 'seal', above: 1 });
+    leader.harness.apply({ kind: 'restore', restore: nonceOf(1), part: 0, parts: 1, facts });
+    leader.run(20_000);
+
+    leader.harness.apply({ kind: 'unseal' });
+
+    expect(leader.run()).toBe(25_000);
+  });
+});
+
+it('a lock delay starts again when another hold of its lock is lost', () => {
+  const leader = new Leader();
+  const { harness } = leader;
+  harness.open(1);
+  for (const at of [1, 2]) harness.apply(acquireWith({ delayMs: 5_000 }, undefined, [1, at], permits('s', 1, 2)));
+  harness.apply(abandon([1, 3], { name: 's', token: 1 }));
+  leader.run(3_000);
+
+  harness.apply(abandon([1, 4], { name: 's', token: 2 }));
+  expect(leader.running).toBe(1);
+  leader.restart();
+
+  expect(leader.run()).toBe(8_000);
+});
+
+describe('checkpoints', () => {
+  it('come once a second for hundreds of short limits', () => {
+    const leader = new Leader();
+
+    for (let count = 0; count < 200; count += 1) {
+      leader.start('keepFor', 5_000 + count);
+      leader.run(100);
+    }
+
+    expect(leader.checkpointsAt).toEqual(Array.from({ length: 20 }, (_, second) => 1_000 * (second + 1)));
+  });
+
+  it('come every three minutes for a limit of a day', () => {
+    const leader = new Leader();
+    leader.now = hour;
+    leader.start('keepFor', 24 * hour);
+
+    leader.run(hour);
+
+    expect(leader.checkpointsAt).toHaveLength(20);
+  });
+
+  it('do not pile up while nothing is committed, and go on after a refusal', () => {
+    const leader = new Leader();
+    leader.start('keepFor', 30_000);
+
+    for (const now of [1_000, 2_000, 3_000]) leader.sweepAt(now);
+    leader.proposed.pop()?.refused();
+    leader.sweepAt(4_000);
+
+    expect(leader.proposed.map(({ command }) => command)).toEqual([{ kind: 'time-passed', fromMs: 0, ms: 4_000 }]);
+  });
+});
